@@ -14,7 +14,7 @@ import { hash128 } from "./hash128.ts";
  * again. Comparing bytes with a cached string is cheaper than creating a new one, and a cached string has already
  * computed its own hash. The cache is bounded and never affects results.
  */
-const internedTexts: string[] = new Array<string>(1_024).fill("");
+const internedTexts: string[] = new Array<string>(8_192).fill("");
 const internedBytesMax = 32;
 
 /** The string for these bytes; `undefined` if they are not ASCII. */
@@ -27,7 +27,7 @@ function internAscii(bytes: Uint8Array, start: number, length: number): string |
     seen |= byte;
   }
   if (seen >= 0x80) return undefined;
-  const slot = (mix ^ (mix >>> 10)) & 1_023;
+  const slot = (mix ^ (mix >>> 13)) & 8_191;
   const known = internedTexts[slot] as string;
   if (known.length === length) {
     let i = 0;
@@ -73,8 +73,10 @@ export class ByteWriter {
   }
 
   #reserve(bytes: number): void {
-    const needed = this.#length + bytes;
-    if (needed <= this.#bytes.length) return;
+    if (this.#length + bytes > this.#bytes.length) this.#grow(this.#length + bytes);
+  }
+
+  #grow(needed: number): void {
     const grown = new Uint8Array(Math.max(needed, this.#bytes.length * 2));
     grown.set(this.#bytes.subarray(0, this.#length));
     this.#bytes = grown;
@@ -101,25 +103,28 @@ export class ByteWriter {
 
   #longVarint(value: number): void {
     this.#reserve(8);
+    const bytes = this.#bytes;
+    let at = this.#length;
     let rest: number;
     if (value >= 0x1000_0000) {
       // Above 31 bits JavaScript calculates with doubles, whose remainders are slow. So divide once and continue
       // with small integers.
       const high = Math.floor(value / 0x1000_0000);
       const low = (value - high * 0x1000_0000) | 0;
-      this.#bytes[this.#length++] = low | 0x80;
-      this.#bytes[this.#length++] = (low >>> 7) | 0x80;
-      this.#bytes[this.#length++] = (low >>> 14) | 0x80;
-      this.#bytes[this.#length++] = (low >>> 21) | 0x80;
+      bytes[at++] = low | 0x80;
+      bytes[at++] = (low >>> 7) | 0x80;
+      bytes[at++] = (low >>> 14) | 0x80;
+      bytes[at++] = (low >>> 21) | 0x80;
       rest = high | 0;
     } else {
       rest = value | 0;
     }
     while (rest >= 0x80) {
-      this.#bytes[this.#length++] = rest | 0x80;
+      bytes[at++] = rest | 0x80;
       rest >>>= 7;
     }
-    this.#bytes[this.#length++] = rest;
+    bytes[at] = rest;
+    this.#length = at + 1;
   }
 
   /** Bytes without a length prefix: the reader must know their length. */
@@ -138,15 +143,16 @@ export class ByteWriter {
     // Names are short and mostly ASCII. Their length in bytes is then known in advance, and no encoder is needed.
     if (text.length < 0x80) {
       this.#reserve(1 + text.length);
+      const bytes = this.#bytes;
       const start = this.#length + 1;
       let i = 0;
       for (; i < text.length; i++) {
         const code = text.charCodeAt(i);
         if (code >= 0x80) break;
-        this.#bytes[start + i] = code;
+        bytes[start + i] = code;
       }
       if (i === text.length) {
-        this.#bytes[this.#length] = i;
+        bytes[start - 1] = i;
         this.#length = start + i;
         return;
       }
@@ -240,6 +246,19 @@ export class ByteReader {
   }
 
   varint(): number {
+    // Up to 28 bits, V8 calculates with small integers, and stores them in objects without allocating.
+    const bytes = this.#bytes;
+    for (let at = this.#offset, shift = 0, value = 0; at < this.#end && shift < 28; shift += 7) {
+      const byte = bytes[at++] as number;
+      value |= (byte & 0x7f) << shift;
+      if (byte >= 0x80) continue;
+      this.#offset = at;
+      return value;
+    }
+    return this.#longVarint();
+  }
+
+  #longVarint(): number {
     let value = 0;
     let scale = 1;
     for (let i = 0; i < 8; i++) {

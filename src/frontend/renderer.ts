@@ -6,10 +6,12 @@ import { unreachable } from "../base/assert.ts";
 import { formatHash } from "../base/hash128.ts";
 import { currencyDecimals } from "../market/currency.ts";
 import { heldUntil } from "../market/holds.ts";
+import { linesJson } from "../market/lines-json.ts";
 import type { Refusal } from "../market/reply.ts";
 import type {
   HoldRow,
   ItemRow,
+  OrderLine,
   OrderRow,
   OrderState,
   ReturnRow,
@@ -57,21 +59,22 @@ export function createRenderer(currency: string, digits = currencyDecimals(curre
     }
     return lastIso;
   };
+  const lineFacts = ({ name, quantity, priceMinor }: OrderLine): string =>
+    `,"name":${quoted(name)},"quantity":${quantity},"price":${decimal(priceMinor, digits)}`;
+  const lines = linesJson((line) => [
+    `{"id":${line.id}`,
+    lineFacts(line),
+    `,"priceMinor":${line.priceMinor}}`,
+  ]);
   /** What orders and holds have in common. */
   const facts = (
     order: Pick<HoldRow, "shape" | "lines" | "totalMinor" | "reference" | "customer" | "at">,
   ): string => {
-    let lines = "";
-    let single = "";
-    for (const line of order.lines) {
-      const price = decimal(line.priceMinor, digits);
-      const name = quoted(line.name);
-      lines += `${lines === "" ? "" : ","}{"id":${line.id},"name":${name},"quantity":${line.quantity},"price":${price},"priceMinor":${line.priceMinor}}`;
-      if (order.shape === "single") single = `,"name":${name},"quantity":${line.quantity},"price":${price}`;
-    }
+    const line = order.shape === "single" ? order.lines.at(-1) : undefined;
+    const single = line === undefined ? "" : lineFacts(line);
     const reference = order.reference === undefined ? "" : `,"reference":${quoted(order.reference)}`;
     const customer = order.customer === undefined ? "" : `,"customer":${quoted(order.customer)}`;
-    return `"lines":[${lines}]${single},"total":${decimal(order.totalMinor, digits)},"totalMinor":${order.totalMinor},"currency":${money}${reference}${customer},"at":"${iso(order.at)}"`;
+    return `"lines":${lines(order.lines)}${single},"total":${decimal(order.totalMinor, digits)},"totalMinor":${order.totalMinor},"currency":${money}${reference}${customer},"at":"${iso(order.at)}"`;
   };
   const returned = (returns: readonly ReturnRow[]): string => {
     const rows = returns.map(({ at, lines, restocked }) => ({

@@ -9,7 +9,7 @@ import { assert, present } from "../../../src/base/assert.ts";
 import { ByteReader } from "../../../src/base/bytes.ts";
 import { OperatingFailure } from "../../../src/base/failure.ts";
 import type { Hash128 } from "../../../src/base/hash128.ts";
-import type { OrderNumber, Position, SessionId } from "../../../src/base/units.ts";
+import type { OrderNumber, Position } from "../../../src/base/units.ts";
 import { readAnswer, readHold, readItem, readOrder, readPurchase } from "../../../src/market/codec.ts";
 import type { RowChanges } from "../../../src/market/rows.ts";
 import type { MemoryStore } from "../../../src/store/memory.ts";
@@ -174,7 +174,7 @@ function writerCalls(file: StoreFile, { identity, create }: WriterOptions): Asyn
 const wrongData = (message: string): OperatingFailure => new OperatingFailure("wrong-data", message);
 
 function changesOf(group: SealedGroup): RowChanges {
-  const { state, items, cancellations, journal, sessions, closedSessions } = group;
+  const { state, cancellations, journal, sessions, closedSessions } = group;
   const { holds, forgottenHolds, purchases, stagedParts, forgottenParts, webhooks } = group;
   const { counters, definition } = state;
   return {
@@ -182,7 +182,6 @@ function changesOf(group: SealedGroup): RowChanges {
     ...(webhooks !== undefined && { webhooks }),
     ...{
       counters,
-      items,
       cancellations,
       journal,
       sessions,
@@ -194,8 +193,9 @@ function changesOf(group: SealedGroup): RowChanges {
     ...{ stagedParts, forgottenParts },
     orders: rowsIn(group.orders, readOrder),
     answers: rowsIn(group.answers, readAnswer),
-    forgotten: group.forgotten.flatMap((session, i) =>
-      i % 2 === 0 ? [{ session: session as SessionId, sequence: group.forgotten[i + 1] as number }] : [],
+    items: group.items,
+    forgotten: group.forgotten.flatMap(({ session, first, last }) =>
+      Array.from({ length: last - first + 1 }, (_, i) => ({ session, sequence: first + i })),
     ),
   };
 }

@@ -21,10 +21,11 @@ export function bulkInsert(
   database: Database.Database,
   table: string,
   columns: readonly string[],
+  verb: "INSERT" | "REPLACE" = "INSERT",
 ): RowWriter<readonly SqlValue[]> {
   const insertOf = (rows: number, bound: number): Database.Statement => {
     const row = columns.map((value, i) => ((bound >> i) & 1 ? value : value.replace("?", "NULL"))).join(",");
-    return database.prepare(`INSERT INTO ${table} VALUES ${Array(rows).fill(`(${row})`).join(",")}`);
+    return database.prepare(`${verb} INTO ${table} VALUES ${Array(rows).fill(`(${row})`).join(",")}`);
   };
   const one = insertOf(1, -1);
   /** Keyed by the bits of the columns that are bound. */
@@ -44,7 +45,8 @@ export function bulkInsert(
     let kept = 0;
     for (let i = 0; i < length; i++) if ((bound >> (i % width)) & 1) values[kept++] = values[i] as SqlValue;
     values.length = kept;
-    insert.run(values);
+    // The driver reads arguments much faster than the elements of an array.
+    insert.run(...values);
   };
   return {
     add(row) {

@@ -15,7 +15,7 @@ export function changeQueries(
   orderNumbered: (number: number) => OrderState | undefined,
   now: () => number = () => performance.now(),
 ): (filter: ChangesFilter) => ChangesPage {
-  const positionOf = database.prepare("SELECT position FROM orders WHERE number = ?").pluck();
+  const positionOf = database.prepare("SELECT position FROM orders WHERE number = +?").pluck();
   const orderCount = database.prepare("SELECT next_order FROM state").pluck();
 
   /** The number of the first order after the position. Numbers and positions ascend together, so no index is needed. */

@@ -1,6 +1,10 @@
 /**
  * Opens a replica's database file, and refuses a file of another format or another replica. The tables are in
  * schema.ts.
+ *
+ * Conditions and limits of statements are written `+?` instead of `?`. The driver's SQLite is built with STAT4, and
+ * compiles a statement again whenever a plain parameter that could change its plan is bound (see sqlite3_prepare_v2).
+ * That takes ten to twenty times as long as finding a row.
  */
 import { closeSync, existsSync, fstatSync, openSync, readSync } from "node:fs";
 import Database from "better-sqlite3";

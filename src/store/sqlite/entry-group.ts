@@ -41,6 +41,13 @@ export interface NewState {
   readonly definition: MarketDefinition | undefined;
 }
 
+/** The sequences of a session from `first` to `last`, both included. */
+interface SequenceRange {
+  readonly session: SessionId;
+  readonly first: number;
+  last: number;
+}
+
 /** The changes from the previous group's state to `state`. The writer's thread writes them in one transaction. */
 export interface SealedGroup {
   readonly state: NewState;
@@ -51,8 +58,8 @@ export interface SealedGroup {
   /** Encoded by `writeAnswer`. */
   readonly answers: Uint8Array;
   readonly items: readonly ItemRow[];
-  /** Sessions and sequences, alternating, of answers that an earlier group has written. */
-  readonly forgotten: readonly number[];
+  /** Answers that an earlier group has written. */
+  readonly forgotten: readonly Readonly<SequenceRange>[];
   readonly sessions: readonly SessionRow[];
   readonly closedSessions: readonly SessionId[];
   readonly holds: readonly HoldRow[];
@@ -89,7 +96,7 @@ export class EntryGroup {
   readonly #answerBytes = new ByteWriter(1_024);
   readonly #items = new Map<ItemId, ItemRow>();
   readonly #sessionAnswers = new Map<SessionId, Map<number, Answer>>();
-  readonly #forgotten: number[] = [];
+  readonly #forgotten: SequenceRange[] = [];
   readonly #sessions = new Map<SessionId, SessionRow>();
   readonly #closedSessions: SessionId[] = [];
   readonly #journal: JournalRow[] = [];
@@ -156,7 +163,7 @@ export class EntryGroup {
     for (const answer of rows.answers) this.#addAnswer(answer);
     for (const { session, sequence } of rows.forgotten) {
       if (this.#sessionAnswers.get(session)?.delete(sequence)) this.weight--;
-      else this.#forgotten.push(session, sequence);
+      else this.#forgetWritten(session, sequence);
     }
     for (const session of rows.closedSessions) {
       this.#sessions.delete(session);
@@ -165,6 +172,12 @@ export class EntryGroup {
     }
     // Even an entry with only a tick has a weight, so that the buffer is always bounded.
     this.weight++;
+  }
+
+  #forgetWritten(session: SessionId, sequence: number): void {
+    const range = this.#forgotten.at(-1);
+    if (range?.session === session && range.last + 1 === sequence) range.last = sequence;
+    else this.#forgotten.push({ session, first: sequence, last: sequence });
   }
 
   #addAnswer(answer: Answer): void {

@@ -22,16 +22,18 @@ const filler = (column: string): string =>
 export function eraser(
   database: Database.Database,
 ): (journal: readonly JournalRow[], changed?: Changed) => void {
-  const selectOrder = database.prepare("SELECT * FROM orders WHERE number = ?");
+  const selectOrder = database.prepare("SELECT * FROM orders WHERE number = +?");
   const overwriteOrder = database.prepare(
-    `UPDATE orders SET customer = ${filler("customer")}, reference = ${filler("reference")} WHERE number = ?`,
+    `UPDATE orders SET customer = ${filler("customer")}, reference = ${filler("reference")} WHERE number = +?`,
   );
-  const eraseOrder = database.prepare("UPDATE orders SET customer = NULL, reference = NULL WHERE number = ?");
-  const selectRow = database.prepare("SELECT * FROM journal WHERE position = ?");
+  const eraseOrder = database.prepare(
+    "UPDATE orders SET customer = NULL, reference = NULL WHERE number = +?",
+  );
+  const selectRow = database.prepare("SELECT * FROM journal WHERE position = +?");
   const overwriteRow = database.prepare(
-    `UPDATE journal SET entries = ${filler("entries")} WHERE position = ?`,
+    `UPDATE journal SET entries = ${filler("entries")} WHERE position = +?`,
   );
-  const eraseRow = database.prepare("UPDATE journal SET entries = ? WHERE position = ?");
+  const eraseRow = database.prepare("UPDATE journal SET entries = ? WHERE position = +?");
   return (journal, changed) => {
     const erasures = [...erasuresIn(journal)];
     if (erasures.length === 0) return;
@@ -73,7 +75,7 @@ function earlierIndexEraser(database: Database.Database): (order: OrderColumns) 
   );
   if (isTable.get() === undefined) return () => {};
   const removals = (["customer", "reference"] as const).map((column) => {
-    const remove = database.prepare(`DELETE FROM ${column}_orders WHERE ${column} = ? AND number = ?`);
+    const remove = database.prepare(`DELETE FROM ${column}_orders WHERE ${column} = +? AND number = +?`);
     return (order: OrderColumns): void => {
       if (order[column] !== null) remove.run(order[column], order.number);
     };

@@ -47,7 +47,7 @@ export function itemOrdersReader(
   database: Database.Database,
 ): (item: number, after: number, before: number) => Iterable<OrderNumber> {
   const runsBelow = database
-    .prepare("SELECT numbers FROM item_orders WHERE item = ? AND first < ? ORDER BY first DESC LIMIT 1")
+    .prepare("SELECT numbers FROM item_orders WHERE item = +? AND first < +? ORDER BY first DESC LIMIT 1")
     .pluck();
   return function* walk(item, after, before) {
     let below = before;
@@ -67,10 +67,10 @@ export function itemOrdersReader(
 
 /** Remove all orders from `from` on. Reads the whole table, which is acceptable because it is rarely needed. */
 export function itemOrdersTrimmer(database: Database.Database): (from: number) => void {
-  const remove = database.prepare("DELETE FROM item_orders WHERE first >= ?");
+  const remove = database.prepare("DELETE FROM item_orders WHERE first >= +?");
   // With `max()`, SQLite takes the other columns from the row that has the maximum.
   const newest = database.prepare("SELECT item, max(first) AS first, numbers FROM item_orders GROUP BY item");
-  const shorten = database.prepare("UPDATE item_orders SET numbers = ? WHERE item = ? AND first = ?");
+  const shorten = database.prepare("UPDATE item_orders SET numbers = ? WHERE item = +? AND first = +?");
   return (from) => {
     remove.run(from);
     for (const row of newest.all() as { item: number; first: number; numbers: string }[]) {

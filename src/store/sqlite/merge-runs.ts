@@ -102,10 +102,10 @@ export function runMerger(
 ): (brought: number) => void {
   const live = liveRuns(database);
   const begin = database.prepare("INSERT INTO order_runs (level, live, first, next) VALUES (?, 0, ?, ?)");
-  const setLive = database.prepare("UPDATE order_runs SET live = ? WHERE id = ?");
+  const setLive = database.prepare("UPDATE order_runs SET live = ? WHERE id = +?");
   const blockAfter = database
     .prepare(
-      "SELECT entries FROM order_blocks WHERE run = ? AND (hash, place) > (?, ?) ORDER BY hash, place LIMIT 1",
+      "SELECT entries FROM order_blocks WHERE run = +? AND (hash, place) > (+?, +?) ORDER BY hash, place LIMIT 1",
     )
     .pluck();
   const blocks = blockWriter(database);
@@ -170,13 +170,16 @@ function moveEntries(
   count: number,
   put: (run: number, hash: number, place: number) => void,
 ): number {
-  for (let moved = 0; moved < count; moved++) {
+  for (let moved = 0; moved < count; ) {
     let least: RunCursor | undefined;
     // For equal hashes the oldest run comes first, so that places ascend.
     for (const input of inputs) if (input.hash < (least?.hash ?? Number.POSITIVE_INFINITY)) least = input;
     if (least === undefined) return moved;
-    put(id, least.hash, least.place);
-    least.advance();
+    const { hash } = least;
+    do {
+      put(id, hash, least.place);
+      least.advance();
+    } while (++moved < count && least.hash === hash);
   }
   return count;
 }
@@ -185,9 +188,9 @@ function moveEntries(
 function blockRemover(database: Database.Database): (blocks: number, written: ReadonlySet<number>) => void {
   const dead = database.prepare("SELECT id FROM order_runs WHERE live = 0 ORDER BY id").pluck();
   const removeBlocks = database.prepare(
-    "DELETE FROM order_blocks WHERE id IN (SELECT id FROM order_blocks WHERE run = ? ORDER BY hash, place LIMIT ?)",
+    "DELETE FROM order_blocks WHERE id IN (SELECT id FROM order_blocks WHERE run = +? ORDER BY hash, place LIMIT +?)",
   );
-  const removeRun = database.prepare("DELETE FROM order_runs WHERE id = ?");
+  const removeRun = database.prepare("DELETE FROM order_runs WHERE id = +?");
   return (blocks, written) => {
     let left = blocks;
     for (const run of dead.all() as number[]) {

@@ -68,7 +68,7 @@ function inChunks<Value>(read: Chunk<Value>): FindOrders<Value> {
 function earlierOrders(database: Database.Database, column: "customer" | "reference"): FindOrders<string> {
   const select = database
     .prepare(
-      `SELECT number FROM ${column}_orders WHERE ${column} = ? AND number > ? AND number < ? ` +
+      `SELECT number FROM ${column}_orders WHERE ${column} = +? AND number > +? AND number < +? ` +
         `ORDER BY number DESC LIMIT ${chunk}`,
     )
     .pluck();
@@ -95,7 +95,7 @@ type WalkRun = (run: Run, hash: number, after: number, before: number, found: Or
 function runWalker(database: Database.Database): WalkRun {
   const blockUpTo = database
     .prepare(
-      "SELECT entries FROM order_blocks WHERE run = ? AND (hash, place) <= (?, ?) ORDER BY hash DESC, place DESC LIMIT 1",
+      "SELECT entries FROM order_blocks WHERE run = +? AND (hash, place) <= (+?, +?) ORDER BY hash DESC, place DESC LIMIT 1",
     )
     .pluck();
   return (run, hash, after, before, found) => {

@@ -54,8 +54,8 @@ export function orderQueries(
   database: Database.Database,
   now: () => number = () => performance.now(),
 ): OrderQueries {
-  const one = database.prepare(`${orderStates} WHERE number = ?`);
-  const newest = database.prepare(`${orderStates} WHERE number > ? AND number < ? ORDER BY number DESC`);
+  const one = database.prepare(`${orderStates} WHERE number = +?`);
+  const newest = database.prepare(`${orderStates} WHERE number > +? AND number < +? ORDER BY number DESC`);
   // A single statement, so that it sees one state: the order may have been written since the first look-up.
   const missingOrder = database.prepare(
     "SELECT 1 FROM state WHERE next_order > $number AND NOT EXISTS (SELECT 1 FROM orders WHERE number = $number)",
@@ -85,7 +85,7 @@ export function orderQueries(
     return found;
   };
 
-  const timeOf = database.prepare("SELECT at FROM orders WHERE number = ?").pluck();
+  const timeOf = database.prepare("SELECT at FROM orders WHERE number = +?").pluck();
   const lastNumber = database.prepare("SELECT max(number) FROM orders").pluck();
 
   /** The first order that was placed at this time or later, as far as times ascend. */

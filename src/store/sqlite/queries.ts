@@ -46,7 +46,7 @@ export function prepareQueries(database: Database.Database) {
   const orders = orderQueries(database);
   const load = database.transaction(() => loadState(database));
   let snapshot: StateBounds | undefined;
-  const journalRow = database.prepare("SELECT * FROM journal WHERE position = ?");
+  const journalRow = database.prepare("SELECT * FROM journal WHERE position = +?");
   const countErasures = database.prepare("SELECT count(*) FROM erasures").pluck();
   let erasures: unknown;
   let unsent: { -readonly [Table in keyof LargeTables]: LargeTables[Table] } = none;
@@ -125,7 +125,7 @@ function answersQuery(database: Database.Database) {
   // The first condition uses the index. The second distinguishes keys with the same first bytes.
   const select = database.prepare(
     "SELECT * FROM answers LEFT JOIN batches USING (position) " +
-      "WHERE substr(key, 1, 4) = ? AND key = ? ORDER BY position DESC LIMIT 1",
+      "WHERE substr(key, 1, 4) = +? AND key = +? ORDER BY position DESC LIMIT 1",
   );
   return (keys: Uint8Array): readonly (readonly [place: number, answer: Answer])[] => {
     const bytes = Buffer.from(keys.buffer, keys.byteOffset, keys.byteLength);

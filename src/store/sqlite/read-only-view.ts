@@ -66,7 +66,7 @@ function readView(database: Database.Database): ReadOnlyView | undefined {
   if (state === undefined || typeof definition !== "string") return undefined;
   const { position, nextOrder } = countersFromColumns(state);
   const orderFrom = database.prepare(
-    "SELECT number, position, at FROM orders WHERE number BETWEEN ? AND ? ORDER BY number LIMIT 1",
+    "SELECT number, position, at FROM orders WHERE number BETWEEN +? AND +? ORDER BY number LIMIT 1",
   );
   return {
     index: logIndex(state.log_index),

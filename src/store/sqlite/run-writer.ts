@@ -37,9 +37,11 @@ export function runWriter(database: Database.Database, limits?: MergeLimits): Ru
   const write = (): void => {
     if (length === 0) return;
     const run = Number(insert.run(first, first + place + 1).lastInsertRowid);
-    const sorted = entries.subarray(0, length).sort();
+    // Positive doubles have the order of their bits, and V8 sorts integers much faster.
+    new BigUint64Array(entries.buffer, 0, length).sort();
     let last = -1;
-    for (const entry of sorted) {
+    for (let i = 0; i < length; i++) {
+      const entry = entries[i] as number;
       if (entry === last) continue;
       last = entry;
       const hash = Math.floor(entry / placesMax);

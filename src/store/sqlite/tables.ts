@@ -270,7 +270,7 @@ function* inRanges<Key extends string>(
   limit = rangeRows,
 ): Iterable<Readonly<Record<Key, number>>> {
   const statement = database.prepare(
-    `SELECT * FROM ${from} WHERE ${key} > ? AND ${key} < ? ORDER BY ${key} LIMIT ${limit}`,
+    `SELECT * FROM ${from} WHERE ${key} > +? AND ${key} < +? ORDER BY ${key} LIMIT ${limit}`,
   );
   for (let last = above; ; ) {
     const rows = statement.all(last, below) as Readonly<Record<Key, number>>[];
@@ -310,7 +310,7 @@ export function* rowsFrom<Table extends AppendOnlyTable>(
 
 /** The rows of the journal after a position that erase customers. */
 export function* erasuresAfter(database: Database.Database, position: number): Iterable<JournalRow> {
-  const select = database.prepare("SELECT * FROM erasures JOIN journal USING (position) WHERE position > ?");
+  const select = database.prepare("SELECT * FROM erasures JOIN journal USING (position) WHERE position > +?");
   for (const row of select.all(position)) yield journalFromColumns(row as JournalColumns);
 }
 
@@ -322,7 +322,7 @@ const answersWithPlaces = "answers LEFT JOIN batches USING (position)";
  */
 export function returnsFinder(database: Database.Database): (state: OrderState) => OrderState {
   if (!hasTable(database, "returns")) return (state) => state;
-  const select = database.prepare("SELECT * FROM returns WHERE number = ? ORDER BY position");
+  const select = database.prepare("SELECT * FROM returns WHERE number = +? ORDER BY position");
   return (state) => {
     const rows = select.all(state.order.number) as ReturnColumns[];
     return rows.length === 0 ? state : { ...state, returns: rows.map(returnFromColumns) };

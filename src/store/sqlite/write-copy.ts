@@ -206,7 +206,7 @@ function stateInstaller(
   orderIndex: OrderIndexWriter,
 ): (installed: InstalledState) => void {
   const writeState = stateWriter(database, orderIndex);
-  const writeItem = itemsWriter(database);
+  const items = itemsWriter(database);
   const writeSession = sessionsWriter(database);
   const writeHold = holdsWriter(database);
   const writePurchase = purchasesWriter(database);
@@ -251,7 +251,8 @@ function stateInstaller(
     }
     verifyHash(markedSum(database), installed);
     for (const statement of clear) statement.run();
-    for (const item of rowsOf(installed.items, readItem)) writeItem(item);
+    for (const item of rowsOf(installed.items, readItem)) items.add(item);
+    items.end();
     for (const hold of rowsOf(installed.holds, readHold)) writeHold(hold);
     for (const row of rowsOf(installed.purchases, readPurchase)) writePurchase(row);
     for (const part of state.stagedParts) writePart(part);
@@ -306,9 +307,9 @@ function removeBeyond(database: Database.Database, { nextOrder: orders, position
   };
   subtract("orders", orders);
   for (const table of byPosition) subtract(table, position);
-  database.prepare("DELETE FROM orders WHERE number >= ?").run(orders);
+  database.prepare("DELETE FROM orders WHERE number >= +?").run(orders);
   for (const table of [...byPosition, "batches", "returns", "erasures"]) {
-    database.prepare(`DELETE FROM ${table} WHERE position > ?`).run(position);
+    database.prepare(`DELETE FROM ${table} WHERE position > +?`).run(position);
   }
   if (isNewestFormat(database)) trimRuns(database, orders);
   else itemOrdersTrimmer(database)(orders);

@@ -29,18 +29,20 @@ export function groupWriter(
   const tables = appendOnlyWriters(database, orderIndex);
   const sessionAnswers = sessionAnswersWriter(database);
   const writeSession = sessionsWriter(database);
-  const writeItem = itemsWriter(database);
+  const items = itemsWriter(database);
   const writeState = stateWriter(database, orderIndex);
-  const forget = database.prepare("DELETE FROM session_answers WHERE session = ? AND sequence = ?");
-  const forgetAll = database.prepare("DELETE FROM session_answers WHERE session = ?");
-  const closeSession = database.prepare("DELETE FROM sessions WHERE session = ?");
+  const forget = database.prepare(
+    "DELETE FROM session_answers WHERE session = +? AND sequence BETWEEN +? AND +?",
+  );
+  const forgetAll = database.prepare("DELETE FROM session_answers WHERE session = +?");
+  const closeSession = database.prepare("DELETE FROM sessions WHERE session = +?");
   const writeHold = holdsWriter(database);
   const writePurchase = purchasesWriter(database);
   const writePart = partsWriter(database);
-  const forgetPart = database.prepare("DELETE FROM staged_parts WHERE position = ?");
+  const forgetPart = database.prepare("DELETE FROM staged_parts WHERE position = +?");
   const replaceWebhooks = webhooksReplacer(database);
   const erase = eraser(database);
-  const forgetHold = database.prepare("DELETE FROM holds WHERE position = ?");
+  const forgetHold = database.prepare("DELETE FROM holds WHERE position = +?");
   return database.transaction((group: SealedGroup) => {
     for (let orders = new ByteReader(group.orders); orders.remaining > 0; )
       tables.orders.add(readOrder(orders));
@@ -54,8 +56,7 @@ export function groupWriter(
     for (const part of group.stagedParts) writePart(part);
     for (const position of group.forgottenParts) forgetPart.run(position);
     if (group.webhooks !== undefined) replaceWebhooks(group.webhooks);
-    const { forgotten } = group;
-    for (let i = 0; i < forgotten.length; i += 2) forget.run(forgotten[i], forgotten[i + 1]);
+    for (const { session, first, last } of group.forgotten) forget.run(session, first, last);
     for (const session of group.closedSessions) {
       forgetAll.run(session);
       closeSession.run(session);
@@ -67,7 +68,8 @@ export function groupWriter(
     }
     tables.answers.end();
     sessionAnswers.end();
-    for (const item of group.items) writeItem(item);
+    for (const item of group.items) items.add(item);
+    items.end();
     writeState(group.state);
   }).immediate;
 }
@@ -170,7 +172,7 @@ export function holdsWriter(database: Database.Database): (row: HoldRow) => void
 
 export function purchasesWriter(database: Database.Database): (row: PurchaseRow) => void {
   const upsert = database.prepare("INSERT OR REPLACE INTO purchases VALUES (?, ?, ?)");
-  const remove = database.prepare("DELETE FROM purchases WHERE item = ? AND customer = ?");
+  const remove = database.prepare("DELETE FROM purchases WHERE item = +? AND customer = +?");
   return ({ item, customer, units }) => {
     if (units > 0) upsert.run(item, customer, units);
     else remove.run(item, customer);
@@ -196,22 +198,56 @@ export function webhooksReplacer(database: Database.Database): (rows: readonly W
   };
 }
 
-export function itemsWriter(database: Database.Database): (item: ItemRow) => void {
-  const upsert = database.prepare("INSERT OR REPLACE INTO items VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)");
-  const upsertSku = database.prepare("INSERT OR REPLACE INTO skus VALUES (?, ?)");
-  const upsertHeld = database.prepare("INSERT OR REPLACE INTO held VALUES (?, ?)");
-  const removeHeld = database.prepare("DELETE FROM held WHERE item = ?");
-  const upsertTerms = database.prepare("INSERT OR REPLACE INTO item_terms VALUES (?, ?)");
-  const removeTerms = database.prepare("DELETE FROM item_terms WHERE item = ?");
-  return (item) => {
-    const { id, name, title = null, topic = null, sku, priceMinor, quantity, held, volume } = item;
-    const { supplied, changed, terms } = item;
-    if (sku !== undefined) upsertSku.run(sku, id);
-    if (held !== undefined) upsertHeld.run(id, held);
-    else removeHeld.run(id);
-    if (terms !== undefined) upsertTerms.run(id, JSON.stringify(terms));
-    else removeTerms.run(id);
-    upsert.run(id, name, title, topic, priceMinor, quantity, volume, supplied, changed);
+/** An item may be added only once before `end`. */
+export function itemsWriter(database: Database.Database): RowWriter<ItemRow> {
+  const items = bulkInsert(database, "items", Array(9).fill("?"), "REPLACE");
+  const skus = bulkInsert(database, "skus", ["?", "?"], "REPLACE");
+  const held = itemValueWriter(database, "held");
+  const terms = itemValueWriter(database, "item_terms");
+  return {
+    add(item) {
+      const {
+        id,
+        name,
+        title = null,
+        topic = null,
+        sku,
+        priceMinor,
+        quantity,
+        volume,
+        supplied,
+        changed,
+      } = item;
+      items.add([id, name, title, topic, priceMinor, quantity, volume, supplied, changed]);
+      if (sku !== undefined) skus.add([sku, id]);
+      held.add([id, item.held]);
+      terms.add([id, item.terms && JSON.stringify(item.terms)]);
+    },
+    end() {
+      for (const table of [items, skus, held, terms]) table.end();
+    },
+  };
+}
+
+/** For a table with a value that only some items have. `undefined` removes an item's row. */
+function itemValueWriter(
+  database: Database.Database,
+  table: "held" | "item_terms",
+): RowWriter<readonly [item: number, value: number | string | undefined]> {
+  const values = bulkInsert(database, table, ["?", "?"], "REPLACE");
+  const anyRow = database.prepare(`SELECT 1 FROM ${table} LIMIT 1`);
+  const remove = database.prepare(`DELETE FROM ${table} WHERE item IN (SELECT value FROM json_each(?))`);
+  const without: number[] = [];
+  return {
+    add([item, value]) {
+      if (value === undefined) without.push(item);
+      else values.add([item, value]);
+    },
+    end() {
+      if (without.length > 0 && anyRow.get() !== undefined) remove.run(JSON.stringify(without));
+      without.length = 0;
+      values.end();
+    },
   };
 }
 

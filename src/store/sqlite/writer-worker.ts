@@ -12,6 +12,7 @@ import { OperatingFailure } from "../../base/failure.ts";
 import { type LogIndex, logIndex } from "../../base/units.ts";
 import { erasuresIn } from "../../market/erased-rows.ts";
 import type { ThreadData } from "../../threads/start-thread.ts";
+import { lowerThreadPriority } from "../../threads/thread-priority.ts";
 import type { CopyProgress } from "../port.ts";
 import type { AppendOnlyTable } from "../row-ranges.ts";
 import { type DatabaseOptions, openForWriting } from "./database.ts";
@@ -58,6 +59,8 @@ const calls = {
   open(): { readonly index: LogIndex; readonly items: number; readonly copying: boolean } {
     database ??= openForWriting(options);
     prepare(database);
+    // From here on no order waits for this thread, unless the write buffer is full.
+    lowerThreadPriority();
     const state = readState(database);
     const index = logIndex(state?.log_index ?? 0);
     return { index, items: (state?.next_item ?? 1) - 1, copying: readCopyMark(database) !== undefined };
