@@ -6,7 +6,15 @@ import { requestLimits } from "../market/request-limits.ts";
 import { leaseTimes } from "../raft/lease-times.ts";
 import { wireLimits } from "../wire/frame-limits.ts";
 import { orderTimes } from "../wire/request-deadlines.ts";
-import { cacheLimits, httpLimits, listLimits, outboxLimits, queryLimits, sessionLimits } from "./limits.ts";
+import {
+  batchLimits,
+  cacheLimits,
+  httpLimits,
+  listLimits,
+  outboxLimits,
+  queryLimits,
+  sessionLimits,
+} from "./limits.ts";
 
 const { slowAfterMs, leasedOrderMs, currentOrderMs, staleSwitches, catalogSwitches } = queryLimits;
 const { bodyBytes, ordersPerBatch, nameCodePoints } = requestLimits;
@@ -29,6 +37,8 @@ const relations: Readonly<Record<string, boolean>> = {
   "a valid grant is for a request that is remembered":
     cacheLimits.requestsRemembered * leaseTimes.renewEveryMs >= leaseTimes.leaseMs,
   "several clients may send the largest body at once": httpLimits.partialBodyBytes >= 8 * bodyBytes,
+  "a batch that waited is answered before its connection is closed as silent":
+    batchLimits.queuedMsMax + 2 * deadlineMs < httpLimits.connectionTimeoutMs,
   "an acknowledgement can be decoded": sessionLimits.open <= openSequencesMax,
   "an order's deadline comes before the connection's": deadlineMs < httpLimits.requestTimeoutMs,
 };

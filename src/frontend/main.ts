@@ -242,6 +242,7 @@ export async function startFrontend(config: FrontendConfig, host: ProcessHost): 
       leased.stop();
       changes.stop();
       deliveries.stop();
+      batchWindow.hurry();
       http.drain();
       const stopMs = now() + clockTimes.stopMs;
       const idle = (): boolean =>

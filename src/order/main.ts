@@ -33,9 +33,9 @@ const divergenceCheckMs = 5_000;
 
 /**
  * SQLite checkpoints its write-ahead log after this many pages (of `bytes` each): as many as fit into a segment of
- * the replicated log, within these bounds.
+ * the replicated log, within these bounds. A checkpoint of 16 MiB delayed the log's writes to the same disk by up to 90 ms.
  */
-const checkpointPages = { least: 32, most: 4_096, bytes: 4_096 } as const;
+const checkpointPages = { least: 32, most: 512, bytes: 4_096 } as const;
 
 /** Resolves once the replica listens and takes part in its group. */
 export async function startOrder(config: OrderConfig, host: ProcessHost): Promise<RunningProcess> {

@@ -22,6 +22,11 @@ import type { ProcessPlan } from "./supervised-process.ts";
  * constant (231 instead of 360 MiB after two million orders) at the same throughput.
  */
 const youngGeneration = "--max-semi-space-size=8";
+/**
+ * By default each process has four threads that compile and collect garbage, and stops until all of them have finished a
+ * collection. With six processes on a busy machine, one of these threads is often waiting for a processor.
+ */
+const fewHelpers = ["--v8-pool-size=1", "--no-parallel-scavenge"];
 /** Node warns that its function for stripping types is experimental; see threads/start-thread.ts. */
 const quiet = "--disable-warning=ExperimentalWarning";
 const entry = fileURLToPath(new URL("bin/bazaar.mjs", programFolder));
@@ -135,7 +140,7 @@ function planOf(
   service: ServiceAddress,
 ): ProcessPlan {
   const { name } = service;
-  const program = [process.execPath, youngGeneration, quiet, entry];
+  const program = [process.execPath, youngGeneration, ...fewHelpers, quiet, entry];
   const kind = ["process", "--role", role, "--log", engine];
   const identity = ["--name", name, "--data", directory, "--run", run];
   const log = new ProcessLog(join(directory, "logs", `${name}.log`), name);

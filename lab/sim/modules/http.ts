@@ -40,7 +40,7 @@ class IncomingMessage extends EventEmitter {
   readonly rawHeaders: string[] = ["host", "simulated"];
   readonly httpVersion = "1.1";
   /** Each connection carries one request, so no earlier reply can be pending. */
-  readonly socket = { writableEnded: false, once: (): void => {} };
+  readonly socket = Object.assign(new EventEmitter(), { writableEnded: false });
 
   constructor({ method, url, headers = {} }: Request) {
     super();
@@ -57,6 +57,7 @@ class ServerResponse extends EventEmitter {
   headersSent = false;
   readonly #exchange: HttpExchange;
   #status = 0;
+  readonly #body: Buffer[] = [];
   readonly #headers = new Map<string, string>();
 
   constructor(exchange: HttpExchange) {
@@ -77,8 +78,14 @@ class ServerResponse extends EventEmitter {
     return this;
   }
 
+  write(part: string | Uint8Array): boolean {
+    this.#body.push(Buffer.from(part));
+    return true;
+  }
+
   end(body = "", encoding: BufferEncoding = "utf8"): this {
-    const text = encoding === "latin1" ? Buffer.from(body, "latin1").toString() : body;
+    const hasText = this.#body.length === 0 && encoding === "utf8";
+    const text = hasText ? body : Buffer.concat([...this.#body, Buffer.from(body, encoding)]).toString();
     this.#exchange.reply(this.#status, this.#headers, text);
     this.emit("close");
     return this;

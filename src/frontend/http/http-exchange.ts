@@ -133,30 +133,33 @@ export function respond(
 
 /**
  * The same for a body that may be too long to send at once: the next part is written when the client has read
- * the last one. Resolves when everything is written or the client has gone.
+ * the last one, and after `pause`. Resolves when everything is written or the client has gone.
  */
 export async function respondInParts(
   exchange: HttpExchange,
   status: number,
-  parts: readonly string[],
+  parts: readonly Uint8Array[],
   headers: string[],
+  pause: () => Promise<void> = setImmediate,
 ): Promise<void> {
   const { request, response, translator, startedMs, metrics } = exchange;
   const [only = ""] = parts;
   if (translator !== undefined || parts.length <= 1) {
-    respond(exchange, status, translator === undefined ? only : parts.join(""), headers);
+    respond(exchange, status, translator === undefined ? only : Buffer.concat(parts), headers);
     return;
   }
   countDuration(metrics, exchange.route, exchange.now() - startedMs);
   let length = 1;
-  for (const part of parts) length += Buffer.byteLength(part);
+  for (const part of parts) length += part.length;
   headers.push("cache-control", cacheControl, "content-type", jsonType, "content-length", String(length));
   response.writeHead(status, headers);
+  sendHead(response);
   // This answers a change, so it is never refused.
   admitReply(exchange, length);
   for (const part of parts) {
     if (isDisconnected(exchange)) return;
-    await (response.write(part) ? setImmediate() : whenDrained(response, request.socket));
+    if (!response.write(part)) await whenDrained(response, request.socket);
+    await pause();
   }
   if (!isDisconnected(exchange)) response.end("\n");
 }
@@ -176,6 +179,14 @@ export function whenDrained(response: ServerResponse, socket: Socket): Promise<v
   });
 }
 
+/**
+ * Sends the head as text, before a body in bytes. While the reply waits for its turn, Node would put the head of such a
+ * body before the `100 Continue` of the same request, which would then be read as part of the body.
+ */
+function sendHead(response: ServerResponse): void {
+  response.write("");
+}
+
 function send(
   response: ServerResponse,
   status: number,
@@ -191,9 +202,7 @@ function send(
   headers.push("cache-control", cacheControl, "content-type", type, "content-length", String(length));
   response.writeHead(status, headers);
   if (typeof body !== "string") {
-    // Sends the head as text. While the reply waits for its turn, Node would put the head of a body in bytes
-    // before the `100 Continue` of the same request, which would then be read as part of the body.
-    response.write("");
+    sendHead(response);
     response.write(body);
     response.end(end);
     return;

@@ -87,7 +87,7 @@ test("a client that sends many requests over one connection, and reads nothing, 
 
 test("a reply in parts counts until its client has read it or is gone, even while it waits for its turn", async (t) => {
   let ended = 0;
-  const parts = ["x".repeat(replyBytes / 2), "x".repeat(replyBytes / 2)];
+  const parts = [Buffer.alloc(replyBytes / 2), Buffer.alloc(replyBytes / 2)];
   const { port, replies } = await serve(t, (exchange) => {
     void respondInParts(exchange, 200, parts, []).then(() => ended++);
   });

@@ -7,6 +7,7 @@ import { createMetrics } from "../metrics.ts";
 import { tooManyLists } from "../problem.ts";
 import { ChangeMonitor } from "../writes/change-monitor.ts";
 import { ConcurrencyLimiter } from "./concurrency-limiter.ts";
+import { orderListPace, searchPace } from "./list-pace.ts";
 
 class Exchange extends HttpExchange {
   /** Of the reply, which is discarded. */
@@ -86,11 +87,40 @@ test("many requests that have waited too long are refused in several ticks, and 
   assert.equal(refused(), count);
 });
 
-test("while single changes are slow, requests run one at a time, with a rest after each", () => {
-  const clock = { nowMs: 0 };
+function slowChanges(): ChangeMonitor {
   const changes = new ChangeMonitor();
+  changes.answered(0, 1);
   changes.answered(0, contentionLimits.slowMs);
-  const turns = new ConcurrencyLimiter(listLimits, changes);
+  return changes;
+}
+
+test("a request that is about to expire is refused, and one with more time runs", () => {
+  const turns = new ConcurrencyLimiter({ concurrent: 1, waiting: 2 });
+  const exchanges = [0, 0, 1_000].map((startedMs) => new Exchange(startedMs));
+  const ran: number[] = [];
+  for (const [number, each] of exchanges.entries()) turns.run(each, () => ran.push(number));
+  turns.tick(2_990);
+  respondProblem(exchanges[0] as Exchange, tooManyLists);
+  assert.deepEqual([ran, exchanges[1]?.statuses], [[0, 2], [503]]);
+});
+
+test("while single changes are slow, searches start at intervals, in the order in which they came", () => {
+  const clock = { nowMs: 0 };
+  const turns = new ConcurrencyLimiter(listLimits, searchPace(slowChanges()));
+  const ran: string[] = [];
+  const search = (name: string) => turns.run(new Exchange(0, () => clock.nowMs), () => ran.push(name));
+  search("a");
+  search("b");
+  assert.deepEqual(ran, ["a"]);
+  clock.nowMs = contentionLimits.searchEveryMs;
+  search("c");
+  turns.tick(clock.nowMs);
+  assert.deepEqual(ran, ["a", "b"]);
+});
+
+test("while single changes are slow, lists of orders run one at a time, with a rest after each", () => {
+  const clock = { nowMs: 0 };
+  const turns = new ConcurrencyLimiter(listLimits, orderListPace(slowChanges()));
   const exchanges = Array.from({ length: 5 }, () => new Exchange(0, () => clock.nowMs));
   const ran: number[] = [];
   for (const [number, each] of exchanges.entries()) turns.run(each, () => ran.push(number));

@@ -1,12 +1,10 @@
 /**
  * Limits how many expensive requests run at once. Others wait until their deadline, and beyond a limit they
- * are refused at once. So there is always time for short requests. Requests that take much of the market's time
- * also run one at a time, with a rest after each, while single changes are slow.
+ * are refused at once. So there is always time for short requests.
  */
 import { type HttpExchange, readDeadlineMs, respondProblem } from "../http/http-exchange.ts";
-import { contentionLimits } from "../limits.ts";
 import { tooManyLists } from "../problem.ts";
-import type { ChangeMonitor } from "../writes/change-monitor.ts";
+import type { ListPace } from "./list-pace.ts";
 
 interface Limits {
   readonly concurrent: number;
@@ -14,27 +12,31 @@ interface Limits {
 }
 
 /** Hundreds of refusals at once would delay orders by tens of milliseconds. */
-const refusalsPerTick = 20;
+const refusalsPerTick = 10;
+
+/**
+ * A request with less time than this is refused instead of started. Under overload the oldest request is always about to
+ * expire: without this margin, all work would go to replies that come too late.
+ */
+const timeLeftMinMs = 250;
 
 interface Waiter {
   readonly exchange: HttpExchange;
   readonly handle: () => void;
+  readonly deadlineMs: number;
 }
-
-const isLate = ({ exchange }: Waiter, nowMs: number): boolean => readDeadlineMs(exchange) <= nowMs;
 
 export class ConcurrencyLimiter {
   readonly #limits: Limits;
-  readonly #changes: Pick<ChangeMonitor, "isSlow"> | undefined;
-  #running = 0;
+  readonly #pace: ListPace;
+  readonly #activity = { running: 0, lastStartedMs: Number.NEGATIVE_INFINITY, lastEndedMs: 0, lastTookMs: 0 };
   #starting = false;
-  #restsUntilMs = 0;
-  #waiting: Waiter[] = [];
+  /** Ascending by deadline. */
+  readonly #waiting: Waiter[] = [];
 
-  /** `changes`: the single changes for which the requests make way. */
-  constructor(limits: Limits, changes?: Pick<ChangeMonitor, "isSlow">) {
+  constructor(limits: Limits, pace: ListPace = () => true) {
     this.#limits = limits;
-    this.#changes = changes;
+    this.#pace = pace;
   }
 
   /**
@@ -42,24 +44,37 @@ export class ConcurrencyLimiter {
    * refusal instead.
    */
   run(exchange: HttpExchange, handle: () => void): void {
-    if (this.#hasRoom(exchange.now())) this.#start({ exchange, handle });
-    else if (this.#waiting.length < this.#limits.waiting) this.#waiting.push({ exchange, handle });
+    const waiter = { exchange, handle, deadlineMs: readDeadlineMs(exchange) };
+    if (this.#waiting.length === 0 && this.#hasRoom(exchange.now())) this.#start(waiter);
+    else if (this.#waiting.length < this.#limits.waiting) this.#enqueue(waiter);
     else respondProblem(exchange, tooManyLists);
   }
 
+  #enqueue(waiter: Waiter): void {
+    const place = this.#waiting.findLastIndex(({ deadlineMs }) => deadlineMs <= waiter.deadlineMs) + 1;
+    this.#waiting.splice(place, 0, waiter);
+  }
+
+  /** How many of the waiting requests have too little time left. */
+  #late(nowMs: number): number {
+    const firstInTime = this.#waiting.findIndex(({ deadlineMs }) => deadlineMs > nowMs + timeLeftMinMs);
+    return firstInTime === -1 ? this.#waiting.length : firstInTime;
+  }
+
   #hasRoom(nowMs: number): boolean {
-    if (this.#changes?.isSlow(nowMs) !== true) return this.#running < this.#limits.concurrent;
-    return this.#running === 0 && nowMs >= this.#restsUntilMs;
+    return this.#activity.running < this.#limits.concurrent && this.#pace(nowMs, this.#activity);
   }
 
   #start({ exchange, handle }: Waiter): void {
     const startedMs = exchange.now();
-    this.#running++;
+    const activity = this.#activity;
+    activity.running++;
+    activity.lastStartedMs = startedMs;
     exchange.onAnswered = () => {
       const nowMs = exchange.now();
-      this.#running--;
-      const { listRest, listRestMsMax } = contentionLimits;
-      this.#restsUntilMs = nowMs + Math.min(listRestMsMax, listRest * (nowMs - startedMs));
+      activity.running--;
+      activity.lastEndedMs = nowMs;
+      activity.lastTookMs = nowMs - startedMs;
       this.#next(nowMs);
     };
     handle();
@@ -71,8 +86,7 @@ export class ConcurrencyLimiter {
     if (this.#starting) return;
     this.#starting = true;
     while (this.#hasRoom(nowMs)) {
-      const place = this.#waiting.findIndex((each) => !isLate(each, nowMs));
-      const [waiter] = place === -1 ? [] : this.#waiting.splice(place, 1);
+      const [waiter] = this.#waiting.splice(this.#late(nowMs), 1);
       if (waiter === undefined) break;
       if (!waiter.exchange.response.destroyed) this.#start(waiter);
     }
@@ -82,8 +96,7 @@ export class ConcurrencyLimiter {
   /** To be called every few milliseconds. Refuses requests that have waited too long. */
   tick(nowMs: number): void {
     if (this.#waiting.length === 0) return;
-    const late = this.#waiting.filter((waiter) => isLate(waiter, nowMs)).slice(0, refusalsPerTick);
-    if (late.length > 0) this.#waiting = this.#waiting.filter((waiter) => !late.includes(waiter));
+    const late = this.#waiting.splice(0, Math.min(refusalsPerTick, this.#late(nowMs)));
     for (const { exchange } of late) respondProblem(exchange, tooManyLists);
     this.#next(nowMs);
   }

@@ -49,6 +49,7 @@ import {
 import { listLimits } from "../limits.ts";
 import { itemNotFound, malformed, type Problem, skuSupportProblem, termsSupportProblem } from "../problem.ts";
 import { ConcurrencyLimiter } from "./concurrency-limiter.ts";
+import { searchPace } from "./list-pace.ts";
 import { rankCursor, readRankingQuery } from "./ranked-items.ts";
 import type { OnAnswer, ReadResult, Recipient } from "./read-dispatcher.ts";
 import { ageHeader, failRead, freshnessAt, type ReadServices, whenReached } from "./read-services.ts";
@@ -80,10 +81,11 @@ export class ItemReads implements LeasedReadsHost<ItemRead> {
   readonly sessionEnded: (session: number) => void;
   readonly #services: ReadServices;
   /** For searches and other lists that are not cached. */
-  readonly #limiter = new ConcurrencyLimiter(listLimits);
+  readonly #limiter: ConcurrencyLimiter;
 
   constructor(services: ReadServices, { entries, resource, sessionEnded }: CacheOptions) {
     this.#services = services;
+    this.#limiter = new ConcurrencyLimiter(listLimits, searchPace(services.changeMonitor));
     this.sessionEnded = sessionEnded;
     this.leased = new LeasedReads({ entries, urlsOf: cachedUrls(resource) }, this);
   }

@@ -28,6 +28,7 @@ import { listLimits } from "../limits.ts";
 import { describeValue, malformed, orderLost, type Problem, termsSupportProblem } from "../problem.ts";
 import { ConcurrencyLimiter } from "./concurrency-limiter.ts";
 import type { ListQuery } from "./list-dispatcher.ts";
+import { orderListPace } from "./list-pace.ts";
 import { orderHeaders } from "./order-reads.ts";
 import type { PageRenderer } from "./page-renderer.ts";
 import type { ReadResult } from "./read-dispatcher.ts";
@@ -63,7 +64,7 @@ export class OrderLists {
     this.#services = services;
     this.#lease = lease;
     this.#pages = pages;
-    this.#limiter = new ConcurrencyLimiter(listLimits, services.changeMonitor);
+    this.#limiter = new ConcurrencyLimiter(listLimits, orderListPace(services.changeMonitor));
   }
 
   /** To be called every few milliseconds. */

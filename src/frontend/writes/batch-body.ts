@@ -8,7 +8,6 @@
  * is parsed as a whole, which reports the error.
  */
 import { isUtf8 } from "node:buffer";
-import { setImmediate } from "node:timers/promises";
 import { EncodedOrders } from "../../market/encoded-orders.ts";
 import { requestLimits } from "../../market/request-limits.ts";
 import { EventLoopTurn } from "../../market/work.ts";
@@ -23,19 +22,23 @@ export interface Batch extends OrderTraits {
   readonly orders: EncodedOrders;
 }
 
-const partBytesMin = 64 * 1024;
+/** Awaited after each millisecond or two of work. */
+type Pause = () => Promise<void>;
+
+const partBytesMin = 32 * 1024;
 
 /** `partBytes`: the least that is parsed in one go, if there is more. */
 export async function readBatchBody(
   bytes: Buffer,
+  pause: Pause,
   partBytes: number = partBytesMin,
 ): Promise<Batch | Problem> {
-  const inParts = bytes.length > partBytes ? await readParts(bytes, partBytes) : undefined;
+  const inParts = bytes.length > partBytes ? await readParts(bytes, pause, partBytes) : undefined;
   if (inParts !== undefined) return inParts;
   const parsed = parseJson(bytes);
   const listed = "status" in parsed ? parsed : readBatchRequest(parsed.body);
   if ("status" in listed) return listed;
-  const batch = new BatchBuilder();
+  const batch = new BatchBuilder(pause);
   return (await batch.add(listed)) ?? batch;
 }
 
@@ -44,6 +47,11 @@ class BatchBuilder implements Batch {
   namesSku = false;
   sells = false;
   readonly #turn = new EventLoopTurn();
+  readonly #pause: Pause;
+
+  constructor(pause: Pause) {
+    this.#pause = pause;
+  }
 
   /** Returns the problem of the first malformed order. */
   async add(members: readonly unknown[]): Promise<Problem | undefined> {
@@ -53,7 +61,7 @@ class BatchBuilder implements Batch {
       const { namesSku, sells } = orderTraits(order);
       this.namesSku ||= namesSku;
       this.sells ||= sells;
-      if (this.#turn.shouldYieldAfter(this.orders.add(order))) await setImmediate();
+      if (this.#turn.shouldYieldAfter(this.orders.add(order))) await this.#pause();
     }
     return undefined;
   }
@@ -65,12 +73,16 @@ const listEnd = /\][ \t\r\n]*\}[ \t\r\n]*$/;
 const edgeBytes = 256;
 
 /** `undefined`: the body must be parsed as a whole. */
-async function readParts(bytes: Buffer, partBytes: number): Promise<Batch | Problem | undefined> {
+async function readParts(
+  bytes: Buffer,
+  pause: Pause,
+  partBytes: number,
+): Promise<Batch | Problem | undefined> {
   const [begin] = listStart.exec(bytes.toString("latin1", 0, edgeBytes)) ?? [];
   const [end] = listEnd.exec(bytes.toString("latin1", Math.max(0, bytes.length - edgeBytes))) ?? [];
   if (begin === undefined || end === undefined || !isUtf8(bytes)) return undefined;
   const nesting = new JsonNesting(httpLimits.nesting);
-  const batch = new BatchBuilder();
+  const batch = new BatchBuilder(pause);
   let from = begin.length;
   let isLast = false;
   for (let looked = partBytes; !isLast; looked += partBytes) {

@@ -4,12 +4,16 @@ import { requestLimits } from "../../market/request-limits.ts";
 import { orderWork } from "../../market/work.ts";
 import { orderTimes } from "../../wire/request-deadlines.ts";
 import { batchLimits } from "../limits.ts";
-import { affordableRest, type UnfinishedBatch, unparsedBatch } from "./batch-pace.ts";
+import { affordableRest, batchDeadlineMs, type UnfinishedBatch, unparsedBatch } from "./batch-pace.ts";
 
 const { restMax, patienceMs, reserveMs } = batchLimits;
 const withinMs = orderTimes.deadlineMs - reserveMs;
 /** One unit of work takes a millisecond. */
-const batch = (work: number, startedMs = 0): UnfinishedBatch => ({ work, startedMs });
+const batch = (work: number, startedMs = 0): UnfinishedBatch => ({
+  work,
+  startedMs,
+  deadlineMs: startedMs + orderTimes.deadlineMs,
+});
 
 const cases: readonly [string, number, readonly UnfinishedBatch[], number][] = [
   ["nothing is left to do", 1_000, [], restMax],
@@ -19,7 +23,7 @@ const cases: readonly [string, number, readonly UnfinishedBatch[], number][] = [
   ["a batch that has just enough time", withinMs / 2, [batch(withinMs / 2)], 0],
   ["a batch that will be late", withinMs, [batch(withinMs)], 0],
   ["a batch that others wait for", 0, [batch(withinMs / 4), batch(withinMs / 4)], 1],
-  ["a batch that newer ones wait for", 3_000, [batch(2_000), batch(2_000, 5_000)], 1],
+  ["a batch that newer ones wait for", withinMs - 4_000, [batch(2_000), batch(2_000, 5_000)], 1],
 ];
 
 for (const [name, nowMs, batches, rest] of cases)
@@ -39,4 +43,11 @@ test("the work of a batch that is not parsed yet is not underestimated", () => {
     const { work } = unparsedBatch({ bytes: JSON.stringify(body).length, startedMs: 0 });
     assert.ok(work >= actual && work < 1.3 * actual, `${work} for ${actual}`);
   }
+});
+
+test("waiting behind other large bodies postpones a batch's deadline, by 17 seconds at most", () => {
+  assert.deepEqual(
+    [1_000, 6_000, 50_000].map((turnMs) => batchDeadlineMs(1_000, turnMs)),
+    [11_000, 16_000, 28_000],
+  );
 });

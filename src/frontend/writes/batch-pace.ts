@@ -12,6 +12,13 @@ import { batchLimits } from "../limits.ts";
 export interface UnfinishedBatch {
   readonly work: number;
   readonly startedMs: number;
+  /** When all of its orders must have been submitted. */
+  readonly deadlineMs: number;
+}
+
+/** The deadline of a batch whose request came at `startedMs`, and whose body is read from `turnMs` on. */
+export function batchDeadlineMs(startedMs: number, turnMs: number): number {
+  return Math.min(turnMs, startedMs + batchLimits.queuedMsMax) + orderTimes.deadlineMs;
 }
 
 /** The shortest order, or line of an order, in a body: `{"id":1,"quantity":1}` and a comma. */
@@ -21,7 +28,11 @@ const lineBytes = 22;
 export function unparsedBatch(body: { readonly bytes: number; readonly startedMs: number }): UnfinishedBatch {
   const lines = body.bytes / lineBytes;
   const orders = Math.min(lines, requestLimits.ordersPerBatch);
-  return { work: orders * orderWork({ lines: [] }) + lines, startedMs: body.startedMs };
+  return {
+    work: orders * orderWork({ lines: [] }) + lines,
+    startedMs: body.startedMs,
+    deadlineMs: batchDeadlineMs(body.startedMs, Number.POSITIVE_INFINITY),
+  };
 }
 
 /**
@@ -33,17 +44,20 @@ export function affordableRest(
   msPerWork: number,
   batches: readonly UnfinishedBatch[],
 ): number {
-  const restWithin = (limitMs: number): number => {
+  const restUntil = (endMsOf: (batch: UnfinishedBatch) => number): number => {
     let rest: number = batchLimits.restMax;
     let neededMs = 0;
-    for (const { work, startedMs } of batches) {
-      neededMs += work * msPerWork;
-      if (neededMs > 0) rest = Math.min(rest, (startedMs + limitMs - nowMs) / neededMs - 1);
+    for (const batch of batches) {
+      neededMs += batch.work * msPerWork;
+      if (neededMs > 0) rest = Math.min(rest, (endMsOf(batch) - nowMs) / neededMs - 1);
     }
     return rest;
   };
-  const soon = restWithin(batchLimits.patienceMs);
+  const soon = restUntil(({ startedMs }) => startedMs + batchLimits.patienceMs);
   return soon >= batchLimits.patientRestMin
     ? soon
-    : Math.max(0, restWithin(orderTimes.deadlineMs - batchLimits.reserveMs));
+    : Math.max(
+        0,
+        restUntil(({ deadlineMs }) => deadlineMs - batchLimits.reserveMs),
+      );
 }

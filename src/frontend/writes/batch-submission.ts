@@ -6,29 +6,21 @@
  */
 import { setImmediate } from "node:timers/promises";
 import type { EncodedOrders } from "../../market/encoded-orders.ts";
-import { orderTimes } from "../../wire/request-deadlines.ts";
-import { batchLimits } from "../limits.ts";
-import { notSubmitted } from "../problem.ts";
+import { notSubmitted, renderProblem } from "../problem.ts";
+import { BatchReply } from "./batch-reply.ts";
 import type { AdmittedBatch } from "./batch-window.ts";
 import type { ChangeContext } from "./change-context.ts";
 import { type ChangeResult, type ChangeStatus, determineResult } from "./change-result.ts";
 import type { RequestIdentity } from "./request-identity.ts";
 import { renderResult } from "./submit-change.ts";
 
-/**
- * The result of one order: its JSON, or a problem, which is rendered once it is known whether all orders have
- * the same.
- */
-export type Slot =
-  | (ChangeStatus & { readonly kind: "text"; readonly text: string })
-  | Extract<ChangeResult, { kind: "problem" }>;
-
 export class BatchSubmission {
   readonly #context: ChangeContext;
   readonly #identity: RequestIdentity;
   readonly #orders: EncodedOrders;
   readonly #batch: AdmittedBatch;
-  readonly #slots: Slot[];
+  readonly statuses: ChangeStatus[];
+  readonly reply: BatchReply;
   #remaining: number;
   readonly #completed = Promise.withResolvers<void>();
   #submittedMs: number | undefined;
@@ -45,18 +37,19 @@ export class BatchSubmission {
     this.#identity = identity;
     this.#orders = orders;
     this.#batch = batch;
-    this.#slots = new Array(orders.count);
+    this.statuses = new Array(orders.count);
+    this.reply = new BatchReply(orders.count);
     this.#remaining = orders.count;
   }
 
-  /** Resolves when every order has a result. `startedMs`: when the request came. */
-  async run(startedMs: number): Promise<readonly Slot[]> {
+  /** Resolves when `statuses` and `reply` are complete. */
+  async run(): Promise<void> {
     const { batchWindow } = this.#context;
     const { count } = this.#orders;
     for (let from = 0; from < count; ) {
       const { to, work } = this.#partFrom(from);
       await batchWindow.reserve(work);
-      if (this.#isTooLate(startedMs)) {
+      if (this.#isTooLate()) {
         batchWindow.release(this.#batch, work);
         this.#failFrom(from);
         break;
@@ -66,34 +59,31 @@ export class BatchSubmission {
       if (from < count) await setImmediate();
     }
     await this.#completed.promise;
-    return this.#slots;
   }
 
   #partFrom(from: number): { readonly to: number; readonly work: number } {
     const orders = this.#orders;
     let to = from;
     let work = 0;
-    while (to < orders.count && work < batchLimits.partWork) work += orders.workOf(to++);
+    const { partWork } = this.#context.batchWindow;
+    while (to < orders.count && work < partWork) work += orders.workOf(to++);
     return { to, work };
   }
 
   /**
    * Whether orders that are not submitted yet would come too late: a batch may have waited long for its turn.
    */
-  #isTooLate(startedMs: number): boolean {
+  #isTooLate(): boolean {
     const nowMs = this.#context.now();
-    return (
-      nowMs - startedMs >= orderTimes.deadlineMs ||
-      this.#context.replicas.admission(nowMs, 0) === "leaderless"
-    );
+    return nowMs >= this.#batch.deadlineMs || this.#context.replicas.admission(nowMs, 0) === "leaderless";
   }
 
   /** Fails the orders from this index on. They were never sent, so they were certainly not executed. */
   #failFrom(from: number): void {
     const problem = this.#identity.keySent ? notSubmitted.withKey : notSubmitted.withoutKey;
-    for (let place = from; place < this.#orders.count; place++) {
-      this.#complete(place, { kind: "problem", problem, replayed: false });
-    }
+    const json = renderProblem(problem);
+    for (let place = from; place < this.#orders.count; place++)
+      this.#record(place, { problem, replayed: false }, json);
   }
 
   #submit(from: number, to: number): void {
@@ -113,19 +103,19 @@ export class BatchSubmission {
   }
 
   #complete(place: number, result: ChangeResult): void {
-    this.#slots[place] = result.kind === "problem" ? result : this.#rendered(result);
+    const { position, replayed } = result;
+    if (result.kind === "problem") return this.#record(place, result, renderProblem(result.problem));
+    // The order itself is not kept: with a hundred lines it is larger than its JSON.
+    const status = position === undefined ? { replayed } : { position, replayed };
+    this.#record(place, status, renderResult(this.#context, result));
+  }
+
+  #record(place: number, status: ChangeStatus, json: string): void {
+    this.statuses[place] = status;
+    this.reply.set(place, json);
     if (--this.#remaining > 0) return;
     const nowMs = this.#context.now();
     this.orderMs = nowMs - (this.#submittedMs ?? nowMs);
     this.#completed.resolve();
-  }
-
-  /** Keeps the JSON and not the order: for a hundred lines the text is smaller. */
-  #rendered(result: Exclude<ChangeResult, { kind: "problem" }>): Slot {
-    const text = renderResult(this.#context, result);
-    // A concatenated string is a tree of its pieces until it is read. This flattens it.
-    Buffer.byteLength(text);
-    const { position, replayed } = result;
-    return { kind: "text", text, replayed, ...(position !== undefined && { position }) };
   }
 }

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { orderTimes } from "../../wire/request-deadlines.ts";
 import { batchLimits, contentionLimits } from "../limits.ts";
-import type { UnfinishedBatch } from "./batch-pace.ts";
+import { type UnfinishedBatch, unparsedBatch } from "./batch-pace.ts";
 import { type AdmittedBatch, BatchWindow } from "./batch-window.ts";
 import { ChangeMonitor } from "./change-monitor.ts";
 
@@ -113,7 +113,7 @@ test("the rests end when single changes do", async () => {
 test("a batch that rests is submitted in time, even if other large batches wait for it", async () => {
   const work = 200_000;
   const parts = work / partWork;
-  const last = { work, startedMs: 0 };
+  const last = { work, startedMs: 0, deadlineMs: orderTimes.deadlineMs };
   for (const partMs of [5, 15, 25]) {
     const alone = createWindow();
     alone.changes.submitted(0);
@@ -126,4 +126,16 @@ test("a batch that rests is submitted in time, even if other large batches wait 
     const firstMs = (await submitParts(first, first.window.begin(work, 0), partMs)).at(-1) ?? 0;
     assert.ok(firstMs + 2 * parts * partMs < orderTimes.deadlineMs, "the others need no rest to be in time");
   }
+});
+
+test("waiting batches do not shorten the rests, unless a client has given up waiting", async () => {
+  const waiting = unparsedBatch({ bytes: 4_000_000, startedMs: 0 });
+  const endMs = async (others: readonly UnfinishedBatch[], hurries: boolean) => {
+    const world = createWindow(others);
+    world.changes.submitted(0);
+    if (hurries) world.window.hurry();
+    return (await submitParts(world, world.window.begin(waiting.work, 0), 15)).at(-1) ?? 0;
+  };
+  assert.equal(await endMs([waiting, waiting], false), await endMs([], false));
+  assert.ok((await endMs([waiting, waiting], true)) < orderTimes.deadlineMs / 3);
 });

@@ -5,14 +5,16 @@
  * there is room for one part at a time, with a rest after each (batch-pace.ts). All amounts are work
  * (market/work.ts).
  */
+import { setImmediate, setTimeout } from "node:timers/promises";
 import { batchLimits } from "../limits.ts";
-import { affordableRest, type UnfinishedBatch } from "./batch-pace.ts";
+import { affordableRest, batchDeadlineMs, type UnfinishedBatch } from "./batch-pace.ts";
 import type { ChangeMonitor } from "./change-monitor.ts";
 
 /** A batch that has begun and is not answered yet. */
 export interface AdmittedBatch {
   readonly work: number;
   readonly startedMs: number;
+  readonly deadlineMs: number;
   /** The work that has no result yet. */
   unfinishedWork: number;
 }
@@ -36,6 +38,7 @@ export class BatchWindow {
   /** The work submitted since the window was last empty, and when that was. */
   #burst = { work: 0, startedMs: 0 };
   #restsUntilMs = 0;
+  #hurriesUntilMs = 0;
 
   constructor(host: BatchWindowHost) {
     this.#host = host;
@@ -51,12 +54,34 @@ export class BatchWindow {
     return this.#admittedWork === 0;
   }
 
-  /** A batch begins, whose request came at `startedMs`. The caller has checked `full`. */
-  begin(work: number, startedMs: number): AdmittedBatch {
-    const batch = { work, startedMs, unfinishedWork: work };
+  /** The work of the next part of a batch. */
+  get partWork(): number {
+    return this.#takesSmallSteps ? batchLimits.contendedPartWork : batchLimits.partWork;
+  }
+
+  /** To be awaited between the steps of reading a batch's body, and of sending its reply. */
+  readonly pause = (): Promise<void> =>
+    this.#takesSmallSteps ? setTimeout(batchLimits.stepRestMs) : setImmediate();
+
+  get #takesSmallSteps(): boolean {
+    const nowMs = this.#host.now();
+    return nowMs >= this.#hurriesUntilMs && this.#host.changeMonitor.isActive(nowMs);
+  }
+
+  /** A batch begins, whose request came at `startedMs` and waited until `turnMs`. The caller has checked `full`. */
+  begin(work: number, startedMs: number, turnMs: number = startedMs): AdmittedBatch {
+    const batch = { work, startedMs, deadlineMs: batchDeadlineMs(startedMs, turnMs), unfinishedWork: work };
     this.#batches.add(batch);
     this.#admittedWork += work;
     return batch;
+  }
+
+  /**
+   * Somebody cannot wait: a client has abandoned its batch and may send it again, or this process stops. For a while,
+   * batches rest only as far as they still end within the deadline of an order, counted from their arrival.
+   */
+  hurry(): void {
+    this.#hurriesUntilMs = this.#host.now() + batchLimits.hurryMs;
   }
 
   end(batch: AdmittedBatch): void {
@@ -81,7 +106,7 @@ export class BatchWindow {
     this.#submittedWork -= work;
     if (this.#submittedWork === 0 && this.#host.changeMonitor.isActive(nowMs)) {
       const tookMs = nowMs - this.#burst.startedMs;
-      const rest = affordableRest(nowMs, tookMs / this.#burst.work, this.#unfinishedBatches());
+      const rest = affordableRest(nowMs, tookMs / this.#burst.work, this.#unfinishedBatches(nowMs));
       this.#restsUntilMs = nowMs + Math.min(batchLimits.restMsMax, tookMs * rest);
     }
     this.#admitWaiting(nowMs);
@@ -93,15 +118,22 @@ export class BatchWindow {
   }
 
   /** Batches in progress take turns, so they finish at about the same time. */
-  #unfinishedBatches(): readonly UnfinishedBatch[] {
+  #unfinishedBatches(nowMs: number): readonly UnfinishedBatch[] {
     let work = 0;
     let startedMs = Number.POSITIVE_INFINITY;
+    let deadlineMs = Number.POSITIVE_INFINITY;
     for (const batch of this.#batches) {
       if (batch.unfinishedWork === 0) continue;
       work += batch.unfinishedWork;
       startedMs = Math.min(startedMs, batch.startedMs);
+      deadlineMs = Math.min(deadlineMs, batch.deadlineMs);
     }
-    return [{ work, startedMs }, ...this.#host.waitingBatches()];
+    const batches = [{ work, startedMs, deadlineMs }, ...this.#host.waitingBatches()];
+    if (nowMs >= this.#hurriesUntilMs) return batches;
+    return batches.map((batch) => ({
+      ...batch,
+      deadlineMs: batchDeadlineMs(batch.startedMs, batch.startedMs),
+    }));
   }
 
   #hasRoom(nowMs: number): boolean {

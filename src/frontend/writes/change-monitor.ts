@@ -1,20 +1,31 @@
 /**
  * Observes single changes: orders, cancellations and changes of items that are not part of a batch. They come first.
- * Batches rest while there are any, and lists of
- * orders while any are slow.
+ * Batches rest while there are any, and lists and searches while any are slow.
  */
 import { contentionLimits } from "../limits.ts";
 
 export class ChangeMonitor {
   #submittedMs = Number.NEGATIVE_INFINITY;
   #slowMs = Number.NEGATIVE_INFINITY;
+  /** The shortest durations of a change in the current period and in the one before. */
+  #fastestMs = Number.POSITIVE_INFINITY;
+  #earlierFastestMs = Number.POSITIVE_INFINITY;
+  #periodEndMs = Number.NEGATIVE_INFINITY;
 
   submitted(nowMs: number): void {
     this.#submittedMs = nowMs;
   }
 
   answered(nowMs: number, tookMs: number): void {
-    if (tookMs >= contentionLimits.slowMs) this.#slowMs = nowMs;
+    const { slowMs, slowFactor, alwaysSlowMs, fastestRememberedMs } = contentionLimits;
+    if (nowMs >= this.#periodEndMs) {
+      this.#periodEndMs = nowMs + fastestRememberedMs;
+      this.#earlierFastestMs = this.#fastestMs;
+      this.#fastestMs = tookMs;
+    }
+    this.#fastestMs = Math.min(this.#fastestMs, tookMs);
+    const fastestMs = Math.min(this.#fastestMs, this.#earlierFastestMs);
+    if (tookMs >= alwaysSlowMs || tookMs >= Math.max(slowMs, slowFactor * fastestMs)) this.#slowMs = nowMs;
   }
 
   /** Whether single changes are coming in. */

@@ -26,6 +26,7 @@ const { linesPerOrder, ordersPerBatch } = requestLimits;
 const orderFieldNames = Object.keys(orderFields);
 const lineFieldNames: ReadonlySet<string> = new Set(Object.keys(lineFields));
 const batchFieldNames: ReadonlySet<string> = new Set(["orders"]);
+const linePaths = Array.from({ length: linesPerOrder }, (_, i) => `lines[${i}]`);
 const textNames = Object.keys(orderTexts) as readonly (keyof typeof orderTexts)[];
 
 /** What a body describes, for messages, and the fields that it may have. */
@@ -97,7 +98,7 @@ function readLines(body: Fields, side: Side): readonly LineRequest[] | Problem {
   }
   const read: LineRequest[] = [];
   for (let i = 0; i < lines.length; i++) {
-    const line = readLine(`lines[${i}]`, lines[i], side);
+    const line = readLine(linePaths[i] as string, lines[i], side);
     if ("status" in line) return line;
     read.push(line);
   }

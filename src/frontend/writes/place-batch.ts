@@ -3,7 +3,7 @@
  * so all work on it is done in short steps, and other requests are handled in between. While this thread is
  * blocked, its lease is not renewed, and every order in the market waits for that.
  */
-import { setImmediate } from "node:timers/promises";
+import { onAbandoned } from "../http/abandoned-request.ts";
 import {
   type HttpExchange,
   reject,
@@ -12,10 +12,9 @@ import {
   serverTiming,
 } from "../http/http-exchange.ts";
 import { readJsonBytes } from "../http/json-body.ts";
-import { batchLimits } from "../limits.ts";
 import type { Problem } from "../problem.ts";
 import { readBatchBody } from "./batch-body.ts";
-import { BatchSubmission, type Slot } from "./batch-submission.ts";
+import { BatchSubmission } from "./batch-submission.ts";
 import type { ChangeContext } from "./change-context.ts";
 import {
   type ChangeStatus,
@@ -26,12 +25,18 @@ import {
 } from "./change-result.ts";
 import { ordersProblem } from "./place-order.ts";
 import { identifyRequest, type RequestIdentity, whenKeysReadable } from "./request-identity.ts";
-import { renderResult } from "./submit-change.ts";
 
 export function placeBatch(context: ChangeContext, exchange: HttpExchange): void {
+  let isAbandoned = false;
+  onAbandoned(exchange, () => {
+    isAbandoned = true;
+    context.batchWindow.hurry();
+  });
   readJsonBytes(exchange, async (bytes) => {
+    // An abandoned batch gets no extra time for having waited: its repetition may be waiting behind it.
+    const turnMs = isAbandoned ? exchange.startedMs : context.now();
     await new Promise<void>((resolve) => whenKeysReadable(context, exchange, resolve));
-    const batch = await readBatchBody(bytes);
+    const batch = await readBatchBody(bytes, context.batchWindow.pause);
     if ("status" in batch) return reject(exchange, batch);
     const refused = ordersProblem(context, exchange, batch);
     if (refused !== undefined) return reject(exchange, refused);
@@ -43,13 +48,11 @@ export function placeBatch(context: ChangeContext, exchange: HttpExchange): void
       content: orders.contentHash(),
     });
     if ("status" in identity) return rejectChange(context, exchange, identity, context.metrics.orders, count);
-    const admitted = context.batchWindow.begin(work, startedMs);
+    const admitted = context.batchWindow.begin(work, startedMs, turnMs);
     const submission = new BatchSubmission(context, identity, orders, admitted);
-    const slots = await submission.run(startedMs);
+    await submission.run();
     // The next large body need not wait until this client has read its reply.
-    void answerBatch(context, exchange, identity, slots, submission.orderMs).then(() =>
-      context.batchWindow.end(admitted),
-    );
+    void answerBatch(context, exchange, identity, submission).then(() => context.batchWindow.end(admitted));
     return undefined;
   });
 }
@@ -58,68 +61,46 @@ export function placeBatch(context: ChangeContext, exchange: HttpExchange): void
  * The error that applies to the whole batch, if there is one: all orders failed with the same failure of the
  * service; or the batch's key was used for another request, and no order was newly executed.
  */
-function commonFailure(slots: readonly Slot[]): Problem | undefined {
-  return (slots.every(isRepeated) ? slots.find(isKeyReused)?.problem : undefined) ?? commonOutage(slots);
+function commonFailure(statuses: readonly ChangeStatus[]): Problem | undefined {
+  return (
+    (statuses.every(isRepeated) ? statuses.find(isKeyReused)?.problem : undefined) ?? commonOutage(statuses)
+  );
 }
 
 function isKeyReused({ problem }: ChangeStatus): boolean {
   return problem?.reason === "idempotency-key-reused";
 }
 
-function isRepeated(slot: ChangeStatus): boolean {
-  return slot.replayed || isKeyReused(slot);
+function isRepeated(order: ChangeStatus): boolean {
+  return order.replayed || isKeyReused(order);
 }
 
-function commonOutage(slots: readonly ChangeStatus[]): Problem | undefined {
-  const problem = slots[0]?.problem;
+function commonOutage(statuses: readonly ChangeStatus[]): Problem | undefined {
+  const problem = statuses[0]?.problem;
   if (problem === undefined || problem.status < 500) return undefined;
-  return slots.every((slot) => slot.problem === problem) ? problem : undefined;
+  return statuses.every((order) => order.problem === problem) ? problem : undefined;
 }
 
 async function answerBatch(
   context: ChangeContext,
   exchange: HttpExchange,
   identity: RequestIdentity,
-  slots: readonly Slot[],
-  orderMs: number,
+  { statuses, reply, orderMs }: BatchSubmission,
 ): Promise<void> {
-  const failure = commonFailure(slots);
+  const failure = commonFailure(statuses);
   const status = failure?.status ?? 200;
   let position = 0;
   let replayed = true;
-  settleSequences(identity, status, slots);
-  for (const slot of slots) {
-    countResult(context.metrics.orders, slot);
-    replayed &&= slot.replayed;
-    position = Math.max(position, slot.position ?? 0);
+  settleSequences(identity, status, statuses);
+  for (const order of statuses) {
+    countResult(context.metrics.orders, order);
+    if (failure === undefined && order.problem !== undefined) context.metrics.errors[order.problem.reason]++;
+    replayed &&= order.replayed;
+    position = Math.max(position, order.position ?? 0);
   }
   const headers = changeHeaders(identity, status, undefined, replayed);
   if (position > 0) headers.push("bazaar-position", String(position));
-  const parts = failure === undefined ? await replyParts(context, slots) : [];
   headers.push("server-timing", serverTiming(context.now(), exchange.startedMs, { orderMs: orderMs }));
   if (failure !== undefined) respondProblem(exchange, failure, headers);
-  else await respondInParts(exchange, 200, parts, headers);
-}
-
-/** The reply's body, usually one part. */
-async function replyParts(context: ChangeContext, slots: readonly Slot[]): Promise<readonly string[]> {
-  const parts: string[] = [];
-  let texts: string[] = [];
-  let characters = 0;
-  const endPart = (last: boolean): void => {
-    parts.push(`${parts.length === 0 ? '{"data":[' : ","}${texts.join(",")}${last ? "]}" : ""}`);
-    texts = [];
-    characters = 0;
-  };
-  for (const slot of slots) {
-    if (characters >= batchLimits.replyPartCharacters) {
-      endPart(false);
-      await setImmediate();
-    }
-    const text = slot.kind === "text" ? slot.text : renderResult(context, slot);
-    texts.push(text);
-    characters += text.length;
-  }
-  endPart(true);
-  return parts;
+  else await respondInParts(exchange, 200, reply.parts, headers, context.batchWindow.pause);
 }

@@ -1,0 +1,21 @@
+import type { HttpExchange } from "./http-exchange.ts";
+
+/**
+ * Calls `abandoned` at most once, if the client stops waiting for the reply to a complete request. A client that has only
+ * closed its sending side counts too, because TCP does not tell the two apart. Requests that are pipelined behind
+ * another one are not watched, so that a connection has one listener at most.
+ */
+export function onAbandoned(
+  { request, response }: Pick<HttpExchange, "request" | "response">,
+  abandoned: () => void,
+): void {
+  if (response.socket === null) return;
+  const { socket } = request;
+  const ended = (): void => {
+    socket.off("end", ended);
+    response.off("close", ended);
+    if (request.complete && !response.headersSent) abandoned();
+  };
+  socket.on("end", ended);
+  response.on("close", ended);
+}
