@@ -10,6 +10,9 @@ import { busyCustomer, rareItem, resource, wideCustomer, wideLines } from "./lar
 export const loadKinds = ["searches", "lists", "filter", "batches", "silent-readers"] as const;
 export type LoadKind = (typeof loadKinds)[number];
 
+/** Stands for the status of a batch that was answered with 200, but has an error for some of its orders. */
+const partlyFailed = 207;
+
 /** Called with the status of each reply; 0 if the connection ended without one. */
 type Count = (status: number) => void;
 
@@ -24,6 +27,8 @@ export interface CompetingLoad {
 const host = "127.0.0.1";
 /** Pause after a refusal. */
 const restAfterRefusalMs = 250;
+const errorField = '{"error":';
+const batchWithinMs = 60_000;
 const silentMs = 5_000;
 const wideOrdersPerBatch = 1_800;
 
@@ -32,7 +37,7 @@ interface Asked {
   readonly body?: string;
 }
 
-/** Resolves to the status after the whole reply has arrived. The content is ignored. */
+/** Resolves to the status after the whole reply has arrived. */
 function ask(port: number, agent: Agent, { path, body }: Asked, signal: AbortSignal): Promise<number> {
   const headers: OutgoingHttpHeaders =
     body === undefined
@@ -41,8 +46,16 @@ function ask(port: number, agent: Agent, { path, body }: Asked, signal: AbortSig
   return new Promise((resolve) => {
     const method = body === undefined ? "GET" : "POST";
     const sent = request({ host, port, agent, path, method, headers, signal }, (reply) => {
+      let status = reply.statusCode ?? 0;
+      if (body !== undefined && status === 200) {
+        let text = "";
+        reply.setEncoding("latin1").on("data", (chunk: string) => {
+          text = text.slice(-errorField.length) + chunk;
+          if (text.includes(errorField)) status = partlyFailed;
+        });
+      }
       reply.resume();
-      reply.once("end", () => resolve(reply.statusCode ?? 0));
+      reply.once("end", () => resolve(status));
       reply.once("error", () => resolve(0));
     });
     sent.once("error", () => resolve(0));
@@ -65,8 +78,15 @@ function asking({ name, kind, isLargest = true, clients, next }: Asking): Compet
     let number = 0;
     const client = async (): Promise<void> => {
       while (!signal.aborted) {
-        const status = await ask(port, agent, next(number++), signal);
-        if (signal.aborted) return;
+        // The market would go on with an abandoned batch, and disturb the next measurement.
+        const isAwaited = kind === "batches";
+        const status = await ask(
+          port,
+          agent,
+          next(number++),
+          isAwaited ? AbortSignal.timeout(batchWithinMs) : signal,
+        );
+        if (signal.aborted && !isAwaited) return;
         count(status);
         if (status !== 200) await sleep(restAfterRefusalMs, undefined, { signal }).catch(() => undefined);
       }

@@ -17,7 +17,7 @@ import { type Measured, measure, type Pace, type Times } from "./steady-client.t
 export interface OrdersFirstOptions {
   /** Orders in the market before the measurements. */
   readonly orders: number;
-  /** Duration of each measurement. */
+  /** Duration of each measurement. That of the combined load lasts `togetherTimes` as long. */
   readonly seconds: number;
   readonly kinds: readonly LoadKind[];
   /** Only the combined load, not each kind separately. */
@@ -27,6 +27,8 @@ export interface OrdersFirstOptions {
 const pace = { rate: 100, cancelEvery: 10 } as const;
 /** Maximum p99 of orders, relative to the idle market. */
 const timesMax = 3;
+/** With the default of ten seconds, each of three batches has its turn. */
+const togetherTimes = 3;
 /** "A few heartbeats": maximum delay in addition to the slowest order of the idle market. */
 const heartbeatsMax = 4;
 const preferredLeaderWithinMs = 30_000;
@@ -37,8 +39,8 @@ const child = fileURLToPath(new URL("competing-load-child.ts", import.meta.url))
 interface Compete {
   /** Resolves when the first requests are sent. */
   readonly started: Promise<unknown>;
-  /** Stop the load. Resolves to the number of replies by status, as text. */
-  stop(): Promise<string>;
+  /** Stop the load. Resolves to the number of replies by status. */
+  stop(): Promise<Readonly<Record<string, number>>>;
   abandon(): void;
 }
 
@@ -60,10 +62,7 @@ function compete({ name }: CompetingLoad, port: number): Compete {
       const [code] = await closed;
       if (code !== 0)
         throw new Error(`the load "${name}" ended with ${code}: nothing competed with the orders`);
-      const replies = Object.entries(JSON.parse(said.trim() || "{}") as Record<string, number>);
-      return replies
-        .map(([status, count]) => `${count} × ${status === "0" ? "no reply" : status}`)
-        .join(", ");
+      return JSON.parse(said.trim() || "{}") as Record<string, number>;
     },
     abandon: () => {
       clients.kill("SIGKILL");
@@ -104,8 +103,17 @@ async function phase(
   try {
     await Promise.all(competing.map(({ clients }) => clients.started));
     measured = await measure(market.port, steady, seconds);
-    for (const { load, clients } of competing) {
-      findings.figure(`${name}: replies${loads.length > 1 ? ` to ${load.name}` : ""}`, await clients.stop());
+    const stopped = competing.map(async ({ load, clients }) => ({ load, replies: await clients.stop() }));
+    for (const { load, replies } of await Promise.all(stopped)) {
+      const text = Object.entries(replies)
+        .map(([status, count]) => `${count} × ${status === "0" ? "no reply" : status}`)
+        .join(", ");
+      findings.figure(`${name}: replies${loads.length > 1 ? ` to ${load.name}` : ""}`, text);
+      if (load.kind === "batches")
+        findings.timely(
+          Object.keys(replies).join() === "200",
+          `${name}: not all batches were placed: ${text}`,
+        );
     }
   } finally {
     for (const { clients } of competing) clients.abandon();
@@ -152,21 +160,29 @@ export async function proveOrdersFirst(
   };
   const chosen = competingLoads.filter(({ kind }) => kinds.includes(kind));
   const together = chosen.filter(({ isLargest }) => isLargest);
-  const run = (name: string, loads: readonly CompetingLoad[]): Promise<Measured> =>
-    phase(market, name, loads, steady, seconds, findings);
+  const run = (name: string, loads: readonly CompetingLoad[], times = 1): Promise<Measured> =>
+    phase(market, name, loads, steady, times * seconds, findings);
 
-  const before = await run("quiet", []);
+  const idle = [await run("quiet at first", [])];
   const crowded: [string, Measured][] = [];
-  if (!onlyTogether) for (const load of chosen) crowded.push([load.name, await run(load.name, [load])]);
-  if (kinds.length > 1) crowded.push(["all at once", await run("all at once", together)]);
-  const after = await run("quiet again", []);
-  // Other work on the machine must not be blamed on the load.
-  const quiet = (of: "p99Ms" | "maxMs"): number => Math.max(before.orders[of], after.orders[of]);
+  if (!onlyTogether) {
+    for (const load of chosen) crowded.push([load.name, await run(load.name, [load])]);
+    idle.push(await run("quiet in between", []));
+  }
+  if (kinds.length > 1) crowded.push(["all at once", await run("all at once", together, togetherTimes)]);
+  if (!onlyTogether) idle.push(await run("quiet at last", []));
+  // The median, so that neither a lucky measurement nor a disturbed one sets the limit.
+  const quiet = (of: "p99Ms" | "maxMs"): number =>
+    idle.map(({ orders: times }) => times[of]).sort((a, b) => a - b)[idle.length >> 1] ?? 0;
+  findings.figure("quiet: median p99 of orders", `${quiet("p99Ms")} ms`);
   const p99Max = timesMax * quiet("p99Ms");
   const slowestMax = quiet("maxMs") + heartbeatsMax * raftTimes.heartbeatMs;
   for (const [name, measured] of crowded) {
     const { p99Ms, maxMs } = measured.orders;
-    findings.timely(p99Ms <= p99Max, `${name}: p99 of orders ${p99Ms} ms, ${p99Max} ms are allowed`);
+    findings.timely(
+      p99Ms <= p99Max,
+      `${name}: p99 of orders ${p99Ms} ms, ${p99Max.toFixed(1)} ms are allowed`,
+    );
     findings.timely(maxMs <= slowestMax, `${name}: an order took ${maxMs} ms, ${slowestMax} ms are allowed`);
   }
   await market.whole(wholeWithinMs);
