@@ -15,8 +15,11 @@ import {
   catchUp,
   closedLoop,
   holds,
+  keyedOrders,
   openLoop,
+  rest,
   startTime,
+  storedEverywhere,
   type Work,
   whileOrdering,
   whileWatched,
@@ -132,6 +135,8 @@ export const groups: readonly Group[] = [
       },
       ordersAtRate(1_000),
       ordersAtRate(4_000),
+      { ...warmUp(1, keyedOrders), systems: [ours.name] },
+      { name: "keyed", title: "POST /orders, each with a key", systems: [ours.name], measure: keyedOrders },
     ],
   },
   {
@@ -160,6 +165,7 @@ export const groups: readonly Group[] = [
         systems: withoutBare,
         measure: closedLoop({ requests: orderQueries }),
       },
+      { ...batchWork("warm-up", 1_000, ""), isWarmUp: true },
       // PostgreSQL locks the items of a batch until it is on disk, so batches of the same items wait for each other.
       batchWork("batches", 1_000, "all of the same items"),
       batchWork("batches-100", 100, "each of other items"),
@@ -253,6 +259,15 @@ export const groups: readonly Group[] = [
     ],
   },
   {
+    name: "rest",
+    title: "At rest",
+    systems: [ours],
+    works: [
+      warmUp(2, rest),
+      { name: "idle", title: "no requests", isDuration: true, times: 2, measure: rest },
+    ],
+  },
+  {
     name: "catch-up",
     title: "Catch-up",
     systems: [ours],
@@ -275,6 +290,23 @@ export const groups: readonly Group[] = [
       filled(1_000, 1_000_000),
     ],
     works: sizeWorks,
+  },
+  {
+    name: "sustained",
+    title: "A minute of orders",
+    systems: [ours, ...peers.slice(0, 2), bare],
+    works: [
+      warmUp(2),
+      { ...orderWork, name: "sustained-orders", times: 30 },
+      {
+        name: "stored",
+        title: "then, until every database has them",
+        systems: [ours.name],
+        isDuration: true,
+        measure: storedEverywhere,
+      },
+    ],
+    isLarge: true,
   },
   {
     name: "large-sizes",

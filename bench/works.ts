@@ -1,5 +1,7 @@
 /** Kinds of work that a server is given, each for some seconds. */
+import { randomUUID } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
+import { eventually } from "../lab/harness/wait.ts";
 import type { Task } from "./alone.ts";
 import { measure, wrkScript } from "./load.ts";
 import type { Measured } from "./measurement.ts";
@@ -117,6 +119,35 @@ response = function(status, headers, body)
 end`;
   return scripted(script, connections, 1);
 }
+
+/** Orders with an `Idempotency-Key` each, as the client library sends them. Every replica looks it up and stores it. */
+export const keyedOrders: Work["measure"] = (server, seconds) => {
+  const script = `
+local n = 0
+request = function()
+  n = n + 1
+  local headers = {["Content-Type"] = "application/json", Host = wrk.headers["Host"], ["Idempotency-Key"] = "${randomUUID()}-" .. n}
+  return wrk.format("POST", "/orders", headers, string.format('{"lines":[{"id":%d,"quantity":1}]}', n * 7919 % ${itemCount} + 1))
+end`;
+  return scripted(script, 64, 1)(server, seconds);
+};
+
+/** The time until every replica's database has all orders of the work before. */
+export const storedEverywhere: Work["measure"] = async ({ url }) => {
+  const began = performance.now();
+  await eventually("all databases to be complete", async () => {
+    const page = await (await fetch(`${url}/metrics`)).text();
+    const behind = page.match(/^bazaar_store_behind_entries.*/gm);
+    return behind?.every((line) => line.endsWith(" 0")) === true;
+  });
+  return { operations: 1, seconds: (performance.now() - began) / 1_000, errors: 0 };
+};
+
+/** No request at all. */
+export const rest: Work["measure"] = async (_, seconds) => {
+  await sleep(seconds * 1_000);
+  return { operations: 1, seconds, errors: 0 };
+};
 
 export const startTime: Work["measure"] = async ({ startSeconds }) => {
   if (startSeconds === undefined) throw new Error("this system has no start time");
