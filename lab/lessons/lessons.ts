@@ -63,10 +63,12 @@ export const lessons: readonly Lesson[] = [
     page: "3-one-log.md",
     steps: ({ at, item }, { events, requests }) => {
       const killed = events.leaderKilled(at);
-      const wanted = requests.filter((each) => each.item === item && each.outcome.kind !== "refused");
-      const sold = wanted.flatMap(({ outcome, quantity }) => (outcome.kind === "placed" ? [quantity] : []));
+      const requested = requests.filter((each) => each.item === item && each.outcome.kind !== "refused");
+      const sold = requested.flatMap(({ outcome, quantity }) =>
+        outcome.kind === "placed" ? [quantity] : [],
+      );
       const units = sold.reduce((sum, quantity) => sum + quantity, 0);
-      const tooLate = requestsAfter(killed, wanted).find(({ outcome }) => outcome.kind === "sold-out");
+      const tooLate = requestsAfter(killed, requested).find(({ outcome }) => outcome.kind === "sold-out");
       return [
         readerStep(
           killed,
@@ -76,7 +78,7 @@ export const lessons: readonly Lesson[] = [
         readerStep(
           tooLate,
           () =>
-            `${wanted.length} orders came: ${sold.length} took ${units} ${item}, and the others were refused.`,
+            `${requested.length} orders came: ${sold.length} took ${units} ${item}, and the others were refused.`,
           `Order more ${item} than there is.`,
         ),
       ];

@@ -25,11 +25,11 @@ export function dialectService(name: DialectName, options: ConnectionOptions): S
     return sender.exchange({ method: method ?? "GET", path, headers, body: text }, effect);
   };
 
-  const item = async (wanted: string): Promise<ItemAnswer> => {
-    const { answer, facts } = await send(dialect.item.ask(wanted), read);
+  const item = async (requested: string): Promise<ItemAnswer> => {
+    const { answer, facts } = await send(dialect.item.ask(requested), read);
     const shown = isRefusal(answer) ? undefined : understood(answer, dialect.item.read, true);
     if (shown === undefined) return { kind: "missing", facts };
-    return { kind: "found", item: { ...shown, name: wanted }, facts };
+    return { kind: "found", item: { ...shown, name: requested }, facts };
   };
 
   return {

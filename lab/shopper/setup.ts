@@ -31,9 +31,9 @@ export async function setUp(options: ShopOptions): Promise<Setup> {
   try {
     const fault = unsupportedOption(options, service);
     if (fault !== undefined) throw new RangeError(fault);
-    const wanted = typeof options.items === "string" ? undefined : options.items;
-    const listing = await service.list(wanted);
-    const items = chosenItems(wanted, listing.items, service);
+    const requested = typeof options.items === "string" ? undefined : options.items;
+    const listing = await service.list(requested);
+    const items = chosenItems(requested, listing.items, service);
     return { items, header: headerOf(options, items, listing) };
   } finally {
     service.close();
@@ -54,16 +54,16 @@ function unsupportedOption({ mode, record, sides }: ShopOptions, service: Servic
 }
 
 function chosenItems(
-  wanted: readonly string[] | undefined,
+  requested: readonly string[] | undefined,
   listed: readonly ShownItem[],
   { name: service }: Service,
 ): readonly ShownItem[] {
-  if (wanted === undefined) {
+  if (requested === undefined) {
     if (listed.length === 0)
       throw new RangeError(`${service} has no items to shop for; name some, or add some`);
     return listed;
   }
-  return wanted.map((name) => {
+  return requested.map((name) => {
     const item = listed.find((known) => known.name === name);
     if (item !== undefined) return item;
     const names = listed.slice(0, namesTold).map((known) => known.name);

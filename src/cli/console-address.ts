@@ -15,12 +15,13 @@ const portMax = 65_535;
 /** Returns the address with its token. `directory`: the data directory. */
 export async function openConsole(
   directory: string,
-  { port, console: wanted, control, lab }: FlagsOf<"up">,
+  { port, console: requested, control, lab }: FlagsOf<"up">,
 ): Promise<string> {
   const token = randomBytes(16).toString("base64url");
   const entry = fileURLToPath(new URL("bin/bazaar.mjs", programFolder));
   const rights = [...(control ? ["--control"] : []), ...(lab ? ["--lab"] : [])];
-  const preferred = wanted ?? (port === 0 || port + abovePublicPort > portMax ? 0 : port + abovePublicPort);
+  const preferred =
+    requested ?? (port === 0 || port + abovePublicPort > portMax ? 0 : port + abovePublicPort);
   const opened = await ConsolePort.open(preferred, {
     command: [
       process.execPath,

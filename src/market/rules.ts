@@ -7,7 +7,9 @@
  *
  * A rule that is the same in all versions is plain code. To change one, first add a field here.
  */
+
 import { assert } from "../base/assert.ts";
+import { keyLifetimeTicks } from "./idempotency-key-lifetime.ts";
 
 export interface Rules {
   readonly version: number;
@@ -67,7 +69,7 @@ export interface Rules {
 
 const first: Rules = {
   version: 1,
-  answerLifetimeTicks: 30 * 24 * 60 * 60,
+  answerLifetimeTicks: keyLifetimeTicks,
   sessionsMax: 10_000,
   sessionAnswersMax: 1_000_000,
   idleCheckTicks: 3_600,

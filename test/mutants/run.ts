@@ -42,7 +42,7 @@ interface Row extends Hunt {
   readonly rule: string;
 }
 
-function told({ mutant, rule, seeds, caught, cpuSeconds }: Row): string {
+function formatRow({ mutant, rule, seeds, caught, cpuSeconds }: Row): string {
   const columns = [
     mutant.padEnd(nameWidth),
     rule.padEnd(ruleWidth),
@@ -83,7 +83,7 @@ for (const { name, rule, file } of chosen) {
   const found = inCluster?.caught === undefined ? await hunt(name, options) : inCluster;
   const row: Row = { mutant: name, rule, ...found };
   rows.push(row);
-  if (!values.json) console.log(told(row));
+  if (!values.json) console.log(formatRow(row));
 }
 const needed = rows.filter(({ caught }) => caught !== undefined).map(({ seeds }) => seeds);
 const medianSeeds = median(needed);

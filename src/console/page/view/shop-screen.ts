@@ -32,8 +32,8 @@ function BuyerWindow({ state, actions, buyer, item, results, buy, tell }: Window
   const [hold, setHold] = useState<Hold>();
   const mayBuy = state.rights.control;
   const reserve = async (): Promise<void> => {
-    const wanted = { name: item.name, quantity: 1, expiresIn: holdSeconds, customer: buyer };
-    const reply = await actions.market("POST", "holds", wanted);
+    const requested = { name: item.name, quantity: 1, expiresIn: holdSeconds, customer: buyer };
+    const reply = await actions.market("POST", "holds", requested);
     if (reply.status === 200) {
       setHold(dataOf<Hold>(reply));
       tell({ isGood: true, text: `reserved for ${holdSeconds / 60} minutes` });
