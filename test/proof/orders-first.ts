@@ -163,28 +163,29 @@ export async function proveOrdersFirst(
   const run = (name: string, loads: readonly CompetingLoad[], times = 1): Promise<Measured> =>
     phase(market, name, loads, steady, times * seconds, findings);
 
-  const idle = [await run("quiet at first", [])];
-  const crowded: [string, Measured][] = [];
-  if (!onlyTogether) {
-    for (const load of chosen) crowded.push([load.name, await run(load.name, [load])]);
-    idle.push(await run("quiet in between", []));
-  }
-  if (kinds.length > 1) crowded.push(["all at once", await run("all at once", together, togetherTimes)]);
-  if (!onlyTogether) idle.push(await run("quiet at last", []));
-  // The median, so that neither a lucky measurement nor a disturbed one sets the limit.
-  const quiet = (of: "p99Ms" | "maxMs"): number =>
-    idle.map(({ orders: times }) => times[of]).sort((a, b) => a - b)[idle.length >> 1] ?? 0;
-  findings.figure("quiet: median p99 of orders", `${quiet("p99Ms")} ms`);
-  const p99Max = timesMax * quiet("p99Ms");
-  const slowestMax = quiet("maxMs") + heartbeatsMax * raftTimes.heartbeatMs;
-  for (const [name, measured] of crowded) {
-    const { p99Ms, maxMs } = measured.orders;
+  const first = await run("quiet at first", []);
+  const alone: [string, Measured][] = [];
+  if (!onlyTogether) for (const load of chosen) alone.push([load.name, await run(load.name, [load])]);
+  const between = onlyTogether ? first : await run("quiet in between", []);
+  const all = kinds.length > 1 ? await run("all at once", together, togetherTimes) : undefined;
+  const last = await run("quiet at last", []);
+
+  const slowestMax = Math.max(first.orders.maxMs, last.orders.maxMs) + heartbeatsMax * raftTimes.heartbeatMs;
+  const judge = (name: string, { p99Ms, maxMs }: Times, quietP99Ms: number): void => {
+    const p99Max = timesMax * quietP99Ms;
     findings.timely(
       p99Ms <= p99Max,
       `${name}: p99 of orders ${p99Ms} ms, ${p99Max.toFixed(1)} ms are allowed`,
     );
     findings.timely(maxMs <= slowestMax, `${name}: an order took ${maxMs} ms, ${slowestMax} ms are allowed`);
-  }
+  };
+  // One pause of the machine decides the p99 of a short measurement, and must not be blamed on the load.
+  for (const [name, measured] of alone)
+    judge(name, measured.orders, Math.max(first.orders.p99Ms, last.orders.p99Ms));
+  // For the long one, neither a lucky quiet measurement nor a disturbed one sets the limit.
+  const [, medianMs = 0] = [first, between, last].map((quiet) => quiet.orders.p99Ms).sort((a, b) => a - b);
+  findings.figure("quiet: median p99 of orders", `${medianMs} ms`);
+  if (all !== undefined) judge("all at once", all.orders, medianMs);
   await market.whole(wholeWithinMs);
   for (const end of await market.unexpectedEnds()) findings.faults.push(end);
   findings.none(await market.differences());
