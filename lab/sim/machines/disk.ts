@@ -7,7 +7,7 @@
  */
 import { CrashFiles, type Operation } from "../../../src/log/embedded/wal/crash-files.ts";
 import { DiskTimes } from "./disk-times.ts";
-import { type FlippedBits, flipBit, logBase, truncateLog } from "./log-damage.ts";
+import { flipBit, logBase, truncateLog } from "./log-damage.ts";
 import type { Machine } from "./machine.ts";
 import { StoreFile } from "./store-file.ts";
 
@@ -20,7 +20,6 @@ export class SimDisk {
   readonly files: CrashFiles;
   readonly store: StoreFile;
   readonly #failing: Operation[] = [];
-  readonly #flipped: FlippedBits = new Set();
 
   constructor(machine: Machine, directory: string) {
     this.directory = directory;
@@ -105,7 +104,7 @@ export class SimDisk {
 
   /** See `flipBit` in log-damage.ts. */
   flipBit(where: "last-record" | "middle"): ReturnType<typeof flipBit> {
-    return flipBit(this.files, this.times.machine.schedule, where, this.#flipped);
+    return flipBit(this.files, this.times.machine.schedule, where);
   }
 
   /** Cut this many bytes off the end of the newest log records. Returns false if there are none. */

@@ -1,8 +1,6 @@
-/**
- * Damages a replica's log on a simulated disk. Groups of records are found by their headers; checksums are not
- * verified.
- */
+/** Damages a replica's log on a simulated disk. Groups of records are found by their headers. */
 import { basename, dirname } from "node:path";
+import { crc32 } from "node:zlib";
 import type { CrashFiles } from "../../../src/log/embedded/wal/crash-files.ts";
 import {
   groupField,
@@ -58,19 +56,23 @@ export function logBase(
   return JSON.parse(record) as { readonly index: number; readonly segment: number };
 }
 
-/** Places of flipped bits: these groups do not prove that records follow another damaged group. */
-export type FlippedBits = Set<string>;
+/** Whether the group has its checksum, which continues that of `previous`. A torn or damaged one does not. */
+function isIntact(files: CrashFiles, group: Group, previous: Group): boolean {
+  const chainOf = ({ path, offset }: Group): number =>
+    viewOf(files.bytes(path)).getUint32(offset + groupField.chain, true);
+  const covered = files.bytes(group.path).subarray(group.offset + groupField.self, group.end);
+  return crc32(covered, chainOf(previous)) === chainOf(group);
+}
 
 /**
  * Flip a bit of a synced group: in the last one, which the next start must treat as a torn tail, or in an earlier one,
- * which is damage. Returns `undefined` and changes nothing if there is no such group, and otherwise whether durable
- * records follow, so that no start can mistake it for a torn tail.
+ * which is damage. Returns `undefined` and changes nothing if there is no such group, and otherwise whether intact,
+ * durable records follow, so that no start can mistake it for a torn tail.
  */
 export function flipBit(
   files: CrashFiles,
   schedule: Schedule,
   where: "last-record" | "middle",
-  flipped: FlippedBits,
 ): "before the end" | "at the end" | undefined {
   const groups = allGroups(files);
   const isSynced = ({ path, offset, end }: Group): boolean => files.isSynced(path, offset, end);
@@ -79,14 +81,15 @@ export function flipBit(
   const choice = schedule.chance(0.5) ? synced : synced.slice(-5);
   if (choice.length === 0) return undefined;
   const group = schedule.pick(choice);
+  const place = groups.indexOf(group);
+  const isFollowed = groups.some(
+    (later, i) => i > place && isSynced(later) && isIntact(files, later, groups[i - 1] as Group),
+  );
   const bytes = files.bytes(group.path);
   const at = schedule.between(group.offset, group.end - 1);
   bytes[at] = (bytes[at] ?? 0) ^ (1 << schedule.between(0, 7));
-  const place = ({ path, offset }: Group): string => `${path} ${offset}`;
-  flipped.add(place(group));
-  const later = groups.slice(groups.indexOf(group) + 1).filter((one) => !flipped.has(place(one)));
   const isCurrent = numberOf(group.path) >= logBase(files, dirname(group.path)).segment;
-  return later.some(isSynced) && isCurrent ? "before the end" : "at the end";
+  return isFollowed && isCurrent ? "before the end" : "at the end";
 }
 
 /** Cut this many bytes off the end of the newest records. Returns false if there are none. */

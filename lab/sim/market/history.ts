@@ -160,17 +160,24 @@ export class MarketHistory implements History {
 
   async #recover(): Promise<void> {
     const { frontendPorts } = this.#cluster;
+    // With small entries, the simulated engine commits fewer commands than the clients send and repeat. Their backlog
+    // can end only when they stop.
+    if (this.#options.hasEngine === true && this.#cluster.hasSmallEntries) await this.#stopClients();
     // Orders must work again at every front-end.
     const placed = frontendPorts.map((port) => this.#placeOrder(port));
     await this.#until("the membership change completes", () => !this.#membershipChanger.isChanging);
     const isAnswered = () => placed.every((order) => order.isAnswered);
     await this.#until("orders are answered at every front-end", isAnswered);
-    this.clients.stop();
-    this.#holdClients.stop();
-    await this.#until("no order is in flight", () => this.clients.isIdle);
+    await this.#stopClients();
     await this.#until("all replicas reach the same state", () => this.#agree());
     await this.#compareStates();
     await this.#readEverything();
+  }
+
+  #stopClients(): Promise<void> {
+    this.clients.stop();
+    this.#holdClients.stop();
+    return this.#until("no order is in flight", () => this.clients.isIdle);
   }
 
   #until(what: string, condition: () => boolean): Promise<void> {
