@@ -94,6 +94,7 @@ export class BatchSubmission {
     for (let place = from; place < to; place++) {
       const command = this.#orders.command(place, identity.id(place));
       context.replicas.submit(nowMs, command, (settlement) => {
+        if (settlement.outcome.kind === "failed") context.batchWindow.markUnanswered();
         determineResult(context, settlement, identity, (result) => {
           context.batchWindow.release(this.#batch, this.#orders.workOf(place));
           this.#complete(place, result);

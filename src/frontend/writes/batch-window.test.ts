@@ -139,3 +139,11 @@ test("waiting batches do not shorten the rests, unless a client has given up wai
   assert.equal(await endMs([waiting, waiting], false), await endMs([], false));
   assert.ok((await endMs([waiting, waiting], true)) < orderTimes.deadlineMs / 3);
 });
+
+test("a batch gets extra time for having waited, unless the market failed to answer meanwhile", () => {
+  const { clock, window } = createWindow();
+  clock.nowMs = 5_000;
+  window.markUnanswered();
+  assert.equal(window.begin(1, 4_000, 9_000).deadlineMs, 14_000);
+  assert.equal(window.begin(1, 6_000, 9_000).deadlineMs, 19_000);
+});

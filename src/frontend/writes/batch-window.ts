@@ -39,6 +39,7 @@ export class BatchWindow {
   #burst = { work: 0, startedMs: 0 };
   #restsUntilMs = 0;
   #hurriesUntilMs = 0;
+  #unansweredMs = Number.NEGATIVE_INFINITY;
 
   constructor(host: BatchWindowHost) {
     this.#host = host;
@@ -70,7 +71,8 @@ export class BatchWindow {
 
   /** A batch begins, whose request came at `startedMs` and waited until `turnMs`. The caller has checked `full`. */
   begin(work: number, startedMs: number, turnMs: number = startedMs): AdmittedBatch {
-    const batch = { work, startedMs, deadlineMs: batchDeadlineMs(startedMs, turnMs), unfinishedWork: work };
+    const deadlineMs = batchDeadlineMs(startedMs, this.#unansweredMs >= startedMs ? startedMs : turnMs);
+    const batch = { work, startedMs, deadlineMs, unfinishedWork: work };
     this.#batches.add(batch);
     this.#admittedWork += work;
     return batch;
@@ -82,6 +84,11 @@ export class BatchWindow {
    */
   hurry(): void {
     this.#hurriesUntilMs = this.#host.now() + batchLimits.hurryMs;
+  }
+
+  /** The market has not answered an order in time. Batches that are waiting for their turn get no extra time then. */
+  markUnanswered(): void {
+    this.#unansweredMs = this.#host.now();
   }
 
   end(batch: AdmittedBatch): void {
