@@ -12,8 +12,11 @@ const member = (...words: string[]): Promise<string> => succeed(scene().market, 
 
 /** The members by the leader's log, learners in parentheses. */
 async function members(): Promise<string> {
-  const { leader, processes } = await scene().market.status();
-  const said = processes.find(({ name }) => name === leader)?.members ?? [];
+  // Leadership moves to a new replica soon after it has joined, and for a moment nobody leads.
+  const said = await eventually("a leader", async () => {
+    const { leader, processes } = await scene().market.status();
+    return processes.find(({ name }) => name === leader)?.members;
+  });
   return said.map(({ id, role }) => (role === "voter" ? `${id}` : `(${id})`)).join(" ");
 }
 
