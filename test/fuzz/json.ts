@@ -59,6 +59,10 @@ function integers(schema: Schema): fc.Arbitrary<unknown> {
 
 function strings(schema: Schema, texts: readonly string[]): fc.Arbitrary<unknown> {
   if (Array.isArray(schema.enum)) return fc.constantFrom(...(schema.enum as unknown[]));
+  if (schema.format === "date-time") {
+    const times = fc.integer({ min: 0, max: 2 ** 42 }).map((ms) => new Date(ms).toISOString());
+    return mostly(times, 8, fc.constantFrom(...awkwardTexts));
+  }
   return fc.oneof(
     { weight: 14, arbitrary: fc.constantFrom(...texts) },
     { weight: 2, arbitrary: fc.string({ unit: anyCharacter, maxLength: 130 }) },
@@ -87,7 +91,13 @@ export function fromSchema(schema: Schema, texts: readonly string[]): fc.Arbitra
   if (Array.isArray(schema.oneOf)) {
     return fc.oneof(...(schema.oneOf as Schema[]).map((one) => fromSchema(one, texts)));
   }
+  if (Array.isArray(schema.type))
+    return fc.oneof(...schema.type.map((type) => fromSchema({ ...schema, type }, texts)));
   switch (schema.type) {
+    case "null":
+      return fc.constant(null);
+    case "boolean":
+      return fc.boolean();
     case "integer":
       return integers(schema);
     case "string":

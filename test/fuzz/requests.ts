@@ -5,6 +5,7 @@
  */
 import fc from "fast-check";
 import { anyCharacter } from "../../src/base/characters.test-support.ts";
+import { itemChangeFields } from "../../src/market/request-fields.ts";
 import {
   brokenLines,
   brokenPaths,
@@ -112,7 +113,10 @@ function targets({ path, query }: Call): fc.Arbitrary<string> {
 }
 
 /** Bodies for this call; occasionally one for a call without a body. */
-function bodies({ body }: Call): fc.Arbitrary<Buffer | undefined> {
+function bodies({ method, path, body }: Call): fc.Arbitrary<Buffer | undefined> {
+  // Items must keep their names and stay on sale, and the ledger knows no stock counts. text-parsers.ts has all fields.
+  if (method === "PATCH" && !path.startsWith("/holds"))
+    return jsonBytes(fromSchema({ ...body, properties: itemChangeFields }, names));
   if (body !== undefined) return jsonBytes(fromSchema(body, names));
   return mostly<Buffer | undefined>(fc.constant(undefined), 20, fc.constant(Buffer.from("{}")));
 }

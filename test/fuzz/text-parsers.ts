@@ -7,10 +7,10 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import fc from "fast-check";
 import { parseLine } from "../../lab/check/parse-line.ts";
-import { batchBody, itemBody, orderBody } from "../../src/frontend/docs/schemas.ts";
+import { batchBody, changeBody, itemBody, orderBody } from "../../src/frontend/docs/schemas.ts";
 import { readConsistencyQuery, readCursor, readQuery, readSegment } from "../../src/frontend/http/query.ts";
 import { IdempotencyKeys } from "../../src/frontend/writes/idempotency-keys.ts";
-import { readItemRequest } from "../../src/frontend/writes/item-body.ts";
+import { readItemChange, readItemRequest } from "../../src/frontend/writes/item-body.ts";
 import { readOrderRequest } from "../../src/frontend/writes/order-body.ts";
 import { readWholeBatch } from "../../src/frontend/writes/whole-batch.test-support.ts";
 import { builtinMarkets } from "../../src/market/builtin-markets.ts";
@@ -155,6 +155,9 @@ export function textTargets(): Target[] {
     target("frontend/orders", 30_000, orders, (body) => isRequest(readOrderRequest(body))),
     target("frontend/batches", 10_000, batches, (body) => isRequest(readWholeBatch(body))),
     target("frontend/items", 20_000, items, (body) => isRequest(readItemRequest(body))),
+    target("frontend/item-changes", 20_000, fromSchema(changeBody, words), (body) =>
+      isRequest(readItemChange(body)),
+    ),
     target("frontend/urls", 40_000, mutated([...samples, issued]), readUrl),
   ];
 }
