@@ -153,14 +153,14 @@ export class LoadGenerator {
     });
     const dice = random();
     if (placed === undefined) return;
+    // Nothing there is awaited: orders at this front-end must go on while the other one is paused.
+    const other = this.#recorder.other(endpoint);
     // Only cold items: cancellations make the history of a busy item expensive to search.
     if (dice > 1 - cancelledShare && !lines.some((one) => hotItems.includes(one.name))) {
-      await this.#recorder.cancel(client, this.#recorder.other(endpoint), placed);
+      this.#runInBackground(this.#recorder.cancel(client, other, placed));
       return;
     }
     if (dice > 0.1) return;
-    // Not awaited: orders at this front-end must go on while the other one is paused.
-    const other = this.#recorder.other(endpoint);
     if (dice < 0.05) this.#runInBackground(this.#recorder.query(client, other, placed.number));
     else this.#runInBackground(this.#recorder.item(client, other, name));
   }
@@ -248,9 +248,9 @@ export class LoadGenerator {
   }
 
   /** Continue without waiting for the answer. */
-  #runInBackground(read: Promise<unknown> | undefined): void {
-    if (read === undefined) return;
-    const left: Promise<unknown> = read
+  #runInBackground(request: Promise<unknown> | undefined): void {
+    if (request === undefined) return;
+    const left: Promise<unknown> = request
       .catch((error: unknown) => this.#fail(error))
       .finally(() => this.#background.delete(left));
     this.#background.add(left);
