@@ -27,6 +27,11 @@ const youngGeneration = "--max-semi-space-size=8";
  * collection. With six processes on a busy machine, one of these threads is often waiting for a processor.
  */
 const fewHelpers = ["--v8-pool-size=1", "--no-parallel-scavenge"];
+/**
+ * V8's memory reducer compacts the heap by a timer, which is due in all replicas at once. With 100,000 items that stops
+ * orders for about 100 ms. Ordinary collections still free memory.
+ */
+const noMemoryReducer = "--no-memory-reducer";
 /** Node warns that its function for stripping types is experimental; see threads/start-thread.ts. */
 const quiet = "--disable-warning=ExperimentalWarning";
 const entry = fileURLToPath(new URL("bin/bazaar.mjs", programFolder));
@@ -140,7 +145,7 @@ function planOf(
   service: ServiceAddress,
 ): ProcessPlan {
   const { name } = service;
-  const program = [process.execPath, youngGeneration, ...fewHelpers, quiet, entry];
+  const program = [process.execPath, youngGeneration, ...fewHelpers, noMemoryReducer, quiet, entry];
   const kind = ["process", "--role", role, "--log", engine];
   const identity = ["--name", name, "--data", directory, "--run", run];
   const log = new ProcessLog(join(directory, "logs", `${name}.log`), name);
