@@ -39,6 +39,8 @@ export const batchLimits = {
   windowWork: workPerTurn,
   /** The longest rest after a part, as a multiple of the time that the part took. */
   restMax: 4,
+  /** The same for batches that cannot end within `patienceMs` anyway. */
+  longRestMax: 9,
   /** The longest rest in milliseconds: a part may have waited for a new leader. */
   restMsMax: 250,
   /**

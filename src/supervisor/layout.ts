@@ -32,6 +32,8 @@ const fewHelpers = ["--v8-pool-size=1", "--no-parallel-scavenge"];
  * orders for about 100 ms. Ordinary collections still free memory.
  */
 const noMemoryReducer = "--no-memory-reducer";
+/** Under a light load V8 would mark the whole heap whenever it has grown by 8 MB, up to several times a second. */
+const heapGrowth = "--heap-growing-percent=100";
 /** Node warns that its function for stripping types is experimental; see threads/start-thread.ts. */
 const quiet = "--disable-warning=ExperimentalWarning";
 const entry = fileURLToPath(new URL("bin/bazaar.mjs", programFolder));
@@ -145,7 +147,15 @@ function planOf(
   service: ServiceAddress,
 ): ProcessPlan {
   const { name } = service;
-  const program = [process.execPath, youngGeneration, ...fewHelpers, noMemoryReducer, quiet, entry];
+  const program = [
+    process.execPath,
+    youngGeneration,
+    ...fewHelpers,
+    noMemoryReducer,
+    heapGrowth,
+    quiet,
+    entry,
+  ];
   const kind = ["process", "--role", role, "--log", engine];
   const identity = ["--name", name, "--data", directory, "--run", run];
   const log = new ProcessLog(join(directory, "logs", `${name}.log`), name);

@@ -44,8 +44,8 @@ export function affordableRest(
   msPerWork: number,
   batches: readonly UnfinishedBatch[],
 ): number {
-  const restUntil = (endMsOf: (batch: UnfinishedBatch) => number): number => {
-    let rest: number = batchLimits.restMax;
+  const restUntil = (restMax: number, endMsOf: (batch: UnfinishedBatch) => number): number => {
+    let rest = restMax;
     let neededMs = 0;
     for (const batch of batches) {
       neededMs += batch.work * msPerWork;
@@ -53,11 +53,11 @@ export function affordableRest(
     }
     return rest;
   };
-  const soon = restUntil(({ startedMs }) => startedMs + batchLimits.patienceMs);
+  const soon = restUntil(batchLimits.restMax, ({ startedMs }) => startedMs + batchLimits.patienceMs);
   return soon >= batchLimits.patientRestMin
     ? soon
     : Math.max(
         0,
-        restUntil(({ deadlineMs }) => deadlineMs - batchLimits.reserveMs),
+        restUntil(batchLimits.longRestMax, ({ deadlineMs }) => deadlineMs - batchLimits.reserveMs),
       );
 }

@@ -88,6 +88,7 @@ test("while single changes come in, one part is submitted at a time, with a rest
   const submittedMs = await submitParts(world, world.window.begin(4 * partWork, 0), 10);
   const step = 10 + 10 * restMax;
   assert.deepEqual(submittedMs, [0, step, 2 * step, 3 * step]);
+  assert.ok(world.changes.isSlow(world.clock.nowMs), "lists make way too");
 });
 
 test("the rests end when single changes do", async () => {
@@ -136,7 +137,7 @@ test("waiting batches do not shorten the rests, unless a client has given up wai
     if (hurries) world.window.hurry();
     return (await submitParts(world, world.window.begin(waiting.work, 0), 15)).at(-1) ?? 0;
   };
-  assert.equal(await endMs([waiting, waiting], false), await endMs([], false));
+  assert.equal(Math.round((await endMs([waiting, waiting], false)) / 1_000), 8);
   assert.ok((await endMs([waiting, waiting], true)) < orderTimes.deadlineMs / 3);
 });
 

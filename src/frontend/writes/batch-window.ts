@@ -22,7 +22,7 @@ export interface AdmittedBatch {
 export interface BatchWindowHost {
   /** Monotonic milliseconds. */
   now(): number;
-  readonly changeMonitor: Pick<ChangeMonitor, "isActive">;
+  readonly changeMonitor: Pick<ChangeMonitor, "isActive" | "batchCompetes">;
   /** The batches that will begin when those in progress are answered, in this order. */
   waitingBatches(): readonly UnfinishedBatch[];
 }
@@ -112,6 +112,7 @@ export class BatchWindow {
     batch.unfinishedWork -= work;
     this.#submittedWork -= work;
     if (this.#submittedWork === 0 && this.#host.changeMonitor.isActive(nowMs)) {
+      if (batch.unfinishedWork > 0) this.#host.changeMonitor.batchCompetes(nowMs);
       const tookMs = nowMs - this.#burst.startedMs;
       const rest = affordableRest(nowMs, tookMs / this.#burst.work, this.#unfinishedBatches(nowMs));
       this.#restsUntilMs = nowMs + Math.min(batchLimits.restMsMax, tookMs * rest);

@@ -28,6 +28,11 @@ export class ChangeMonitor {
     if (tookMs >= alwaysSlowMs || tookMs >= Math.max(slowMs, slowFactor * fastestMs)) this.#slowMs = nowMs;
   }
 
+  /** A batch competes with single changes. They count as slow, because lists on top of it would make them so. */
+  batchCompetes(nowMs: number): void {
+    this.#slowMs = nowMs;
+  }
+
   /** Whether single changes are coming in. */
   isActive(nowMs: number): boolean {
     return nowMs - this.#submittedMs < contentionLimits.rememberedMs;
