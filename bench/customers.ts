@@ -2,19 +2,25 @@
  * The cost of customer names and references in a market with a long history: orders without either, orders of
  * returning customers, and orders with references, each on a market of its own.
  *
- *     npm run bench:customers [-- --orders 5000000 --seconds 20]
+ *     npm run bench:customers [-- --orders 5000000 --seconds 20 --skip-references]
  *
- * Machines differ and are noisy: only the ratios within one run are meaningful.
+ * Machines differ and are noisy: the markets are measured in turn, and compared within each round.
  */
 import { readFile } from "node:fs/promises";
 import { parseArgs } from "node:util";
 import { Market } from "../lab/harness/market.ts";
 import { ordersOf } from "../test/proof/large-market.ts";
-import { measure, requireWrk, scriptAdding } from "./load.ts";
-import { round } from "./numbers.ts";
+import { type Load, measure, requireWrk, scriptAdding } from "./load.ts";
+import { median, round } from "./numbers.ts";
+import { spread } from "./report.ts";
+import { storedEverywhere } from "./works.ts";
 
 const { values } = parseArgs({
-  options: { orders: { type: "string", default: "5000000" }, seconds: { type: "string", default: "20" } },
+  options: {
+    orders: { type: "string", default: "5000000" },
+    seconds: { type: "string", default: "20" },
+    "skip-references": { type: "boolean", default: false },
+  },
 });
 const ordersAtFirst = Number(values.orders);
 const seconds = Number(values.seconds);
@@ -22,6 +28,8 @@ const customers = 10_000;
 /** Small enough that no front-end splits a body, with or without names. */
 const ordersPerBatch = 500;
 const fillSeconds = 5;
+const rounds = 5;
+const roundSeconds = Math.ceil(seconds / rounds);
 
 interface Cost {
   readonly ordersPerSecond: number;
@@ -56,25 +64,26 @@ function namedBatches(orders: number, fields: string): string {
   end`);
 }
 
-/** `fields`: a Lua expression for further fields of order number `n`. */
-async function costOf(fields: string): Promise<Cost> {
-  const market = await Market.start();
-  try {
-    const script = namedBatches(ordersPerBatch, fields);
-    const load = { url: `${market.url}/orders/batch`, connections: 4, script };
-    while ((await ordersOf(market)) < ordersAtFirst) await measure({ ...load, seconds: fillSeconds });
-    const [ordersBefore, bytesBefore] = [await ordersOf(market), await bytesWritten(market)];
-    const began = performance.now();
-    const { errors } = await measure({ ...load, seconds });
-    const placed = (await ordersOf(market)) - ordersBefore;
-    if (errors > 0) console.error(`${errors} batches were refused or lost`);
-    return {
-      ordersPerSecond: (placed * 1_000) / (performance.now() - began),
-      bytesPerOrder: ((await bytesWritten(market)) - bytesBefore) / placed,
-    };
-  } finally {
-    await market.close();
-  }
+function loadOf({ url }: Market, fields: string, forSeconds: number): Load {
+  return {
+    url: `${url}/orders/batch`,
+    connections: 4,
+    script: namedBatches(ordersPerBatch, fields),
+    seconds: forSeconds,
+  };
+}
+
+async function costOf(market: Market, fields: string): Promise<Cost> {
+  const [ordersBefore, bytesBefore] = [await ordersOf(market), await bytesWritten(market)];
+  const { errors } = await measure(loadOf(market, fields, roundSeconds));
+  // Rows that are written afterwards count for this market, and do not disturb the next one.
+  const storing = await storedEverywhere(market);
+  const placed = (await ordersOf(market)) - ordersBefore;
+  if (errors > 0) console.error(`${errors} batches were refused or lost`);
+  return {
+    ordersPerSecond: placed / (roundSeconds + storing.seconds),
+    bytesPerOrder: ((await bytesWritten(market)) - bytesBefore) / placed,
+  };
 }
 
 await requireWrk();
@@ -90,12 +99,29 @@ const kinds = [
 console.log(
   `batches of ${round(ordersPerBatch)} to a market of ${round(ordersAtFirst)} orders, for ${seconds} s`,
 );
-let first: Cost | undefined;
-for (const { name, fields } of kinds) {
-  const cost = await costOf(fields);
-  first ??= cost;
-  const ratio = (cost.ordersPerSecond / first.ordersPerSecond).toFixed(2);
-  console.log(
-    `orders ${name.padEnd(32)} ${round(cost.ordersPerSecond)}/s  ${ratio}  ${round(cost.bytesPerOrder)} bytes written for each`,
-  );
+const runs: {
+  readonly name: string;
+  readonly fields: string;
+  readonly market: Market;
+  readonly costs: Cost[];
+}[] = [];
+try {
+  for (const { name, fields } of values["skip-references"] ? kinds.slice(0, -1) : kinds) {
+    const market = await Market.start();
+    runs.push({ name, fields, market, costs: [] });
+    while ((await ordersOf(market)) < ordersAtFirst) await measure(loadOf(market, fields, fillSeconds));
+    await storedEverywhere(market);
+  }
+  for (let i = 0; i < rounds; i++)
+    for (const { market, fields, costs } of runs) costs.push(await costOf(market, fields));
+  for (const { name, costs } of runs) {
+    const rates = costs.map(({ ordersPerSecond }) => ordersPerSecond);
+    const ratios = rates.map((rate, i) => rate / (runs[0]?.costs[i]?.ordersPerSecond ?? Number.NaN));
+    const bytes = median(costs.map(({ bytesPerOrder }) => bytesPerOrder));
+    console.log(
+      `orders ${name.padEnd(32)} ${round(median(rates))}/s  ${spread(ratios)}  ${round(bytes)} bytes written for each`,
+    );
+  }
+} finally {
+  for (const { market } of runs) await market.close();
 }

@@ -133,7 +133,7 @@ end`;
 };
 
 /** The time until every replica's database has all orders of the work before. */
-export const storedEverywhere: Work["measure"] = async ({ url }) => {
+export const storedEverywhere = async ({ url }: Pick<Server, "url">): Promise<Measured> => {
   const began = performance.now();
   await eventually("all databases to be complete", async () => {
     const page = await (await fetch(`${url}/metrics`)).text();
