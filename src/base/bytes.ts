@@ -9,36 +9,25 @@
 import type { Hash128 } from "./hash128.ts";
 import { hash128 } from "./hash128.ts";
 
-/**
- * A cache of short ASCII strings that were read recently, with one slot per hash. Item names are read again and
- * again. Comparing bytes with a cached string is cheaper than creating a new one, and a cached string has already
- * computed its own hash. The cache is bounded and never affects results.
- */
-const internedTexts: string[] = new Array<string>(8_192).fill("");
-const internedBytesMax = 32;
+/** Longer texts are decoded faster by `TextDecoder`. */
+const shortTextBytes = 48;
+/** A reused array of each length, because V8 passes a whole array of small integers as arguments quickly. */
+const characterCodes = Array.from({ length: shortTextBytes + 1 }, (_, length) =>
+  Array.from({ length }, () => 0),
+);
 
-/** The string for these bytes; `undefined` if they are not ASCII. */
-function internAscii(bytes: Uint8Array, start: number, length: number): string | undefined {
-  let mix = length;
-  let seen = 0;
-  for (let i = start; i < start + length; i++) {
-    const byte = bytes[i] as number;
-    mix = (Math.imul(mix, 31) + byte) | 0;
-    seen |= byte;
+/**
+ * The string for at most `shortTextBytes` bytes; `undefined` if they are not ASCII. It is created in one call: V8 keeps
+ * a string that is concatenated from characters at ten times its size until it is first searched.
+ */
+function shortAscii(bytes: Uint8Array, start: number, length: number): string | undefined {
+  const codes = characterCodes[length] as number[];
+  for (let i = 0; i < length; i++) {
+    const byte = bytes[start + i] as number;
+    if (byte >= 0x80) return undefined;
+    codes[i] = byte;
   }
-  if (seen >= 0x80) return undefined;
-  const slot = (mix ^ (mix >>> 13)) & 8_191;
-  const known = internedTexts[slot] as string;
-  if (known.length === length) {
-    let i = 0;
-    while (i < length && known.charCodeAt(i) === bytes[start + i]) i++;
-    if (i === length) return known;
-  }
-  // Created in one call: V8 keeps a string that is concatenated from characters at ten times its size until it is
-  // first searched.
-  const text: string = Reflect.apply(String.fromCharCode, undefined, bytes.subarray(start, start + length));
-  internedTexts[slot] = text;
-  return text;
+  return String.fromCharCode(...codes);
 }
 
 /**
@@ -48,6 +37,9 @@ function internAscii(bytes: Uint8Array, start: number, length: number): string |
 export class DecodeError extends Error {
   override readonly name = "DecodeError";
 }
+
+/** So many bytes are copied faster one by one than by way of a view. */
+const loopedBytesMax = 64;
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
@@ -132,6 +124,17 @@ export class ByteWriter {
     this.#reserve(bytes.length);
     this.#bytes.set(bytes, this.#length);
     this.#length += bytes.length;
+  }
+
+  /** The bytes of another writer from the offset `from` up to `to`, without a length prefix. */
+  part(other: ByteWriter, from: number, to: number): void {
+    const source = other.#bytes;
+    if (to - from > loopedBytesMax) return this.raw(source.subarray(from, to));
+    this.#reserve(to - from);
+    const bytes = this.#bytes;
+    let at = this.#length;
+    for (let i = from; i < to; i++) bytes[at++] = source[i] as number;
+    this.#length = at;
   }
 
   bytes(bytes: Uint8Array): void {
@@ -290,8 +293,8 @@ export class ByteReader {
     this.#need(length);
     const start = this.#offset;
     this.#offset += length;
-    if (length <= internedBytesMax) {
-      const text = internAscii(this.#bytes, start, length);
+    if (length <= shortTextBytes) {
+      const text = shortAscii(this.#bytes, start, length);
       if (text !== undefined) return text;
     }
     try {

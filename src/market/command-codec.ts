@@ -30,6 +30,7 @@ import type {
   ImportRow,
   ItemReference,
   LineRequest,
+  OrderRequest,
   PlaceCommand,
   ReturnUnitsCommand,
   StockCount,
@@ -132,6 +133,16 @@ const itemTexts = record<NonNullable<EditItemCommand["texts"]>>("an item's texts
 
 const orderLines = list(line, 1, requestLimits.linesPerOrder, "a number of lines");
 
+const placeCode = 1;
+const orderRequestFields = {
+  side: orderFields.side,
+  shape: orderFields.shape,
+  lines: orderLines,
+  reference: orderFields.reference,
+  customer: orderFields.customer,
+};
+const orderRequest = record<OrderRequest>("an order", orderRequestFields);
+
 const oneLineIfSingle = ({ shape, lines }: Pick<PlaceCommand, "shape" | "lines">): string | undefined =>
   shape === "single" && lines.length > 1 ? "several lines in a single-line order" : undefined;
 
@@ -198,18 +209,7 @@ function commandCodec(besides: <T>(codec: Codec<T>) => Codec<T>): Codec<Command>
   const id = besides(requestId);
   const ticksMax = besides(holdTicks);
   const commands = union<Command, "kind">("a command", "kind", {
-    place: [
-      1,
-      {
-        side: orderFields.side,
-        shape: orderFields.shape,
-        lines: orderLines,
-        reference: orderFields.reference,
-        customer: orderFields.customer,
-        id,
-      },
-      oneLineIfSingle,
-    ],
+    place: [placeCode, { ...orderRequestFields, id }, oneLineIfSingle],
     "add-item": [2, { item: itemDefinition, id }],
     "open-session": [4, {}],
     acknowledge: [5, { session: varint(), below: varint(), open: openSequences }, openProblem],
@@ -319,10 +319,13 @@ const body = commandCodec((codec) => ({ ...codec, write() {} }));
 export const { write: writeCommand } = command;
 
 /** Write what belongs to the body. Its hash is computed over these bytes. */
-export const writeBody = body.write as (
-  writer: ByteWriter,
-  command: IdentifiedCommand | Omit<PlaceCommand, "id">,
-) => void;
+export const writeBody: (writer: ByteWriter, command: IdentifiedCommand) => void = body.write;
+
+/** The body of the command that places this order. The request id follows it in the command. */
+export function writeOrderBody(writer: ByteWriter, order: OrderRequest): void {
+  writer.u8(placeCode);
+  orderRequest.write(writer, order);
+}
 
 export function encodeCommand(value: Command): Uint8Array {
   scratch.reset();

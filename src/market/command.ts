@@ -69,6 +69,9 @@ export interface PlaceCommand {
   readonly customer?: string;
 }
 
+/** An order as requested, without its request id. */
+export type OrderRequest = Omit<PlaceCommand, "id" | "kind">;
+
 export interface AddItemCommand {
   readonly kind: "add-item";
   readonly id: RequestId;

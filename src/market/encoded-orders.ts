@@ -5,8 +5,8 @@
 import { assert } from "../base/assert.ts";
 import { ByteWriter } from "../base/bytes.ts";
 import type { Hash128 } from "../base/hash128.ts";
-import type { PlaceCommand, RequestId } from "./command.ts";
-import { writeBody } from "./command-codec.ts";
+import type { OrderRequest, RequestId } from "./command.ts";
+import { writeOrderBody } from "./command-codec.ts";
 import { hash, requestId } from "./field-codecs.ts";
 import { orderWork } from "./work.ts";
 
@@ -27,11 +27,11 @@ export class EncodedOrders {
   }
 
   /** Returns the order's work. */
-  add(order: Omit<PlaceCommand, "kind" | "id">): number {
+  add(order: OrderRequest): number {
     scratch.reset();
-    writeBody(scratch, { kind: "place", ...order });
+    writeOrderBody(scratch, order);
     hash.write(this.#hashes, scratch.hash());
-    this.#bodies.raw(scratch.peek());
+    this.#bodies.part(scratch, 0, scratch.length);
     this.#ends.push(this.#bodies.length);
     const work = orderWork(order);
     this.#works.push(work);
@@ -56,7 +56,7 @@ export class EncodedOrders {
     const end = this.#ends[place];
     assert(end !== undefined, () => `order ${place} of ${this.count}`);
     scratch.reset();
-    scratch.raw(this.#bodies.peek().subarray(this.#ends[place - 1] ?? 0, end));
+    scratch.part(this.#bodies, this.#ends[place - 1] ?? 0, end);
     requestId.write(scratch, id);
     return scratch.copy();
   }

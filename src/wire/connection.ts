@@ -178,6 +178,8 @@ export class Connection {
 
   /** Deliver all complete frames. Returns the offset of the first incomplete one. */
   #dispatch(bytes: Buffer): number {
+    // Parts of a plain array are cheaper to create than those of a `Buffer`, and V8 optimises readers for one type.
+    const plain = new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);
     let at = 0;
     while (bytes.length - at >= headerBytes) {
       const length = bytes.readUInt32LE(at);
@@ -188,7 +190,7 @@ export class Connection {
         return at;
       }
       at = start + length;
-      this.#events.frame(bytes[start - 1] as number, new ByteReader(bytes, start, at));
+      this.#events.frame(bytes[start - 1] as number, new ByteReader(plain, start, at));
       if (this.#socket.destroyed) return at;
     }
     this.#frameBytes = headerBytes;

@@ -266,10 +266,13 @@ export function header(request: Exchange["request"], name: string): string | und
   return value;
 }
 
+/** What follows the whole milliseconds, for each number of microseconds: to print a fraction takes long. */
+const fractions = Array.from({ length: 1_000 }, (_, microseconds) => decimal(microseconds, 3).slice(1));
+
 /** Milliseconds with up to three decimals, for `Server-Timing`. */
 function duration(ms: number): string {
-  // To print a fraction takes longer than to print its digits.
-  return decimal(Math.max(0, Math.round(ms * 1_000)), 3);
+  const microseconds = Math.max(0, Math.round(ms * 1_000));
+  return `${Math.floor(microseconds / 1_000)}${fractions[microseconds % 1_000]}`;
 }
 
 /** Milliseconds spent in the tiers behind the front-end. Undefined: that tier was not involved. */

@@ -34,7 +34,7 @@ const scratch = new ByteWriter(16 * 1024);
 export function encode(command: Command): Uint8Array {
   scratch.reset();
   writeCommand(scratch, command);
-  return scratch.peek().slice();
+  return scratch.copy();
 }
 
 /** Where a change was decided and whether it succeeded, without its result. */

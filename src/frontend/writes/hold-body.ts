@@ -1,8 +1,9 @@
 /** Reads the bodies of requests about holds as parts of the market's commands, like order-body.ts. */
+import type { OrderRequest } from "../../market/command.ts";
 import { confirmationFields, expiresIn } from "../../market/request-fields.ts";
 import { type Fields, fieldsProblem, readText, readWhole } from "../http/field-values.ts";
 import { malformed, type Problem } from "../problem.ts";
-import { holdKind, type OrderRequest, readOrderRequest } from "./order-body.ts";
+import { holdKind, readOrderRequest } from "./order-body.ts";
 
 const extensionFieldNames: ReadonlySet<string> = new Set(["expiresIn"]);
 const confirmationFieldNames: ReadonlySet<string> = new Set(Object.keys(confirmationFields));

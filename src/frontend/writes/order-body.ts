@@ -5,10 +5,11 @@
  * order; a test compares them with the description.
  */
 import { itemId } from "../../base/units.ts";
-import type { LineRequest, PlaceCommand } from "../../market/command.ts";
+import type { LineRequest, OrderRequest } from "../../market/command.ts";
 import type { Side } from "../../market/definition.ts";
-import { lineFields, orderFields, orderTexts } from "../../market/request-fields.ts";
+import { lineFields, orderFields } from "../../market/request-fields.ts";
 import { requestLimits } from "../../market/request-limits.ts";
+import type { Mutable } from "../../market/rows.ts";
 import {
   type Fields,
   isFields,
@@ -19,15 +20,11 @@ import {
 } from "../http/field-values.ts";
 import { describeValue, malformed, type Problem } from "../problem.ts";
 
-/** An order as requested, without its request id. */
-export type OrderRequest = Omit<PlaceCommand, "id" | "kind">;
-
 const { linesPerOrder, ordersPerBatch } = requestLimits;
 const orderFieldNames = Object.keys(orderFields);
 const lineFieldNames: ReadonlySet<string> = new Set(Object.keys(lineFields));
 const batchFieldNames: ReadonlySet<string> = new Set(["orders"]);
 const linePaths = Array.from({ length: linesPerOrder }, (_, i) => `lines[${i}]`);
-const textNames = Object.keys(orderTexts) as readonly (keyof typeof orderTexts)[];
 
 /** What a body describes, for messages, and the fields that it may have. */
 interface BodyKind {
@@ -54,19 +51,19 @@ export function readOrderRequest(
   const single = body.lines === undefined;
   const lines = single ? readSingle(body, side) : readLines(body, side);
   if ("status" in lines) return lines;
-  const order = { side, shape: single ? ("single" as const) : ("lines" as const), lines };
-  return body.reference === undefined && body.customer === undefined ? order : withTexts(order, body);
-}
-
-function withTexts(order: OrderRequest, body: Fields): OrderRequest | Problem {
-  const texts: Partial<Record<keyof typeof orderTexts, string>> = {};
-  for (const name of textNames) {
-    if (body[name] === undefined) continue;
-    const text = readText(name, body[name]);
-    if (typeof text !== "string") return text;
-    texts[name] = text;
+  // Texts are added to this object: copying it with them would take longer than reading all else.
+  const order: Mutable<OrderRequest> = { side, shape: single ? "single" : "lines", lines };
+  if (body.reference !== undefined) {
+    const reference = readText("reference", body.reference);
+    if (typeof reference !== "string") return reference;
+    order.reference = reference;
   }
-  return { ...order, ...texts };
+  if (body.customer !== undefined) {
+    const customer = readText("customer", body.customer);
+    if (typeof customer !== "string") return customer;
+    order.customer = customer;
+  }
+  return order;
 }
 
 function readSide(value: unknown): Side | Problem {

@@ -1,11 +1,12 @@
 /** `POST /orders` and `/orders/<number>/cancel`. */
 
+import type { OrderRequest } from "../../market/command.ts";
 import { fieldsProblem } from "../http/field-values.ts";
 import { type Exchange, type HttpExchange, reject, type WholeExchange } from "../http/http-exchange.ts";
 import { readOrderNumber } from "../http/query.ts";
 import { type Problem, skuSupportProblem } from "../problem.ts";
 import type { ChangeContext } from "./change-context.ts";
-import { type OrderRequest, readOrderRequest } from "./order-body.ts";
+import { readOrderRequest } from "./order-body.ts";
 import { readChangeBody, submitChange } from "./submit-change.ts";
 
 /** The properties of orders that decide whether they are accepted at present. */

@@ -1,6 +1,7 @@
 /** A batch's body, read in one go, where it does not matter how long that takes. */
+import type { OrderRequest } from "../../market/command.ts";
 import type { Problem } from "../problem.ts";
-import { type OrderRequest, readBatchRequest, readOrderInBatch } from "./order-body.ts";
+import { readBatchRequest, readOrderInBatch } from "./order-body.ts";
 
 export function readWholeBatch(body: unknown): readonly OrderRequest[] | Problem {
   const listed = readBatchRequest(body);
