@@ -39,7 +39,7 @@ import { WriteBuffer } from "./write-buffer.ts";
 import type { CopyStep, WriterCalls } from "./writer-worker.ts";
 
 /** The pause between two transactions, unless a group is full or a caller waits for a flush. */
-const pauseMs = 200;
+const pauseMs = 400;
 
 /** The rest after a search of a large buffer, as a multiple of its duration. */
 const searchRest = 2;

@@ -17,6 +17,12 @@ const [open, close] = [promisify(fs.open), promisify(fs.close)];
 const writeThroughFlags =
   process.platform === "linux" ? fs.constants.O_RDWR | fs.constants.O_DSYNC : undefined;
 
+/**
+ * Linux caches a file in units (folios) as large as the writes that created it, and visits every block of a unit when
+ * one of them is written again. After writes of 1 MiB, that took 7 % of a market's processor time.
+ */
+const cachedWriteBytes = 32 * 1024;
+
 class NodeFile implements WalFile {
   readonly #path: string;
   readonly #handle: number;
@@ -28,13 +34,14 @@ class NodeFile implements WalFile {
     this.#handle = handle;
   }
 
-  pwrite(bytes: Uint8Array, position: number): Promise<void> {
-    return this.#write(this.#handle, bytes, position);
+  async pwrite(bytes: Uint8Array, position: number): Promise<void> {
+    for (let at = 0; at < bytes.length; at += cachedWriteBytes)
+      await this.#write(this.#handle, bytes.subarray(at, at + cachedWriteBytes), position + at);
   }
 
   async writeThrough(bytes: Uint8Array, position: number): Promise<void> {
     if (writeThroughFlags === undefined) {
-      await this.pwrite(bytes, position);
+      await this.#write(this.#handle, bytes, position);
       await this.fdatasync();
       return;
     }
