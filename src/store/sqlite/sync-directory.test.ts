@@ -14,3 +14,7 @@ test("each created level is durable in its parent, and existing ones are not cha
   assert.deepEqual(makeDirectory(join(data, "order-1")), [data]);
   assert.deepEqual(makeDirectory(data), []);
 });
+
+test("a directory that the file system refuses is an error, not an endless retry", () => {
+  assert.throws(() => makeDirectory("/proc/none/data"), { syscall: "mkdir" });
+});
