@@ -10,7 +10,6 @@ import {
 } from "../http/http-exchange.ts";
 import { readJson } from "../http/json-body.ts";
 import type { ChangeCounts } from "../metrics.ts";
-import { renderProblem } from "../problem.ts";
 import type { ChangeContext } from "./change-context.ts";
 import {
   type ChangeResult,
@@ -70,7 +69,10 @@ export function answerChange(
 }
 
 /** The JSON of a change's result, as a whole reply or as an element of a batch's reply. */
-export function renderResult(context: ChangeContext, result: ChangeResult): string {
+export function renderResult(
+  context: ChangeContext,
+  result: Exclude<ChangeResult, { kind: "problem" }>,
+): string {
   switch (result.kind) {
     case "order": {
       const { number } = result.order;
@@ -89,8 +91,5 @@ export function renderResult(context: ChangeContext, result: ChangeResult): stri
     }
     case "item":
       return `{"data":${context.renderer.item(result.item)}}`;
-    case "problem":
-      context.metrics.errors[result.problem.reason]++;
-      return renderProblem(result.problem);
   }
 }

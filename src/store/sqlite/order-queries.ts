@@ -58,7 +58,7 @@ export function orderQueries(
   const newest = database.prepare(`${orderStates} WHERE number > +? AND number < +? ORDER BY number DESC`);
   // A single statement, so that it sees one state: the order may have been written since the first look-up.
   const missingOrder = database.prepare(
-    "SELECT 1 FROM state WHERE next_order > $number AND NOT EXISTS (SELECT 1 FROM orders WHERE number = $number)",
+    "SELECT 1 FROM state WHERE next_order > +$number AND NOT EXISTS (SELECT 1 FROM orders WHERE number = +$number)",
   );
   const finder = orderFinder(database);
   const withReturns = returnsFinder(database);
