@@ -306,6 +306,8 @@ export const httpLimits = {
 export const clockTimes = {
   /** Interval of the one timer, which checks all deadlines. */
   tickMs: 10,
+  /** The same while no request is in progress. */
+  restMs: 50,
   /** How long a stopping process waits for orders in flight. */
   stopMs: 3_000,
   /** How long it then waits for its last acknowledgement. */

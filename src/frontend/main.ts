@@ -116,6 +116,12 @@ export async function startFrontend(config: FrontendConfig, host: ProcessHost): 
       batchWindow.tick(nowMs);
       conditions.check();
     },
+    restMs: (nowMs) => {
+      const isStartingOrStopping = sessionKeeper.session === undefined || stopping;
+      // Batches and lists that make way for recent changes continue at a tick.
+      const isPacing = changeMonitor.isActive(nowMs) || !batchWindow.idle;
+      return isStartingOrStopping || isPacing ? 0 : Math.min(clockTimes.restMs, leased.restMs(nowMs));
+    },
   });
   host.onReplicas?.((orders) => replicas.replicasChanged(orders));
   const reportFailedOrders = failedOrderEvents(metrics.orders, (event) => host.emit(event));

@@ -78,7 +78,7 @@ export function restoreLog(raft: Raft, base: LogBase): void {
     // Acknowledgements that wait for a replaced write refer to entries that no longer exist.
     raft.pendingWrites.length = 0;
     raft.heldMessages = raft.heldMessages.filter(({ message }) => message.kind !== "accepted");
-    const ticket = ++raft.lastTicket;
+    const ticket = nextTicket(raft);
     raft.hardStateTicket = ticket;
     raft.hardStateAt = raft.now;
     raft.hardStateChanged = false;
@@ -95,7 +95,7 @@ export function writeChanges(raft: Raft): void {
   const entries = log.slice(raft.firstUnwritten, Number.MAX_SAFE_INTEGER);
   assert(entries !== undefined, "unwritten entries are in memory");
   if (!raft.hardStateChanged && entries.length === 0) return;
-  const ticket = ++raft.lastTicket;
+  const ticket = nextTicket(raft);
   const hardState = raft.hardStateChanged ? { term: raft.term, votedFor: raft.votedFor } : undefined;
   if (hardState !== undefined) {
     raft.hardStateTicket = ticket;
@@ -105,6 +105,11 @@ export function writeChanges(raft: Raft): void {
   raft.firstUnwritten = logIndex(log.lastIndex + 1);
   raft.pendingWrites.push({ ticket, lastIndex: log.lastIndex });
   raft.effects.push({ kind: "persist", ticket, hardState, entries });
+}
+
+function nextTicket(raft: Raft): number {
+  if (raft.lastTicket === raft.persistedTicket) raft.disk.busySince = raft.now;
+  return ++raft.lastTicket;
 }
 
 /**

@@ -109,6 +109,8 @@ export interface Recovery {
 export interface DiskHealth {
   /** How long writes have been pending without any of them completing. */
   pendingMs: number;
+  /** When a write was last handed to a disk that had none pending. */
+  busySince: number;
   /** A disk that hung may hang again. Until this time the replica tells leaders that it should not lead. */
   suspectUntil: number;
 }
@@ -228,7 +230,7 @@ export function createRaft(config: RaftConfig, restored: InitialState, now: numb
     persistedTicket: 0,
     pendingWrites: [],
     heldMessages: [],
-    disk: { pendingMs: 0, suspectUntil: now },
+    disk: { pendingMs: 0, busySince: now, suspectUntil: now },
     effects: [],
   };
 }

@@ -122,7 +122,7 @@ function tick(raft: Raft): void {
   // A longer step of the clock means that this process was paused or busy. Messages that arrived meanwhile
   // are handled after this tick.
   const ranMs = Math.min(passedMs, raftTimes.heartbeatMs);
-  watchDisk(raft, ranMs);
+  watchDisk(raft, Math.min(ranMs, raft.now - raft.disk.busySince));
   if (raft.leaderState !== undefined) lead(raft, raft.leaderState, ranMs < passedMs);
   else if (raft.recovery !== undefined) requestBarrier(raft, raft.recovery);
   else if (!mayCampaign(raft) || !isHardStateDurable(raft) || diskHangs(raft)) forgetLeader(raft);

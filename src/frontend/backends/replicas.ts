@@ -13,6 +13,7 @@ import type { Hello } from "../../wire/hello.ts";
 import type { Invalidation, LeaseGrant } from "../../wire/lease.ts";
 import type { FrontendConfig, ProcessEvent, ServiceAddress } from "../../wire/process.ts";
 import { orderTimes } from "../../wire/request-deadlines.ts";
+import { RestingTimer } from "../../wire/resting-timer.ts";
 import {
   type Freshness,
   inFirstProtocol,
@@ -78,6 +79,8 @@ export interface ReplicasHost {
   beforeFlush(): void;
   /** Called on every tick of the one timer, after deadlines were checked. */
   afterTick(nowMs: number): void;
+  /** For how long the host needs no tick, unless something is sent meanwhile. */
+  restMs(nowMs: number): number;
 }
 
 export class Replicas {
@@ -88,7 +91,7 @@ export class Replicas {
   readonly #reads = new ReadDispatcher();
   readonly #lists: ListDispatcher;
   readonly #silence: SilenceWatch;
-  readonly #timer: NodeJS.Timeout;
+  readonly #timer: RestingTimer;
   #lastLink = 0;
   #leader: KnownLeader | undefined;
   /** When a leader was last known. */
@@ -147,7 +150,10 @@ export class Replicas {
         ),
       giveUp: (link) => this.#links.reset(link),
     });
-    this.#timer = setInterval(() => this.#tick(), clockTimes.tickMs);
+    this.#timer = new RestingTimer(clockTimes.tickMs, {
+      tick: () => this.#tick(),
+      restMs: () => (this.#isBusy ? 0 : host.restMs(host.now())),
+    });
   }
 
   /** The current leader, if one is known. */
@@ -233,6 +239,7 @@ export class Replicas {
   /** The same for a list, which is more work. list-dispatcher.ts decides who is asked. */
   askList(query: ListQuery, freshness: Freshness, deadlineMs: number, onAnswer: OnAnswer): void {
     this.#lists.ask(query, freshness, deadlineMs, onAnswer);
+    this.#timer.wake();
   }
 
   /**
@@ -257,7 +264,7 @@ export class Replicas {
   }
 
   close(): void {
-    clearInterval(this.#timer);
+    this.#timer.close();
     this.#links.close();
     this.#catalogs.close();
   }
@@ -351,6 +358,7 @@ export class Replicas {
     this.#lists.linksChanged(links, leader?.link);
     this.#reads.linksChanged(links, leader?.link);
     this.#host.leaseHolder.leaderChanged(leader);
+    this.#timer.wake();
     if (leader?.replica !== before?.replica || leader?.term !== before?.term)
       this.#host.emit({
         kind: "leader-seen",
@@ -358,6 +366,11 @@ export class Replicas {
         term: leader?.term ?? before?.term ?? 0,
       });
     this.#flush();
+  }
+
+  /** Whether a deadline or a retry may be due soon. */
+  get #isBusy(): boolean {
+    return this.#leader === undefined || this.#outbox.size + this.#reads.size + this.#lists.size > 0;
   }
 
   #tick(): void {
@@ -380,6 +393,7 @@ export class Replicas {
   #scheduleFlush(): void {
     if (this.#flushScheduled) return;
     this.#flushScheduled = true;
+    this.#timer.wake();
     setImmediate(() => {
       this.#flushScheduled = false;
       this.#flush();

@@ -70,6 +70,11 @@ export class Lease {
     return nowMs < this.#untilMs;
   }
 
+  /** When the next request is due. */
+  get nextRequestMs(): number {
+    return this.#nextRequestMs;
+  }
+
   /** The current session, which may have expired since the last check. Undefined: none. */
   get session(): number | undefined {
     return this.#held?.session;

@@ -201,6 +201,12 @@ export class LeasedReads<Reply, Reader> {
     if (due !== undefined) this.#host.sendRequest(due.link, due.request);
   }
 
+  /** For how long `tick` has nothing to do. */
+  restMs(nowMs: number): number {
+    if (this.#waiting.size > 0) return 0;
+    return this.#enabled ? Math.max(0, this.#lease.nextRequestMs - nowMs) : Number.POSITIVE_INFINITY;
+  }
+
   /** Gives up the lease for good. */
   stop(): void {
     this.#applyChanges(this.#lease.stop());

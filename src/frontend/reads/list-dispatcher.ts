@@ -93,6 +93,11 @@ export class ListDispatcher {
     this.#askNext(list);
   }
 
+  /** Lists that are not answered yet. */
+  get size(): number {
+    return this.#pending.size;
+  }
+
   tick(nowMs: number): void {
     for (const list of this.#pending) {
       if (list.deadlineMs <= nowMs) this.#complete(list, failed, false);

@@ -17,10 +17,13 @@ import { founders, type Membership } from "../../raft/membership.ts";
 import { type ChangeRefusal, changeRefusal } from "../../raft/membership-changes.ts";
 import type { Message } from "../../raft/message.ts";
 import { createRaft, majorityHasDiskSpace, mayAppend, type Raft } from "../../raft/raft.ts";
+import { raftTimes } from "../../raft/raft-times.ts";
 import { step } from "../../raft/step.ts";
+import { tickRestMs } from "../../raft/tick-rest.ts";
 import type { Connection } from "../../wire/connection.ts";
 import type { Hello } from "../../wire/hello.ts";
 import type { Acceptor } from "../../wire/listener.ts";
+import { RestingTimer } from "../../wire/resting-timer.ts";
 import { PendingAppends } from "../pending-appends.ts";
 import type { CommittedEntry, Leadership, Leases, ReplicatedLog } from "../port.ts";
 import type { EmbeddedEvent, EmbeddedLogOptions, MemberChange } from "./embedded-log-options.ts";
@@ -31,16 +34,13 @@ import { type Started, startLog } from "./start.ts";
 import { LogDirectory } from "./wal/files.ts";
 import { type WalStats, WriteAheadLog } from "./wal/write-ahead-log.ts";
 
-/** How often the core gets a tick. The core's timeouts are multiples of tens of milliseconds. */
-const tickMs = 10;
-
 export class EmbeddedLog implements ReplicatedLog {
   readonly #options: EmbeddedLogOptions;
   readonly #wal: WriteAheadLog;
   readonly #raft: Raft;
   readonly #peers: Peers;
   #knownReplicas: readonly ReplicaAddress[];
-  readonly #ticker: NodeJS.Timeout;
+  readonly #ticker: RestingTimer;
   readonly #clockOffset = performance.now();
 
   readonly #storage: RaftStorage;
@@ -105,7 +105,10 @@ export class EmbeddedLog implements ReplicatedLog {
       lost: (peer) => options.onEvent({ kind: "peer-lost", peer }),
       gone: (peer) => this.#step({ kind: "peer-gone", peer }),
     });
-    this.#ticker = setInterval(() => this.#tick(), tickMs);
+    this.#ticker = new RestingTimer(raftTimes.tickMs, {
+      tick: () => this.#tick(),
+      restMs: () => tickRestMs(this.#raft),
+    });
     if (recovered.cut !== undefined) options.onEvent({ kind: "tail-cut", bytes: recovered.cut.bytes });
   }
 
@@ -351,7 +354,7 @@ export class EmbeddedLog implements ReplicatedLog {
   async close(): Promise<void> {
     if (this.#closed) return;
     this.#closed = true;
-    clearInterval(this.#ticker);
+    this.#ticker.close();
     this.#peers.close();
     for (const barrier of this.#barriers.values()) barrier.reject(notLeading());
     this.#barriers.clear();
@@ -379,6 +382,7 @@ export class EmbeddedLog implements ReplicatedLog {
       if (effect.kind === "leadership") leadershipChanged = true;
       else this.#perform(effect);
     }
+    if (this.#ticker.isResting && tickRestMs(this.#raft) === 0) this.#ticker.wake();
     if (leadershipChanged) this.#announceLeadership();
   }
 

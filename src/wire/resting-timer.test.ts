@@ -1,0 +1,52 @@
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import { RestingTimer } from "./resting-timer.ts";
+
+function timerOf(t: TestContext, restMs: number) {
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  let nowMs = 0;
+  const ticks: number[] = [];
+  const owner = { tick: () => void ticks.push(nowMs), restMs: () => restMs };
+  const timer = new RestingTimer(10, owner);
+  const passUntil = (untilMs: number, eachMs = (): void => {}): void => {
+    while (nowMs < untilMs) {
+      nowMs++;
+      t.mock.timers.tick(1);
+      eachMs();
+    }
+  };
+  return { timer, owner, ticks, passUntil };
+}
+
+test("a busy owner gets regular ticks, however often it wakes the timer", (t) => {
+  const { timer, ticks, passUntil } = timerOf(t, 0);
+  passUntil(35, () => timer.wake());
+  assert.deepEqual(ticks, [10, 20, 30]);
+});
+
+test("a rest lasts a little longer than asked, because timers may fire early", (t) => {
+  const { ticks, passUntil } = timerOf(t, 48.5);
+  passUntil(115);
+  assert.deepEqual(ticks, [10, 60, 110]);
+});
+
+test("waking ends a rest, and waking again does not postpone the tick", (t) => {
+  const { timer, ticks, passUntil } = timerOf(t, 100);
+  passUntil(30);
+  assert.equal(timer.isResting, true);
+  timer.wake();
+  passUntil(39, () => timer.wake());
+  passUntil(45);
+  assert.deepEqual(ticks, [10, 40]);
+});
+
+test("a timer that was closed during its tick stays closed", (t) => {
+  const { timer, owner, ticks, passUntil } = timerOf(t, 100);
+  passUntil(10);
+  owner.tick = () => {
+    ticks.push(-1);
+    timer.close();
+  };
+  passUntil(500, () => timer.wake());
+  assert.deepEqual(ticks, [10, -1]);
+});

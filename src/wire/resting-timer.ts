@@ -1,0 +1,55 @@
+/**
+ * A periodic timer that ticks less often while its owner has nothing to do. Waking a process costs far more than an
+ * idle tick does, and is most of the processor time of a market without requests.
+ */
+
+export interface RestingTimerOwner {
+  tick(): void;
+  /** Asked after each tick: for how long no tick is needed unless `wake` is called. 0: the owner is busy. */
+  restMs(): number;
+}
+
+/** A timer may fire this much before the monotonic clock has reached its time. */
+const earlyMs = 1;
+
+export class RestingTimer {
+  readonly #everyMs: number;
+  readonly #owner: RestingTimerOwner;
+  #timer: NodeJS.Timeout;
+  #isResting = false;
+  #closed = false;
+
+  /** `everyMs`: the interval while the owner is busy. */
+  constructor(everyMs: number, owner: RestingTimerOwner) {
+    this.#everyMs = everyMs;
+    this.#owner = owner;
+    this.#timer = setTimeout(this.#tick, everyMs);
+  }
+
+  get isResting(): boolean {
+    return this.#isResting;
+  }
+
+  /** Ends a rest: the next tick comes within `everyMs`. Further calls do not postpone it. */
+  wake(): void {
+    if (!this.#isResting) return;
+    this.#isResting = false;
+    clearTimeout(this.#timer);
+    this.#timer = setTimeout(this.#tick, this.#everyMs);
+  }
+
+  close(): void {
+    this.#closed = true;
+    this.#isResting = false;
+    clearTimeout(this.#timer);
+  }
+
+  readonly #tick = (): void => {
+    this.#isResting = false;
+    this.#owner.tick();
+    if (this.#closed) return;
+    const restMs = Math.ceil(this.#owner.restMs()) + earlyMs;
+    this.#isResting = restMs > this.#everyMs;
+    this.#timer = setTimeout(this.#tick, Math.max(restMs, this.#everyMs));
+  };
+}
