@@ -9,7 +9,7 @@ const item = fc.oneof(
   fc.record({ kind: fc.constant("u32"), value: fc.nat(0xffff_ffff) }),
   fc.record({ kind: fc.constant("varint"), value: fc.oneof(fc.nat(300), fc.maxSafeNat()) }),
   fc.record({ kind: fc.constant("string"), value: fc.string({ unit: anyCharacter, maxLength: 200 }) }),
-  fc.record({ kind: fc.constant("string"), value: fc.string({ maxLength: 40 }) }),
+  fc.record({ kind: fc.constant("string"), value: fc.string({ maxLength: 60, size: "max" }) }),
   fc.record({ kind: fc.constant("bytes"), value: fc.uint8Array({ maxLength: 200 }) }),
 );
 type Item = typeof item extends fc.Arbitrary<infer T> ? T : never;
@@ -98,4 +98,19 @@ test("a length can be filled in afterwards", () => {
   writer.patchU32(1, 0xfedc_ba98);
   const reader = new ByteReader(writer.finish());
   assert.deepEqual([reader.u8(), reader.u32(), reader.string()], [9, 0xfedc_ba98, "behind it"]);
+});
+
+test("a part of another writer is appended, short or long", () => {
+  const content = fc.uint8Array({ maxLength: 300, size: "max" });
+  fc.assert(
+    fc.property(content, fc.nat(), fc.nat(), (bytes, a, b) => {
+      const from = a % (bytes.length + 1);
+      const to = from + (b % (bytes.length - from + 1));
+      const [source, target] = [new ByteWriter(1), new ByteWriter(1)];
+      source.raw(bytes);
+      target.u8(7);
+      target.part(source, from, to);
+      assert.deepEqual([...target.peek()], [7, ...bytes.subarray(from, to)]);
+    }),
+  );
 });

@@ -22,6 +22,10 @@ export class FakeFeed {
   readonly hellos: Hello[] = [];
   /** Accepts connections but sends nothing, like a paused process. */
   silent = false;
+  /** Whether it asks what catalogs wait for. Older programs do not. */
+  asksForAwaited = true;
+  /** What they have reported. */
+  readonly awaited: number[] = [];
 
   private constructor(history: History, cluster: string, id: number) {
     this.#history = history;
@@ -35,6 +39,8 @@ export class FakeFeed {
       frame: (kind, body) => {
         if (kind === helloFrame.kind) feed.hellos.push(readHello(body, feed.#cluster));
         else if (kind === serviceFrames.follow.kind) feed.#follow(connection);
+        else if (kind === serviceFrames.awaited.kind)
+          feed.awaited.push(serviceFrames.awaited.read(body).position);
       },
       closed: () => feed.#followers.delete(connection),
     }));
@@ -68,6 +74,7 @@ export class FakeFeed {
     if (this.silent) return;
     const notice = { term: term(1), leader: undefined, leading: false };
     connection.send(serviceFrames.leadership, notice);
+    if (this.asksForAwaited) connection.send(serviceFrames.reportAwaited, {});
     for (const part of this.#history.parts(this.#history.last.index, itemsPerPart)) {
       connection.send(serviceFrames.feedItems, part);
     }

@@ -4,6 +4,7 @@
  */
 import { present } from "../base/assert.ts";
 import { type ByteReader, DecodeError } from "../base/bytes.ts";
+import { type Position, position } from "../base/units.ts";
 import { latestRules } from "../market/rules.ts";
 import { Dialer } from "../wire/dialer.ts";
 import { type Hello, helloFrame } from "../wire/hello.ts";
@@ -45,6 +46,10 @@ export class FeedClient {
   readonly #clock: NodeJS.Timeout;
   #dialer: Dialer | undefined;
   #pause: NodeJS.Timeout | undefined;
+  /** The highest position that a reader has waited for. */
+  #awaited = position(0);
+  /** Whether the replica on the current connection has asked for it. */
+  #reportsAwaited = false;
 
   constructor(options: FeedClientOptions) {
     const { orders, first, silenceMs } = options;
@@ -92,11 +97,23 @@ export class FeedClient {
     this.#execute(changeReplicas(this.#follower, orders.length, followed < 0 ? undefined : followed));
   }
 
+  /** A reader waits for this position: the replica must not delay the changes up to it. */
+  waitFor(awaited: Position): void {
+    if (awaited <= this.#awaited) return;
+    this.#awaited = awaited;
+    this.#reportAwaited();
+  }
+
+  #reportAwaited(): void {
+    if (this.#reportsAwaited) this.#dialer?.send(serviceFrames.awaited, { position: this.#awaited });
+  }
+
   #dial(): void {
     this.#dialer = new Dialer(this.#replica, {
       connected: (connection) => {
         connection.send(helloFrame, this.#options.hello);
-        connection.send(serviceFrames.follow, latestRules);
+        this.#reportsAwaited = false;
+        connection.send(serviceFrames.follow, { knownRules: latestRules, canReportAwaited: true });
       },
       frame: (kind, body) => this.#receive(kind, body),
       lost: () => this.#step({ kind: "lost" }),
@@ -110,6 +127,9 @@ export class FeedClient {
         return this.#frames.add({ kind: "items", part: serviceFrames.feedItems.read(body) });
       case serviceFrames.change.kind:
         return this.#frames.add({ kind: "change", change: serviceFrames.change.read(body) });
+      case serviceFrames.reportAwaited.kind:
+        this.#reportsAwaited = true;
+        return this.#reportAwaited();
       case serviceFrames.leadership.kind:
         return;
       default:

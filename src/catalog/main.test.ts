@@ -244,3 +244,25 @@ test("if the port is in use, the start fails and leaves nothing running", async 
   await assert.rejects(world.start(1, neverMs, port), { code: "EADDRINUSE" });
   while (world.feed(1).followers > 0) await new Promise(setImmediate);
 });
+
+test("a catalog reports what its readers wait for, but only to a replica that asks", async (t) => {
+  const world = new World(t);
+  await world.openFeeds(2);
+  world.feed(1).asksForAwaited = false;
+  await world.start(1, neverMs);
+  const asking = world.asking();
+  const next = world.history.last.position + 1;
+  const first = asking.atLeast(next, lamp);
+  await asking.ask(lamp);
+  world.buyLamp();
+  await first;
+  assert.deepEqual(world.feed(1).awaited, []);
+  await world.feed(1).close();
+  const { awaited } = world.feed(2);
+  while (awaited.length < 1) await asking.ask(lamp);
+  const second = asking.atLeast(next + 1, lamp);
+  while (awaited.length < 2) await asking.ask(lamp);
+  world.buyLamp();
+  await second;
+  assert.deepEqual(awaited, [next, next + 1]);
+});

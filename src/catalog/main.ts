@@ -51,6 +51,7 @@ export async function startCatalog(
       ready.resolve();
     },
   });
+  readHost.applied.onWait = (position) => feed.waitFor(position);
   host.onReplicas?.((replicas) => feed.replicasChanged(replicas));
   await ready.promise;
   const listener = await Listener.open(

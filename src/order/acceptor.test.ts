@@ -22,6 +22,7 @@ function replicaWithCalls() {
     submit: note("submit"),
     read: note("read"),
     leases: { request: note("request"), acknowledge: note("acknowledge"), end: note("end") },
+    pace: { hurry: note("hurry") },
     feed: { follow: note("follow"), leave: note("stop following") },
   } as unknown as Replica;
   return { replica, calls };
@@ -80,11 +81,13 @@ test("a front-end can submit, read and manage its lease, and nothing else", (t) 
   assert.deepEqual(calls, ["join", "submit", "read", "request", "acknowledge", "end", "leave"]);
 });
 
-test("a catalog can send one follow request, and nothing else", (t) => {
+test("a catalog can send one follow request, then what it waits for, and nothing else", (t) => {
   const { calls, frame, acceptor } = acceptAfterHello(t, "catalog");
   assert.throws(() => frame(serviceFrames.readRequests), DecodeError);
+  assert.throws(() => frame(serviceFrames.awaited, 9), DecodeError);
   frame(serviceFrames.follow);
   assert.throws(() => frame(serviceFrames.follow), DecodeError);
+  frame(serviceFrames.awaited, 9);
   acceptor.closed();
-  assert.deepEqual(calls, ["follow", "stop following"]);
+  assert.deepEqual(calls, ["follow", "hurry", "stop following"]);
 });

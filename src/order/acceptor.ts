@@ -78,10 +78,17 @@ function catalogAcceptor(connection: Connection, replica: Replica): Acceptor {
   let follows = false;
   return {
     frame: (kind, body) => {
+      if (kind === serviceFrames.awaited.kind && follows) {
+        link.awaited = serviceFrames.awaited.read(body).position;
+        replica.pace.hurry();
+        return;
+      }
       if (kind !== serviceFrames.follow.kind) throw new DecodeError(`a catalog sent a frame of kind ${kind}`);
       if (follows) throw new DecodeError("a catalog sent a second follow request");
       follows = true;
-      link.knownRules = serviceFrames.follow.read(body);
+      const { knownRules = 1, canReportAwaited } = serviceFrames.follow.read(body);
+      link.knownRules = knownRules;
+      if (canReportAwaited === true) link.askForAwaited();
       replica.feed.follow(link);
     },
     closed: () => {

@@ -14,11 +14,15 @@ export class AppliedProgress {
   #index: LogIndex;
   #indexWaiters: Waiter[] = [];
   readonly #positions: PositionWaiters;
+  readonly #onWait: () => void;
   #closed = false;
 
-  constructor(index: LogIndex, position: Position) {
+  /** `onWait` is called whenever somebody begins to wait for an entry or a position. */
+  constructor(index: LogIndex, position: Position, onWait: () => void = () => {}) {
     this.#index = index;
+    this.#onWait = onWait;
     this.#positions = new PositionWaiters(position);
+    this.#positions.onWait = onWait;
   }
 
   get index(): LogIndex {
@@ -27,6 +31,11 @@ export class AppliedProgress {
 
   get position(): Position {
     return this.#positions.position;
+  }
+
+  /** Whether anybody waits for a later entry. */
+  get isAwaited(): boolean {
+    return this.#indexWaiters.length > 0 || this.#positions.isAwaited;
   }
 
   /**
@@ -45,6 +54,7 @@ export class AppliedProgress {
     if (this.#closed) return Promise.reject(stoppingFailure());
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     this.#indexWaiters.push({ target: index, resolve, reject });
+    this.#onWait();
     return promise;
   }
 

@@ -21,6 +21,7 @@ import { StoredRowCache } from "../market/stored-rows.ts";
 import { commandWork, EventLoopTurn } from "../market/work.ts";
 import type { Store } from "../store/port.ts";
 import type { AppliedProgress } from "./applied-progress.ts";
+import type { ApplyPace } from "./apply-pace.ts";
 import type { CopiedState } from "./copy-state.ts";
 import type { ProposedEntry } from "./proposals.ts";
 
@@ -48,6 +49,7 @@ export interface ApplierHost {
   readonly store: Store;
   readonly market: Market;
   readonly applied: AppliedProgress;
+  readonly pace: ApplyPace;
   /** See `ReplicaOptions`. */
   readonly copying: boolean;
   copyState(atLeast: LogIndex, signal: AbortSignal): Promise<CopiedState>;
@@ -101,6 +103,7 @@ export class Applier {
   /** Aborts a running copy. `run` resolves once the log is closed too. */
   close(): void {
     this.#closing.abort();
+    this.#host.pace.hurry();
   }
 
   get #closed(): boolean {
@@ -138,7 +141,7 @@ export class Applier {
   }
 
   async #applyCommitted(): Promise<void> {
-    const { log, store, applied, onBatch } = this.#host;
+    const { log, store, applied, pace, onBatch } = this.#host;
     const decoding = new EventLoopTurn();
     const applying = new EventLoopTurn();
     for await (const entries of log.committed(applied.index)) {
@@ -159,6 +162,7 @@ export class Applier {
       onBatch(first.index, last.index);
       this.#compact();
       await store.waitForCapacity();
+      if (!this.#closed) await pace.restAfter(decoded.reduce((sum, { work }) => sum + work, 0));
     }
   }
 

@@ -37,6 +37,8 @@ export interface ItemsSnapshot {
 export class CatalogLink {
   /** The newest version of the market's rules that the catalog supports, by its own account. */
   knownRules = 1;
+  /** The position that the catalog's readers wait for. A catalog that does not report it may wait for any. */
+  awaited: number = Number.POSITIVE_INFINITY;
   readonly #connection: Pick<Connection, "send" | "close" | "closed" | "queuedBytes">;
   /** Set while there are parts to send. */
   #snapshot: ItemsSnapshot | undefined;
@@ -48,6 +50,12 @@ export class CatalogLink {
 
   constructor(connection: Pick<Connection, "send" | "close" | "closed" | "queuedBytes">) {
     this.#connection = connection;
+  }
+
+  /** Asks the catalog to report from now on which position it waits for. */
+  askForAwaited(): void {
+    this.awaited = 0;
+    this.#send(serviceFrames.reportAwaited, {});
   }
 
   /** Sends all items of a state. Later calls of `sendChange` continue from this state. To be called once. */

@@ -68,6 +68,12 @@ export class ChangeFeed {
     return Math.min(latestRules, ...links.map((link) => link.knownRules));
   }
 
+  /** Whether a catalog waits for a later entry. */
+  get isAwaited(): boolean {
+    for (const { awaited } of this.#catalogs) if (awaited > this.#host.market.position) return true;
+    return false;
+  }
+
   leave(link: CatalogLink): void {
     this.#catalogs.delete(link);
     this.#waiting.delete(link);

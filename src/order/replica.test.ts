@@ -393,3 +393,51 @@ test("an order in a session that another leader opened is counted in the positio
   assert.ok(typeof reply !== "string" && reply.kind === "placed");
   assert.equal(reply.position, 3);
 });
+
+/** A follower whose rests end only if somebody ends them. `order` resolves when the follower could have applied it. */
+async function restingFollower(t: TestContext) {
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  const { logs, start } = groupOf(t);
+  const [leader, follower] = [start(replicaId(1)), start(replicaId(2))];
+  logs.elect(leader.id);
+  const frontend = frontendOf(leader);
+  await frontend.leading();
+  const settle = async (): Promise<number> => {
+    for (let i = 0; i < 10; i++) await turn();
+    return leader.replica.market.position - follower.replica.market.position;
+  };
+  let keys = 0;
+  const order = async (): Promise<number> => {
+    await frontend.submit(lamp(++keys));
+    return settle();
+  };
+  await settle();
+  t.mock.timers.tick(20);
+  await settle();
+  await order();
+  return { leader, follower, order, settle };
+}
+
+test("a follower applies entries in bulk, and at once if a read waits for them", async (t) => {
+  const { leader, follower, order, settle } = await restingFollower(t);
+  const behind = await order();
+  assert.ok(behind > 0);
+  assert.equal(await order(), behind + 1);
+  t.mock.timers.tick(20);
+  assert.equal(await settle(), 0);
+  assert.equal(await order(), 1);
+  const freshness = { kind: "at-least", position: leader.replica.market.position } as const;
+  follower.replica.read(frontendOf(follower).link, [{ ticket: 1, freshness, query: { kind: "position" } }]);
+  assert.equal(await settle(), 0);
+});
+
+test("a follower does not rest while a catalog waits, or cannot say whether it does", async (t) => {
+  const { leader, follower, order } = await restingFollower(t);
+  const catalog = new CatalogLink(new FakeConnection());
+  follower.replica.feed.follow(catalog);
+  t.mock.timers.tick(20);
+  assert.deepEqual([await order(), await order()], [0, 0]);
+  catalog.askForAwaited();
+  catalog.awaited = leader.replica.market.position + 2;
+  assert.deepEqual([await order(), await order(), await order()], [0, 0, 1]);
+});

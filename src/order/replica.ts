@@ -30,6 +30,7 @@ import {
 } from "../wire/service.ts";
 import { AppliedProgress } from "./applied-progress.ts";
 import { type AppliedEntry, Applier, type ApplierHost } from "./applier.ts";
+import { ApplyPace } from "./apply-pace.ts";
 import { CancelledOrderItems } from "./cancelled-order-items.ts";
 import { ChangeFeed } from "./change-feed.ts";
 import { Founder, type FoundingCommands } from "./founder.ts";
@@ -87,6 +88,9 @@ const noToken = 0;
 export class Replica {
   readonly leases: LeaseTable;
   readonly feed: ChangeFeed;
+  readonly pace: ApplyPace = new ApplyPace(
+    () => this.#leaderTerm !== undefined || this.#applied.isAwaited || this.feed.isAwaited,
+  );
   readonly #options: ReplicaOptions;
   readonly #log: ReplicatedLog;
   readonly #market: Market;
@@ -115,7 +119,7 @@ export class Replica {
     this.#options = options;
     this.#log = log;
     this.#market = market;
-    this.#applied = new AppliedProgress(options.applied, market.position);
+    this.#applied = new AppliedProgress(options.applied, market.position, () => this.pace.hurry());
     this.#announced = this.#announcement();
     this.leases = new LeaseTable({
       leases: log.leases,
@@ -149,6 +153,7 @@ export class Replica {
       store,
       market,
       applied: this.#applied,
+      pace: this.pace,
       copying: options.copying,
       copyState: options.copyState,
       take: (token) => this.#proposals.take(token),
@@ -310,6 +315,7 @@ export class Replica {
         if (this.#log.leadership.term !== term) return;
         const leaderTerm = new LeaderTerm(term, this.#market.position);
         this.#leaderTerm = leaderTerm;
+        this.pace.hurry();
         this.#founder = this.#createFounder(leaderTerm);
         this.#founder.proceed();
         this.#announce();

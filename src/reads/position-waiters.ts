@@ -17,6 +17,8 @@ const waitersMax = 10_000;
 const sweepMs = 50;
 
 export class PositionWaiters {
+  /** Called whenever somebody begins to wait for a position. */
+  onWait: ((position: Position) => void) | undefined;
   readonly #now: () => number;
   #position: Position;
   /** In the order of their deadlines, because all wait equally long. */
@@ -36,6 +38,11 @@ export class PositionWaiters {
   /** Never decreases. */
   get position(): Position {
     return this.#position;
+  }
+
+  /** Whether anybody waits. */
+  get isAwaited(): boolean {
+    return this.#waiters.length > 0;
   }
 
   /** Sets the current position, which may skip any number of positions. */
@@ -63,6 +70,7 @@ export class PositionWaiters {
     this.#waiters.push({ target: position, deadlineMs, resolve, reject });
     this.#lowestTarget = Math.min(this.#lowestTarget, position);
     this.#sweep ??= setInterval(() => this.#expire(), sweepMs);
+    this.onWait?.(position);
     return promise;
   }
 

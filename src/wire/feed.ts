@@ -5,9 +5,29 @@
  *
  * A catalog sends `follow`. The replica replies with all its items at one position, in one or more `feedItems`
  * frames, and then sends a `change` for every later entry without gaps. The feed contains only committed entries.
+ *
+ * A follower delays entries that nobody waits for (order/apply-pace.ts), so a catalog reports which position its
+ * readers wait for. Older programs know neither frame for that: the catalog offers it in `follow`, and the replica
+ * asks for it.
  */
 import { logIndex, position } from "../base/units.ts";
-import { bytes, type Described, flag, frame, integer, record } from "./codec.ts";
+import { added, bytes, count, type Described, flag, frame, integer, record } from "./codec.ts";
+
+/** Catalog → replica: send the feed. What follows the known fields is ignored, so that later versions can add some. */
+export const follow = {
+  kind: 27,
+  ...record({
+    /** The newest version of the market's rules that the catalog knows; absent: the first. */
+    knownRules: added(count),
+    canReportAwaited: added(flag),
+  }),
+};
+
+/** Replica → catalog: send `awaited` from now on. */
+export const reportAwaited = frame(31, record({}));
+
+/** Catalog → replica: the highest position that a reader has waited for. */
+export const awaited = frame(31, record({ position: integer(position) }));
 
 /** Replica → catalog: a part of the items, ascending by id. */
 export const feedItems = frame(

@@ -22,7 +22,7 @@ import {
   record,
   string,
 } from "./codec.ts";
-import { change, feedItems } from "./feed.ts";
+import { awaited, change, feedItems, follow, reportAwaited } from "./feed.ts";
 import { acknowledgement, invalidation, leaseEnd, leaseGrant, leaseRecall, leaseRequest } from "./lease.ts";
 
 const failureCode = choice(Object.keys(failures) as FailureCode[]);
@@ -378,8 +378,9 @@ export const serviceFrames = {
   leaseEnd,
   invalidation,
   acknowledgement,
-  /** Catalog → replica: send the change feed (feed.ts). */
-  follow: { kind: 27, ...knownRules },
+  follow,
+  reportAwaited,
+  awaited,
   feedItems,
   change,
   /** Front-end → replica, only if the replica has sent a version of the rules itself. */
