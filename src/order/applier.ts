@@ -162,7 +162,9 @@ export class Applier {
       onBatch(first.index, last.index);
       this.#compact();
       await store.waitForCapacity();
-      if (!this.#closed) await pace.restAfter(decoded.reduce((sum, { work }) => sum + work, 0));
+      // A log may deliver a backlog in small batches.
+      if (this.#closed || applied.index < log.commitIndex) continue;
+      await pace.restAfter(decoded.reduce((sum, { work }) => sum + work, 0));
     }
   }
 

@@ -1,14 +1,14 @@
 /**
  * Lets a follower apply entries in bulk. Under load an entry has some tens of orders and comes every few milliseconds.
  * Applying each at once costs a follower and its catalogs a quarter more processor time, and no client waits for it:
- * a follower acknowledges an entry when it is on disk. So a follower rests after applying a little, unless somebody
- * waits for its state.
+ * a follower acknowledges an entry when it is on disk. So a follower that has caught up rests for a moment, unless
+ * somebody waits for its state.
  */
 import { workPerTurn } from "../market/work.ts";
 
 /** Stale reads from a follower are older by up to this. */
 const applyRestMs = 20;
-/** After so much work (market/work.ts) there is nothing to gain, and the follower may be catching up. */
+/** After so much work (market/work.ts) there is nothing more to gain. */
 const bulkWork = workPerTurn / 2;
 
 export class ApplyPace {

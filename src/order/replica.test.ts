@@ -441,3 +441,13 @@ test("a follower does not rest while a catalog waits, or cannot say whether it d
   catalog.awaited = leader.replica.market.position + 2;
   assert.deepEqual([await order(), await order(), await order()], [0, 0, 1]);
 });
+
+test("a follower does not rest between the small batches of a backlog", async (t) => {
+  const { follower, order, settle } = await restingFollower(t);
+  follower.log.entriesPerBatch = 1;
+  await order();
+  await order();
+  assert.ok((await order()) >= 3);
+  t.mock.timers.tick(20);
+  assert.equal(await settle(), 0);
+});

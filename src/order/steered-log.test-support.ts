@@ -6,6 +6,8 @@ import type { CommittedEntry, Leadership, Leases, ReplicatedLog } from "../log/p
 export class SteeredLog implements ReplicatedLog {
   readonly leases: Leases;
   behind: LogIndex | undefined;
+  /** An external engine delivers few entries at a time, however many are committed. */
+  entriesPerBatch = Number.MAX_SAFE_INTEGER;
   readonly restored: [LogIndex, Term][] = [];
   readonly compacted: LogIndex[] = [];
   readonly #log: MemoryLog;
@@ -48,7 +50,10 @@ export class SteeredLog implements ReplicatedLog {
   }
 
   async *committed(after: LogIndex): AsyncGenerator<readonly CommittedEntry[], void, undefined> {
-    if (this.behind === undefined) yield* this.#log.committed(after);
+    if (this.behind !== undefined) return;
+    for await (const entries of this.#log.committed(after))
+      for (let at = 0; at < entries.length; at += this.entriesPerBatch)
+        yield entries.slice(at, at + this.entriesPerBatch);
   }
 
   async restore(index: LogIndex, term: Term): Promise<void> {

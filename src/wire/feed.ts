@@ -24,7 +24,7 @@ export const follow = {
 };
 
 /** Replica → catalog: send `awaited` from now on. */
-export const reportAwaited = frame(31, record({}));
+export const reportAwaited = frame(15, record({}));
 
 /** Catalog → replica: the highest position that a reader has waited for. */
 export const awaited = frame(31, record({ position: integer(position) }));

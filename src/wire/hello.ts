@@ -24,7 +24,7 @@ export interface Hello {
 }
 
 /**
- * Frame kinds are unique across all protocols: 1–15 common, 16–31 requests of front-ends and catalogs (service.ts),
+ * Frame kinds are unique across all protocols: 1–14 common, 15–31 requests of front-ends and catalogs (service.ts),
  * 32–47 the embedded log, 48–63 copying a replica's state (copy.ts), 64–66 the published protocol (lab/course).
  */
 export const helloFrame: Outgoing<Hello> = {

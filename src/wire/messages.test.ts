@@ -115,7 +115,7 @@ const samples: readonly Sample[] = [
   ),
   sample(service.follow, { knownRules: 2 }, 27, "02"),
   sample(service.follow, { knownRules: 4, canReportAwaited: true }, 27, "0401"),
-  sample(service.reportAwaited, {}, 31, ""),
+  sample(service.reportAwaited, {}, 15, ""),
   sample(service.awaited, { position: position(300) }, 31, "ac02"),
   sample(service.knownRules, 2, 30, "02"),
   sample(service.leaseRequest, { request: 4, session: 0 }, 21, "0400"),
