@@ -19,9 +19,10 @@ const writeThroughFlags =
 
 /**
  * Linux caches a file in units (folios) as large as the writes that created it, and visits every block of a unit when
- * one of them is written again. After writes of 1 MiB, that took 7 % of a market's processor time.
+ * one of them is written again. After writes of 1 MiB, that took 7 % of a market's processor time. Smaller pieces
+ * would take too many turns of a busy event loop to fill the next segment in time.
  */
-const cachedWriteBytes = 32 * 1024;
+const cachedWriteBytes = 128 * 1024;
 
 class NodeFile implements WalFile {
   readonly #path: string;
