@@ -1,9 +1,10 @@
 /** `evaluate`: repeats the published systems' experiments on markets of its own, and writes a page with the results. */
-import { mkdirSync, renameSync, rmdirSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { renameSync, rmdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { evaluationPage, isSound, evaluate as run } from "../../../lab/evaluate/main.ts";
 import { CommandFailure, type ExitCode, exitCodes, usageFailure } from "../../base/command-failure.ts";
 import { systemCode } from "../../base/failure.ts";
+import { makeDirectory } from "../../store/sqlite/sync-directory.ts";
 import { killedCode, onStopSignals } from "../stop-signals.ts";
 import type { FlagsOf } from "../verbs.ts";
 import { exactVersion } from "../version.ts";
@@ -22,21 +23,18 @@ interface PageFile {
 function openPage(directory: string): PageFile {
   const path = join(directory, "index.html");
   const part = `${path}.part`;
-  let created: string | undefined;
+  let created = 0;
   const discard = (): void => {
     rmSync(part, { force: true });
-    if (created === undefined) return;
     // From the innermost of the new directories to the outermost; one that somebody else uses by now stays.
     try {
-      for (let inner = resolve(directory); inner.length >= created.length; inner = dirname(inner)) {
-        rmdirSync(inner);
-      }
+      for (let inner = resolve(directory); created > 0; created--, inner = dirname(inner)) rmdirSync(inner);
     } catch (error) {
       if (systemCode(error) === undefined) throw error;
     }
   };
   try {
-    created = mkdirSync(resolve(directory), { recursive: true });
+    created = makeDirectory(directory).length;
     if (statSync(path, { throwIfNoEntry: false })?.isDirectory()) {
       throw usageFailure(`${path} is a directory.`, "Choose another directory with --out.");
     }
@@ -44,7 +42,7 @@ function openPage(directory: string): PageFile {
   } catch (error) {
     const code = systemCode(error);
     if (code === undefined) throw error;
-    if (created !== undefined) discard();
+    if (created > 0) discard();
     if (code === "EEXIST" || code === "ENOTDIR") {
       throw usageFailure(`--out must be a directory, but ${directory} is or contains a file.`);
     }
