@@ -25,7 +25,7 @@ const { values } = parseArgs({
 const ordersAtFirst = Number(values.orders);
 const seconds = Number(values.seconds);
 const customers = 10_000;
-/** Small enough that no front-end splits a body, with or without names. */
+/** Small enough that a batch is submitted in one part, with or without names. */
 const ordersPerBatch = 500;
 const fillSeconds = 5;
 const rounds = 5;

@@ -249,6 +249,11 @@ export function union<T extends object, Tag extends keyof T>(
     codes[name] = code;
     codecs[code] = problem === undefined ? codec : checked(codec, problem);
   }
-  const codeOf = (value: T): number => codes[value[tag] as string] as number;
+  const branches = Object.entries(codes).map(([name, code]) => `case "${name}": return ${code};`);
+  // Generated for the same reason as codecs are.
+  const codeOf = new Function(
+    "value",
+    `switch (value.${String(tag)}) { ${branches.join(" ")} }`,
+  ) as Union<T>["codeOf"];
   return { ...variants(what, codeOf, codecs), codeOf, cases: codecs };
 }

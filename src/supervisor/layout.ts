@@ -19,9 +19,14 @@ import type { ProcessPlan } from "./supervised-process.ts";
 
 /**
  * V8 lets the young generation of a busy process grow to some hundred megabytes. This limit keeps a replica's memory
- * constant (231 instead of 360 MiB after two million orders) at the same throughput.
+ * constant. With half as much, the orders of batches survive collections, and take a tenth more processor time.
  */
-const youngGeneration = "--max-semi-space-size=8";
+const youngGeneration = "--max-semi-space-size=16";
+/**
+ * V8 would create orders and their answers in the old generation, because many survive one collection. But they die
+ * soon after, and only collections of the whole heap would free them.
+ */
+const noPretenuring = "--no-allocation-site-pretenuring";
 /**
  * By default each process has four threads that compile and collect garbage, and stops until all of them have finished a
  * collection. With six processes on a busy machine, one of these threads is often waiting for a processor.
@@ -150,6 +155,7 @@ function planOf(
   const program = [
     process.execPath,
     youngGeneration,
+    noPretenuring,
     ...fewHelpers,
     noMemoryReducer,
     heapGrowth,
