@@ -132,7 +132,15 @@ describe("a damaged SQLite store", () => {
   it("is not opened if the writer's thread ends while the reader checks the file", async (t) => {
     const threads: Worker[] = [];
     const started = (thread: Worker): void => {
-      if (threads.push(thread) === 2) void threads[0]?.terminate();
+      if (threads.push(thread) !== 2) return;
+      // The writer's priority is low, so the reader might finish before the writer has ended.
+      const ended = Promise.resolve(threads[0]?.terminate());
+      const emit = thread.emit.bind(thread);
+      t.mock.method(thread, "emit", (event: string, ...values: unknown[]) => {
+        if (event !== "message") return emit(event, ...values);
+        void ended.then(() => emit(event, ...values));
+        return true;
+      });
     };
     process.on("worker", started);
     t.after(() => process.off("worker", started));
