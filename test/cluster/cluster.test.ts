@@ -12,8 +12,8 @@ import type { Broken } from "./rule-breaker.ts";
 /** With fewer histories some situations would not occur. */
 const histories = process.env.BAZAAR_TEST_DEPTH === "full" ? 8_000 : 800;
 
-/** Every run uses new seeds, because repeating old ones proves little. */
-const from = Math.floor(Date.now() / 1000) * 1000;
+/** New seeds for every change of the source (scripts/test-seed.ts), and for every run of the long form. */
+const from = Number(process.env.BAZAAR_TEST_SEED ?? Date.now()) * 1_000;
 
 function run(options: HistoryOptions): void {
   try {

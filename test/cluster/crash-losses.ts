@@ -3,6 +3,7 @@
  * history must not lose more than that before the earlier losses are repaired.
  */
 
+import type { LogBase } from "../../src/raft/log-view.ts";
 import type { LogCluster } from "./cluster.ts";
 import type { CrashRules } from "./disk.ts";
 import { configurations, isWhole, votersAmong } from "./operator.ts";
@@ -40,7 +41,7 @@ export function drawLosses(cluster: LogCluster, replica: SimReplica, profile: Lo
   const counting = others.filter(({ disk }) => !disk.recovering);
   // Another replica must be able to provide the entries that this log no longer holds. In a group of two, one
   // member may have committed entries alone while the removal of the other was in progress and later failed.
-  const given = counting.some((other) => hasState(other) && other.disk.lastIndex >= replica.disk.base.index);
+  const given = counting.some((other) => hasState(other) && includes(other, replica.disk.base));
   const spare = given && counting.every(hasState) && groups.every((voters) => voters.length > 1);
   const mayLose = spare && replica.disk.lost.length === 0;
   let loses: CrashRules["loses"] = "nothing";
@@ -53,6 +54,11 @@ export function drawLosses(cluster: LogCluster, replica: SimReplica, profile: Lo
     forgetsVotes: broken === "forgets votes",
     loses,
   };
+}
+
+/** An entry of another term at the same index is not committed, and will be replaced. */
+function includes({ disk, store }: SimReplica, { index, term }: LogBase): boolean {
+  return store.index >= index || disk.termAt(index) === term;
 }
 
 function hasState({ disk, store }: SimReplica): boolean {
