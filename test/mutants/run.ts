@@ -88,5 +88,14 @@ for (const { name, rule, file } of chosen) {
 const needed = rows.filter(({ caught }) => caught !== undefined).map(({ seeds }) => seeds);
 const medianSeeds = median(needed);
 if (values.json) console.log(JSON.stringify({ options, control, rows, medianSeeds }, undefined, 2));
-else console.log(`\ncaught ${needed.length} of ${rows.length}, median ${medianSeeds} seeds`);
+else {
+  // `npm run prove` shows only the end of this output.
+  const doubtful = rows.filter(
+    ({ caught }) => caught === undefined || caught.by.endsWith("ended its worker"),
+  );
+  if (doubtful.length > 0) console.log(`\nnot caught by a check:\n${doubtful.map(formatRow).join("\n")}`);
+  if (!sound) console.log(`\nthe code as it is failed: seed ${control?.caught?.seed}`);
+  const most = Math.max(0, ...needed);
+  console.log(`\ncaught ${needed.length} of ${rows.length}, median ${medianSeeds} seeds, at most ${most}`);
+}
 process.exitCode = sound && needed.length === rows.length ? 0 : 3;

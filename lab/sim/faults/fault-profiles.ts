@@ -60,6 +60,7 @@ const weights: Readonly<Record<FaultKind, Partial<Record<keyof typeof themes, nu
   "lose all power": { durability: 2 },
   pause: { elections: 1, time: 2 },
   "stop gracefully": {},
+  "resign under a lease": { time: 2, transfers: 6 },
   partition: { elections: 1 },
   isolate: { elections: 1, losses: 1, time: 1, absence: 1 },
   "isolate one way": { elections: 1, time: 1 },
@@ -96,7 +97,9 @@ export interface MarketProfile extends FaultProfile {
 export function drawProfile(cluster: SimCluster, marketFaults: MarketFaults): MarketProfile {
   const { schedule } = cluster;
   const faults = { ...commonFaults, ...marketFaults.kinds };
-  const kinds = Object.keys(weights) as FaultKind[];
+  const kinds = (Object.keys(weights) as FaultKind[]).filter(
+    (kind) => cluster.hasEngine || kind !== "resign under a lease",
+  );
   if (!schedule.chance(themeChance)) {
     const share = schedule.pick([0.15, 0.4, 1]);
     const drawn = kinds.filter(() => schedule.chance(share));

@@ -109,18 +109,22 @@ export class MarketFaults {
       this.#loseAllPower(nemesis);
     },
 
-    "stop gracefully": (nemesis, machine) => {
-      const { schedule, coverage } = this.#cluster;
-      const running = this.#cluster.processAt(machine)?.running;
-      if (running === undefined || machine.isPaused) return;
-      coverage.reached("a process was stopped in order and started again");
-      const { generation } = machine;
-      const end = (): void => {
-        if (machine.generation === generation) nemesis.kill(machine);
-      };
-      schedule.runOn(machine, 0, "input", () => void running.stop().then(() => schedule.after(0, end)));
-      // The supervisor also kills a process that does not stop.
-      schedule.after(5_000, end);
+    "stop gracefully": (nemesis, machine) => this.#stopGracefully(nemesis, machine),
+
+    /**
+     * Against a leader that does not wait for its predecessor's leases. On an external engine, the silence after a crash
+     * outlasts them anyway. So the leader resigns, just after a front-end was cut off that still answers from its cache.
+     */
+    "resign under a lease": (nemesis) => {
+      const { schedule, network, frontends, machines } = this.#cluster;
+      const act = (ordering: Machine, leader: Machine): void =>
+        nemesis.later(0, () => {
+          const others = frontends.map(machineOf).filter((machine) => machine !== ordering);
+          network.partition(others, machines);
+          this.#stopGracefully(nemesis, leader);
+          nemesis.later(600 + schedule.random() * 600, () => network.heal());
+        });
+      this.#whenSent = { orders: 1, act };
     },
 
     "delay and isolate": (nemesis) => {
@@ -315,6 +319,20 @@ export class MarketFaults {
   #replicaAt(machine: Machine): OrderReplica {
     const { replicas, schedule } = this.#cluster;
     return replicas.find((replica) => replica.machine === machine) ?? schedule.pick(replicas);
+  }
+
+  #stopGracefully(nemesis: Nemesis, machine: Machine): void {
+    const { schedule, coverage } = this.#cluster;
+    const running = this.#cluster.processAt(machine)?.running;
+    if (running === undefined || machine.isPaused) return;
+    coverage.reached("a process was stopped in order and started again");
+    const { generation } = machine;
+    const end = (): void => {
+      if (machine.generation === generation) nemesis.kill(machine);
+    };
+    schedule.runOn(machine, 0, "input", () => void running.stop().then(() => schedule.after(0, end)));
+    // The supervisor also kills a process that does not stop.
+    schedule.after(5_000, end);
   }
 
   #losePower(nemesis: Nemesis, machine: Machine): void {

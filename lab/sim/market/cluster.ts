@@ -109,7 +109,7 @@ export class SimCluster implements SimulatedSystem {
   readonly #invariants: Invariants;
   readonly #isolation: IsolationRules;
 
-  readonly #hasEngine: boolean;
+  readonly hasEngine: boolean;
 
   /** `hasEngine`: an external engine keeps the log. */
   constructor(network: Network, coverage: Coverage, hasEngine: boolean, events: ClusterEvents) {
@@ -117,7 +117,7 @@ export class SimCluster implements SimulatedSystem {
     this.schedule = schedule;
     this.network = network;
     this.coverage = coverage;
-    this.#hasEngine = hasEngine;
+    this.hasEngine = hasEngine;
     this.#events = events;
     this.#invariants = new Invariants(events.broken);
     const market = definitionOf(schedule);
@@ -189,7 +189,7 @@ export class SimCluster implements SimulatedSystem {
 
   #checkInvariants(): void {
     for (const replica of this.#replicas) this.#invariants.check(replica);
-    if (this.#lastReplica === this.#founders.length && !this.#hasEngine) this.#isolation.check();
+    if (this.#lastReplica === this.#founders.length && !this.hasEngine) this.#isolation.check();
     this.schedule.after(checkEveryMs, () => this.#checkInvariants());
   }
 
@@ -264,7 +264,7 @@ export class SimCluster implements SimulatedSystem {
 
   #format({ id, machine, disk }: OrderReplica, founders: readonly number[], formatted: () => void): void {
     const { schedule } = this;
-    if (this.#hasEngine) {
+    if (this.hasEngine) {
       schedule.after(0, formatted);
       return;
     }
@@ -291,7 +291,7 @@ export class SimCluster implements SimulatedSystem {
     const limits = { foundingItems, ...(this.hasSmallEntries && { entryWork: 12 }) };
     const process = this.#newProcess(self, (host) => {
       const place = { name, id, cluster: simulatedCluster, orders: this.#addresses, directory: `/${name}` };
-      const engine = this.#hasEngine ? { engine: "etcd://simulated" } : {};
+      const engine = this.hasEngine ? { engine: "etcd://simulated" } : {};
       return startOrder({ role: "order", ...place, ...this.#log, ...limits, ...engine, market }, host);
     });
     return new OrderReplica(self, process);
