@@ -125,7 +125,7 @@ const plans: readonly (Plan & { readonly what: string })[] = [
 for (const plan of plans) {
   test(`every history ${plan.what} that a market can have answered is accepted`, () => {
     // Always new ones.
-    const from = Math.floor(Math.random() * 2 ** 40);
+    const from = Number(process.env.BAZAAR_TEST_SEED ?? Math.floor(Math.random() * 2 ** 40));
     for (let seed = from; seed < from + (isFull ? 300 : 50); seed++) {
       const history = generate(seededRandom(seed), plan);
       for (const verdict of [checkByPosition(history), checkLinearizable(history)])

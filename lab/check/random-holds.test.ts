@@ -20,7 +20,7 @@ const plans: readonly (Plan & { readonly what: string })[] = [
 
 for (const plan of plans) {
   test(`every history with holds, ${plan.what}, that a market can have answered is accepted`, () => {
-    const from = Math.floor(Math.random() * 2 ** 40);
+    const from = Number(process.env.BAZAAR_TEST_SEED ?? Math.floor(Math.random() * 2 ** 40));
     for (let seed = from; seed < from + (isFull ? 300 : 50); seed++) {
       const history = generate(seededRandom(seed), plan);
       const positions = checkByPosition(history);
@@ -30,6 +30,13 @@ for (const plan of plans) {
     }
   });
 }
+
+test("a query may show the price of a hold whose confirmation was not recorded", () => {
+  const plan = { operations: 150, unknown: 0.1, unrecorded: 0.4, holds: true };
+  const history = generate(seededRandom(22963548275), plan);
+  assert.equal(checkByPosition(history).kind, "ok");
+  assert.equal(checkLinearizable(history).kind, "ok");
+});
 
 const isTold = ({ op, status }: Operation): boolean => op === "confirm-hold" && status === 200;
 

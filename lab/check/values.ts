@@ -28,7 +28,7 @@ export function checkValues(
   }
   for (const item of itemHistories(history, requests, floors)) {
     const before = findings.total;
-    checkSamePosition(item, orders, findings);
+    checkSamePosition(item, orders, complete, findings);
     if (!complete) checkVolumes(item, findings);
     else if (findings.total === before) replay(item, rules, findings);
   }
@@ -41,10 +41,11 @@ export function checkValues(
 function checkSamePosition(
   { name, effects, unknown, shown }: ItemHistory,
   orders: ReadonlyMap<number, Operation>,
+  isComplete: boolean,
   findings: Findings,
 ): void {
-  // An order that only a query reports may be one of these, at the price of its hold.
-  const isConfirmed = unknown.some(({ operation }) => operation.op === "confirm-hold");
+  // An order that only a query reports may be an unrecorded or unanswered confirmation, at the price of its hold.
+  const isConfirmed = !isComplete || unknown.some(({ operation }) => operation.op === "confirm-hold");
   let previous: Operation | undefined;
   let read: Operation | undefined;
   let next = 0;
