@@ -9,7 +9,7 @@ import { isLinearizableByBruteForce } from "./brute-force.test-support.ts";
 import { checkByPosition } from "./by-position.ts";
 import type { HistoryHeader, Operation } from "./history.ts";
 import { checkLinearizable } from "./linearizable.ts";
-import { generate, type Plan, withMoreUnits } from "./random-history.test-support.ts";
+import { firstSeed, generate, type Plan, withMoreUnits } from "./random-history.test-support.ts";
 import type { Rule } from "./verdict.ts";
 
 const isFull = process.env.BAZAAR_TEST_DEPTH === "full";
@@ -124,8 +124,7 @@ const plans: readonly (Plan & { readonly what: string })[] = [
 
 for (const plan of plans) {
   test(`every history ${plan.what} that a market can have answered is accepted`, () => {
-    // Always new ones.
-    const from = Number(process.env.BAZAAR_TEST_SEED ?? Math.floor(Math.random() * 2 ** 40));
+    const from = firstSeed();
     for (let seed = from; seed < from + (isFull ? 300 : 50); seed++) {
       const history = generate(seededRandom(seed), plan);
       for (const verdict of [checkByPosition(history), checkLinearizable(history)])

@@ -344,3 +344,8 @@ export function withMoreUnits(operation: Operation, units: number): Operation {
   if (lines === undefined || last === undefined) return { ...operation, quantity: quantity + units };
   return { ...operation, lines: lines.with(-1, { ...last, quantity: last.quantity + units }) };
 }
+
+/** The seed of this test run (scripts/test-seed.ts), or a new one if the run has none. */
+export function firstSeed(): number {
+  return Number(process.env.BAZAAR_TEST_SEED ?? Math.floor(Math.random() * 2 ** 40));
+}

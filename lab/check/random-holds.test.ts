@@ -6,7 +6,7 @@ import { checkByPosition } from "./by-position.ts";
 import type { Operation } from "./history.ts";
 import { checkLinearizable } from "./linearizable.ts";
 import { minimize } from "./minimize.ts";
-import { generate, type Plan } from "./random-history.test-support.ts";
+import { firstSeed, generate, type Plan } from "./random-history.test-support.ts";
 import type { Rule } from "./verdict.ts";
 
 const isFull = process.env.BAZAAR_TEST_DEPTH === "full";
@@ -20,7 +20,7 @@ const plans: readonly (Plan & { readonly what: string })[] = [
 
 for (const plan of plans) {
   test(`every history with holds, ${plan.what}, that a market can have answered is accepted`, () => {
-    const from = Number(process.env.BAZAAR_TEST_SEED ?? Math.floor(Math.random() * 2 ** 40));
+    const from = firstSeed();
     for (let seed = from; seed < from + (isFull ? 300 : 50); seed++) {
       const history = generate(seededRandom(seed), plan);
       const positions = checkByPosition(history);
