@@ -8,6 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { call, dataOf } from "../../lab/harness/http.ts";
 import { Market, type MarketOptions, type ProcessRow } from "../../lab/harness/market.ts";
+import { present } from "../../src/base/assert.ts";
 import { itemNames } from "./http-heads.ts";
 import type { Reply } from "./replies.ts";
 import type { FuzzRequest } from "./requests.ts";
@@ -97,6 +98,8 @@ export class Ledger {
   unknown = 0;
   /** By item: units added or removed by changes. */
   readonly #adjusted = new Map<number, number>();
+  /** The idempotency keys of the changes in `#adjusted`. */
+  readonly #keys = new Set<string>();
   /** Whether a change had no answer, so that stocks cannot be compared. */
   unsure = false;
 
@@ -113,13 +116,24 @@ export class Ledger {
     }
   }
 
-  /** Record the result of a change of an item. */
+  /**
+   * Record the result of a change of an item, once for each key. `Idempotent-Replayed` does not show whether it is
+   * known already: after a change of leader, the front-end repeats requests by itself.
+   */
   noteChange({ body }: Pick<FuzzRequest, "body">, reply: Reply): void {
     if (reply.status === 504) this.unsure = true;
-    if (reply.status !== 200 || reply.headers.has("idempotent-replayed") || body === undefined) return;
+    if (reply.status !== 200 || body === undefined) return;
+    const key = present(reply.headers.get("idempotency-key"), "a change's key").replace(/^"(.*)"$/, "$1");
+    if (this.#keys.has(key)) return;
+    this.#keys.add(key);
     const { delta = 0 } = JSON.parse(body.toString().replace(/^\ufeff/, "")) as { readonly delta?: number };
     const { data } = JSON.parse(reply.body.toString()) as { readonly data: { readonly id: number } };
-    this.#adjusted.set(data.id, (this.#adjusted.get(data.id) ?? 0) + delta);
+    this.#adjusted.set(data.id, this.adjustment(data.id) + delta);
+  }
+
+  /** The units that changes have added to an item, less those they have removed. */
+  adjustment(id: number): number {
+    return this.#adjusted.get(id) ?? 0;
   }
 
   /** Compare the confirmed effects with the market's state. */
@@ -144,7 +158,7 @@ export class Ledger {
     for (const [i, { name, quantity }] of wares.entries()) {
       const item = dataOf(await call(`${fuzzed.market.url}/wares/${i + 1}`));
       const shown = Number(item.quantity) + Number(item.held);
-      const expected = quantity + (net.get(i + 1) ?? 0) + (this.#adjusted.get(i + 1) ?? 0);
+      const expected = quantity + (net.get(i + 1) ?? 0) + this.adjustment(i + 1);
       if (shown !== expected && !this.unsure)
         found.push(`${name}: ${shown} are left, its orders leave ${expected}`);
     }

@@ -1,0 +1,25 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Ledger } from "./fuzzed-market.ts";
+
+function note(ledger: Ledger, delta: number, headers: Record<string, string>) {
+  const reply = Buffer.from('{"data":{"id":2}}');
+  ledger.noteChange(
+    { body: Buffer.from(JSON.stringify({ delta })) },
+    { status: 200, headers: new Map(Object.entries(headers)), body: reply, closes: false },
+  );
+}
+
+test("the fuzzer's ledger counts a change whose only answer is a replayed one", () => {
+  const ledger = new Ledger();
+  note(ledger, 5, { "idempotency-key": "one", "idempotent-replayed": "true" });
+  assert.equal(ledger.adjustment(2), 5);
+});
+
+test("the fuzzer's ledger counts a change once for each key, with or without quotes", () => {
+  const ledger = new Ledger();
+  note(ledger, 5, { "idempotency-key": "one" });
+  note(ledger, 5, { "idempotency-key": '"one"', "idempotent-replayed": "true" });
+  note(ledger, -2, { "idempotency-key": "two" });
+  assert.equal(ledger.adjustment(2), 3);
+});
