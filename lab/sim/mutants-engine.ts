@@ -20,11 +20,12 @@ export const engineMutants: MutantTable = {
     from: "this.#leases.limit(this.#durable, now);",
     to: "this.#durable;",
   },
-  "unknown-write-taken-for-a-failure": {
-    rule: "a write without an answer may have happened",
+  // The opposite mistake breaks no promise: a leader that takes such a write for a failure only steps down.
+  "unknown-write-taken-for-a-success": {
+    rule: "a write without an answer may not have happened",
     file: "log/engine/record-writer.ts",
-    from: "if (stored !== undefined && isSameWrite(stored, record)) {",
-    to: "if (written === true) {",
+    from: "const stored = written === true ?",
+    to: "const stored = written !== false ?",
   },
   "barrier-without-a-check": {
     rule: "a read is answered by a leader that has confirmed its leadership since",

@@ -61,6 +61,7 @@ const weights: Readonly<Record<FaultKind, Partial<Record<keyof typeof themes, nu
   pause: { elections: 1, time: 2 },
   "stop gracefully": {},
   "resign under a lease": { time: 2, transfers: 6 },
+  "cut leader from engine": { transfers: 3, lasting: 4 },
   partition: { elections: 1 },
   isolate: { elections: 1, losses: 1, time: 1, absence: 1 },
   "isolate one way": { elections: 1, time: 1 },
@@ -86,6 +87,9 @@ const weights: Readonly<Record<FaultKind, Partial<Record<keyof typeof themes, nu
   "interrupt batch": { durability: 1, transfers: 2, absence: 1 },
 };
 
+/** Only for a log on an external engine. */
+const engineFaults: readonly FaultKind[] = ["resign under a lease", "cut leader from engine"];
+
 const themeChance = 0.7;
 
 export interface MarketProfile extends FaultProfile {
@@ -98,7 +102,7 @@ export function drawProfile(cluster: SimCluster, marketFaults: MarketFaults): Ma
   const { schedule } = cluster;
   const faults = { ...commonFaults, ...marketFaults.kinds };
   const kinds = (Object.keys(weights) as FaultKind[]).filter(
-    (kind) => cluster.hasEngine || kind !== "resign under a lease",
+    (kind) => cluster.hasEngine || !engineFaults.includes(kind),
   );
   if (!schedule.chance(themeChance)) {
     const share = schedule.pick([0.15, 0.4, 1]);

@@ -6,6 +6,7 @@ import type { Operation } from "../../../src/log/embedded/wal/crash-files.ts";
 import { orderTimes } from "../../../src/wire/request-deadlines.ts";
 import type { Machine } from "../machines/machine.ts";
 import type { OrderReplica, SimCluster } from "../market/cluster.ts";
+import { cutFromEngine } from "../modules/engine.ts";
 import { commonFaults } from "./common-faults.ts";
 import type { Fault, Nemesis } from "./nemesis.ts";
 
@@ -125,6 +126,20 @@ export class MarketFaults {
           nemesis.later(600 + schedule.random() * 600, () => network.heal());
         });
       this.#whenSent = { orders: 1, act };
+    },
+
+    /**
+     * Against a leader that answers reads without asking the engine whether it still leads. It is isolated with a
+     * front-end, and from the engine too, so it does not hear of its successor.
+     */
+    "cut leader from engine": (nemesis) => {
+      const { schedule, network, replicas, frontends, machines } = this.#cluster;
+      const leader = replicas.find(({ leads }) => leads)?.machine;
+      if (leader === undefined) return;
+      const cutMs = 2_000 + schedule.random() * 1_000;
+      cutFromEngine(leader, cutMs);
+      network.partition([leader, schedule.pick(frontends).machine], machines);
+      nemesis.later(cutMs, () => network.heal());
     },
 
     "delay and isolate": (nemesis) => {

@@ -33,13 +33,17 @@ class SharedEngine {
   /** Until when a machine does not reach the engine. */
   readonly outages = new Map<Machine, number>();
 
+  isCut(machine: Machine): boolean {
+    return machine.schedule.now < (this.outages.get(machine) ?? 0);
+  }
+
   write(record: LogRecord, chunk: Chunk | undefined): boolean {
     if (record.sequence !== (this.record?.sequence ?? 0) + 1) return false;
     this.record = record;
     if (chunk !== undefined) this.chunks = [...this.chunks, chunk];
     for (const { machine, generation, listener } of this.watchers) {
       const { schedule } = machine;
-      if (machine.generation !== generation || schedule.chance(lossChance)) continue;
+      if (machine.generation !== generation || this.isCut(machine) || schedule.chance(lossChance)) continue;
       schedule.runOn(machine, delayOf(machine), "input", () => listener(record));
     }
     return true;
@@ -53,6 +57,11 @@ export function removeEngine(): void {
   shared = new SharedEngine();
 }
 
+/** For this long, the machine's requests are lost and it hears of no write. */
+export function cutFromEngine(machine: Machine, ms: number): void {
+  shared.outages.set(machine, machine.schedule.now + ms);
+}
+
 function delayOf({ schedule }: Machine): number {
   return schedule.random() * (schedule.chance(slowChance) ? slowMs : delayMs);
 }
@@ -61,14 +70,14 @@ function delayOf({ schedule }: Machine): number {
 function request<T>(act: () => T, isWrite = false): Promise<T> {
   const machine = currentMachine();
   const { schedule, generation } = machine;
-  const { outages } = shared;
-  if (schedule.chance(outageChance)) outages.set(machine, schedule.now + schedule.random() * outageMs);
+  const engine = shared;
+  if (schedule.chance(outageChance)) cutFromEngine(machine, schedule.random() * outageMs);
   return new Promise((resolve, reject) => {
     const answer = (afterMs: number, tell: () => void): void => {
       if (machine.generation === generation) schedule.runOn(machine, afterMs, "input", tell);
     };
     const fail = (): void => answer(timeoutMs, () => reject(new Error("the engine does not answer")));
-    const isLost = (): boolean => schedule.now < (outages.get(machine) ?? 0) || schedule.chance(lossChance);
+    const isLost = (): boolean => engine.isCut(machine) || schedule.chance(lossChance);
     if (isLost()) return fail();
     if (isWrite && schedule.chance(repeatChance)) schedule.after(schedule.random() * repeatedWithinMs, act);
     schedule.after(delayOf(machine), () => {
