@@ -1,6 +1,6 @@
 /**
  * `npm test` runs the static checks and all test files in named groups, in their short form. `npm run prove` runs the
- * same at full depth, and then the programs that take long. Both print a table of results. The last line is
+ * programs that take long, and the same tests at full depth. Both print a table of results. The last line is
  * `N passed, N failed`. The exit code is 1 if anything failed or a group had no tests.
  *
  *     node scripts/test.ts                  everything
@@ -80,9 +80,11 @@ const groups = stages.flatMap((stage) => stage.groups);
 /** The limit of a test file or a program in the long form. */
 const fullLimitMs = 4 * 60 * 60_000;
 
-/** The programs that only the long form runs, by group. Each passes if its exit code is 0. */
+/**
+ * The programs that only the long form runs, by group. Each passes if its exit code is 0. They run before the tests,
+ * and first those that measure time: a machine that is too busy for them shows it in minutes, not after an hour.
+ */
 const programs: Readonly<Record<string, readonly string[]>> = {
-  mutants: ["test/mutants/run.ts"],
   fuzz: ["test/fuzz/run.ts"],
   proofs: [
     "leader-kills",
@@ -97,6 +99,7 @@ const programs: Readonly<Record<string, readonly string[]>> = {
     "engine-log",
   ].map((name) => `test/proof/run.ts ${name}`),
   torture: [`bin/bazaar.mjs torture --seconds ${Number(values["torture-minutes"]) * 60}`],
+  mutants: ["test/mutants/run.ts"],
 };
 
 /**
@@ -235,6 +238,10 @@ if (positionals.length > 0) {
   const isSelected = (name: string): boolean => only === undefined || only.includes(name);
   if (isSelected("check")) rows.push(await checkRow());
   if (only === undefined || only.some((name) => name !== "check")) provideTools();
+  for (const [group, commands] of full ? Object.entries(programs) : []) {
+    const jobs = commands.map((name): Job => ({ name, group, run: () => runProgram(name, fullLimitMs) }));
+    if (isSelected(group)) rows.push(...(await runJobs(jobs, 1)));
+  }
   const files = filesByGroup();
   for (const stage of stages) {
     const selected = stage.groups.filter(({ name }) => isSelected(name));
@@ -242,10 +249,6 @@ if (positionals.length > 0) {
       (files.get(name) ?? []).map((file) => testFile(file, name, limitMs)),
     );
     if (jobs.length > 0) rows.push(...(await runJobs(jobs, stage.concurrency)));
-  }
-  for (const [group, commands] of full ? Object.entries(programs) : []) {
-    const jobs = commands.map((name): Job => ({ name, group, run: () => runProgram(name, fullLimitMs) }));
-    if (isSelected(group)) rows.push(...(await runJobs(jobs, 1)));
   }
 }
 process.exitCode = summarize(rows, secondsSince(began)) ? 0 : 1;
