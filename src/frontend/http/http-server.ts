@@ -23,6 +23,7 @@ import { answerPreflight, createCors } from "./cors.ts";
 import { createDirectAnswers } from "./direct-answers.ts";
 import { DirectConnection } from "./direct-connection.ts";
 import { HttpExchange, header, isLastReplySent, respondProblem } from "./http-exchange.ts";
+import { closeAfterBody } from "./lingering-close.ts";
 import { answerConnect, answerParserError } from "./parser-errors.ts";
 import { splitUrl, withoutTrailingSlash } from "./query.ts";
 import { type RouteMatch, Router } from "./router.ts";
@@ -80,6 +81,7 @@ export async function openHttpServer(options: HttpOptions): Promise<HttpServer> 
 
   const refuseConnection = (request: IncomingMessage, response: ServerResponse, why: Problem): void => {
     response.shouldKeepAlive = false;
+    closeAfterBody(request);
     respondProblem(new HttpExchange(request, response, options), why);
   };
 
@@ -89,6 +91,7 @@ export async function openHttpServer(options: HttpOptions): Promise<HttpServer> 
       return;
     }
     if (draining) response.shouldKeepAlive = false;
+    if (!response.shouldKeepAlive) closeAfterBody(request);
     if (connections.isRefused(request)) {
       request.resume();
       refuseConnection(request, response, tooManyConnections);
@@ -134,6 +137,7 @@ export async function openHttpServer(options: HttpOptions): Promise<HttpServer> 
   server.on("connect", answerConnect);
   // Without a listener, Node refuses the request without an explanation.
   server.on("checkExpectation", (request, response) => {
+    if (!response.shouldKeepAlive) closeAfterBody(request);
     respondProblem(new HttpExchange(request, response, options), unsupportedExpectation);
   });
   const closed = new Promise((resolve) => server.once("close", resolve));

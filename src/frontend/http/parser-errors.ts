@@ -12,6 +12,7 @@ import type { Duplex } from "node:stream";
 import { httpLimits } from "../limits.ts";
 import { malformed, type Problem, problem, renderProblem } from "../problem.ts";
 import { cacheControl } from "./http-exchange.ts";
+import { linger } from "./lingering-close.ts";
 
 const allMethods = "DELETE, GET, HEAD, PATCH, POST";
 const connectNotAllowed = problem("method-not-allowed", `CONNECT is not allowed here; use ${allMethods}.`);
@@ -33,15 +34,6 @@ export function answerParserError(error: Error & { code?: string }, socket: Dupl
       linger(socket);
     });
   }
-}
-
-/**
- * Waits before closing the socket: closing it while the client still writes may destroy replies that it has
- * not read.
- */
-function linger(socket: Duplex): void {
-  const timer = setTimeout(() => socket.destroy(), httpLimits.lingerMs);
-  socket.once("close", () => clearTimeout(timer));
 }
 
 /** Handles Node's `connect` event. Without a listener, Node would close the connection. */

@@ -1,6 +1,8 @@
 /** Every error in a request is reported in the same form, and never as a failure of the front-end. */
 import assert from "node:assert/strict";
+import { once } from "node:events";
 import { connect } from "node:net";
+import { pipeline } from "node:stream/promises";
 import { test } from "node:test";
 import { fateOf, raw, shareWorld } from "../testing/fake-world.test-support.ts";
 
@@ -156,6 +158,25 @@ test("a client of HTTP/1.0, or one that closes its sending side after an order, 
   assert.equal(statusesOf(await afterEnd(posting + posting)), "200 200");
   assert.equal(statusesOf(await afterEnd(`${posting}${posting}GET /sto`)), "200 200 400");
 });
+
+for (const [what, head, status] of [
+  ["has no Host", "POST /orders HTTP/1.1", "400"],
+  ["asks to close", "POST /nowhere HTTP/1.1\r\nHost: a\r\nConnection: close", "404"],
+  ["expects too much", "POST /orders HTTP/1.1\r\nHost: a\r\nConnection: close\r\nExpect: more", "417"],
+  ["is of HTTP/1.0", "POST /nowhere HTTP/1.0", "404"],
+]) {
+  test(`a request that ${what}, and is refused before its body, does not reset the connection`, async () => {
+    const piece = "x".repeat(100_000);
+    const socket = connect({ port: world.port, host: "127.0.0.1", allowHalfOpen: true });
+    let answer = "";
+    socket.on("data", (chunk) => (answer += chunk));
+    socket.write(`${posting}${head}\r\nContent-Length: ${40 * piece.length}\r\n\r\n`);
+    await once(socket, "end");
+    assert.equal(statusesOf(answer), `200 ${status}`);
+    // Rejects if the server has reset the connection.
+    await pipeline(Array(40).fill(piece), socket);
+  });
+}
 
 test("a client that goes on writing after a refusal is disconnected in the end", async () => {
   const socket = connect(world.port, "127.0.0.1");
