@@ -59,21 +59,23 @@ function slow(name: string, says: string): Overload {
     unit: "sockets",
     run: async (port, signal, count) => {
       const open = new Set<Socket>();
-      const drip = setInterval(() => {
+      const greet = (socket: Socket): void => {
+        socket.write(says);
         if (says === "") return;
-        for (const socket of open) if (socket.writable) socket.write("x");
-      }, 1_000);
+        // Each on its own clock, as separate clients would: all at once is a burst of requests, not a slow client.
+        const drip = setInterval(() => socket.write("x"), 1_000);
+        socket.once("close", () => clearInterval(drip));
+      };
       try {
         while (!signal.aborted) {
           // Gradually: opening all at once is a different pattern.
           for (let i = 0; i < 100 && open.size < slowSockets; i++) {
             count();
-            void dial(port, open, (socket) => socket.write(says));
+            void dial(port, open, greet);
           }
           await sleep(50);
         }
       } finally {
-        clearInterval(drip);
         for (const socket of open) socket.destroy();
       }
     },
