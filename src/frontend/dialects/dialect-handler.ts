@@ -2,6 +2,7 @@
  * Finds the requests that belong to a dialect, and executes them as calls of the API, through the API's own
  * routes, with a translator between the API and the client. Requests under `/api` never belong to a dialect.
  */
+
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import type { LeasedReads } from "../cache/leased-reads.ts";
@@ -9,6 +10,7 @@ import { isFields } from "../http/field-values.ts";
 import { HttpExchange, respond, respondProblem } from "../http/http-exchange.ts";
 import type { Serve } from "../http/http-server.ts";
 import { readJson } from "../http/json-body.ts";
+import { closeAfterBody } from "../http/lingering-close.ts";
 import { readSegment, splitUrl } from "../http/query.ts";
 import { describeValue, malformed, type Problem } from "../problem.ts";
 import type { Renderer } from "../renderer.ts";
@@ -122,6 +124,7 @@ export function createDialectHandler(
     if (dialect.connection === "closed") {
       response.shouldKeepAlive = false;
       closing.add(request.socket);
+      closeAfterBody(request);
     }
     const { answer, argument, query } = found;
     if (typeof argument !== "string") respondProblem(exchange, argument);

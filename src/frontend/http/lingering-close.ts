@@ -6,10 +6,19 @@ import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
 import { httpLimits } from "../limits.ts";
 
+const lingering = new WeakSet<Duplex>();
+/** Sockets whose last request is known. Requests that are pipelined behind it get no reply. */
+const ending = new WeakSet<Duplex>();
+
 /** Closes the socket after a while, unless its client does so first. */
 export function linger(socket: Duplex): void {
+  lingering.add(socket);
   const timer = setTimeout(() => socket.destroy(), httpLimits.lingerMs);
   socket.once("close", () => clearTimeout(timer));
+}
+
+export function isLingering(socket: Duplex): boolean {
+  return lingering.has(socket);
 }
 
 /**
@@ -18,6 +27,8 @@ export function linger(socket: Duplex): void {
  */
 export function closeAfterBody(request: IncomingMessage): void {
   const { socket } = request;
+  if (ending.has(socket)) return;
+  ending.add(socket);
   const close = socket.destroySoon;
   socket.destroySoon = () => {
     socket.destroySoon = close;

@@ -12,7 +12,7 @@ import type { Duplex } from "node:stream";
 import { httpLimits } from "../limits.ts";
 import { malformed, type Problem, problem, renderProblem } from "../problem.ts";
 import { cacheControl } from "./http-exchange.ts";
-import { linger } from "./lingering-close.ts";
+import { isLingering, linger } from "./lingering-close.ts";
 
 const allMethods = "DELETE, GET, HEAD, PATCH, POST";
 const connectNotAllowed = problem("method-not-allowed", `CONNECT is not allowed here; use ${allMethods}.`);
@@ -24,7 +24,7 @@ const closingSockets = new WeakSet<Duplex>();
 export function answerParserError(error: Error & { code?: string }, socket: Duplex): void {
   if (error.code === "ECONNRESET") socket.destroy();
   // More unreadable data may follow. It is read and discarded.
-  else if (closingSockets.has(socket)) return;
+  else if (closingSockets.has(socket) || isLingering(socket)) return;
   else if (!socket.writable) socket.destroy();
   else {
     closingSockets.add(socket);

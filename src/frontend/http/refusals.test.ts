@@ -4,6 +4,7 @@ import { once } from "node:events";
 import { connect } from "node:net";
 import { pipeline } from "node:stream/promises";
 import { test } from "node:test";
+import { httpLimits } from "../limits.ts";
 import { fateOf, raw, shareWorld } from "../testing/fake-world.test-support.ts";
 
 const world = shareWorld();
@@ -178,13 +179,22 @@ for (const [what, head, status] of [
   });
 }
 
-test("a client that goes on writing after a refusal is disconnected in the end", async () => {
-  const socket = connect(world.port, "127.0.0.1");
-  socket.on("error", () => undefined).resume();
-  const writing = setInterval(() => socket.write("nonsense\r\n\r\n"), 50);
-  await new Promise((resolve) => socket.once("close", resolve));
-  clearInterval(writing);
-});
+for (const [what, head] of [
+  ["what is not HTTP", "nonsense\r\n\r\n"],
+  ["a long body", "POST /orders HTTP/1.1\r\nContent-Length: 1000000\r\n\r\n"],
+  ["bad chunks", "POST /orders HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n"],
+] as const) {
+  test(`a client that goes on writing ${what} after a refusal is disconnected, but not at once`, async () => {
+    const socket = connect({ port: world.port, host: "127.0.0.1", allowHalfOpen: true });
+    socket.on("error", () => undefined).resume();
+    const startedMs = performance.now();
+    socket.write(head);
+    const writing = setInterval(() => socket.write("nonsense\r\n\r\n"), 50);
+    await new Promise((resolve) => socket.once("close", resolve));
+    clearInterval(writing);
+    assert.ok(performance.now() - startedMs > httpLimits.lingerMs / 2);
+  });
+}
 
 test("a body may arrive in pieces", async () => {
   const socket = connect(world.port, "127.0.0.1");
