@@ -90,6 +90,11 @@ export const contentionLimits = {
   /** While changes are slow, the rest after a list of orders, as a multiple of the time that the list took. */
   listRest: 8,
   listRestMsMax: 1_000,
+  /**
+   * Lists of orders make way for this long after a slow change. Each return to their full pace makes a few changes
+   * slow again: once a second, that would decide the p99 of 100 changes a second.
+   */
+  listsYieldMs: 10_000,
 } as const;
 
 export const queryLimits = {

@@ -14,13 +14,15 @@ export interface ListActivity {
 /** Whether another list may start now. */
 export type ListPace = (nowMs: number, activity: ListActivity) => boolean;
 
-type Changes = Pick<ChangeMonitor, "isSlow">;
+type Changes = Pick<ChangeMonitor, "isActive" | "isSlow">;
 
 /** A list of orders occupies a replica for as long as it takes. So they run one at a time, with a rest after each. */
 export function orderListPace(changes: Changes): ListPace {
-  const { listRest, listRestMsMax } = contentionLimits;
+  const { listRest, listRestMsMax, listsYieldMs } = contentionLimits;
+  const mustYield = (nowMs: number): boolean =>
+    changes.isSlow(nowMs) || (changes.isActive(nowMs) && changes.isSlow(nowMs, listsYieldMs));
   return (nowMs, { running, lastEndedMs, lastTookMs }) =>
-    !changes.isSlow(nowMs) ||
+    !mustYield(nowMs) ||
     (running === 0 && nowMs >= lastEndedMs + Math.min(listRestMsMax, listRest * lastTookMs));
 }
 

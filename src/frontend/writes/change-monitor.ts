@@ -38,8 +38,8 @@ export class ChangeMonitor {
     return nowMs - this.#submittedMs < contentionLimits.rememberedMs;
   }
 
-  /** Whether single changes take long, because the market's processes are busy. */
-  isSlow(nowMs: number): boolean {
-    return nowMs - this.#slowMs < contentionLimits.rememberedMs;
+  /** Whether a recent single change took long, because the market's processes are busy. */
+  isSlow(nowMs: number, withinMs: number = contentionLimits.rememberedMs): boolean {
+    return nowMs - this.#slowMs < withinMs;
   }
 }
