@@ -59,7 +59,8 @@ export function removeEngine(): void {
 
 /** For this long, the machine's requests are lost and it hears of no write. */
 export function cutFromEngine(machine: Machine, ms: number): void {
-  shared.outages.set(machine, machine.schedule.now + ms);
+  const { outages } = shared;
+  outages.set(machine, Math.max(outages.get(machine) ?? 0, machine.schedule.now + ms));
 }
 
 function delayOf({ schedule }: Machine): number {
