@@ -343,7 +343,8 @@ const headers = {
   "Bazaar-Position": "The log position of the state that the answer shows.",
   "X-Cache": "`hit`, `miss`, or `bypass` if the cache was not used.",
   "Idempotency-Key": "The key with which the request can be repeated.",
-  "Idempotent-Replayed": "`true`: this is the answer to an earlier request with the same key.",
+  "Idempotent-Replayed":
+    "`true`: this is the stored answer to an earlier attempt, of the client or of the front-end.",
 } as const;
 
 type HeaderName = keyof typeof headers;
