@@ -87,6 +87,7 @@ const fullLimitMs = 4 * 60 * 60_000;
 const programs: Readonly<Record<string, readonly string[]>> = {
   fuzz: ["test/fuzz/run.ts"],
   proofs: [
+    "orders-first",
     "leader-kills",
     "one-key",
     "pauses",
@@ -95,7 +96,6 @@ const programs: Readonly<Record<string, readonly string[]>> = {
     "front-ends",
     "catch-up",
     "dead-parts",
-    "orders-first",
     "engine-log",
   ].map((name) => `test/proof/run.ts ${name}`),
   torture: [`bin/bazaar.mjs torture --seconds ${Number(values["torture-minutes"]) * 60}`],
