@@ -59,7 +59,7 @@ const column = (samples: readonly Sample[], pick: (sample: Sample) => number | u
 function caption(results: readonly Result[], { date, commit, rounds, seconds }: RunFacts): string {
   const others = median(results.flatMap(({ samples }) => samples.map(({ othersShare }) => othersShare)));
   return (
-    `Measured on ${date} at commit ${commit}: medians of ${rounds} rounds with their range, from ${seconds} s on each. ` +
+    `Measured on ${date} at commit ${commit}: medians of ${rounds} rounds with their range; a load lasts ${seconds} s or more. ` +
     `Other programs used ${(100 * others).toFixed(0)} % of the processors.`
   );
 }
