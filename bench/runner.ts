@@ -1,6 +1,7 @@
 /** Runs groups of benchmarks: in every round each system in turn, so that a slower minute meets them all. */
 import type { Measured, PartUse, Result, Sample } from "./measurement.ts";
 import { figure } from "./numbers.ts";
+import { readTimes, timeByPart } from "./part-times.ts";
 import { machineTime, memoryMiB, type ProcessorTime, processorTime } from "./processes.ts";
 import type { Group } from "./scenarios.ts";
 import type { Server, System } from "./servers.ts";
@@ -20,15 +21,10 @@ export interface Outcome {
   readonly failures: readonly string[];
 }
 
-const idle: ProcessorTime = { userSeconds: 0, systemSeconds: 0 };
 const sumOf = ({ userSeconds, systemSeconds }: ProcessorTime): number => userSeconds + systemSeconds;
 
-async function partTimes(server: Server): Promise<ReadonlyMap<string, ProcessorTime>> {
-  return new Map([...(await server.parts())].map(([part, pids]) => [part, processorTime(pids)]));
-}
-
 async function sample(work: Work, server: Server, seconds: number, round: number): Promise<Sample> {
-  const before = work.sinceStart ? new Map<string, ProcessorTime>() : await partTimes(server);
+  const before = work.sinceStart ? [] : readTimes(await server.parts());
   // Load generators are children of this process that end before `measure` resolves.
   const clientBefore = sumOf(processorTime([process.pid]));
   const machineBefore = machineTime();
@@ -38,13 +34,12 @@ async function sample(work: Work, server: Server, seconds: number, round: number
   const pids = await server.parts();
   const perOperation = (used: number): number => (used * 1e6) / measured.operations;
   let usedSeconds = clientSeconds;
-  const parts = [...(await partTimes(server))].map(([part, after]): PartUse => {
-    const { userSeconds, systemSeconds } = before.get(part) ?? idle;
-    usedSeconds += sumOf(after) - userSeconds - systemSeconds;
+  const parts = [...timeByPart(before, readTimes(pids))].map(([part, used]): PartUse => {
+    usedSeconds += sumOf(used);
     return {
       part,
-      userUs: perOperation(after.userSeconds - userSeconds),
-      systemUs: perOperation(after.systemSeconds - systemSeconds),
+      userUs: perOperation(used.userSeconds),
+      systemUs: perOperation(used.systemSeconds),
       memoryMiB: memoryMiB(pids.get(part) ?? []),
     };
   });

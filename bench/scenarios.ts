@@ -17,6 +17,7 @@ import {
   holds,
   keyedOrders,
   openLoop,
+  preferredLeader,
   rest,
   startTime,
   storedEverywhere,
@@ -116,6 +117,7 @@ export const groups: readonly Group[] = [
     systems: [ours, ...peers, bare],
     works: [
       { ...orderWork, name: "cold", title: "POST /orders in the first seconds after the start", times: 1 },
+      { ...warmUp(1, preferredLeader), systems: [ours.name] },
       warmUp(2),
       orderWork,
       ordersOver(1),

@@ -1,7 +1,7 @@
 /** Kinds of work that a server is given, each for some seconds. */
 import { randomUUID } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
-import { eventually } from "../lab/harness/wait.ts";
+import { eventually, poll } from "../lab/harness/wait.ts";
 import type { Task } from "./alone.ts";
 import { measure, wrkScript } from "./load.ts";
 import type { Measured } from "./measurement.ts";
@@ -140,6 +140,21 @@ export const storedEverywhere = async ({ url }: Pick<Server, "url">): Promise<Me
     const behind = page.match(/^bazaar_store_behind_entries.*/gm);
     return behind?.every((line) => line.endsWith(" 0")) === true;
   });
+  return { operations: 1, seconds: (performance.now() - began) / 1_000, errors: 0 };
+};
+
+/** Longer than a new leader keeps its office. A preferred replica that answers slowly never gets it. */
+const handOverMs = 15_000;
+
+/**
+ * Waits without requests until the preferred replica leads. If another one won the first election, it would hand over
+ * during a later measurement, and two processes would each be leader for a part of it.
+ */
+export const preferredLeader: Work["measure"] = async ({ market }) => {
+  if (market === undefined) throw new Error("this system has no leader");
+  const began = performance.now();
+  const preferred = `order-${(await market.processes("order")).length}`;
+  await poll(async () => (await market.leader()) === preferred, handOverMs);
   return { operations: 1, seconds: (performance.now() - began) / 1_000, errors: 0 };
 };
 

@@ -1,0 +1,19 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { timeByPart } from "./part-times.ts";
+
+const time = (seconds: number) => ({ userSeconds: seconds, systemSeconds: seconds / 2 });
+const reading = (pid: number, part: string, seconds: number) => ({ pid, part, ...time(seconds) });
+
+test("after a change of leader, each process is compared with its own earlier time", () => {
+  const before = [reading(1, "followers", 10), reading(2, "leader", 30), reading(3, "followers", 12)];
+  const after = [reading(1, "followers", 12), reading(2, "followers", 34), reading(3, "leader", 20)];
+  assert.deepEqual(Object.fromEntries(timeByPart(before, after)), { followers: time(6), leader: time(8) });
+});
+
+test("a child that has ended counts only with its time since the first reading, and a new one with all", () => {
+  const before = [reading(1, "postgres", 2), reading(2, "postgres", 10)];
+  // The parent now has the 14 seconds of its child.
+  const after = [reading(1, "postgres", 16), reading(3, "postgres", 6)];
+  assert.deepEqual(Object.fromEntries(timeByPart(before, after)), { postgres: time(10) });
+});
