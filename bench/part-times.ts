@@ -13,7 +13,8 @@ export function readTimes(parts: ReadonlyMap<string, readonly number[]>): readon
 
 /**
  * A process counts for the task that it has in the end: a follower may have become the leader. One that has ended
- * counts for the task that it had, because Linux adds all its time to that of its parent.
+ * counts for the task that it had. Linux adds all its time to its parent's, so the parts are only right if both
+ * have the same task, as in PostgreSQL. The sum is always right.
  */
 export function timeByPart(
   before: readonly Reading[],

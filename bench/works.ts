@@ -143,7 +143,7 @@ export const storedEverywhere = async ({ url }: Pick<Server, "url">): Promise<Me
   return { operations: 1, seconds: (performance.now() - began) / 1_000, errors: 0 };
 };
 
-/** Longer than a new leader keeps its office. A preferred replica that answers slowly never gets it. */
+/** A leader hands over after ten seconds, but never to a replica that answers slowly. So the wait has an end. */
 const handOverMs = 15_000;
 
 /**
