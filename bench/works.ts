@@ -153,8 +153,7 @@ const handOverMs = 15_000;
 export const preferredLeader: Work["measure"] = async ({ market }) => {
   if (market === undefined) throw new Error("this system has no leader");
   const began = performance.now();
-  const preferred = `order-${(await market.processes("order")).length}`;
-  await poll(async () => (await market.leader()) === preferred, handOverMs);
+  await poll(() => market.hasPreferredLeader(), handOverMs);
   return { operations: 1, seconds: (performance.now() - began) / 1_000, errors: 0 };
 };
 

@@ -259,6 +259,13 @@ export class Market {
     });
   }
 
+  /** Whether the replica with the highest id leads. Any other leader hands over to it after a while. */
+  async hasPreferredLeader(): Promise<boolean> {
+    const { leader, processes } = await this.status();
+    const [preferred] = processes.filter(({ role }) => role === "order").sort((a, b) => b.id - a.id);
+    return preferred?.name === leader;
+  }
+
   async followers(): Promise<string[]> {
     const { leader, processes } = await this.status();
     return processes.filter(({ role, name }) => role === "order" && name !== leader).map(({ name }) => name);

@@ -93,11 +93,11 @@ function sequenceOf(counts: Partial<Record<StepName, number>>): readonly StepNam
 }
 
 async function preferredReplicaLeads(market: Market): Promise<void> {
-  const isPreferred = async (): Promise<boolean> => {
-    const { leader, processes } = await market.status();
-    return processes.findLast(({ role }) => role === "order")?.name === leader;
-  };
-  await eventually("the replica with the highest id to lead", isPreferred, transferWithinMs);
+  await eventually(
+    "the replica with the highest id to lead",
+    () => market.hasPreferredLeader(),
+    transferWithinMs,
+  );
 }
 
 export async function proveUnderLoad(

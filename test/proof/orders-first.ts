@@ -77,12 +77,11 @@ async function termOf(market: Market): Promise<number> {
 /** Wait until the replica with the highest id leads: that planned transfer must not count as an election under load. */
 async function settled(market: Market): Promise<void> {
   await market.whole(wholeWithinMs);
-  const preferred = async (): Promise<boolean> => {
-    const { leader, processes } = await market.status();
-    const replicas = processes.filter(({ role }) => role === "order").sort((a, b) => b.id - a.id);
-    return replicas[0]?.name === leader;
-  };
-  await eventually("the preferred replica to lead", preferred, preferredLeaderWithinMs);
+  await eventually(
+    "the preferred replica to lead",
+    () => market.hasPreferredLeader(),
+    preferredLeaderWithinMs,
+  );
 }
 
 const words = ({ p50Ms, p99Ms, maxMs }: Times): string => `p50 ${p50Ms}, p99 ${p99Ms}, max ${maxMs} ms`;
