@@ -208,6 +208,42 @@ export function list<T>(
   };
 }
 
+/**
+ * A list of 1 to `high` values that have gained fields after a release. If all are plain, it has the bytes of a list of
+ * `plain`. Otherwise a 0 comes first, which no such list begins with.
+ */
+export function extendedList<T>(
+  plain: Codec<NoInfer<T>>,
+  extended: Codec<T>,
+  isPlain: (value: T) => boolean,
+  high: number,
+  what: string,
+): Codec<readonly T[]> {
+  const short = list(plain, 1, high, what);
+  const long = checked(list(extended, 1, high, what), (values) =>
+    values.every(isPlain) ? "plain values in an extended list" : undefined,
+  );
+  return {
+    write(writer, values) {
+      if (values.every(isPlain)) return short.write(writer, values);
+      writer.u8(0);
+      return long.write(writer, values);
+    },
+    read: (reader) => (reader.skipIf(0) ? long : short).read(reader),
+  };
+}
+
+/** `null` takes one byte more than the value. */
+export function nullable<T>(codec: Codec<T>): Codec<T | null> {
+  return {
+    write(writer, value) {
+      writer.u8(value === null ? 0 : 1);
+      if (value !== null) codec.write(writer, value);
+    },
+    read: (reader) => (reader.u8() === 0 ? null : codec.read(reader)),
+  };
+}
+
 /** In the order in which they are encoded. */
 export type AnyFields = Readonly<Record<string, Codec<unknown> & { readonly isOptional?: true }>>;
 

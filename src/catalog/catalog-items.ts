@@ -3,32 +3,31 @@
  * texts takes about 400 bytes. Keeping its encoded row as well would double that.
  */
 
-import { type ByteWriter, DecodeError } from "../base/bytes.ts";
+import { DecodeError } from "../base/bytes.ts";
 import type { ItemId } from "../base/units.ts";
 import {
   addToItemTable,
   type ItemTable,
   type NamedItem,
+  setLinks,
   setName,
   setSku,
   setTexts,
 } from "../market/item-table.ts";
 import { foldName } from "../market/names.ts";
 import type { ItemRow } from "../market/rows.ts";
-import { itemsTable } from "../market/rows.ts";
 
 type NumericFields = Pick<ItemRow, "priceMinor" | "quantity" | "volume" | "supplied" | "changed">;
 
 export type CatalogItem = NamedItem & { -readonly [Name in keyof NumericFields]: NumericFields[Name] } & {
   held: number | undefined;
+  places: ItemRow["places"];
 };
 
 export type CatalogItems = ItemTable<CatalogItem>;
 
-export function writeCatalogItem(writer: ByteWriter, item: CatalogItem): void {
-  // `itemsTable.row.write` treats an undefined field like an absent one.
-  itemsTable.row.write(writer, item as ItemRow);
-}
+/** Encodings treat an undefined field like an absent one. */
+export const catalogRow = (item: CatalogItem): ItemRow => item as ItemRow;
 
 /**
  * Adds or updates items. Each row must be of an existing item or of the next new one. Otherwise throws `DecodeError`
@@ -38,15 +37,28 @@ export function upsertRows(table: CatalogItems, rows: readonly ItemRow[]): void 
   checkNames(table, rows);
   for (const row of rows) {
     const { id, name, title, topic, sku, terms, priceMinor, quantity, held, volume, supplied, changed } = row;
+    const { links, places } = row;
     const known = table.items[id - 1];
     if (known === undefined) {
-      const numbers = { priceMinor, quantity, held, volume, supplied, changed };
-      addToItemTable(table, { id, name, foldedName: foldName(name), title, topic, sku, terms, ...numbers });
+      const numbers = { priceMinor, quantity, held, volume, supplied, changed, places };
+      addToItemTable(table, {
+        id,
+        name,
+        foldedName: foldName(name),
+        title,
+        topic,
+        sku,
+        terms,
+        links,
+        ...numbers,
+      });
       continue;
     }
     setName(table, known, name);
     setTexts(table, known, { title, topic });
     setSku(table, known, sku);
+    setLinks(table, known, links);
+    known.places = places;
     known.priceMinor = priceMinor;
     known.terms = terms;
     known.quantity = quantity;

@@ -14,7 +14,7 @@ import type { Page } from "../reads/pages.ts";
 import { PositionWaiters } from "../reads/position-waiters.ts";
 import type { Query } from "../reads/read-request.ts";
 import { isItemQuery } from "../reads/read-request.ts";
-import { type CatalogItems, writeCatalogItem } from "./catalog-items.ts";
+import { type CatalogItems, catalogRow } from "./catalog-items.ts";
 
 export interface CatalogReadHost extends ReadHost {
   readonly applied: PositionWaiters;
@@ -55,6 +55,6 @@ export function buildSearchIndex(host: CatalogReadHost): void {
 }
 
 export function runQuery(host: CatalogReadHost, query: Query): Page | Promise<Page> | ListTask {
-  if (isItemQuery(query)) return queryItems(() => host.items, writeCatalogItem, query);
+  if (isItemQuery(query)) return queryItems(() => host.items, catalogRow, query);
   return Promise.reject(new OperatingFailure("not-leader", "A catalog has only items."));
 }

@@ -11,7 +11,7 @@ import { itemsTable } from "../market/rows.ts";
 import { StoredRowCache } from "../market/stored-rows.ts";
 import { encodeRows } from "../reads/pages.ts";
 import type { Change, FeedItems } from "../wire/feed.ts";
-import { writeCatalogItem } from "./catalog-items.ts";
+import { catalogRow } from "./catalog-items.ts";
 import type { FeedFrame } from "./feed-decoder.ts";
 import type { FeedInput, FeedState } from "./feed-follower.ts";
 
@@ -87,7 +87,7 @@ export class History {
 export function rowsOf({ items }: FeedState): ItemRow[] {
   const rows = new ByteWriter();
   rows.varint(items.items.length);
-  for (const item of items.items) writeCatalogItem(rows, item);
+  for (const item of items.items) itemsTable.row.write(rows, catalogRow(item));
   return decodeItems(rows.finish());
 }
 

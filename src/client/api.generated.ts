@@ -12,6 +12,8 @@ export interface components {
             /** @description Units that are reserved. */
             readonly held: number;
             readonly volume: number;
+            /** @description Units that customers have bought, also through `uses`, less cancellations, returns and units sold to the market. */
+            readonly unitsSold: number;
             readonly title?: string;
             readonly topic?: string;
             /** @description The seller's own identifier for the item, such as a barcode. */
@@ -26,6 +28,30 @@ export interface components {
             readonly availableUntil?: string;
             /** @description What one unit is, such as `g`. */
             readonly unit?: string;
+            readonly product?: string;
+            readonly options?: {
+                readonly [key: string]: string;
+            };
+            /** @description Those that the product's variants share. The item's own fields show the stricter of both. */
+            readonly productTerms?: {
+                /** @description A retired item cannot be ordered, and is missing from lists. */
+                readonly retired?: boolean;
+                readonly maxPerOrder?: number;
+                readonly maxPerCustomer?: number;
+                /** Format: date-time */
+                readonly availableFrom?: string;
+                /** Format: date-time */
+                readonly availableUntil?: string;
+            };
+            readonly uses?: readonly {
+                readonly id: number;
+                readonly name: string;
+                readonly units: number;
+            }[];
+            /** @description Of an item with `uses` that also has a stock of its own: its free units. */
+            readonly ownQuantity?: number;
+            /** @description Absent if the item was never anywhere but at `default`. */
+            readonly locations?: readonly components["schemas"]["LocationStock"][];
         };
         /**
          * @example {
@@ -40,7 +66,33 @@ export interface components {
             readonly topic?: string;
             readonly sku?: string;
             readonly priceMinor: number;
-            readonly quantity: number;
+            /** @description It may be absent with `uses`: then the item has no stock of its own. */
+            readonly quantity?: number;
+            /** @description Where `quantity` is. By default at `default`. */
+            readonly location?: string;
+            /** @description The units at each location, instead of `quantity`. */
+            readonly locations?: readonly {
+                readonly name: string;
+                readonly quantity: number;
+            }[];
+            readonly product?: string;
+            readonly options?: {
+                readonly [key: string]: string;
+            };
+            /** @description Each unit that is sold also takes these units of other items. */
+            readonly uses?: readonly ({
+                readonly name: string;
+                /** @description By default 1. */
+                readonly units?: number;
+            } | {
+                readonly id: number;
+                /** @description By default 1. */
+                readonly units?: number;
+            } | {
+                readonly sku: string;
+                /** @description By default 1. */
+                readonly units?: number;
+            })[];
             readonly retired?: boolean | null;
             readonly maxPerOrder?: number | null;
             readonly maxPerCustomer?: number | null;
@@ -69,6 +121,26 @@ export interface components {
             readonly onHand?: number;
             /** @description Of a stocktake: what the market had before it. */
             readonly expected?: number;
+            /** @description Of `delta` or of a stocktake. By default `default`. */
+            readonly location?: string;
+            readonly product?: string | null;
+            readonly options?: {
+                readonly [key: string]: string;
+            };
+            /** @description Each unit that is sold also takes these units of other items. */
+            readonly uses?: readonly ({
+                readonly name: string;
+                /** @description By default 1. */
+                readonly units?: number;
+            } | {
+                readonly id: number;
+                /** @description By default 1. */
+                readonly units?: number;
+            } | {
+                readonly sku: string;
+                /** @description By default 1. */
+                readonly units?: number;
+            })[] | null;
             readonly retired?: boolean | null;
             readonly maxPerOrder?: number | null;
             readonly maxPerCustomer?: number | null;
@@ -101,6 +173,8 @@ export interface components {
             /** Format: date-time */
             readonly cancelledAt?: string;
             readonly returns?: readonly components["schemas"]["OrderReturn"][];
+            /** @description In the feed's `order-placed`: the hold that became this order. */
+            readonly hold?: string;
         };
         readonly NewOrder: {
             readonly name: string;
@@ -109,6 +183,10 @@ export interface components {
             readonly maxPriceMinor?: number;
             /** @enum {string} */
             readonly type?: "buy";
+            /** @description The units come from the first of these locations that has everything, otherwise from one after another. By default all that sell. */
+            readonly from?: readonly string[];
+            /** @description `false`: all units must come from one location. */
+            readonly split?: boolean;
             readonly reference?: string;
             readonly customer?: string;
         } | {
@@ -118,12 +196,20 @@ export interface components {
             readonly maxPriceMinor?: number;
             /** @enum {string} */
             readonly type?: "buy";
+            /** @description The units come from the first of these locations that has everything, otherwise from one after another. By default all that sell. */
+            readonly from?: readonly string[];
+            /** @description `false`: all units must come from one location. */
+            readonly split?: boolean;
             readonly reference?: string;
             readonly customer?: string;
         } | {
             readonly lines: readonly components["schemas"]["LineToBuy"][];
             /** @enum {string} */
             readonly type?: "buy";
+            /** @description The units come from the first of these locations that has everything, otherwise from one after another. By default all that sell. */
+            readonly from?: readonly string[];
+            /** @description `false`: all units must come from one location. */
+            readonly split?: boolean;
             readonly reference?: string;
             readonly customer?: string;
         } | {
@@ -169,6 +255,8 @@ export interface components {
             }[];
             /** @description `false`: the units are written off, instead of being sold again. */
             readonly restock?: boolean;
+            /** @description Where the units go. By default to where they came from. */
+            readonly location?: string;
             /** @description Why the stock changes. The feed shows it. */
             readonly note?: string;
         };
@@ -177,6 +265,8 @@ export interface components {
             readonly id: string;
             /** @enum {string} */
             readonly status: "active" | "confirmed" | "released" | "expired";
+            /** @description 1 at first. It rises with each change of the lines. */
+            readonly version: number;
             readonly lines: readonly components["schemas"]["OrderLine"][];
             readonly total: number;
             readonly totalMinor: number;
@@ -205,6 +295,10 @@ export interface components {
             readonly maxPriceMinor?: number;
             /** @enum {string} */
             readonly type?: "buy";
+            /** @description The units come from the first of these locations that has everything, otherwise from one after another. By default all that sell. */
+            readonly from?: readonly string[];
+            /** @description `false`: all units must come from one location. */
+            readonly split?: boolean;
             readonly reference?: string;
             readonly customer?: string;
             /** @description For how many seconds the units are held. */
@@ -216,6 +310,10 @@ export interface components {
             readonly maxPriceMinor?: number;
             /** @enum {string} */
             readonly type?: "buy";
+            /** @description The units come from the first of these locations that has everything, otherwise from one after another. By default all that sell. */
+            readonly from?: readonly string[];
+            /** @description `false`: all units must come from one location. */
+            readonly split?: boolean;
             readonly reference?: string;
             readonly customer?: string;
             /** @description For how many seconds the units are held. */
@@ -224,6 +322,10 @@ export interface components {
             readonly lines: readonly components["schemas"]["LineToBuy"][];
             /** @enum {string} */
             readonly type?: "buy";
+            /** @description The units come from the first of these locations that has everything, otherwise from one after another. By default all that sell. */
+            readonly from?: readonly string[];
+            /** @description `false`: all units must come from one location. */
+            readonly split?: boolean;
             readonly reference?: string;
             readonly customer?: string;
             /** @description For how many seconds the units are held. */
@@ -231,6 +333,10 @@ export interface components {
         };
         readonly Confirmation: {
             readonly reference?: string;
+            /** @description The hold's `version` as you know it. If it has another, nothing happens. */
+            readonly version?: number;
+            /** @description What was paid. If the hold has another total, nothing happens. */
+            readonly totalMinor?: number;
         };
         readonly Webhook: {
             readonly id: number;
@@ -283,6 +389,10 @@ export interface components {
             readonly id: number;
             readonly quantity: number;
             readonly held?: number;
+            /** @description Absent: `default`. */
+            readonly location?: string;
+            /** @description The change of the units at a location that does not sell. */
+            readonly aside?: number;
         };
         readonly Key: {
             readonly id: number;
@@ -331,12 +441,29 @@ export interface components {
             readonly keyId?: number;
             readonly buyer?: string;
         };
+        readonly LocationStock: {
+            readonly name: string;
+            readonly quantity: number;
+            readonly held: number;
+            /** @description Only if it is false. */
+            readonly sells?: boolean;
+        };
         readonly OrderLine: {
             readonly id: number;
             readonly name: string;
             readonly quantity: number;
             readonly price: number;
             readonly priceMinor: number;
+            /** @description Where the units come from. Absent: from `default`. Empty: the item has no stock of its own. */
+            readonly from?: readonly components["schemas"]["LineSource"][];
+            /** @description What each unit took of other items. */
+            readonly uses?: readonly {
+                readonly id: number;
+                readonly name: string;
+                readonly units: number;
+                /** @description Where the units come from. Absent: from `default`. Empty: the item has no stock of its own. */
+                readonly from?: readonly components["schemas"]["LineSource"][];
+            }[];
         };
         readonly OrderReturn: {
             /** Format: date-time */
@@ -348,6 +475,8 @@ export interface components {
             }[];
             /** @description Whether the units returned to the stock. Otherwise they were written off. */
             readonly restocked: boolean;
+            /** @description Absent: the units went to where they came from. */
+            readonly location?: string;
         };
         readonly LineToBuy: {
             readonly name: string;
@@ -388,6 +517,10 @@ export interface components {
         readonly FileWarning: {
             readonly warning: string;
             readonly line?: number;
+        };
+        readonly LineSource: {
+            readonly location: string;
+            readonly quantity: number;
         };
     };
     responses: never;

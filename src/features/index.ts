@@ -8,7 +8,9 @@ import { customers } from "./customers/feature.ts";
 import { holds } from "./holds/feature.ts";
 import { imports } from "./imports/feature.ts";
 import { items } from "./items/feature.ts";
+import { locations } from "./locations/feature.ts";
 import { orders } from "./orders/feature.ts";
+import { products } from "./products/feature.ts";
 import { returns } from "./returns/feature.ts";
 import { webhooks } from "./webhooks/feature.ts";
 
@@ -22,4 +24,6 @@ export const features = [
   changes,
   webhooks,
   access,
+  locations,
+  products,
 ] as const;

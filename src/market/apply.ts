@@ -14,7 +14,6 @@ import type { OrderNumber } from "../base/units.ts";
 import { position } from "../base/units.ts";
 import type { Actor } from "./actor.ts";
 import { acted } from "./actor.ts";
-import type { StockMovement } from "./change.ts";
 import type { AnyCommand } from "./command.ts";
 import {
   beginEntry,
@@ -28,6 +27,7 @@ import {
 } from "./entry.ts";
 import { withoutCustomer } from "./erased-rows.ts";
 import { deduplicate, replay } from "./idempotency-keys.ts";
+import type { StockMovement } from "./item-stock.ts";
 import type { Market } from "./market.ts";
 import type { Answer, AnyReply, Outcome, Refused } from "./reply.ts";
 import type { AnswerId, ClientKeyId, KeyId, SequenceId } from "./request-id.ts";

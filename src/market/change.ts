@@ -4,20 +4,12 @@
  */
 
 import { type AnyFields, type Flat, type Member, member, type RecordOf } from "../base/codec.ts";
-import type { ItemId, Position } from "../base/units.ts";
+import type { Position } from "../base/units.ts";
+import type { StockMovement } from "./item-stock.ts";
 import type { Renderer } from "./renderer.ts";
 
 export interface AnyChange {
   readonly kind: string;
-}
-
-/** Starting from an item's first supply, its movements add up to what it has. */
-export interface StockMovement {
-  readonly id: ItemId;
-  /** The change of the units that can be bought. */
-  readonly quantity: number;
-  /** The change of the units that are reserved. */
-  readonly held: number;
 }
 
 /** A row that may name a customer. The position of the command that made it identifies it. */
@@ -34,12 +26,21 @@ export interface ShownChange {
   readonly details?: string;
 }
 
+interface ShownRow {
+  readonly position: Position;
+  readonly at: number;
+  /** From `orderFields` of the row's changes. */
+  readonly orderFields?: string | undefined;
+}
+
 interface ChangeBehaviour<T> {
   /** The field that has a `PersonalRow`, if there is one. Filters and erasure use it. */
   readonly personal: string | undefined;
   movements(change: T): readonly StockMovement[];
   /** How the feed shows it. */
-  show(change: T, renderer: Renderer, row: { readonly position: Position; readonly at: number }): ShownChange;
+  show(change: T, renderer: Renderer, row: ShownRow): ShownChange;
+  /** Fields that the feed adds to an order of the same command, as JSON without braces. */
+  orderFields?(change: T): string | undefined;
 }
 
 export interface ChangeKind<T = AnyChange> extends Member<T>, ChangeBehaviour<T> {}

@@ -2,18 +2,24 @@
 
 import { ByteWriter, DecodeError } from "../base/bytes.ts";
 import type { Fields } from "../base/codec.ts";
-import { type Codec, checked, list, optional, record, varint, whole } from "../base/codec.ts";
+import { type Codec, checked, constant, flag, list, optional, record, varint, whole } from "../base/codec.ts";
 import type { Hash128 } from "../base/hash128.ts";
 import { decimalsMax } from "./currency.ts";
-import type { ItemDefinition, MarketDefinition, Side } from "./definition.ts";
+import type { ItemDefinition, LocationDefinition, MarketDefinition, Side } from "./definition.ts";
 import { type DefinitionProblem, validateDefinition, validateItem } from "./definition-validation.ts";
 import { itemName, price, text } from "./field-codecs.ts";
+import { productRequest, usesRequest } from "./item-links.ts";
+import { locationName, perLocation } from "./item-stock.ts";
 import { itemTerms } from "./item-terms.ts";
 import { requestLimits } from "./request-limits.ts";
 
 function firstProblem([first]: readonly DefinitionProblem[]): string | undefined {
   return first && `a definition whose ${first.path} ${first.problem}`;
 }
+
+const stock = whole(0, requestLimits.stockMax, "a stock");
+
+export const locationFields = { name: locationName, sells: flag(1) } satisfies Fields<LocationDefinition>;
 
 const uncheckedItem = record("an item", {
   name: itemName,
@@ -22,7 +28,11 @@ const uncheckedItem = record("an item", {
   sku: optional(4, text("a sku")),
   terms: optional(8, itemTerms),
   priceMinor: price,
-  quantity: whole(0, requestLimits.stockMax, "a stock"),
+  quantity: stock,
+  product: optional(16, productRequest),
+  uses: optional(32, usesRequest),
+  hasNoStock: optional(64, constant(true)),
+  stocks: optional(128, perLocation(record("a stock", { location: locationName, quantity: stock }))),
 } satisfies Fields<ItemDefinition>);
 
 export const itemDefinition: Codec<ItemDefinition> = checked(uncheckedItem, (item) =>
@@ -56,19 +66,36 @@ const sides: Codec<readonly Side[]> = {
   },
 };
 
-export const marketDefinition: Codec<MarketDefinition> = checked(
-  record("a definition", {
-    name: text("a market's name"),
-    resource: text("a resource"),
-    currency: text("a currency"),
-    sides,
-    decimals: optional(64, whole(0, decimalsMax, "a number of decimals")),
-    restock: optional(8, record("a restock rule", { everyTicks: varint(), when: varint(), to: varint() })),
-    maxQuantity: optional(16, varint()),
-    maxPerOrder: optional(32, varint()),
-    itemCount: optional(128, varint()),
-    items: itemsOf(uncheckedItem),
-  } satisfies Fields<MarketDefinition>),
+const withoutLocations = record("a definition", {
+  name: text("a market's name"),
+  resource: text("a resource"),
+  currency: text("a currency"),
+  sides,
+  decimals: optional(64, whole(0, decimalsMax, "a number of decimals")),
+  restock: optional(8, record("a restock rule", { everyTicks: varint(), when: varint(), to: varint() })),
+  maxQuantity: optional(16, varint()),
+  maxPerOrder: optional(32, varint()),
+  itemCount: optional(128, varint()),
+  items: itemsOf(uncheckedItem),
+} satisfies Fields<Omit<MarketDefinition, "locations">>);
+
+const locations = perLocation(record("a location", locationFields));
+
+/** All flags are taken. So locations come first, after a 0: no definition has those flags, because it has a side. */
+export const marketDefinition: Codec<MarketDefinition> = checked<MarketDefinition>(
+  {
+    write(writer, definition) {
+      if (definition.locations !== undefined) {
+        writer.u8(0);
+        locations.write(writer, definition.locations);
+      }
+      withoutLocations.write(writer, definition);
+    },
+    read: (reader) => ({
+      ...(reader.skipIf(0) && { locations: locations.read(reader) }),
+      ...withoutLocations.read(reader),
+    }),
+  },
   (definition) => firstProblem(validateDefinition(definition)),
 );
 

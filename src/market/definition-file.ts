@@ -4,10 +4,11 @@
  */
 
 import { equalHash, type Hash128 } from "../base/hash128.ts";
-import { isoTimeAdvice, parseIsoTime } from "../base/iso-time.ts";
 import { type Money, marketDecimals, moneyIn, toMinor } from "./currency.ts";
-import type { ItemDefinition, ItemTerms, MarketDefinition, RestockRule, Side } from "./definition.ts";
+import type { ItemDefinition, MarketDefinition, RestockRule, Side } from "./definition.ts";
 import { definitionHash } from "./definition-codec.ts";
+import { cleanText, Fields, numberInText, readTerms, saleTerms } from "./definition-fields.ts";
+import { StockReader, stockFields } from "./definition-file-stock.ts";
 import type { DefinitionProblem } from "./definition-validation.ts";
 import {
   problemsMax,
@@ -15,75 +16,12 @@ import {
   validateDefinition,
   validateNewDefinition,
 } from "./definition-validation.ts";
-import { cleanName, newTextProblem, textProblem } from "./names.ts";
 import { requestLimits } from "./request-limits.ts";
 import type { Mutable } from "./rows.ts";
 
 export type ParsedDefinition =
   | { readonly ok: true; readonly definition: MarketDefinition }
   | { readonly ok: false; readonly problems: readonly DefinitionProblem[] };
-
-/**
- * The fields of one object of the file. A problem is added for each unknown field, and for each value of a wrong
- * type, which is replaced by an empty one.
- */
-class Fields {
-  readonly #values: Readonly<Record<string, unknown>> = {};
-  readonly #path: string;
-  readonly #problems: DefinitionProblem[];
-
-  constructor(value: unknown, path: string, known: readonly string[], problems: DefinitionProblem[]) {
-    this.#path = path;
-    this.#problems = problems;
-    if (typeof value !== "object" || value === null || Array.isArray(value)) {
-      problems.push({ path, problem: "must be an object" });
-      return;
-    }
-    this.#values = value as Readonly<Record<string, unknown>>;
-    for (const name of Object.keys(value)) {
-      if (known.includes(name)) continue;
-      const list = known.join(", ");
-      this.add(name, `is not a known field; leave it out or correct its spelling (known: ${list})`);
-    }
-  }
-
-  add(name: string, problem: string): void {
-    this.#problems.push({ path: this.#path === "" ? name : `${this.#path}.${name}`, problem });
-  }
-
-  get(name: string): unknown {
-    return this.#values[name];
-  }
-
-  has(name: string): boolean {
-    return this.#values[name] !== undefined;
-  }
-
-  text(name: string): string {
-    const value = this.#values[name];
-    if (typeof value === "string") return cleanText(value);
-    this.add(name, value === undefined ? "is missing; give a text" : "must be a text");
-    return "";
-  }
-
-  number(name: string): number {
-    const value = this.#values[name];
-    if (typeof value === "number" && Number.isSafeInteger(value) && value >= 0) return value;
-    const meant = numberInText(value);
-    const advice = Number.isSafeInteger(meant) ? `; write ${meant} without quotes` : "";
-    const problem = `${value === undefined ? "is missing; it " : ""}must be a whole number, not negative`;
-    this.add(name, problem + advice);
-    return 0;
-  }
-
-  /** The members of a list, or none. */
-  list(name: string, expected: string): readonly unknown[] {
-    const value = this.#values[name];
-    if (Array.isArray(value)) return value;
-    this.add(name, `must be a list of ${expected}`);
-    return [];
-  }
-}
 
 /** Parse the definition of a new market. `value` is parsed JSON. */
 export function parseDefinition(value: unknown): ParsedDefinition {
@@ -122,11 +60,6 @@ function cleanedDefinition(market: MarketDefinition): MarketDefinition {
   return { ...market, name: cleanText(market.name), items };
 }
 
-/** Remove superfluous white space and normalise to NFC, because editors and file systems differ. */
-function cleanText(text: string): string {
-  return cleanName(text).normalize("NFC");
-}
-
 const marketFields = [
   "name",
   "resource",
@@ -136,6 +69,8 @@ const marketFields = [
   "restock",
   "maxQuantity",
   "maxPerOrder",
+  "locations",
+  "products",
 ];
 
 function readMarket(
@@ -145,13 +80,16 @@ function readMarket(
 ): MarketDefinition {
   const fields = new Fields(value, "", marketFields, problems);
   const money = moneyOf(fields.has("currency") ? fields.text("currency") : "USD");
+  const stock = new StockReader(fields);
   const definition: Mutable<MarketDefinition> = {
     name: fields.text("name"),
     resource: fields.text("resource"),
     ...money,
     sides: readSides(fields),
-    items: readItems(fields, money, problems),
+    items: readItems(fields, money, stock, problems),
   };
+  stock.end();
+  if (stock.locations.length > 0) definition.locations = stock.locations;
   if (fields.has("restock")) definition.restock = readRestock(fields.get("restock"), problems);
   for (const name of ["maxQuantity", "maxPerOrder"] as const)
     if (fields.has(name)) definition[name] = fields.number(name);
@@ -167,7 +105,12 @@ function readSides(fields: Fields): readonly Side[] {
   });
 }
 
-function readItems(fields: Fields, money: Money, problems: DefinitionProblem[]): readonly ItemDefinition[] {
+function readItems(
+  fields: Fields,
+  money: Money,
+  stock: StockReader,
+  problems: DefinitionProblem[],
+): readonly ItemDefinition[] {
   const values = fields.list("items", "items");
   if (values.length > requestLimits.itemsMax) {
     fields.add("items", tooManyItems(values.length));
@@ -176,49 +119,27 @@ function readItems(fields: Fields, money: Money, problems: DefinitionProblem[]):
   const items: ItemDefinition[] = [];
   for (const [i, item] of values.entries()) {
     if (problems.length >= problemsMax) break;
-    items.push(readItem(new Fields(item, `items[${i}]`, itemFields, problems), money));
+    items.push(readItem(new Fields(item, `items[${i}]`, itemFields, problems), money, stock));
   }
   return items;
 }
 
 const itemFields = [
   ...["name", "title", "topic", "sku", "price", "priceMinor", "quantity"],
-  ...["maxPerOrder", "maxPerCustomer", "availableFrom", "availableUntil", "unit"],
+  ...[...saleTerms, "unit", ...stockFields],
 ];
 
-function readItem(fields: Fields, money: Money): ItemDefinition {
+function readItem(fields: Fields, money: Money, stock: StockReader): ItemDefinition {
+  const name = fields.text("name");
   const item: Mutable<ItemDefinition> = {
-    name: fields.text("name"),
+    name,
     priceMinor: readPrice(fields, money),
-    quantity: fields.number("quantity"),
+    ...stock.read(fields, name),
   };
-  for (const name of ["title", "topic"] as const) if (fields.has(name)) item[name] = fields.text(name);
+  for (const text of ["title", "topic"] as const) if (fields.has(text)) item[text] = fields.text(text);
   if (fields.has("sku")) item.sku = readSku(fields);
   const terms = readTerms(fields);
   return Object.keys(terms).length === 0 ? item : { ...item, terms };
-}
-
-function readTerms(fields: Fields): ItemTerms {
-  const terms: Mutable<ItemTerms> = {};
-  for (const name of ["maxPerOrder", "maxPerCustomer"] as const) {
-    if (!fields.has(name)) continue;
-    const units = fields.number(name);
-    if (units >= 1 && units <= requestLimits.stockMax) terms[name] = units;
-    else fields.add(name, `must be from 1 to ${requestLimits.stockMax}`);
-  }
-  for (const name of ["availableFrom", "availableUntil"] as const) {
-    if (!fields.has(name)) continue;
-    const value = fields.get(name);
-    const time = typeof value === "string" ? parseIsoTime(value) : undefined;
-    if (time === undefined) fields.add(name, isoTimeAdvice);
-    else terms[name] = time;
-  }
-  if (fields.has("unit")) {
-    terms.unit = fields.text("unit");
-    const problem = textProblem(terms.unit) ?? newTextProblem(terms.unit);
-    if (problem !== undefined) fields.add("unit", problem);
-  }
-  return terms;
 }
 
 /** Not trimmed: spaces in a code may be significant. */
@@ -254,16 +175,4 @@ function readPrice(fields: Fields, money: Money): number {
 function readRestock(value: unknown, problems: DefinitionProblem[]): RestockRule {
   const fields = new Fields(value, "restock", ["every", "when", "to"], problems);
   return { everyTicks: fields.number("every"), when: fields.number("when"), to: fields.number("to") };
-}
-
-/**
- * The number that a text contains, if it is unambiguous. `4,50` is 4.5, but `1,234` and `1.234` may mean more than
- * a thousand. A currency symbol or code may precede or follow it.
- */
-function numberInText(value: unknown): number | undefined {
-  if (typeof value !== "string" || value.length > 40) return undefined;
-  const parts = /^(?:\p{Sc}|[A-Z]{3})?\s*(\d+)(?:([.,])(\d+))?\s*(?:\p{Sc}|[A-Z]{3})?$/u.exec(value.trim());
-  if (parts === null) return undefined;
-  const [, whole, mark, fraction = "0"] = parts;
-  return mark !== undefined && fraction.length === 3 ? undefined : Number(`${whole}.${fraction}`);
 }

@@ -7,6 +7,8 @@
 
 import { isCurrency } from "./currency.ts";
 import type { ItemDefinition, MarketDefinition } from "./definition.ts";
+import { hasRepeatedName } from "./item-links.ts";
+import { defaultLocation } from "./item-stock.ts";
 import { foldName, nameProblem, newNameProblem, newTextProblem, skuProblem, textProblem } from "./names.ts";
 import { requestLimits } from "./request-limits.ts";
 
@@ -83,6 +85,14 @@ function checkItem(problems: Problems, path: string, item: ItemDefinition): void
   if (item.sku !== undefined) problems.add(`${path}.sku`, skuProblem(item.sku));
   problems.range(`${path}.priceMinor`, item.priceMinor, 0, requestLimits.priceMinorMax);
   problems.range(`${path}.quantity`, item.quantity, 0, requestLimits.stockMax);
+  if (item.hasNoStock && (!item.uses?.length || item.quantity > 0 || item.stocks !== undefined))
+    problems.add(
+      `${path}.uses`,
+      "must not be empty for an item without a stock of its own, which has no units",
+    );
+  const locations = item.stocks?.map(({ location }) => location);
+  if (locations !== undefined && hasRepeatedName([defaultLocation, ...locations]))
+    problems.add(`${path}.locations`, "has a location twice; add its quantities up");
 }
 
 function checkItems(problems: Problems, definition: MarketDefinition): void {
@@ -139,6 +149,11 @@ export function validateDefinition(definition: MarketDefinition): readonly Defin
     problems.add("sides", "names a side twice; name each side once");
   checkItems(problems, definition);
   checkLimits(problems, definition);
+  if (hasRepeatedName([defaultLocation, ...(definition.locations ?? []).map(({ name }) => name)]))
+    problems.add(
+      "locations",
+      `has a name twice, or "${defaultLocation}", which every market has; name each once`,
+    );
   return problems.found;
 }
 

@@ -4,6 +4,11 @@
  * given.
  */
 
+import type { ProductRequest, UsesRequest } from "./item-links.ts";
+import { defaultLocation } from "./item-stock.ts";
+import type { ItemTerms } from "./item-terms.ts";
+import { foldName } from "./names.ts";
+
 /** The customer's side: a buy takes stock out of the market, a sell adds to it. */
 export type Side = "buy" | "sell";
 
@@ -16,24 +21,37 @@ export interface ItemDefinition {
   readonly sku?: string;
   /** In minor units of the currency. */
   readonly priceMinor: number;
+  /** At the location `default`. */
   readonly quantity: number;
   /** Supported since rules version 4. */
   readonly terms?: ItemTerms;
+  /** This and the following fields are supported since rules version 7. */
+  readonly product?: ProductRequest;
+  readonly uses?: UsesRequest;
+  /** Only with `uses`, and without any units. */
+  readonly hasNoStock?: true;
+  /** The units at other locations. */
+  readonly stocks?: readonly { readonly location: string; readonly quantity: number }[];
 }
 
-/** The terms on which an item is sold. Those that are absent do not apply. */
-export interface ItemTerms {
-  /** The item cannot be ordered, and is missing from lists. */
-  readonly retired?: true;
-  /** Units that one order may have. */
-  readonly maxPerOrder?: number;
-  /** Units that one customer may buy or hold, over all orders that are not cancelled. */
-  readonly maxPerCustomer?: number;
-  /** When it can be bought, in Unix milliseconds: from the first, and until just before the second. */
-  readonly availableFrom?: number;
-  readonly availableUntil?: number;
-  /** What one unit is, such as `g` or `bottle`. Only a label. */
-  readonly unit?: string;
+/** The units at these locations, in the form of an item's definition. */
+export function definedStocks(
+  all: readonly { readonly name: string; readonly quantity: number }[],
+): Pick<ItemDefinition, "quantity" | "stocks"> {
+  const first = all.find(({ name }) => foldName(name) === defaultLocation);
+  const stocks = all
+    .filter((each) => each !== first)
+    .map(({ name, quantity }) => ({ location: name, quantity }));
+  return { quantity: first?.quantity ?? 0, ...(stocks.length > 0 && { stocks }) };
+}
+
+/** Whether it needs rules version 7. */
+export const hasStockFields = ({ product, uses, stocks }: ItemDefinition): boolean =>
+  (product ?? uses ?? stocks) !== undefined;
+
+export interface LocationDefinition {
+  readonly name: string;
+  readonly sells: boolean;
 }
 
 /** Every `everyTicks` ticks, items with a stock of at most `when` are filled up to `to`. */
@@ -53,6 +71,8 @@ export interface MarketDefinition {
   /** Decimals of amounts. If unset, `marketDecimals` in currency.ts derives them from the currency. */
   readonly decimals?: number;
   readonly sides: readonly Side[];
+  /** Those besides `default`. */
+  readonly locations?: readonly LocationDefinition[];
   readonly items: readonly ItemDefinition[];
   /** The total number of initial items, if `items` has only the first of them (founding.ts). */
   readonly itemCount?: number;

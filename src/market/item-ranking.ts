@@ -4,7 +4,8 @@
  */
 import type { ItemId } from "../base/units.ts";
 import { type ItemFilter, ItemSearch } from "./item-search.ts";
-import type { ItemTable, NamedItem } from "./item-table.ts";
+import { availableUnits, type StockedItem } from "./item-stock.ts";
+import { type ItemTable, isRetired, type NamedItem } from "./item-table.ts";
 
 export type ItemOrder = "id" | "name" | "stock" | "sales";
 
@@ -23,7 +24,7 @@ export interface ItemRank {
   readonly id: ItemId;
 }
 
-export type RankedItem = NamedItem & { readonly quantity: number; readonly volume: number };
+export type RankedItem = NamedItem & StockedItem & { readonly volume: number };
 
 export function rankOf(
   sort: ItemOrder,
@@ -58,11 +59,9 @@ export class ItemRanking<I extends RankedItem> {
   constructor(table: ItemTable<I>, query: ItemRankingQuery) {
     this.table = table;
     this.#query = query;
-    const { topic, q, retired } = query;
-    if (topic === undefined && q === undefined) return;
-    const texts = { ...(topic !== undefined && { topic }), ...(q !== undefined && { q }) };
-    const filter = { ...texts, ...(retired !== undefined && { retired }), limit: Number.POSITIVE_INFINITY };
-    this.#search = new ItemSearch(table, filter);
+    const { after: _, ...filter } = query;
+    if ((filter.topic ?? filter.q ?? filter.product) !== undefined)
+      this.#search = new ItemSearch(table, { ...filter, limit: Number.POSITIVE_INFINITY });
   }
 
   /** Returns `undefined` if it paused because `isTimeUp` returned true; call it again to continue. */
@@ -79,9 +78,10 @@ export class ItemRanking<I extends RankedItem> {
 
   #consider(item: I): void {
     const { sort, maxQuantity, retired = false, after, limit } = this.#query;
-    if ((item.terms?.retired === true) !== retired) return;
-    if (maxQuantity !== undefined && item.quantity > maxQuantity) return;
-    const rank = rankOf(sort, item);
+    if (isRetired(item) !== retired) return;
+    const quantity = availableUnits(this.table.items, item);
+    if (maxQuantity !== undefined && quantity > maxQuantity) return;
+    const rank = rankOf(sort, quantity === item.quantity ? item : { ...item, quantity });
     if (after !== undefined && !isBefore(after, rank)) return;
     const last = this.#found.at(-1);
     const isFull = this.#found.length >= limit;

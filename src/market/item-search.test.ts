@@ -27,6 +27,7 @@ function add(table: ItemTable<NamedItem>, name: string, { title, topic }: Texts 
     topic,
     sku: undefined,
     terms: undefined,
+    links: undefined,
   });
 }
 

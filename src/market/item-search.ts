@@ -1,7 +1,7 @@
 /** Searches items by topic and by a part of their name or title, ignoring case (search-text.ts). */
 import { present } from "../base/assert.ts";
 import type { ItemId } from "../base/units.ts";
-import type { ItemTable, NamedItem } from "./item-table.ts";
+import { type ItemTable, isRetired, type NamedItem, variantsOf } from "./item-table.ts";
 import {
   blockItems,
   makeTextBlock,
@@ -14,6 +14,7 @@ import {
 /** All given conditions must hold. */
 export interface ItemFilter {
   readonly topic?: string;
+  readonly product?: string;
   /** A part of the name or of the title. */
   readonly q?: string;
   /** Only items with a higher id. */
@@ -54,8 +55,12 @@ export class ItemSearch<I extends NamedItem> {
    */
   run(isTimeUp: () => boolean = () => false): I[] | undefined {
     const { items, textBlocks } = this.table;
-    const { after = 0, limit, topic, q, retired = false } = this.#filter;
-    const isListed = ({ terms }: NamedItem): boolean => (terms?.retired === true) === retired;
+    const { after = 0, limit, topic, q, product, retired = false } = this.#filter;
+    const isListed = (item: NamedItem): boolean => isRetired(item) === retired;
+    if (product !== undefined) {
+      const isFound = (item: I): boolean => item.id > after && isListed(item) && this.#hasTexts(item);
+      return firstWhere(variantsOf(this.table, product), isFound, 0, limit);
+    }
     if (topic === undefined && q === undefined) return firstWhere(items, isListed, after, limit);
     const query = this.#query;
     if (query === undefined) return [];
@@ -82,6 +87,11 @@ export class ItemSearch<I extends NamedItem> {
       }
     }
     return found;
+  }
+
+  #hasTexts(item: I): boolean {
+    if ((this.#filter.topic ?? this.#filter.q) === undefined) return true;
+    return this.#query !== undefined && matchingItems(makeTextBlock([item]), this.#query) !== 0;
   }
 }
 

@@ -21,6 +21,7 @@ function tableOf(...names: readonly string[]) {
       topic: undefined,
       sku: undefined,
       terms: undefined,
+      links: undefined,
     });
   return table;
 }

@@ -3,6 +3,7 @@
  */
 import { assert } from "../base/assert.ts";
 import type { ItemId } from "../base/units.ts";
+import type { ItemLinks } from "./item-links.ts";
 import type { ItemReference } from "./item-reference.ts";
 import type { StoredTerms } from "./item-terms.ts";
 import { cleanName, foldName } from "./names.ts";
@@ -19,7 +20,13 @@ export interface NamedItem {
   topic: string | undefined;
   sku: string | undefined;
   terms: StoredTerms | undefined;
+  /** Only `setLinks` may change them. */
+  links: ItemLinks | undefined;
 }
+
+/** By its own terms or by those of its product. */
+export const isRetired = ({ terms, links }: NamedItem): boolean =>
+  (terms?.retired ?? links?.product?.terms?.retired) === true;
 
 /** Ids are dense from 1, and names are unique. Items are never removed. */
 export interface ItemTable<I extends NamedItem> {
@@ -32,6 +39,10 @@ export interface ItemTable<I extends NamedItem> {
    */
   readonly itemsByName: Map<string, I>;
   readonly itemsBySku: Map<string, I>;
+  /** By the folded name of their product, ascending by id. A product exists while it has variants. */
+  readonly variants: Map<string, I[]>;
+  /** For each item that others use: how many do. */
+  readonly users: Map<ItemId, number>;
   /**
    * Search blocks of 32 items each (item-search.ts). A block is built when it is first searched, and again after
    * one of its texts has changed. Changes of price or stock do not affect it.
@@ -40,13 +51,22 @@ export interface ItemTable<I extends NamedItem> {
 }
 
 export function emptyItemTable<I extends NamedItem>(): ItemTable<I> {
-  return { items: [], itemsByName: new Map(), itemsBySku: new Map(), textBlocks: [] };
+  return {
+    items: [],
+    itemsByName: new Map(),
+    itemsBySku: new Map(),
+    variants: new Map(),
+    users: new Map(),
+    textBlocks: [],
+  };
 }
 
 export function clearItemTable<I extends NamedItem>(table: ItemTable<I>): void {
   table.items.length = 0;
   table.itemsByName.clear();
   table.itemsBySku.clear();
+  table.variants.clear();
+  table.users.clear();
   table.textBlocks.length = 0;
 }
 
@@ -65,7 +85,46 @@ export function addToItemTable<I extends NamedItem>(table: ItemTable<I>, item: I
   table.itemsByName.set(item.foldedName, item);
   table.itemsByName.set(item.name, item);
   if (item.sku !== undefined) table.itemsBySku.set(item.sku, item);
+  if (item.links !== undefined) indexLinks(table, item, undefined);
   invalidateTextBlock(table, item.id);
+}
+
+/** The product's variants, in any spelling of its name. */
+export const variantsOf = <I extends NamedItem>({ variants }: ItemTable<I>, product: string): readonly I[] =>
+  variants.get(foldName(product)) ?? [];
+
+export function setLinks<I extends NamedItem>(
+  table: ItemTable<I>,
+  item: I,
+  links: ItemLinks | undefined,
+): void {
+  const before = item.links;
+  item.links = links;
+  if (before !== links) indexLinks(table, item, before);
+}
+
+function indexLinks<I extends NamedItem>(
+  { variants, users }: ItemTable<I>,
+  item: I,
+  before: ItemLinks | undefined,
+): void {
+  for (const { id } of item.links?.uses ?? []) users.set(id, (users.get(id) ?? 0) + 1);
+  for (const { id } of before?.uses ?? []) {
+    const left = (users.get(id) ?? 0) - 1;
+    if (left > 0) users.set(id, left);
+    else users.delete(id);
+  }
+  const [left, joined] = [before, item.links].map((links) => links?.product && foldName(links.product.name));
+  if (left === joined) return;
+  if (left !== undefined) {
+    const others = variants.get(left)?.filter((each) => each !== item) ?? [];
+    if (others.length > 0) variants.set(left, others);
+    else variants.delete(left);
+  }
+  if (joined === undefined) return;
+  const siblings = variants.get(joined) ?? [];
+  siblings.splice(siblings.findLastIndex(({ id }) => id < item.id) + 1, 0, item);
+  variants.set(joined, siblings);
 }
 
 /** Rename the item. The caller must ensure that no other item keeps this name. */

@@ -1,10 +1,24 @@
 /** The terms on which items are sold: their encoding, and how they change. */
 import type { Described, Fields } from "../base/codec.ts";
-import { type Codec, checked, constant, optional, record, varint, whole } from "../base/codec.ts";
+import { checked, constant, nullable, optional, record, varint, whole } from "../base/codec.ts";
 import type { Position } from "../base/units.ts";
-import type { ItemTerms } from "./definition.ts";
 import { itemText } from "./field-codecs.ts";
 import { requestLimits } from "./request-limits.ts";
+
+/** The terms on which an item is sold. Those that are absent do not apply. */
+export interface ItemTerms {
+  /** The item cannot be ordered, and is missing from lists. */
+  readonly retired?: true;
+  /** Units that one order may have. */
+  readonly maxPerOrder?: number;
+  /** Units that one customer may buy or hold, over all orders that are not cancelled. */
+  readonly maxPerCustomer?: number;
+  /** When it can be bought, in Unix milliseconds: from the first, and until just before the second. */
+  readonly availableFrom?: number;
+  readonly availableUntil?: number;
+  /** What one unit is, such as `g` or `bottle`. Only a label. */
+  readonly unit?: string;
+}
 
 const limit = whole(1, requestLimits.stockMax, "a limit on units");
 const time = whole(0, requestLimits.timeMax, "a time");
@@ -34,17 +48,6 @@ export const storedTerms = checked(
 );
 export type StoredTerms = Described<typeof storedTerms>;
 
-/** `null` takes one byte more than the value. */
-function nullable<T>(codec: Codec<T>): Codec<T | null> {
-  return {
-    write(writer, value) {
-      writer.u8(value === null ? 0 : 1);
-      if (value !== null) codec.write(writer, value);
-    },
-    read: (reader) => (reader.u8() === 0 ? null : codec.read(reader)),
-  };
-}
-
 /** `null` removes a term. */
 export const termsChange = record("a change of terms", {
   retired: optional(1, nullable(constant(true))),
@@ -60,7 +63,7 @@ export type TermsChange = Described<typeof termsChange>;
 /** The item's terms after the change; undefined if there are none. */
 export function changedTerms(
   terms: StoredTerms | undefined,
-  change: TermsChange,
+  change: TermsChange & { readonly countedSince?: null },
   at: Position,
 ): StoredTerms | undefined {
   const changed: Record<string, unknown> = { ...terms };
@@ -74,4 +77,15 @@ export function changedTerms(
     if (changed[name] !== undefined) Object.assign(next, { [name]: changed[name] });
   if (next.maxPerCustomer !== undefined) next.countedSince ??= at;
   return Object.keys(next).length === 0 ? undefined : next;
+}
+
+/** The terms that hold when both an item's and its product's apply. */
+export function stricterTerms(own: ItemTerms = {}, shared: ItemTerms): ItemTerms {
+  const terms = { ...shared, ...own };
+  for (const name of ["maxPerOrder", "maxPerCustomer", "availableFrom", "availableUntil"] as const) {
+    const [first, second] = [own[name], shared[name]];
+    if (first !== undefined && second !== undefined)
+      terms[name] = (name === "availableFrom" ? Math.max : Math.min)(first, second);
+  }
+  return terms;
 }

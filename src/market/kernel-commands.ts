@@ -7,6 +7,7 @@ import { itemDefinitions, marketDefinition } from "./definition-codec.ts";
 import type { Feature } from "./feature.ts";
 import { rulesVersion } from "./field-codecs.ts";
 import { createItem } from "./ledger.ts";
+import { createLocation } from "./locations.ts";
 import { isFounded } from "./market.ts";
 import { sessionOpened } from "./reply.ts";
 import { openProblem, openSequences } from "./rows.ts";
@@ -43,6 +44,7 @@ export function kernelCommands(features: readonly Feature[], latestRules: number
       market.rules = market.schema.rulesOf(rules);
       market.definition = definition;
       entry.definition = definition;
+      for (const location of definition.locations ?? []) createLocation(entry, location);
       for (const item of definition.items) createItem(entry, item);
     },
     describe: ({ definition: { name, items, itemCount } }) =>

@@ -6,8 +6,8 @@ import { ByteReader } from "../base/bytes.ts";
 import { position } from "../base/units.ts";
 import { openShop } from "../features/fixture.test-support.ts";
 import { readChangeRow, schema } from "../features/schema.ts";
-import type { StockMovement } from "./change.ts";
 import { changesPage } from "./changes-page.ts";
+import type { StockMovement } from "./item-stock.ts";
 import { returnsIn } from "./order-changes.ts";
 
 /** By item; those that add up to nothing are left out. */

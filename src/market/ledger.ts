@@ -1,6 +1,6 @@
 /**
  * The ledger: the only code that changes an item's units. Every change moves units from one account to another, so that
- * quantity + held = supplied − bought + sold holds by construction.
+ * quantity + held = supplied − bought + sold holds by construction, for the item and at each of its locations.
  */
 
 import { assert, present } from "../base/assert.ts";
@@ -8,9 +8,13 @@ import { itemId } from "../base/units.ts";
 import type { ItemDefinition } from "./definition.ts";
 import type { Entry } from "./entry.ts";
 import { recordItemChange } from "./entry.ts";
+import { defaultLocation, type Place, stockAt } from "./item-stock.ts";
 import { changedTerms } from "./item-terms.ts";
+import { changeLinks, joinProduct, setUses } from "./link-items.ts";
+import { findLocation, type Location } from "./locations.ts";
 import type { Item, Market } from "./market.ts";
-import { insertItem } from "./market.ts";
+import { insertItem, itemWithId } from "./market.ts";
+import { isPlainLine, type OrderLine, partsOf } from "./order-line.ts";
 import type { OneOf } from "./reply.ts";
 import type { Mutable } from "./rows.ts";
 import type { stockRefusals } from "./stock-refusals.ts";
@@ -21,40 +25,102 @@ export type Account = "supply" | "free" | "held" | "customers";
 const net = (account: Account, from: Account, to: Account, units: number): number =>
   (to === account ? units : 0) - (from === account ? units : 0);
 
-/** Moves units, back if they are negative. Records the movement and the changed item. The caller has checked the stock. */
-export function moveUnits(entry: Entry, item: Item, from: Account, to: Account, units: number): void {
+/**
+ * Moves units at a location, back if they are negative. Records the movement and the changed item. The caller has checked
+ * the stock. At a location that does not sell, units move only between `supply` and `free`.
+ */
+export function moveUnits(
+  entry: Entry,
+  item: Item,
+  from: Account,
+  to: Account,
+  units: number,
+  location: string = defaultLocation,
+): void {
   if (units === 0) return;
-  const movement = {
-    id: item.id,
-    quantity: net("free", from, to, units),
-    held: net("held", from, to, units),
-  };
-  const counters: Mutable<Item> = item;
-  counters.quantity += movement.quantity;
-  counters.held += movement.held;
-  counters.supplied -= net("supply", from, to, units);
-  assert(
-    item.quantity >= 0 && item.held >= 0,
-    () => `item ${item.id} lacks ${units} units for ${from} → ${to}`,
-  );
-  entry.movements.push(movement);
+  const { id } = item;
+  const quantity = net("free", from, to, units);
+  const held = net("held", from, to, units);
+  const supplied = -net("supply", from, to, units);
+  const place =
+    location === defaultLocation
+      ? undefined
+      : changePlace(entry.market, item, location, { quantity, held, supplied });
+  if (place?.isAside) entry.movements.push({ id, quantity: 0, held: 0, location, aside: quantity });
+  else {
+    const counters: Mutable<Item> = item;
+    counters.quantity += quantity;
+    counters.held += held;
+    counters.supplied += supplied;
+    entry.movements.push(place === undefined ? { id, quantity, held } : { id, quantity, held, location });
+  }
+  const left = place ?? (item.places === undefined ? item : stockAt(item));
+  assert(left.quantity >= 0 && left.held >= 0, () => `item ${id} lacks ${units} units for ${from} → ${to}`);
   recordItemChange(entry, item);
 }
 
-/** The same for an order, whose units also count in the item's volume. Reversing an order leaves the volume as it is. */
-export function tradeUnits(entry: Entry, item: Item, from: Account, to: Account, units: number): void {
-  (item as Mutable<Item>).volume += units;
-  moveUnits(entry, item, from, to, units);
+/** Rows share an item's places, so these are replaced and never modified. */
+function changePlace(
+  market: Market,
+  item: Mutable<Item>,
+  location: string,
+  change: Omit<Place, "location" | "isAside">,
+): Place {
+  const { places = [] } = item;
+  const before = stockAt(item, location);
+  const locationOf = (name: string): Location => present(findLocation(market, name), "a place's location");
+  const index = places.indexOf(before);
+  const place = {
+    location,
+    isAside: index === -1 ? !locationOf(location).sells : before.isAside,
+    quantity: before.quantity + change.quantity,
+    held: before.held + change.held,
+    supplied: before.supplied + change.supplied,
+  };
+  item.places =
+    index === -1
+      ? [...places, place].sort((a, b) => locationOf(a.location).id - locationOf(b.location).id)
+      : places.with(index, place);
+  return place;
 }
 
-/** Adds an item with the next id. The caller must ensure that its name is free, and that the market has room for it. */
-export function createItem(entry: Entry, { terms: given, quantity, ...texts }: ItemDefinition): Item {
-  const { items, position } = entry.market;
+/** Moves everything that the line takes. An item without a stock of its own takes its units from `supply`. */
+export function moveLine(entry: Entry, line: OrderLine, from: Account, to: Account): void {
+  const { market } = entry;
+  if (isPlainLine(line)) return moveUnits(entry, itemWithId(market, line.id), from, to, line.quantity);
+  for (const { id, quantity, location, isUnstocked } of partsOf([line])) {
+    const actual = (account: Account): Account => (isUnstocked && account === "free" ? "supply" : account);
+    moveUnits(entry, itemWithId(market, id), actual(from), actual(to), quantity, location);
+  }
+  return undefined;
+}
+
+/** The same for an order, whose units also count in its item's volume. Reversing an order leaves the volume as it is. */
+export function tradeLine(entry: Entry, line: OrderLine, from: Account, to: Account): void {
+  (itemWithId(entry.market, line.id) as Mutable<Item>).volume += line.quantity;
+  moveLine(entry, line, from, to);
+}
+
+/**
+ * Adds an item with the next id. The caller must ensure that its name is free, that the market has room for it, and that
+ * what it names exists.
+ */
+export function createItem(entry: Entry, definition: ItemDefinition): Item {
+  const { market } = entry;
+  const { items, position } = market;
+  const { terms: given, quantity, product, uses, hasNoStock, stocks = [], ...texts } = definition;
   const terms = given && changedTerms(undefined, given, position);
   const empty = { id: itemId(items.length + 1), quantity: 0, volume: 0, supplied: 0, changed: position };
-  const item = insertItem(entry.market, { ...texts, ...empty, ...(terms && { terms }) });
+  const item = insertItem(market, { ...texts, ...empty, ...(terms && { terms }) });
+  if (product !== undefined) joinProduct(market, item, product);
+  if (uses !== undefined) setUses(market, item, uses);
+  if (hasNoStock) changeLinks(market, item, { hasNoStock });
   recordItemChange(entry, item);
   moveUnits(entry, item, "supply", "free", quantity);
+  for (const stock of stocks) {
+    const location = findLocation(market, stock.location);
+    if (location !== undefined) moveUnits(entry, item, "supply", "free", stock.quantity, location.name);
+  }
   return item;
 }
 
@@ -64,7 +130,7 @@ export function maxStock(market: Market): number {
 }
 
 /**
- * Check a change of the item's stock by `units`, which is negative for a removal. Returns `undefined` if it is
+ * Check a change of the item's stock at `default` by `units`, which is negative for a removal. Returns `undefined` if it is
  * possible. `line` is the index of the order's line, if an order causes the change.
  */
 export function stockRefusal(
@@ -74,9 +140,17 @@ export function stockRefusal(
   line?: number,
 ): OneOf<typeof stockRefusals> | undefined {
   const { id, name, quantity, held } = item;
-  const available = units < 0 ? quantity : Math.max(0, maxStock(market) - quantity - held);
+  const free = item.places === undefined ? quantity : stockAt(item).quantity;
+  const available = units < 0 ? free : Math.max(0, maxStock(market) - quantity - held);
   const requested = Math.abs(units);
   if (requested <= available) return undefined;
-  const reason = units < 0 ? "insufficient-stock" : "max-quantity-exceeded";
-  return { reason, ...(line !== undefined && { line }), id, name, requested, available };
+  const facts = { ...(line !== undefined && { line }), id, name, requested, available };
+  if (units > 0) return { reason: "max-quantity-exceeded", ...facts };
+  const isReported = line !== undefined && held > 0 && market.rules.reportsHeldUnits;
+  return {
+    reason: "insufficient-stock",
+    ...facts,
+    ...(isReported && { held }),
+    ...(item.places && { locations: [defaultLocation] }),
+  };
 }

@@ -2,7 +2,7 @@
  * Writes an order's lines as a JSON list. Building these texts is one of the largest costs of an order, in the store and
  * in the front-end. Most lines equal a line of an earlier order, so their texts are cached.
  */
-import type { OrderLine } from "./rows.ts";
+import { isPlainLine, type OrderLine } from "./order-line.ts";
 
 interface CachedLine extends OrderLine {
   readonly text: string;
@@ -19,6 +19,7 @@ export function linesJson(
 ): (lines: readonly OrderLine[]) => string {
   const cache = new Array<CachedLine | undefined>(slots).fill(undefined);
   const textOf = (line: OrderLine): string => {
+    if (!isPlainLine(line)) return piecesOf(line).join("");
     const { id, name, quantity, priceMinor } = line;
     const slot = (id + Math.imul(quantity, quantityStride)) & (slots - 1);
     const cached = cache[slot];

@@ -17,6 +17,7 @@ import type { Counters, PublishedHash } from "./counters.ts";
 import type { MarketDefinition } from "./definition.ts";
 import type { ItemReference } from "./item-reference.ts";
 import { type ItemFilter, selectItems } from "./item-search.ts";
+import { type Place, shownRow } from "./item-stock.ts";
 import type { ItemTable, NamedItem } from "./item-table.ts";
 import {
   addToItemTable,
@@ -54,6 +55,7 @@ export interface Item extends NamedItem {
   readonly held: number;
   readonly volume: number;
   readonly supplied: number;
+  readonly places: readonly Place[] | undefined;
   changed: Position;
   /** The cached row, if it has been requested since the last change. */
   row: ItemRow | undefined;
@@ -162,6 +164,8 @@ export function insertItem(market: Market, row: ItemRow): Item {
     topic: row.topic,
     sku: row.sku,
     terms: row.terms,
+    links: row.links,
+    places: row.places,
     priceMinor: row.priceMinor,
     quantity: row.quantity,
     held: row.held ?? 0,
@@ -195,9 +199,14 @@ export function itemRow(item: Item): ItemRow {
   if (item.sku !== undefined) row.sku = item.sku;
   if (item.terms !== undefined) row.terms = item.terms;
   if (item.held > 0) row.held = item.held;
+  if (item.links !== undefined) row.links = item.links;
+  if (item.places !== undefined) row.places = item.places;
   item.row = row;
   return row;
 }
+
+/** The item's current row as readers get it. */
+export const shownItem = ({ items }: Market, item: Item): ItemRow => shownRow(items, itemRow(item));
 
 export function sessionRow(session: Session): SessionRow {
   return { session: session.id, below: session.below, open: session.open, tick: session.tick };

@@ -2,8 +2,11 @@
 
 import { optional, varint } from "../base/codec.ts";
 import type { OrderNumber, Position } from "../base/units.ts";
-import type { JournalRow, StockMovement } from "./change.ts";
+import type { JournalRow } from "./change.ts";
 import { change, changesIn } from "./change.ts";
+import type { StockMovement } from "./item-stock.ts";
+import { lineMovements, type OrderLine, sliceLine } from "./order-line.ts";
+import { shownReturn } from "./renderer.ts";
 import type { OrderChanges, OrderRow, OrderState, ReturnRow } from "./rows.ts";
 import { orderRow, returnedFields, returnRows } from "./rows.ts";
 
@@ -53,10 +56,31 @@ export function* returnsIn(journal: readonly JournalRow[]): Iterable<ReturnRow> 
     yield { order, position, at, lines, restocked };
 }
 
+/** The units of each line that the buyer still has, with what they took. Returns give back a line's last units first. */
+export function remainingLines(
+  order: OrderRow,
+  changes: Pick<OrderChanges, "returns">,
+): readonly OrderLine[] {
+  if (changes.returns === undefined) return order.lines;
+  const remaining = remainingUnits(order, changes);
+  return order.lines.map((line, i) => sliceLine(line, 0, remaining[i] ?? 0));
+}
+
 /** `sign`: 1 if the trade takes place, -1 if it is reversed. */
-function tradeMovements(order: OrderRow, units: readonly number[], sign: number): readonly StockMovement[] {
-  const direction = order.side === "buy" ? -sign : sign;
-  return order.lines.map(({ id }, line) => ({ id, quantity: direction * (units[line] ?? 0), held: 0 }));
+function tradeMovements(
+  { side }: OrderRow,
+  lines: readonly OrderLine[],
+  sign: number,
+): readonly StockMovement[] {
+  return lineMovements(lines, side === "buy" ? -sign : sign, 0);
+}
+
+export function returnedMovements(
+  line: ReturnRow["lines"][number],
+  restocked: boolean,
+): readonly StockMovement[] {
+  const { id, quantity, moved = restocked ? [{ id, quantity }] : [] } = line;
+  return moved.map((units) => ({ ...units, held: 0 }));
 }
 
 /** The order is shown as it was placed. */
@@ -65,11 +89,12 @@ export const orderPlaced = change({
   code: 7,
   fields: { order: orderRow },
   personal: "order",
-  movements: ({ order }) => tradeMovements(order, remainingUnits(order, {}), 1),
-  show: ({ order }, renderer) => ({
-    number: order.number,
-    details: `"order":${renderer.order({ order, cancellation: undefined })}`,
-  }),
+  movements: ({ order }) => tradeMovements(order, order.lines, 1),
+  show({ order }, renderer, { orderFields }) {
+    const shown = renderer.order({ order, cancellation: undefined });
+    const details = orderFields === undefined ? shown : `${shown.slice(0, -1)},${orderFields}}`;
+    return { number: order.number, details: `"order":${details}` };
+  },
 });
 
 /** A cancellation gives back only the units that were not returned before. */
@@ -78,7 +103,7 @@ export const orderCancelled = change({
   code: 8,
   fields: { order: orderRow, returns: optional(1, returnRows) },
   personal: "order",
-  movements: (cancelled) => tradeMovements(cancelled.order, remainingUnits(cancelled.order, cancelled), -1),
+  movements: (cancelled) => tradeMovements(cancelled.order, remainingLines(cancelled.order, cancelled), -1),
   show(cancelled, renderer, { position, at }) {
     const { number } = cancelled.order;
     const state = { ...cancelled, cancellation: { order: number, position, at } };
@@ -91,10 +116,9 @@ export const unitsReturned = change({
   code: 9,
   fields: { order: varint<OrderNumber>(), ...returnedFields },
   personal: undefined,
-  movements: ({ lines, restocked }) =>
-    restocked ? lines.map(({ id, quantity }) => ({ id, quantity, held: 0 })) : [],
-  show({ order: number, lines, restocked }) {
-    const returned = { number, lines: lines.map(({ line, quantity }) => ({ line, quantity })), restocked };
-    return { number, details: `"returned":${JSON.stringify(returned)}` };
-  },
+  movements: ({ lines, restocked }) => lines.flatMap((line) => returnedMovements(line, restocked)),
+  show: (row) => ({
+    number: row.order,
+    details: `"returned":${JSON.stringify({ number: row.order, ...shownReturn(row) })}`,
+  }),
 });

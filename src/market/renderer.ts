@@ -3,10 +3,12 @@
  * because the fields and their order are the API's, not those of our rows.
  */
 import { currencyDecimals } from "./currency.ts";
-import type { StoredTerms } from "./item-terms.ts";
+import { ownQuantity, stocksOf, unitsSold } from "./item-stock.ts";
+import { type StoredTerms, stricterTerms } from "./item-terms.ts";
 import { linesJson } from "./lines-json.ts";
 import { decimal } from "./money.ts";
-import type { ItemRow, OrderLine, OrderRow, OrderState, ReturnRow } from "./rows.ts";
+import type { OrderLine } from "./order-line.ts";
+import type { ItemRow, OrderRow, OrderState, ReturnRow } from "./rows.ts";
 
 type Purchase = Pick<OrderRow, "shape" | "lines" | "totalMinor" | "reference" | "customer" | "at">;
 
@@ -33,6 +35,45 @@ function quoted(text: string): string {
   return plainText.test(text) ? `"${text}"` : JSON.stringify(text);
 }
 
+/** The object's fields as JSON, each after a comma. */
+function furtherFields(fields: object): string {
+  const text = JSON.stringify(fields).slice(1, -1);
+  return text === "" ? "" : `,${text}`;
+}
+
+/** `countedSince` is for the market alone. */
+export function shownTerms({ countedSince: _, ...terms }: StoredTerms = {}): object {
+  const shown = Object.entries(terms).map(([name, value]) => [
+    name,
+    name.startsWith("available") ? new Date(value as number).toISOString() : value,
+  ]);
+  return Object.fromEntries(shown);
+}
+
+/** The fields that only some items have. Those that are undefined are left out. */
+function itemDetails(item: ItemRow): object {
+  const { product, uses, hasNoStock } = item.links ?? {};
+  return {
+    ...shownTerms(product?.terms === undefined ? item.terms : stricterTerms(item.terms, product.terms)),
+    product: product?.name,
+    options: product && Object.fromEntries(product.options.map(({ name, value }) => [name, value])),
+    productTerms: product?.terms && shownTerms(product.terms),
+    uses: uses?.map(({ id, name, units }) => ({ id, name, units })),
+    ownQuantity: uses === undefined || hasNoStock ? undefined : ownQuantity(item),
+    locations:
+      item.places &&
+      stocksOf(item).map(({ location: name, quantity, held, isAside }) => ({
+        ...{ name, quantity, held },
+        ...(isAside && { sells: false }),
+      })),
+  };
+}
+
+export function shownReturn({ lines, restocked }: Pick<ReturnRow, "lines" | "restocked">): object {
+  const location = lines[0]?.location;
+  return { lines: lines.map(({ line, quantity }) => ({ line, quantity })), restocked, location };
+}
+
 export function createRenderer(currency: string, digits = currencyDecimals(currency)): Renderer {
   const money = quoted(currency);
   let lastAt = Number.NaN;
@@ -50,7 +91,9 @@ export function createRenderer(currency: string, digits = currencyDecimals(curre
   const lines = linesJson((line) => [
     `{"id":${line.id}`,
     lineFacts(line),
-    `,"priceMinor":${line.priceMinor}}`,
+    `,"priceMinor":${line.priceMinor}`,
+    line.from === undefined ? "" : `,"from":${JSON.stringify(line.from)}`,
+    line.uses === undefined ? "}" : `,"uses":${JSON.stringify(line.uses)}}`,
   ]);
   const purchase = (order: Purchase): string => {
     const line = order.shape === "single" ? order.lines.at(-1) : undefined;
@@ -60,24 +103,13 @@ export function createRenderer(currency: string, digits = currencyDecimals(curre
     return `"lines":${lines(order.lines)}${single},"total":${decimal(order.totalMinor, digits)},"totalMinor":${order.totalMinor},"currency":${money}${reference}${customer},"at":"${iso(order.at)}"`;
   };
   const returned = (returns: readonly ReturnRow[]): string => {
-    const rows = returns.map(({ at, lines, restocked }) => ({
-      at: iso(at),
-      lines: lines.map(({ line, quantity }) => ({ line, quantity })),
-      restocked,
-    }));
+    const rows = returns.map((row) => ({ at: iso(row.at), ...shownReturn(row) }));
     return `,"returns":${JSON.stringify(rows)}`;
   };
   const orderFacts = (order: OrderRow, cancelledAt?: number, returns?: readonly ReturnRow[]): string => {
     const status = cancelledAt === undefined ? "filled" : "cancelled";
     const cancelled = cancelledAt === undefined ? "" : `,"cancelledAt":"${iso(cancelledAt)}"`;
     return `"type":"${order.side}","status":"${status}",${purchase(order)}${cancelled}${returns === undefined || returns.length === 0 ? "" : returned(returns)}}`;
-  };
-  /** `countedSince` is for the market alone. */
-  const terms = ({ countedSince: _, ...terms }: StoredTerms): string => {
-    let text = "";
-    for (const [name, value] of Object.entries(terms))
-      text += `,"${name}":${name.startsWith("available") ? `"${iso(value as number)}"` : JSON.stringify(value)}`;
-    return text;
   };
   return {
     currency,
@@ -93,7 +125,9 @@ export function createRenderer(currency: string, digits = currencyDecimals(curre
       const title = item.title === undefined ? "" : `,"title":${quoted(item.title)}`;
       const topic = item.topic === undefined ? "" : `,"topic":${quoted(item.topic)}`;
       const sku = item.sku === undefined ? "" : `,"sku":${quoted(item.sku)}`;
-      return `{"id":${item.id},"name":${quoted(item.name)}${title}${topic}${sku},"price":${decimal(item.priceMinor, digits)},"priceMinor":${item.priceMinor},"currency":${money}${item.terms === undefined ? "" : terms(item.terms)},"quantity":${item.quantity},"held":${item.held ?? 0},"volume":${item.volume}}`;
+      const isPlain = (item.terms ?? item.links ?? item.places) === undefined;
+      const more = isPlain ? "" : furtherFields(itemDetails(item));
+      return `{"id":${item.id},"name":${quoted(item.name)}${title}${topic}${sku},"price":${decimal(item.priceMinor, digits)},"priceMinor":${item.priceMinor},"currency":${money}${more},"quantity":${item.quantity},"held":${item.held ?? 0},"volume":${item.volume},"unitsSold":${unitsSold(item)}}`;
     },
   };
 }

@@ -7,6 +7,13 @@ import { isoTimeMax } from "../base/iso-time.ts";
 export const requestLimits = {
   bodyBytes: 4 * 1024 * 1024,
   linesPerOrder: 100,
+  /** An order has a part for each line, each item that the line takes, and each location from which it takes that. */
+  partsPerOrder: 1_000,
+  usesPerItem: 20,
+  optionsPerItem: 10,
+  variantsPerProduct: 2_048,
+  /** With `default`. */
+  locationsMax: 200,
   /** Orders, and rows of the journal, from which one command erases a customer. */
   erasedRows: 500,
   ordersPerBatch: 10_000,

@@ -4,6 +4,7 @@ import {
   type Codec,
   checked,
   type Described,
+  extendedList,
   flag,
   list,
   optional,
@@ -23,7 +24,10 @@ import {
   quantity,
   text,
 } from "./field-codecs.ts";
+import { itemLinks } from "./item-links.ts";
+import { itemPlaces, locationName } from "./item-stock.ts";
 import { storedTerms } from "./item-terms.ts";
+import { orderLines } from "./order-line.ts";
 import { requestLimits } from "./request-limits.ts";
 import { rowHash, table } from "./table.ts";
 
@@ -61,26 +65,18 @@ export const itemsTable = table({
     supplied: signed(4),
     /** The position of the last change. */
     changed: varint<Position>(),
+    links: optional(64, itemLinks),
+    places: optional(128, itemPlaces),
   }),
   later: {
     sku: ["skus", "item", "sku"],
     held: ["held", "item", "units"],
     terms: ["item_terms", "item", "terms"],
+    links: ["item_links", "item", "links"],
+    places: ["item_places", "item", "places"],
   },
 });
 export type ItemRow = RowOf<typeof itemsTable>;
-
-const orderLine = record("an order's line", {
-  id: existingItemId,
-  /** The item's canonical name. Under rules version 1, the caller's spelling. */
-  name: itemName,
-  quantity,
-  /** Price per unit when the order was applied. */
-  priceMinor: price,
-});
-export type OrderLine = Described<typeof orderLine>;
-
-export const orderLines = list(orderLine, 1, requestLimits.linesPerOrder, "a number of lines");
 
 export const orderRow = record("an order", {
   side: orderFields.side,
@@ -107,10 +103,27 @@ export const cancellationRow = record("a cancellation", {
 export type CancellationRow = Described<typeof cancellationRow>;
 export const cancellationHash = rowHash(4, cancellationRow);
 
+const returnedLine = { line: lineIndex, id: existingItemId, quantity };
+
+/** Units that a return has put back. Those at a location that does not sell are `aside`. */
+const restocked = record("restocked units", {
+  id: existingItemId,
+  quantity: varint(),
+  location: optional(1, locationName),
+  aside: optional(2, varint()),
+});
+
 export const returnedFields = {
-  lines: list(
-    record("a returned line", { line: lineIndex, id: existingItemId, quantity }),
-    1,
+  lines: extendedList(
+    record("a returned line", returnedLine),
+    record("a returned line", {
+      ...returnedLine,
+      /** Absent: the line's own units went to `default`, or were written off. */
+      moved: optional(1, list(restocked, 0, requestLimits.partsPerOrder, "a number of parts")),
+      /** Where they went, if the request named a location. */
+      location: optional(2, locationName),
+    }),
+    ({ moved, location }) => moved === undefined && location === undefined,
     requestLimits.linesPerOrder,
     "a number of returned lines",
   ),

@@ -56,12 +56,15 @@ export const kernelRules = ruleSet(
      * open or close twice when leaders' clocks differ a little. A larger step means that a clock was wrong, and is followed.
      */
     clockStepMsMax: Number.POSITIVE_INFINITY,
+    /** Whether an order that is refused for lack of units learns how many are held. */
+    reportsHeldUnits: false,
   },
   {
     2: { cleansReferencedNames: true, keysCoverBatches: true },
     3: { itemsMax: 1_000_000 },
     4: { keepsJournal: true },
     5: { clockStepMsMax: 30_000 },
+    7: { reportsHeldUnits: true },
   },
 );
 

@@ -14,6 +14,10 @@ export interface Forecast {
   additions: number;
   /** Commands that may rename an item. */
   renames: number;
+  /** Commands that may change which items an item uses. */
+  relinks: number;
+  /** Rows that may come to reserve other items, each by a number from its key. */
+  readonly revised: number[];
   /** Commands that may create an order. */
   orders: number;
   /** The ticks until the first timer that these commands set moves units, as an expiry does; infinite if they set none. */
@@ -21,8 +25,11 @@ export interface Forecast {
 }
 
 export function sumForecasts(forecasts: Iterable<Readonly<Forecast>>): Forecast {
-  const sum = { ticks: 0, additions: 0, renames: 0, orders: 0, shortestTimer: Number.POSITIVE_INFINITY };
-  for (const { ticks, additions, renames, orders, shortestTimer } of forecasts) {
+  const counts = { ticks: 0, additions: 0, renames: 0, relinks: 0, orders: 0 };
+  const sum: Forecast = { ...counts, revised: [], shortestTimer: Number.POSITIVE_INFINITY };
+  for (const { ticks, additions, renames, relinks, revised, orders, shortestTimer } of forecasts) {
+    sum.relinks += relinks;
+    for (const row of revised) sum.revised.push(row);
     sum.ticks += ticks;
     sum.additions += additions;
     sum.renames += renames;
@@ -66,12 +73,18 @@ export class Scope {
     return Math.min(this.#earlier.shortestTimer, this.forecast.shortestTimer);
   }
 
+  /** Whether an unapplied command before the current one may change which items this row reserves. */
+  isRevised(row: number): boolean {
+    return this.#earlier.revised.includes(row) || this.forecast.revised.includes(row);
+  }
+
   /**
-   * An item that is not found now does not exist, and then nothing changes, or it is being added. While items are being
+   * Adds the item and those that it uses. An item that is not found now does not exist, and then nothing changes, or it is being added. While items are being
    * added, only an exact name is certain, because a new item may match better, or take the sku. While items are being
    * renamed, only ids are certain.
    */
   addItem(reference: ItemReference): void {
+    if (this.#earlier.relinks + this.forecast.relinks > 0) this.all = true;
     if (this.all) return;
     const mayBeRenamed = this.#earlier.renames + this.forecast.renames > 0;
     const mayBeNew = mayBeRenamed || this.#earlier.additions + this.forecast.additions > 0;
@@ -81,6 +94,7 @@ export class Scope {
       : (mayBeNew ? lookUpItem : lookUpByCleanName)(this.market, reference);
     if (item !== undefined) this.items.add(item.id);
     else if (mayBeNew) this.all = true;
+    if (item?.links?.uses !== undefined) for (const { id } of item.links.uses) this.items.add(id);
   }
 
   /** The order must be the first that the command loads. */

@@ -2,8 +2,8 @@
 
 import type { Hash128 } from "../base/hash128.ts";
 import { HashSum } from "../base/hash128.ts";
-import type { ItemId } from "../base/units.ts";
 import type { Counters } from "./counters.ts";
+import { stockAt, stocksOf } from "./item-stock.ts";
 import { KeyedRows } from "./keyed-rows.ts";
 import { foldName } from "./names.ts";
 import type { ItemRow } from "./rows.ts";
@@ -13,6 +13,7 @@ import type { MarketState } from "./state.ts";
 import type { StateSchema } from "./state-schema.ts";
 import type { Table } from "./table.ts";
 import { rowsIn } from "./table.ts";
+import { UnitSums } from "./unit-sums.ts";
 
 /** All checks, for a state from another process. */
 export function stateProblem(schema: StateSchema, state: MarketState): string | undefined {
@@ -31,24 +32,27 @@ export function stateProblem(schema: StateSchema, state: MarketState): string | 
   );
 }
 
-/** Each item must have as many held units as rows reserve. */
+/** Each item must have as many held units at each location as rows reserve there. */
 export function heldProblem(schema: StateSchema, state: MarketState): string | undefined {
   const reserved = reservedUnits(schema, state);
-  for (const { id, held = 0 } of state.items) {
-    if (held !== (reserved.get(id) ?? 0))
-      return `item ${id} has ${held} held units, but ${reserved.get(id) ?? 0} are reserved`;
-    reserved.delete(id);
+  for (const item of state.items) {
+    const { id, held = 0 } = item;
+    if (held !== reserved.total(id))
+      return `item ${id} has ${held} held units, but ${reserved.total(id)} are reserved`;
+    const wrong =
+      item.places && stocksOf(item).find((place) => place.held !== reserved.at(id, place.location));
+    if (wrong) return `item ${id} has other held units at ${wrong.location} than are reserved there`;
   }
-  return reserved.size === 0 ? undefined : "units of an item that does not exist are reserved";
+  return reserved.ids.every((id) => id <= state.items.length)
+    ? undefined
+    : "units of an item that does not exist are reserved";
 }
 
-/** By item. */
-export function reservedUnits({ featureTables }: StateSchema, state: object): Map<ItemId, number> {
-  const units = new Map<ItemId, number>();
+export function reservedUnits({ featureTables }: StateSchema, state: object): UnitSums {
+  const units = new UnitSums();
   for (const table of featureTables)
     for (const row of table.reserves === undefined ? [] : rowsIn(state, table))
-      for (const { id, quantity } of table.reserves?.(row) ?? [])
-        units.set(id, (units.get(id) ?? 0) + quantity);
+      units.add(table.reserves?.(row) ?? []);
   return units;
 }
 
@@ -76,7 +80,11 @@ function itemProblem(items: readonly ItemRow[], { nextItem, position }: Counters
   const seen = new Uint8Array(count + 1);
   const names = new Set<string>();
   const skus = new Set<string>();
-  for (const { id, name, sku, changed } of items) {
+  for (const item of items) {
+    const { id, name, sku, changed } = item;
+    if (item.links?.uses?.some((use) => use.id > count)) return `item ${id} uses an item that does not exist`;
+    if (item.places && stockAt(item).quantity < 0)
+      return `the locations of item ${id} have more units than it has`;
     if (id > count || seen[id] === 1) return `item ${id} occurs twice or is out of range`;
     if (changed > position) return `the last change of item ${id} is newer than the state`;
     if (sku !== undefined && skus.has(sku)) return "two items have the same sku";

@@ -1,8 +1,9 @@
 /** What the kernel must know about all features to keep a state. `assemble` (schema.ts) derives it from their list. */
 import type { Codec } from "../base/codec.ts";
 import type { Hash128 } from "../base/hash128.ts";
-import type { AnyChange, ChangeRow, JournalRow, StockMovement } from "./change.ts";
+import type { AnyChange, ChangeRow, JournalRow } from "./change.ts";
 import type { PersonalFields } from "./erased-rows.ts";
+import type { StockMovement } from "./item-stock.ts";
 import type { Answer } from "./reply.ts";
 import type { Rules } from "./rules.ts";
 import type { Table } from "./table.ts";

@@ -1,7 +1,17 @@
 /** The refusals that several features give. */
-import { type Codec, type OptionalCodec, varint, whole } from "../base/codec.ts";
+import {
+  type Codec,
+  constant,
+  later,
+  type OptionalCodec,
+  optional,
+  type ValueOf,
+  varint,
+  whole,
+} from "../base/codec.ts";
 import { existingItemId, itemName, text } from "./field-codecs.ts";
-import { refusal } from "./reply.ts";
+import { locationName, perLocation } from "./item-stock.ts";
+import { type RefusalKind, refusal } from "./reply.ts";
 import { requestLimits } from "./request-limits.ts";
 
 const lineNumber = whole(0, requestLimits.linesPerOrder, "a line");
@@ -23,10 +33,31 @@ export const ofUnits = { requested: varint(), available: varint() };
 export const describeShortage = (short: { name: string; requested: number; available: number }): string =>
   `${short.requested} ${short.name} asked, ${short.available} available`;
 
+const shortage = later(refusal("insufficient-stock", 2, { line, ...ofItem, ...ofUnits }), 50, {
+  /** Units that are reserved for others, and may come back. */
+  held: optional(1, varint()),
+  /** The line's item, if it is not the one that ran out, but uses it. */
+  usedBy: optional(2, itemName),
+  /** The only locations that count. */
+  locations: optional(4, perLocation(locationName)),
+  /** The request wanted everything from one location. */
+  isWhole: optional(8, constant(true)),
+});
+
 export const stockRefusals = [
-  refusal("insufficient-stock", 2, { line, ...ofItem, ...ofUnits }, describeShortage),
+  { ...shortage, describe: describeShortage } as RefusalKind<ValueOf<typeof shortage>>,
   refusal("max-quantity-exceeded", 3, { line, ...ofItem, ...ofUnits }, describeShortage),
 ] as const;
+
+export const unknownLocation = refusal(
+  "location-not-found",
+  51,
+  { location: locationName },
+  ({ location }) => location,
+);
+
+/** The item has only what it uses, so nothing can be added to it or taken from it. */
+export const noOwnStock = refusal("no-own-stock", 52, { line, ...ofItem }, ({ name }) => name);
 
 export const unknownItem = refusal("item-not-found", 1, { line, item: text("an item") }, ({ item }) => item);
 
@@ -37,6 +68,10 @@ export type Range =
   | "supply"
   | "quantity"
   | "items"
+  | "locations"
+  | "variants"
+  | "parts"
+  | "lines"
   | "the number of customers"
   | "the size of the import"
   | "the number of items whose stock one import lowers";

@@ -43,7 +43,9 @@ export interface TableDescription<Row, Index> {
   /** Builds the index from all rows, in that order. */
   index?(rows: readonly Row[]): Index & TableIndex<Row>;
   /** The units that the row keeps reserved. An item's `held` is their sum. */
-  reserves?(row: Row): readonly { readonly id: ItemId; readonly quantity: number }[];
+  reserves?(
+    row: Row,
+  ): readonly { readonly id: ItemId; readonly quantity: number; readonly location?: string }[];
   /** How much work storing the row is, if that is more than for a short one, which counts 1. */
   weight?(row: Row): number;
   /** Why a market cannot continue from these rows, which come from another process or a backup. */

@@ -28,6 +28,8 @@ const nothingAhead = {
   additions: 0,
   renames: 0,
   orders: 0,
+  relinks: 0,
+  revised: [],
   shortestTimer: Number.POSITIVE_INFINITY,
 };
 const unknown = (): undefined => undefined;

@@ -8,6 +8,7 @@ import type { ItemId } from "../base/units.ts";
 import { schema } from "../features/schema.ts";
 import type { AnyCommand } from "../market/command.ts";
 import type { Market } from "../market/market.ts";
+import { partsOf } from "../market/order-line.ts";
 import type { Forecast } from "../market/scope.ts";
 import { Scope } from "../market/scope.ts";
 import type { Store } from "../store/port.ts";
@@ -31,7 +32,7 @@ export class OrderItems {
         if (state !== undefined)
           this.#itemsOfOrder.set(
             command,
-            state.order.lines.map(({ id }) => id),
+            partsOf(state.order.lines).map(({ id }) => id),
           );
       },
       (error) => {

@@ -16,7 +16,7 @@ import { lookUpByCleanName } from "../market/item-table.ts";
 import { type Item, isFounded, itemRow, type Market } from "../market/market.ts";
 import { changesAsOf } from "../market/order-changes.ts";
 import type { OrderState } from "../market/rows.ts";
-import { itemsTable, orderStateRow } from "../market/rows.ts";
+import { orderStateRow } from "../market/rows.ts";
 import { queryItems } from "../reads/item-queries.ts";
 import type { ListQueue, ListTask } from "../reads/list-queue.ts";
 import { emptyPage, encodeRow, encodeRows, type Page } from "../reads/pages.ts";
@@ -38,8 +38,6 @@ export interface ReplicaReadHost {
   readonly lists: ListQueue;
 }
 
-const writeItemRow = (writer: ByteWriter, item: Item): void => itemsTable.row.write(writer, itemRow(item));
-
 /** The order as it was at `position`, at which it existed. */
 function asOf(position: Position, state: OrderState): OrderState {
   return { order: state.order, ...changesAsOf(state, position) };
@@ -51,7 +49,7 @@ export function runQuery({ market, store }: ReplicaReadHost, query: Query): Page
   // Until all initial items are there, "not found" could be wrong.
   if (!isFounded(market))
     return Promise.reject(new OperatingFailure("unavailable", "The market is still being founded."));
-  if (isItemQuery(query)) return queryItems(() => market, writeItemRow, query);
+  if (isItemQuery(query)) return queryItems(() => market, itemRow, query);
   switch (query.kind) {
     case "order":
       if (query.number >= market.nextOrder) return emptyPage;

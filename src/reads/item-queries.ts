@@ -5,18 +5,22 @@ import { itemId } from "../base/units.ts";
 import { ItemRanking, type RankedItem } from "../market/item-ranking.ts";
 import type { ItemReference } from "../market/item-reference.ts";
 import { ItemSearch } from "../market/item-search.ts";
+import { shownRow } from "../market/item-stock.ts";
 import { type ItemTable, lookUpByCleanName, lookUpItem, type NamedItem } from "../market/item-table.ts";
+import { type ItemRow, itemsTable } from "../market/rows.ts";
 import type { ListTask } from "./list-queue.ts";
 import { emptyPage, encodeRow, encodeRows, type Page, type WriteRow } from "./pages.ts";
 import type { ItemQuery } from "./read-request.ts";
 
-/** `current` returns the present item table. `write` encodes an item as the market does. */
+/** `current` returns the present item table. `rowOf` gives an item's stored row. */
 export function queryItems<I extends RankedItem>(
   current: () => ItemTable<I>,
-  write: WriteRow<I>,
+  rowOf: (item: I) => ItemRow,
   query: ItemQuery,
 ): Page | ListTask {
   const table = current();
+  const write: WriteRow<I> = (writer, item) =>
+    itemsTable.row.write(writer, shownRow(current().items, rowOf(item)));
   switch (query.kind) {
     case "position":
       return emptyPage;
@@ -49,14 +53,9 @@ export function queryItems<I extends RankedItem>(
 function listTask<I extends NamedItem>(
   current: () => ItemTable<I>,
   write: WriteRow<I>,
-  { topic, q, after, limit }: Extract<ItemQuery, { kind: "items" }>,
+  query: Extract<ItemQuery, { kind: "items" }>,
 ): ListTask {
-  const filter = {
-    ...(topic !== undefined && { topic }),
-    ...(q !== undefined && { q }),
-    after: itemId(after),
-    limit,
-  };
+  const filter = { ...query, after: itemId(query.after) };
   let search: ItemSearch<I> | undefined;
   return (isTimeUp) => {
     const table = current();

@@ -3,9 +3,11 @@ import type { Described, Member, ValueOf } from "../base/codec.ts";
 import {
   boolean,
   choice,
+  later,
   list,
   marked,
   member,
+  optional,
   record,
   string,
   union,
@@ -36,6 +38,9 @@ const [text, count] = [marked(string), marked(varint())];
 const itemByName = member("kind", "item", 0, { item: string });
 const itemById = member("kind", "item", 1, { item: varint() });
 
+/** Since version 7 of the rules. */
+const ofProduct = { product: optional(1, string) };
+
 /** Catalogs answer these too. */
 const itemQueries = [
   /** No rows, only the position of the state. */
@@ -45,22 +50,30 @@ const itemQueries = [
     other: { ...itemById, applies: ({ item }) => typeof item === "number" },
   } as Member<{ readonly kind: "item"; readonly item: string | number }>,
   /** Items above the id `after` whose name or title contains `q`. */
-  member("kind", "items", 2, { topic: text, q: text, after: varint(), limit: varint() }),
+  later(
+    member("kind", "items", 2, { topic: text, q: text, after: varint(), limit: varint() }),
+    50,
+    ofProduct,
+  ),
   /** Since version 2 of the rules. */
   member("kind", "sku", 6, { sku: string }),
   /** All items that have one of these ids, names or skus. Since version 4 of the rules, like the next query. */
   member("kind", "matching", 11, { ids: list(varint()), names: list(string), skus: list(string) }),
-  member("kind", "ranked-items", 12, {
-    sort: choice(["id", "name", "stock", "sales"]),
-    topic: text,
-    q: text,
-    maxQuantity: count,
-    retired: boolean,
-    /** The place of the last item of the page before: its value, as text, and its id. */
-    afterValue: text,
-    afterId: count,
-    limit: varint(),
-  }),
+  later(
+    member("kind", "ranked-items", 12, {
+      sort: choice(["id", "name", "stock", "sales"]),
+      topic: text,
+      q: text,
+      maxQuantity: count,
+      retired: boolean,
+      /** The place of the last item of the page before: its value, as text, and its id. */
+      afterValue: text,
+      afterId: count,
+      limit: varint(),
+    }),
+    51,
+    ofProduct,
+  ),
 ] as const;
 export type ItemQuery = OneOf<typeof itemQueries>;
 

@@ -1,5 +1,5 @@
 /** The columns with the terms on which items are sold, as exports write them. */
-import type { ItemTerms } from "../market/definition.ts";
+import type { ItemTerms } from "../market/item-terms.ts";
 
 export const termColumns = [
   "retired",

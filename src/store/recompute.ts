@@ -6,15 +6,17 @@
  */
 
 import { formatHash, HashSum } from "../base/hash128.ts";
-import type { ItemId } from "../base/units.ts";
 import { schema } from "../features/schema.ts";
 import type { JournalRow } from "../market/change.ts";
-import { remainingUnits } from "../market/order-changes.ts";
+import { stockAt } from "../market/item-stock.ts";
+import { remainingLines } from "../market/order-changes.ts";
+import { partsOf } from "../market/order-line.ts";
 import type { Answer } from "../market/reply.ts";
 import type { ItemRow, OrderState } from "../market/rows.ts";
 import { cancellationHash, orderHash } from "../market/rows.ts";
 import type { MarketState } from "../market/state.ts";
 import { hashOfRows, reservedUnits } from "../market/state-checks.ts";
+import { UnitSums } from "../market/unit-sums.ts";
 import type { Digest } from "./port.ts";
 
 /** One consistent view of a store's rows. */
@@ -30,24 +32,8 @@ export interface RowSource {
 /** Further problems usually repeat the first ones. */
 const problemsMax = 20;
 
-/** Totals of one item. A cancelled order's units were returned, so they count only as volume. */
-interface ItemTotals {
-  bought: number;
-  sold: number;
-  volume: number;
-  held: number;
-}
-
-const noTotals: Readonly<ItemTotals> = { bought: 0, sold: 0, volume: 0, held: 0 };
-
-function totalsOf(totals: Map<ItemId, ItemTotals>, item: ItemId): ItemTotals {
-  let found = totals.get(item);
-  if (found === undefined) {
-    found = { ...noTotals };
-    totals.set(item, found);
-  }
-  return found;
-}
+/** A cancelled order's units were returned, so they count only as volume. */
+type Totals = Readonly<Record<"bought" | "sold" | "volume" | "held", UnitSums>>;
 
 export function recompute(rows: RowSource): Digest {
   const problems: string[] = [];
@@ -56,7 +42,8 @@ export function recompute(rows: RowSource): Digest {
   };
   const { counters, items } = rows.state;
   const hash = new HashSum(hashOfRows(schema, rows.state));
-  const traded = new Map<ItemId, ItemTotals>();
+  const held = reservedUnits(schema, rows.state);
+  const traded: Totals = { bought: new UnitSums(), sold: new UnitSums(), volume: new UnitSums(), held };
 
   let orders = 0;
   for (const state of rows.orders) {
@@ -71,15 +58,15 @@ export function recompute(rows: RowSource): Digest {
     report(`the next order number is ${counters.nextOrder}, but the last row is order ${orders - 1}`);
   }
 
-  for (const [id, units] of reservedUnits(schema, rows.state)) totalsOf(traded, id).held = units;
+  const unknown = new Set([...traded.volume.ids, ...traded.bought.ids, ...held.ids]);
   for (const item of items) {
-    checkItem(item, traded.get(item.id), report);
-    traded.delete(item.id);
+    checkItem(item, traded, report);
+    unknown.delete(item.id);
     if (item.id >= counters.nextItem) {
       report(`item ${item.id} exists, but the next item's id is ${counters.nextItem}`);
     }
   }
-  for (const id of traded.keys()) report(`item ${id} was traded, but does not exist`);
+  for (const id of unknown) report(`item ${id} was traded, but does not exist`);
 
   for (const row of rows.journal) hash.add(schema.journalHash(row));
   for (const answer of rows.answers) hash.add(schema.answerHash(answer));
@@ -92,39 +79,39 @@ export function recompute(rows: RowSource): Digest {
   return { position, stored, computed, orders, problems };
 }
 
-function addOrder(
-  state: OrderState,
-  traded: Map<ItemId, ItemTotals>,
-  report: (problem: string) => void,
-): void {
+function addOrder(state: OrderState, traded: Totals, report: (problem: string) => void): void {
   const { order, cancellation } = state;
-  const remaining = remainingUnits(order, state);
-  let total = 0;
-  for (const [i, line] of order.lines.entries()) {
-    total += line.quantity * line.priceMinor;
-    const sum = totalsOf(traded, line.id);
-    sum.volume += line.quantity;
-    if (cancellation !== undefined) continue;
-    if (order.side === "buy") sum.bought += remaining[i] ?? 0;
-    else sum.sold += line.quantity;
-  }
+  traded.volume.add(order.lines);
+  if (cancellation === undefined)
+    (order.side === "buy" ? traded.bought : traded.sold).add(partsOf(remainingLines(order, state)));
+  const total = order.lines.reduce((sum, line) => sum + line.quantity * line.priceMinor, 0);
   if (total !== order.totalMinor) {
     report(`order ${order.number} has a total of ${order.totalMinor}, but its lines add up to ${total}`);
   }
 }
 
-function checkItem(item: ItemRow, traded: ItemTotals | undefined, report: (problem: string) => void): void {
-  const { bought, sold, volume, held } = traded ?? noTotals;
-  if (item.quantity < 0) report(`item ${item.id} is oversold: ${item.quantity} units are left`);
-  if ((item.held ?? 0) !== held)
-    report(`item ${item.id} has ${item.held ?? 0} held units, but ${held} are reserved`);
-  const expected = item.supplied - bought + sold - held;
-  if (item.quantity !== expected) {
-    report(
-      `item ${item.id} has ${item.quantity} units, but supplied ${item.supplied} − bought ${bought} ` +
-        `+ sold ${sold} − held ${held} = ${expected}`,
-    );
-  }
+function checkItem(item: ItemRow, traded: Totals, report: (problem: string) => void): void {
+  const { id } = item;
+  const check = (stock: Pick<ItemRow, "quantity" | "held" | "supplied">, location?: string): void => {
+    const sumOf = (sums: UnitSums): number =>
+      location === undefined ? sums.total(id) : sums.at(id, location);
+    const [bought, sold, held] = [sumOf(traded.bought), sumOf(traded.sold), sumOf(traded.held)];
+    const what = location === undefined ? `item ${id}` : `item ${id} at ${location}`;
+    if (stock.quantity < 0) report(`${what} is oversold: ${stock.quantity} units are left`);
+    if ((stock.held ?? 0) !== held)
+      report(`${what} has ${stock.held ?? 0} held units, but ${held} are reserved`);
+    const expected = stock.supplied - bought + sold - held;
+    if (stock.quantity !== expected) {
+      report(
+        `${what} has ${stock.quantity} units, but supplied ${stock.supplied} − bought ${bought} ` +
+          `+ sold ${sold} − held ${held} = ${expected}`,
+      );
+    }
+  };
+  check(item);
+  if (item.places !== undefined)
+    for (const place of [stockAt(item), ...item.places]) check(place, place.location);
+  const volume = traded.volume.total(id);
   if (item.volume !== volume)
-    report(`item ${item.id} has a volume of ${item.volume}, but its orders add up to ${volume}`);
+    report(`item ${id} has a volume of ${item.volume}, but its orders add up to ${volume}`);
 }

@@ -21,12 +21,13 @@ const holdCommand: fc.Arbitrary<CommandOf<"hold">> = fc
     unitsMax: 40,
   }));
 const confirmCommand: fc.Arbitrary<CommandOf<"confirm-hold">> = fc
-  .tuple(requestId, holdId, fc.option(fc.constant("paid")))
-  .map(([id, hold, reference]) => ({
+  .tuple(requestId, holdId, fc.option(fc.constant("paid")), fc.option(fc.constantFrom(1, 2), { freq: 2 }))
+  .map(([id, hold, reference, version]) => ({
     kind: "confirm-hold",
     id,
     hold,
     ...(reference !== null && { reference }),
+    ...(version !== null && { version }),
   }));
 const releaseCommand: fc.Arbitrary<CommandOf<"release-hold">> = fc
   .tuple(requestId, holdId)
@@ -35,10 +36,26 @@ const extendCommand: fc.Arbitrary<CommandOf<"extend-hold">> = fc
   .tuple(requestId, holdId, holdTicks)
   .map(([id, hold, ticks]) => ({ kind: "extend-hold", id, hold, ticks, ticksMax: 5 }));
 
+const changeCommand: fc.Arbitrary<CommandOf<"change-hold">> = fc
+  .tuple(placeCommand, holdId)
+  .map(([{ id, lines }, hold]) => ({ kind: "change-hold", id, hold, lines, unitsMax: 40 }));
+const releaseManyCommand: fc.Arbitrary<CommandOf<"release-holds">> = fc.record(
+  {
+    kind: fc.constant("release-holds" as const),
+    id: requestId,
+    customer: fc.constantFrom("ann", "Bob"),
+    name: fc.constantFrom("Lamp", "Rope"),
+    ids: fc.array(holdId, { minLength: 1, maxLength: 3 }),
+  },
+  { requiredKeys: ["kind", "id"], noNullPrototype: true },
+);
+
 export const generator: CommandGenerator<typeof holds> = {
   hold: { weight: 9, arbitrary: holdCommand },
   "confirm-hold": { weight: 4, arbitrary: confirmCommand },
   "release-hold": { weight: 4, arbitrary: releaseCommand },
   "extend-hold": { weight: 4, arbitrary: extendCommand },
+  "change-hold": { weight: 6, arbitrary: changeCommand },
+  "release-holds": { weight: 1, arbitrary: releaseManyCommand },
   "expire-holds": { weight: 3, arbitrary: fc.constant({ kind: "expire-holds" }) },
 };

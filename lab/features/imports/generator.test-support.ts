@@ -9,7 +9,7 @@ import { importRow } from "../../../src/features/imports/import-rows.ts";
 import type { CommandOf } from "../../../src/features/schema.ts";
 import type { RequestId } from "../../../src/market/request-id.ts";
 import { type CommandGenerator, requestId } from "../generator.test-support.ts";
-import { newItem, skus } from "../items/generator.test-support.ts";
+import { locationNames, newItem, product, skus, uses } from "../items/generator.test-support.ts";
 
 const someImportRow: fc.Arbitrary<ImportRow> = fc.oneof(
   newItem.map((item): ImportRow => ({ kind: "add-item", item })),
@@ -21,6 +21,20 @@ const someImportRow: fc.Arbitrary<ImportRow> = fc.oneof(
       const supplied = [10, 50][id - 1] ?? 0;
       return { kind: "edit-item", item, delta, supplied, ...(sku !== null && { texts: { sku } }) };
     }),
+  locationNames.map((name): ImportRow => ({ kind: "add-location", name, sells: name !== "damaged" })),
+  fc
+    .tuple(
+      fc.integer({ min: 1, max: 4 }),
+      fc.record(
+        {
+          product,
+          uses,
+          stocks: fc.integer({ min: -3, max: 9 }).map((delta) => [{ location: "north", delta, supplied: 0 }]),
+        },
+        { requiredKeys: [], noNullPrototype: true },
+      ),
+    )
+    .map(([id, edit]): ImportRow => ({ kind: "edit-item", item: { kind: "id", id: itemId(id) }, ...edit })),
 );
 
 /** A part of an import. */

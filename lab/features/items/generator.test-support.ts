@@ -6,7 +6,9 @@ import { at } from "../../../src/features/fixture.test-support.ts";
 import type { items } from "../../../src/features/items/feature.ts";
 import type { CommandOf } from "../../../src/features/schema.ts";
 import type { ItemDefinition } from "../../../src/market/definition.ts";
+import type { ProductRequest, UsesRequest } from "../../../src/market/item-links.ts";
 import type { ItemReference } from "../../../src/market/item-reference.ts";
+import type { TermsChange } from "../../../src/market/item-terms.ts";
 import { type CommandGenerator, requestId } from "../generator.test-support.ts";
 
 const names = fc.constantFrom("Lamp", "lamp", "ROPE", "Äpfel", "Unknown", "New");
@@ -16,12 +18,42 @@ export const reference: fc.Arbitrary<ItemReference> = fc.oneof(
   fc.integer({ min: 1, max: 5 }).map((id) => ({ kind: "id", id: itemId(id) }) as const),
   skus.map((sku) => ({ kind: "sku", sku }) as const),
 );
-export const newItem: fc.Arbitrary<ItemDefinition> = fc
+export const locationNames: fc.Arbitrary<string> = fc.constantFrom(
+  "default",
+  "north",
+  "North",
+  "south",
+  "damaged",
+);
+export const productNames: fc.Arbitrary<string> = fc.constantFrom("Air", "air", "Boot");
+export const product: fc.Arbitrary<ProductRequest> = fc.record(
+  {
+    name: productNames,
+    options: fc.constant([{ name: "size", value: "42" }]),
+    terms: fc.constant({ maxPerCustomer: 20 }),
+  },
+  { requiredKeys: ["name"], noNullPrototype: true },
+);
+export const uses: fc.Arbitrary<UsesRequest> = fc.array(
+  fc.record({ item: reference, units: fc.integer({ min: 1, max: 3 }) }, { noNullPrototype: true }),
+  { maxLength: 2 },
+);
+const plainItem: fc.Arbitrary<ItemDefinition> = fc
   .tuple(names, fc.integer({ min: 0, max: 120 }), fc.option(skus))
   .map(([name, quantity, sku]): ItemDefinition => {
     const item = { name, priceMinor: 70, quantity };
     return sku === null ? item : { ...item, sku };
   });
+const stocks = fc.integer({ min: 0, max: 30 }).map((quantity) => [{ location: "north", quantity }]);
+export const newItem: fc.Arbitrary<ItemDefinition> = fc.oneof(
+  plainItem,
+  fc
+    .tuple(plainItem, fc.record({ product, uses, stocks }, { requiredKeys: [], noNullPrototype: true }))
+    .map(([item, more]): ItemDefinition => {
+      const hasNoStock = (more.uses?.length ?? 0) > 0 && more.stocks === undefined && item.quantity % 2 === 0;
+      return { ...item, ...more, ...(hasNoStock && { hasNoStock, quantity: 0 }) };
+    }),
+);
 const addItemCommand: fc.Arbitrary<CommandOf<"add-item">> = fc
   .tuple(requestId, newItem)
   .map(([id, item]) => ({ kind: "add-item", id, item }));
@@ -40,7 +72,7 @@ const changeItemCommand: fc.Arbitrary<CommandOf<"change-item">> = fc.record(
   { requiredKeys: ["kind", "id", "item"], noNullPrototype: true },
 );
 const nullable = <T>(values: fc.Arbitrary<T>): fc.Arbitrary<T | null> => fc.option(values, { freq: 3 });
-const terms = fc.record(
+export const terms: fc.Arbitrary<TermsChange> = fc.record(
   {
     retired: fc.constantFrom(true as const, null, null, null),
     maxPerOrder: nullable(fc.integer({ min: 1, max: 30 })),
@@ -67,6 +99,18 @@ const editItemCommand: fc.Arbitrary<CommandOf<"edit-item">> = fc.oneof(
     },
     { requiredKeys: ["kind", "id", "item"], noNullPrototype: true },
   ),
+  fc.record(
+    {
+      kind: fc.constant("edit-item" as const),
+      id: requestId,
+      item: reference,
+      delta: fc.integer({ min: -10, max: 30 }),
+      location: locationNames,
+      product: nullable(product),
+      uses,
+    },
+    { requiredKeys: ["kind", "id", "item"], noNullPrototype: true },
+  ),
   fc
     .tuple(requestId, reference, fc.integer({ min: 0, max: 60 }), fc.constantFrom(0, 10, 50))
     .map(([id, item, onHand, expected]): CommandOf<"edit-item"> => {
@@ -77,5 +121,5 @@ const editItemCommand: fc.Arbitrary<CommandOf<"edit-item">> = fc.oneof(
 export const generator: CommandGenerator<typeof items> = {
   "add-item": { weight: 3, arbitrary: addItemCommand },
   "change-item": { weight: 3, arbitrary: changeItemCommand },
-  "edit-item": { weight: 6, arbitrary: editItemCommand },
+  "edit-item": { weight: 9, arbitrary: editItemCommand },
 };

@@ -7,7 +7,7 @@ import type { orders } from "../../../src/features/orders/feature.ts";
 import type { LineRequest } from "../../../src/features/orders/order-request.ts";
 import type { CommandOf } from "../../../src/features/schema.ts";
 import { type CommandGenerator, requestId } from "../generator.test-support.ts";
-import { reference } from "../items/generator.test-support.ts";
+import { locationNames, reference } from "../items/generator.test-support.ts";
 
 const line: fc.Arbitrary<LineRequest> = fc.record(
   {
@@ -17,7 +17,11 @@ const line: fc.Arbitrary<LineRequest> = fc.record(
   },
   { requiredKeys: ["item", "quantity"], noNullPrototype: true },
 );
-export const placeCommand: fc.Arbitrary<CommandOf<"place">> = fc
+const sourcing = fc.record(
+  { from: fc.array(locationNames, { minLength: 1, maxLength: 3 }), isWhole: fc.boolean() },
+  { requiredKeys: ["isWhole"], noNullPrototype: true },
+);
+const plainCommand: fc.Arbitrary<CommandOf<"place">> = fc
   .record(
     {
       kind: fc.constant("place" as const),
@@ -34,6 +38,10 @@ export const placeCommand: fc.Arbitrary<CommandOf<"place">> = fc
     { requiredKeys: ["kind", "id", "side", "shape", "lines"], noNullPrototype: true },
   )
   .map((command) => (command.lines.length === 1 ? { ...command, shape: "single" as const } : command));
+export const placeCommand: fc.Arbitrary<CommandOf<"place">> = fc.oneof(
+  { weight: 5, arbitrary: plainCommand },
+  fc.tuple(plainCommand, sourcing).map(([command, choice]) => ({ ...command, sourcing: choice })),
+);
 const cancelCommand: fc.Arbitrary<CommandOf<"cancel">> = fc
   .tuple(requestId, fc.constantFrom(0, 0, 0, 1, 1, 2, 3, 9))
   .map(([id, number]) => ({ kind: "cancel", id, order: orderNumber(number) }));

@@ -1,10 +1,13 @@
 /** What a buyer may do with holds: only with their own, and only within the limits that stop hoarding. */
+
 import type { ValueOf } from "../../base/codec.ts";
 import type { Hash128 } from "../../base/hash128.ts";
 import type { ItemId } from "../../base/units.ts";
 import type { Entry } from "../../market/entry.ts";
 import type { Guard } from "../../market/feature.ts";
+import { stricterTerms } from "../../market/item-terms.ts";
 import { indexOf, itemWithId, type Market, resolveItem } from "../../market/market.ts";
+import { partsOf } from "../../market/order-line.ts";
 import type { OneOf } from "../../market/reply.ts";
 import type { holds } from "../holds/feature.ts";
 import { currentHold } from "../holds/rules.ts";
@@ -86,13 +89,21 @@ function allowedTicks(
   return granted;
 }
 
+/** Used items count too. Otherwise a buyer could keep a shared quota for ever, by holding its users in turn. */
+const heldItems = ({ lines }: HoldRow): readonly ItemId[] => [...new Set(partsOf(lines).map(({ id }) => id))];
+
+function requestedItems(market: Market, { lines }: HoldCommand<"hold" | "change-hold">): readonly ItemId[] {
+  const items = lines.flatMap(({ item }) => resolveItem(market, item) ?? []);
+  return items.flatMap(({ id, links }) => [id, ...(links?.uses ?? []).map((use) => use.id)]);
+}
+
 /** Counts the time for which the hold is active. Time in which another hold has the item counts once. */
 function charge(entry: Entry, buyer: string, id: Hash128): void {
   const { market } = entry;
   const hold = activeHold(market, id);
   if (hold === undefined || limitsOf(market).seconds === 0) return;
   const kept = keptItems(market, buyer);
-  for (const { id } of hold.lines) {
+  for (const id of heldItems(hold)) {
     const { used = 0, until = 0 } = kept.get(id) ?? {};
     const added = hold.expires - Math.max(market.ticks, until);
     const hasRoom = kept.has(id) || kept.size < itemsPerBuyerMax;
@@ -102,15 +113,16 @@ function charge(entry: Entry, buyer: string, id: Hash128): void {
 }
 
 /** Gives back the time that a hold has not used. The current tick counts, or holding anew within each tick would be free. */
-function refund(entry: Entry, { customer, lines }: HoldRow): void {
+function refund(entry: Entry, hold: HoldRow): void {
   const { market } = entry;
+  const { customer } = hold;
   const kept = customer === undefined ? undefined : keptItems(market, customer);
   if (customer === undefined || kept === undefined || kept.size === 0) return;
   const others = activeHolds(market, customer);
-  for (const { id } of lines) {
+  for (const id of heldItems(hold)) {
     const before = kept.get(id);
     if (before === undefined) continue;
-    const holding = others.filter((other) => other.lines.some((line) => line.id === id));
+    const holding = others.filter((other) => partsOf(other.lines).some((part) => part.id === id));
     const until = holding.reduce((latest, { expires }) => Math.max(latest, expires), market.ticks + 1);
     if (until < before.until)
       kept.set(id, { id, used: Math.max(0, before.used - (before.until - until)), until });
@@ -120,7 +132,8 @@ function refund(entry: Entry, { customer, lines }: HoldRow): void {
 
 function saleEnded(market: Market, { lines }: HoldRow): OneOf<typeof saleEndedRefusals> | undefined {
   for (const [line, { id }] of lines.entries()) {
-    const { name, terms: { retired, availableUntil: until } = {} } = itemWithId(market, id);
+    const { name, terms, links } = itemWithId(market, id);
+    const { retired, availableUntil: until } = stricterTerms(terms, links?.product?.terms ?? {});
     if (retired) return { reason: "item-retired", line, id, name };
     if (until !== undefined && market.time >= until) return { reason: "not-on-sale", line, id, name, until };
   }
@@ -133,7 +146,7 @@ const making: Guard<HoldCommand<"hold">, typeof buyerLimit> = {
     const { market, actor: { buyer } = {} } = entry;
     // A hold that is too long is refused as such, and not shortened.
     if (buyer === undefined || command.ticks > command.ticksMax) return decide(command);
-    const items = command.lines.flatMap(({ item }) => resolveItem(market, item)?.id ?? []);
+    const items = requestedItems(market, command);
     const ticks =
       unitsRefusal(market, buyer, unitsIn(command.lines)) ??
       allowedTicks(market, buyer, items, command.ticks);
@@ -152,11 +165,45 @@ const extending: Guard<HoldCommand<"extend-hold">, typeof buyerLimit | (typeof s
     const hold = currentHold(market, command.hold);
     if (hold?.customer !== buyer) return notFound;
     if (hold.end !== undefined) return decide(command);
-    const items = hold.lines.map(({ id }) => id);
+    const items = heldItems(hold);
     const ticks = saleEnded(market, hold) ?? allowedTicks(market, buyer, items, command.ticks, hold.expires);
     if (typeof ticks !== "number") return ticks;
     const result = decide({ ...command, ticks });
     if ("kind" in result) charge(entry, buyer, command.hold);
+    return result;
+  },
+};
+
+/** Why the buyer may not hold the items for as long as the hold lasts, if so. */
+function timeRefusal(
+  market: Market,
+  buyer: string,
+  items: readonly ItemId[],
+  { expires }: HoldRow,
+): Limited | undefined {
+  const left = expires - market.ticks - partialTick;
+  const granted = allowedTicks(market, buyer, items, left, expires - 1);
+  return typeof granted === "number" ? undefined : granted;
+}
+
+const changing: Guard<HoldCommand<"change-hold">, typeof buyerLimit> = {
+  refusals: [buyerLimit],
+  decide(entry, command, decide) {
+    const { market, actor: { buyer } = {} } = entry;
+    if (buyer !== undefined && currentHold(market, command.hold)?.customer !== buyer) return notFound;
+    const hold = activeHold(market, command.hold);
+    if (hold === undefined) return decide(command);
+    const before = heldItems(hold);
+    const added = requestedItems(market, command).filter((id) => !before.includes(id));
+    const refused =
+      buyer === undefined
+        ? undefined
+        : (unitsRefusal(market, buyer, unitsIn(command.lines) - unitsIn(hold.lines)) ??
+          timeRefusal(market, buyer, added, hold));
+    const result = refused ?? decide(command);
+    if (!("kind" in result) || limitsOf(market).seconds === 0) return result;
+    refund(entry, hold);
+    if (buyer !== undefined) charge(entry, buyer, command.hold);
     return result;
   },
 };
@@ -168,13 +215,14 @@ const ending: Guard<HoldCommand<"release-hold" | "confirm-hold">, never> = {
     if (buyer !== undefined && currentHold(market, command.hold)?.customer !== buyer) return notFound;
     const hold = limitsOf(market).seconds === 0 ? undefined : activeHold(market, command.hold);
     const result = decide(command);
-    if (hold !== undefined) refund(entry, hold);
+    if (hold !== undefined && "kind" in result) refund(entry, hold);
     return result;
   },
 };
 
 export const buyerGuards = {
   hold: making,
+  "change-hold": changing,
   "extend-hold": extending,
   "release-hold": ending,
   "confirm-hold": ending,

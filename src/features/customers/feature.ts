@@ -6,11 +6,17 @@ import { command, noItems } from "../../market/command.ts";
 import { customerErased } from "../../market/erased-rows.ts";
 import type { Feature } from "../../market/feature.ts";
 import { text } from "../../market/field-codecs.ts";
-import { rowsOf } from "../../market/market.ts";
 import { requestLimits } from "../../market/request-limits.ts";
 import { workPerTurn } from "../../market/work.ts";
 import { forgetCustomer } from "./forget-customer.ts";
-import { customerRules, forgetEndedSales, mergePurchases, purchasesTable } from "./purchases.ts";
+import {
+  customerRules,
+  forgetEndedSales,
+  mergePurchases,
+  productPurchasesTable,
+  purchaseCounts,
+  purchasesTable,
+} from "./purchases.ts";
 import { customerVerbs } from "./verbs.ts";
 
 const forget = command({
@@ -37,7 +43,7 @@ const forget = command({
 export const customers = {
   name: "customers",
   rules: customerRules,
-  tables: [purchasesTable],
+  tables: [purchasesTable, productPurchasesTable],
   commands: [forget],
   queries: [],
   verbs: customerVerbs,
@@ -48,8 +54,8 @@ export const customers = {
   },
   gauges: {
     bazaar_purchase_counts: {
-      help: "Pairs of a customer and an item with maxPerCustomer. Beyond 1,000,000 new ones are refused.",
-      of: (market) => rowsOf(market, purchasesTable).size,
+      help: "Pairs of a customer and an item or product with maxPerCustomer. Beyond 1,000,000 new ones are refused.",
+      of: purchaseCounts,
     },
   },
 } as const satisfies Feature;

@@ -1,4 +1,4 @@
-/** Counts the units that each customer has bought or reserved, for items with `maxPerCustomer`. */
+/** Counts the units that each customer has bought or reserved, for items and products with `maxPerCustomer`. */
 
 import { record, whole } from "../../base/codec.ts";
 import type { ItemId, Position } from "../../base/units.ts";
@@ -6,10 +6,15 @@ import { customerKey } from "../../market/customer-key.ts";
 import type { Entry } from "../../market/entry.ts";
 import { putRow, removeRows } from "../../market/entry.ts";
 import { existingItemId, text } from "../../market/field-codecs.ts";
-import type { Item, Market } from "../../market/market.ts";
-import { rowsOf } from "../../market/market.ts";
+import { stockSince } from "../../market/item-links.ts";
+import { variantsOf } from "../../market/item-table.ts";
+import type { StoredTerms } from "../../market/item-terms.ts";
+import type { Market } from "../../market/market.ts";
+import { itemWithId, rowsOf } from "../../market/market.ts";
+import { foldName } from "../../market/names.ts";
+import type { OrderLine } from "../../market/order-line.ts";
 import { ruleSet } from "../../market/rules.ts";
-import { table } from "../../market/table.ts";
+import { type Table, table } from "../../market/table.ts";
 
 export const customerRules = ruleSet(
   {
@@ -23,16 +28,25 @@ export const customerRules = ruleSet(
   { 5: { purchaseCountsMax: 1_000_000, purchaseCountsKept: 900_000, comparesCustomerKeys: true } },
 );
 
+const countFields = {
+  /** From `customerId`. */
+  customer: text("a customer"),
+  units: whole(1, Number.MAX_SAFE_INTEGER, "a number of units"),
+};
+
+export const productPurchasesTable = table({
+  name: "product_purchases",
+  since: stockSince,
+  code: 17,
+  row: record("a customer's purchases of a product", { product: text("a product"), ...countFields }),
+  key: ["product", "customer"],
+});
+
 export const purchasesTable = table({
   name: "purchases",
   since: 4,
   code: 9,
-  row: record("a customer's purchases", {
-    item: existingItemId,
-    /** From `customerId`. */
-    customer: text("a customer"),
-    units: whole(1, Number.MAX_SAFE_INTEGER, "a number of units"),
-  }),
+  row: record("a customer's purchases", { item: existingItemId, ...countFields }),
   key: ["item", "customer"],
 });
 
@@ -41,40 +55,67 @@ export function customerId(market: Market, customer: string): string {
   return customerRules.of(market).comparesCustomerKeys ? customerKey(customer) : customer;
 }
 
-export function unitsBought(market: Market, item: ItemId, customer: string): number {
-  return rowsOf(market, purchasesTable).get(item, customerId(market, customer))?.units ?? 0;
+/** An item's id, or a product's folded name. */
+export type Limited = ItemId | string;
+
+const countsOf = (limited: Limited): Table<{ readonly units: number }> =>
+  typeof limited === "number" ? purchasesTable : productPurchasesTable;
+
+export function unitsBought(market: Market, limited: Limited, customer: string): number {
+  return rowsOf(market, countsOf(limited)).get(limited, customerId(market, customer))?.units ?? 0;
 }
 
-export const isFullOfCounts = (market: Market): boolean =>
-  rowsOf(market, purchasesTable).size >= customerRules.of(market).purchaseCountsMax;
+export const purchaseCounts = (market: Market): number =>
+  rowsOf(market, purchasesTable).size + rowsOf(market, productPurchasesTable).size;
 
-function addUnits(entry: Entry, item: ItemId, customer: string, more: number): void {
-  const units = (rowsOf(entry.market, purchasesTable).get(item, customer)?.units ?? 0) + more;
+export const isFullOfCounts = (market: Market): boolean =>
+  purchaseCounts(market) >= customerRules.of(market).purchaseCountsMax;
+
+function addUnits(entry: Entry, limited: Limited, customer: string, more: number): void {
+  const units = (rowsOf(entry.market, countsOf(limited)).get(limited, customer)?.units ?? 0) + more;
   // A count may have begun anew since the units were taken, after an erasure or the end of a sale.
-  if (units > 0) putRow(entry, purchasesTable, { item, customer, units });
-  else removeRows(entry, purchasesTable, item, customer);
+  if (units <= 0) removeRows(entry, countsOf(limited), limited, customer);
+  else if (typeof limited === "number") putRow(entry, purchasesTable, { item: limited, customer, units });
+  else putRow(entry, productPurchasesTable, { product: limited, customer, units });
 }
 
 /**
- * Count units that a customer bought or reserved, or that were returned if negative. `since`: the position at which the
- * units were taken. Units from before the item had a limit are not counted.
+ * Counts the units that a customer has bought or reserved, or given back if `sign` is -1. `since`: the position at which the
+ * units were taken; a limit that is newer does not count them. Limits from up to `countedAt` have counted them already.
  */
-export function countPurchase(
+export function countLines(
   entry: Entry,
-  { id: item, terms }: Item,
+  lines: readonly Pick<OrderLine, "id" | "quantity">[],
   given: string | undefined,
-  units: number,
+  sign: number,
   since: Position,
+  countedAt = 0,
 ): void {
-  const countedSince = terms?.countedSince;
-  if (given === undefined || countedSince === undefined || since < countedSince) return;
-  addUnits(entry, item, customerId(entry.market, given), units);
+  if (given === undefined) return;
+  const { market } = entry;
+  for (const { id, quantity } of lines) {
+    const { terms, links } = itemWithId(market, id);
+    if (counts(terms, countedAt, since)) addUnits(entry, id, customerId(market, given), sign * quantity);
+    if (links?.product !== undefined && counts(links.product.terms, countedAt, since))
+      addUnits(entry, foldName(links.product.name), customerId(market, given), sign * quantity);
+  }
 }
+
+const counts = (terms: StoredTerms | undefined, after: number, through: number): boolean =>
+  terms?.countedSince !== undefined && terms.countedSince > after && terms.countedSince <= through;
 
 /** The customer's limits begin anew. `customer`: from `customerId`. */
 export function resetPurchases(entry: Entry, customer: string): void {
-  for (const [item, counts] of rowsOf(entry.market, purchasesTable).groups)
-    if (counts.has(customer)) removeRows(entry, purchasesTable, item, customer);
+  for (const counted of [purchasesTable, productPurchasesTable] as readonly Table[])
+    for (const [limited, customers] of rowsOf(entry.market, counted).groups)
+      if (customers.has(customer)) removeRows(entry, counted, limited, customer);
+}
+
+/** A product ends with its last variant. A later one of the same name begins without counts. */
+export function forgetEndedProduct(entry: Entry, name: string): void {
+  const product = foldName(name);
+  if (!entry.market.variants.has(product) && rowsOf(entry.market, productPurchasesTable).groups.has(product))
+    removeRows(entry, productPurchasesTable, product);
 }
 
 /** Adds up the counts of all spellings of each customer, when the market begins to compare their keys. */
@@ -93,14 +134,21 @@ export function mergePurchases(entry: Entry): void {
  * counts are kept, because a sale may be opened again, or only seem to have ended by a wrong clock.
  */
 export function forgetEndedSales(entry: Entry): void {
-  const { items, time } = entry.market;
-  const { purchaseCountsKept } = customerRules.of(entry.market);
-  const purchases = rowsOf(entry.market, purchasesTable);
-  if (purchases.size <= purchaseCountsKept) return;
-  const ended = Array.from(purchases.groups.keys(), Number).filter((id) => {
-    const { retired, maxPerCustomer, availableUntil = Number.POSITIVE_INFINITY } = items[id - 1]?.terms ?? {};
-    return retired === true || maxPerCustomer === undefined || time >= availableUntil;
-  });
-  for (const id of ended.sort((a, b) => a - b))
-    if (purchases.size > purchaseCountsKept) removeRows(entry, purchasesTable, id);
+  const { market } = entry;
+  const { purchaseCountsKept } = customerRules.of(market);
+  if (purchaseCounts(market) <= purchaseCountsKept) return;
+  const hasEnded = (limited: Limited): boolean => {
+    const terms =
+      typeof limited === "number"
+        ? market.items[limited - 1]?.terms
+        : variantsOf(market, limited)[0]?.links?.product?.terms;
+    const { retired, maxPerCustomer, availableUntil = Number.POSITIVE_INFINITY } = terms ?? {};
+    return retired === true || maxPerCustomer === undefined || market.time >= availableUntil;
+  };
+  const items = Array.from(rowsOf(market, purchasesTable).groups.keys(), Number).sort(
+    (a, b) => a - b,
+  ) as ItemId[];
+  const products = Array.from(rowsOf(market, productPurchasesTable).groups.keys(), String).sort();
+  for (const limited of [...items, ...products].filter(hasEnded))
+    if (purchaseCounts(market) > purchaseCountsKept) removeRows(entry, countsOf(limited), limited);
 }

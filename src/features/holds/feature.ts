@@ -1,27 +1,34 @@
 /** Holds reserve units for a buyer, who may confirm them later. rules.ts has the decisions. */
 
+import { varint } from "../../base/codec.ts";
 import type { Hash128 } from "../../base/hash128.ts";
-import { command, noItems, nothing } from "../../market/command.ts";
+import { allItemsAffected, command, noItems, nothing } from "../../market/command.ts";
 import type { Feature } from "../../market/feature.ts";
 import { hash, orderFields } from "../../market/field-codecs.ts";
+import { stockSince } from "../../market/item-links.ts";
 import { indexOf } from "../../market/market.ts";
 import { orderPlaced } from "../../market/order-changes.ts";
+import { partsOf } from "../../market/order-line.ts";
 import { query } from "../../market/query.ts";
 import type { Scope } from "../../market/scope.ts";
 import { orderWork, unknownLinesWork, workPerTurn } from "../../market/work.ts";
 import { affectsLines, describeLines, shapeProblem } from "../orders/order-request.ts";
 import { lineRefusals, placedReply } from "../orders/replies.ts";
+import { changeHold } from "./change-hold.ts";
 import {
   describeHold,
+  holdChanged,
   holdEnded,
   holdExtended,
   holdMade,
   holdReply,
+  holdRevised,
   holdTooLong,
   inactiveRefusals,
   limitRefusals,
+  releasedReply,
 } from "./replies.ts";
-import { extensionBody, holdBody, holdRules } from "./requests.ts";
+import { changeBody, expectations, extensionBody, holdBody, holdRules } from "./requests.ts";
 import {
   confirmHold,
   currentHold,
@@ -31,7 +38,9 @@ import {
   hasExpiredHolds,
   makeHold,
   releaseHold,
+  releaseHolds,
 } from "./rules.ts";
+import { holdFilter, selectHolds } from "./select-holds.ts";
 import { holdSettings } from "./settings.ts";
 import { holdRow, holdsTable } from "./tables.ts";
 
@@ -44,14 +53,17 @@ function affectsHeld({ hold }: { readonly hold: Hash128 }, scope: Scope): void {
   const found = indexOf(scope.market, holdsTable).find(hold);
   // An unknown hold may be one that is being made.
   if (found === undefined && scope.shortestTimer < Number.POSITIVE_INFINITY) scope.all = true;
-  for (const { id } of found?.lines ?? []) scope.items.add(id);
+  if (scope.isRevised(hold[0])) scope.all = true;
+  for (const { id } of partsOf(found?.lines ?? [])) scope.items.add(id);
 }
 
 function affectsExpired(scope: Scope): void {
   if (scope.tick >= scope.market.ticks + scope.shortestTimer) scope.all = true;
   if (scope.all) return;
-  const lines = expiredHolds(scope.market, scope.tick).flatMap((hold) => hold.lines);
-  if (lines.length > expiredLinesMax) scope.all = true;
+  const expired = expiredHolds(scope.market, scope.tick);
+  const lines = expired.flatMap((hold) => partsOf(hold.lines));
+  if (lines.length > expiredLinesMax || expired.some(({ hold }) => scope.isRevised(hold[0])))
+    scope.all = true;
   else for (const { id } of lines) scope.items.add(id);
 }
 
@@ -59,6 +71,7 @@ const make = command({
   ...common,
   kind: "hold",
   code: 12,
+  since: ({ sourcing }) => (sourcing === undefined ? 4 : stockSince),
   body: holdBody,
   problem: shapeProblem,
   affects(request, scope) {
@@ -77,19 +90,21 @@ const confirm = command({
   ...common,
   kind: "confirm-hold",
   code: 13,
+  since: ({ version, totalMinor }) => ((version ?? totalMinor) === undefined ? 4 : stockSince),
   body: {
     hold: hash,
     /** Replaces that of the hold, for example by the number of a payment. */
     reference: orderFields.reference,
+    ...expectations,
   },
   affects(request, scope) {
     affectsHeld(request, scope);
     scope.forecast.orders++;
   },
   replies: [placedReply],
-  refusals: inactiveRefusals,
+  refusals: [...inactiveRefusals, holdChanged],
   changes: [holdEnded, orderPlaced],
-  decide: (entry, { hold, reference }) => confirmHold(entry, hold, reference),
+  decide: confirmHold,
   describe: ({ hold }) => `confirm ${describeHold(hold)}`,
 });
 
@@ -104,6 +119,40 @@ const release = command({
   changes: [holdEnded],
   decide: (entry, { hold }) => releaseHold(entry, hold),
   describe: ({ hold }) => `release ${describeHold(hold)}`,
+});
+
+const releaseMany = command({
+  ...common,
+  kind: "release-holds",
+  code: 54,
+  since: stockSince,
+  body: holdFilter,
+  affects: allItemsAffected,
+  work: workPerTurn,
+  replies: [releasedReply],
+  refusals: [],
+  changes: [holdEnded],
+  decide: releaseHolds,
+  describe: ({ name }) => `release many holds${name === undefined ? "" : ` of ${name}`}`,
+});
+
+const revise = command({
+  ...common,
+  kind: "change-hold",
+  code: 53,
+  since: stockSince,
+  body: changeBody,
+  affects(request, scope) {
+    affectsHeld(request, scope);
+    affectsLines(request, scope);
+    scope.forecast.revised.push(request.hold[0]);
+  },
+  work: (request) => unknownLinesWork + orderWork(request),
+  replies: [holdReply],
+  refusals: [...inactiveRefusals, holdChanged, ...limitRefusals, ...lineRefusals],
+  changes: [holdRevised],
+  decide: changeHold,
+  describe: (request) => `change ${describeHold(request.hold)} to ${describeLines(request)}`,
 });
 
 const extend = command({
@@ -144,12 +193,24 @@ const holdQuery = query({
   run: (market, { hold }) => [currentHold(market, hold) ?? []].flat(),
 });
 
+/** Active holds that were made after a position. */
+const listQuery = query({
+  kind: "holds",
+  code: 54,
+  fields: { ...holdFilter, after: varint(), limit: varint() },
+  row: holdRow,
+  run: (market, { after, limit, ...filter }) =>
+    selectHolds(market, filter)
+      .filter(({ position }) => position > after)
+      .slice(0, limit),
+});
+
 export const holds = {
   name: "holds",
   rules: holdRules,
   tables: [holdsTable],
-  commands: [make, confirm, release, extend, expire],
-  queries: [holdQuery],
+  commands: [make, confirm, release, extend, expire, revise, releaseMany],
+  queries: [holdQuery, listQuery],
   settings: holdSettings,
   tick: { changes: [holdEnded], affects: affectsExpired, run: expireHolds },
   gauges: {

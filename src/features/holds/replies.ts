@@ -4,12 +4,14 @@ import { varint } from "../../base/codec.ts";
 import type { Hash128 } from "../../base/hash128.ts";
 import { formatHash } from "../../base/hash128.ts";
 import type { OrderNumber } from "../../base/units.ts";
-import { change } from "../../market/change.ts";
+import { change, type ShownChange } from "../../market/change.ts";
+import type { StockMovement } from "../../market/item-stock.ts";
+import { lineMovements, orderLines } from "../../market/order-line.ts";
 import type { Renderer } from "../../market/renderer.ts";
 import { refusal, reply } from "../../market/reply.ts";
 import { ofUnits } from "../../market/stock-refusals.ts";
 import type { HoldRow } from "./tables.ts";
-import { heldUntil, holdRow } from "./tables.ts";
+import { heldUntil, holdRow, versionOf } from "./tables.ts";
 
 /** The hold as the API's JSON. */
 export function renderHold(hold: HoldRow, renderer: Renderer): string {
@@ -17,8 +19,13 @@ export function renderHold(hold: HoldRow, renderer: Renderer): string {
   const order = end?.order === undefined ? "" : `,"order":${end.order}`;
   const ended = end === undefined ? "" : `,"endedAt":"${new Date(end.at).toISOString()}"${order}`;
   const expires = new Date(heldUntil(hold)).toISOString();
-  return `{"id":"${formatHash(hold.hold)}","status":"${end?.how ?? "active"}",${renderer.purchase(hold)},"expiresAt":"${expires}"${ended}}`;
+  return `{"id":"${formatHash(hold.hold)}","status":"${end?.how ?? "active"}","version":${versionOf(hold)},${renderer.purchase(hold)},"expiresAt":"${expires}"${ended}}`;
 }
+
+const showHold = ({ hold }: { readonly hold: HoldRow }, renderer: Renderer): ShownChange => ({
+  number: hold.position,
+  details: `"hold":${renderHold(hold, renderer)}`,
+});
 
 /** `sign`: 1 if the units are reserved, -1 if they are given back. A confirmed hold gives them back, and its order takes them. */
 const holdChange = <const Kind extends string>(kind: Kind, code: number, sign: number) =>
@@ -27,15 +34,33 @@ const holdChange = <const Kind extends string>(kind: Kind, code: number, sign: n
     code,
     fields: { hold: holdRow },
     personal: "hold",
-    movements: ({ hold }) =>
-      sign === 0
-        ? []
-        : hold.lines.map(({ id, quantity }) => ({ id, quantity: -sign * quantity, held: sign * quantity })),
-    show: ({ hold }, renderer) => ({
-      number: hold.position,
-      details: `"hold":${renderHold(hold, renderer)}`,
-    }),
+    movements: ({ hold }) => (sign === 0 ? [] : lineMovements(hold.lines, -sign, sign)),
+    show: showHold,
+    orderFields: ({ hold }) =>
+      hold.end?.how === "confirmed" ? `"hold":"${formatHash(hold.hold)}"` : undefined,
   });
+
+/** Its lines were changed. `before`: those that it had. */
+export const holdRevised = change({
+  kind: "hold-changed",
+  code: 53,
+  fields: { hold: holdRow, before: orderLines },
+  personal: "hold",
+  movements: ({ hold, before }) =>
+    netMovements([...lineMovements(before, 1, -1), ...lineMovements(hold.lines, -1, 1)]),
+  show: showHold,
+});
+
+/** One movement for each item and location that has changed. */
+function netMovements(movements: readonly StockMovement[]): readonly StockMovement[] {
+  const sums = new Map<string, StockMovement>();
+  for (const movement of movements) {
+    const key = `${movement.id} ${movement.location ?? ""}`;
+    const { quantity = 0, held = 0 } = sums.get(key) ?? {};
+    sums.set(key, { ...movement, quantity: quantity + movement.quantity, held: held + movement.held });
+  }
+  return [...sums.values()].filter(({ quantity, held }) => quantity !== 0 || held !== 0);
+}
 
 export const holdMade = holdChange("hold-made", 4, 1);
 export const holdExtended = holdChange("hold-extended", 5, 0);
@@ -44,7 +69,24 @@ export const holdEnded = holdChange("hold-ended", 6, -1);
 /** The whole id would let a reader of the log confirm the hold. */
 export const describeHold = (id: Hash128): string => `hold ${formatHash(id).slice(0, 8)}`;
 
-/** A hold was made, extended or released. */
+/** `remaining`: how many others match, and need a further command. */
+export const releasedReply = reply({
+  kind: "holds-released",
+  code: 53,
+  fields: { released: varint(), remaining: varint() },
+  remembered: "reply",
+  describe: ({ released, remaining }) => `${released} released, ${remaining} remain`,
+});
+
+/** The hold is not what the client took it for. The fields are its present ones. */
+export const holdChanged = refusal(
+  "hold-changed",
+  58,
+  { version: varint(), totalMinor: varint() },
+  ({ version, totalMinor }) => `version ${version}, total ${totalMinor}`,
+);
+
+/** A hold was made, changed, extended or released. */
 export const holdReply = reply({
   kind: "hold",
   code: 11,

@@ -1,10 +1,10 @@
 /** What can be asked about a hold, and within which limits. */
 
-import { whole } from "../../base/codec.ts";
+import { optional, varint, whole } from "../../base/codec.ts";
 import { outsideBody } from "../../market/command.ts";
 import { hash } from "../../market/field-codecs.ts";
 import { ruleSet } from "../../market/rules.ts";
-import { linesBody } from "../orders/order-request.ts";
+import { linesBody, requestedLines } from "../orders/order-request.ts";
 
 /** Entries of existing logs are validated against these, so they may rise but never fall. */
 export const holdRequestLimits = {
@@ -17,6 +17,7 @@ export const holdRequestLimits = {
 const ticks = whole(1, holdRequestLimits.ticksMax, "a hold's length");
 /** What the market's operator allows to this client. A repeated request gets the first answer, even if that has changed. */
 const ticksMax = outsideBody(ticks);
+const unitsMax = outsideBody(whole(1, holdRequestLimits.unitsMax, "a limit on a hold's units"));
 
 export const holdBody = {
   ...linesBody,
@@ -25,8 +26,13 @@ export const holdBody = {
   /** A repeated request brings another random id, and gets the first hold. */
   hold: outsideBody(hash),
   ticksMax,
-  unitsMax: outsideBody(whole(1, holdRequestLimits.unitsMax, "a limit on a hold's units")),
+  unitsMax,
 };
+
+/** The hold as the client knows it. If it is another by now, the request is refused. */
+export const expectations = { version: optional(1, varint()), totalMinor: optional(2, varint()) };
+
+export const changeBody = { hold: hash, lines: requestedLines, version: expectations.version, unitsMax };
 
 /** Holds the units for at least `ticks` from now, but not for longer than `ticksMax` since the hold was made. */
 export const extensionBody = { hold: hash, ticks, ticksMax };
@@ -40,6 +46,8 @@ export const holdRules = ruleSet(
     endedHoldLinesMax: 100_000,
     /** A command ends expired holds until it has returned this many lines to the stock, and continues with the next. */
     expiredLinesPerCommand: 500,
+    /** The same for a command that releases many holds. */
+    releasedLinesPerCommand: 2_000,
   },
   { 4: { activeHoldLinesMax: 100_000 } },
 );

@@ -13,28 +13,31 @@ import { ticks } from "../../base/units.ts";
 import type { ChangeKind } from "../../market/change.ts";
 import type { Entry } from "../../market/entry.ts";
 import { putRow, recordChange, removeRows } from "../../market/entry.ts";
-import { moveUnits, tradeUnits } from "../../market/ledger.ts";
+import { moveLine, tradeLine } from "../../market/ledger.ts";
 import type { Market } from "../../market/market.ts";
-import { indexOf, itemWithId } from "../../market/market.ts";
+import { indexOf } from "../../market/market.ts";
 import type { OneOf } from "../../market/reply.ts";
 import type { Mutable, OrderRow } from "../../market/rows.ts";
-import { countPurchase } from "../customers/purchases.ts";
+import { countLines } from "../customers/purchases.ts";
 import type { Placed } from "../orders/place-order.ts";
-import { addOrder, pricedLines, selectLines, setOrderTexts } from "../orders/place-order.ts";
+import { addOrder, selectLines, setOrderTexts, totalOf } from "../orders/place-order.ts";
 import type { lineRefusals } from "../orders/replies.ts";
 import {
+  type holdChanged,
   holdEnded,
   holdExtended,
   holdMade,
   type holdTooLong,
   type inactiveRefusals,
   type limitRefusals,
+  type releasedReply,
 } from "./replies.ts";
-import { type extensionBody, type holdBody, holdRules } from "./requests.ts";
+import { type expectations, type extensionBody, type holdBody, holdRules } from "./requests.ts";
+import { type holdFilter, selectHolds } from "./select-holds.ts";
 import type { HoldEnd, HoldRow } from "./tables.ts";
-import { heldUntil, holdsTable, partialTick } from "./tables.ts";
+import { countedAt, heldUntil, holdsTable, partialTick, sizeOf, versionOf } from "./tables.ts";
 
-interface Held {
+export interface Held {
   readonly kind: "hold";
   readonly hold: HoldRow;
 }
@@ -59,40 +62,51 @@ export function makeHold(
   if (request.ticks > ticksMax) return { reason: "hold-too-long", ticks: ticksMax };
   const requested = lines.reduce((sum, { quantity }) => sum + quantity, 0);
   if (requested > unitsMax) return { reason: "hold-too-large", requested, available: unitsMax };
-  const selected = selectLines(market, "buy", lines, customer);
+  const selected = selectLines(market, "buy", request);
   if ("reason" in selected) return selected;
-  const { items, totalMinor } = selected;
-  for (const [i, item] of items.entries()) {
-    const quantity = lines[i]?.quantity ?? 0;
-    moveUnits(entry, item, "free", "held", quantity);
-    countPurchase(entry, item, customer, quantity, market.position);
-  }
+  for (const line of selected) moveLine(entry, line, "free", "held");
+  countLines(entry, selected, customer, 1, market.position);
   const hold: Mutable<HoldRow> = {
     hold: request.hold,
     position: market.position,
     shape: request.shape,
-    lines: pricedLines(market, items, lines),
-    totalMinor,
+    lines: selected,
+    totalMinor: totalOf(selected),
     at,
     tick: market.ticks,
     expires: ticks(market.ticks + request.ticks + partialTick),
   };
   setOrderTexts(hold, request);
+  if (request.sourcing !== undefined) hold.sourcing = request.sourcing;
   return store(entry, holdMade, hold);
 }
 
+type Expected = RecordOf<typeof expectations>;
+type Changed = ValueOf<typeof holdChanged>;
+
+/** A client that gives no version expects the first, so it cannot pay for lines that have changed without its knowledge. */
+export function versionRefusal(
+  hold: HoldRow,
+  { version = 1, totalMinor = hold.totalMinor }: Expected,
+): Changed | undefined {
+  if (version === versionOf(hold) && totalMinor === hold.totalMinor) return undefined;
+  return { reason: "hold-changed", version: versionOf(hold), totalMinor: hold.totalMinor };
+}
+
 /** Turns a hold into an order, at the prices of the hold. */
-export function confirmHold(entry: Entry, id: Hash128, reference: string | undefined): Placed | Inactive {
+export function confirmHold(
+  entry: Entry,
+  request: Expected & { readonly hold: Hash128; readonly reference?: string },
+): Placed | Inactive | Changed {
   const { market } = entry;
-  const hold = findActive(market, id);
+  const { reference } = request;
+  const hold = findActive(market, request.hold);
   if ("reason" in hold) return hold;
-  for (const line of hold.lines) {
-    const item = itemWithId(market, line.id);
-    tradeUnits(entry, item, "held", "customers", line.quantity);
-    // The order is newer than the item's limit, even if the hold is not.
-    if (hold.position < (item.terms?.countedSince ?? 0))
-      countPurchase(entry, item, hold.customer, line.quantity, market.position);
-  }
+  const changed = versionRefusal(hold, request);
+  if (changed !== undefined) return changed;
+  for (const line of hold.lines) tradeLine(entry, line, "held", "customers");
+  // The order is newer than every limit, even if the hold is not.
+  countLines(entry, hold.lines, hold.customer, 1, market.position, countedAt(hold));
   const texts = reference === undefined ? hold : { ...hold, reference };
   const placed = addOrder(entry, "buy", texts, hold.lines, hold.totalMinor);
   endHold(entry, hold, "confirmed", placed.order);
@@ -104,6 +118,22 @@ export function releaseHold(entry: Entry, id: Hash128): Held | Inactive {
   if ("reason" in hold) return hold;
   returnUnits(entry, hold);
   return endHold(entry, hold, "released");
+}
+
+/** Releases the first holds that match, up to a limit, so that the command does not block the replicas for long. */
+export function releaseHolds(
+  entry: Entry,
+  filter: RecordOf<typeof holdFilter>,
+): Omit<ValueOf<typeof releasedReply>, "position"> {
+  const holds = selectHolds(entry.market, filter);
+  let [released, left] = [0, holdRules.of(entry.market).releasedLinesPerCommand];
+  for (const hold of holds) {
+    if (left <= 0) break;
+    left -= sizeOf(hold);
+    released++;
+    releaseHold(entry, hold.hold);
+  }
+  return { kind: "holds-released", released, remaining: holds.length - released };
 }
 
 /** A hold is never shortened. */
@@ -131,7 +161,7 @@ export function currentHold(market: Market, id: Hash128): HoldRow | undefined {
   };
 }
 
-function findActive(market: Market, id: Hash128): HoldRow | Inactive {
+export function findActive(market: Market, id: Hash128): HoldRow | Inactive {
   const hold = currentHold(market, id);
   if (hold === undefined) return { reason: "hold-not-found" };
   const { end } = hold;
@@ -142,11 +172,8 @@ function findActive(market: Market, id: Hash128): HoldRow | Inactive {
 }
 
 function returnUnits(entry: Entry, hold: HoldRow): void {
-  for (const { id, quantity } of hold.lines) {
-    const item = itemWithId(entry.market, id);
-    moveUnits(entry, item, "held", "free", quantity);
-    countPurchase(entry, item, hold.customer, -quantity, hold.position);
-  }
+  for (const line of hold.lines) moveLine(entry, line, "held", "free");
+  countLines(entry, hold.lines, hold.customer, -1, countedAt(hold));
 }
 
 function endHold(entry: Entry, hold: HoldRow, how: HoldEnd["how"], order?: OrderRow): Held {
@@ -192,14 +219,14 @@ export function expireHolds(entry: Entry): void {
   let lines = 0;
   for (const hold of expiredHolds(market, market.ticks)) {
     if (lines >= expiredLinesPerCommand) break;
-    lines += hold.lines.length;
+    lines += sizeOf(hold);
     returnUnits(entry, hold);
     endHold(entry, hold, "expired");
   }
   let left = expiredLinesPerCommand;
   for (const hold of indexOf(market, holdsTable).ended.byId.values()) {
     if (left <= 0 || market.ticks - (hold.end?.tick ?? 0) < endedHoldTicks) break;
-    left -= hold.lines.length;
+    left -= sizeOf(hold);
     removeRows(entry, holdsTable, hold.position);
   }
 }

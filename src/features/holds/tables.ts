@@ -8,9 +8,10 @@ import type { Hash128 } from "../../base/hash128.ts";
 import { formatHash } from "../../base/hash128.ts";
 import type { OrderNumber, Position, Ticks } from "../../base/units.ts";
 import { commandPosition, hash, orderFields } from "../../market/field-codecs.ts";
-import { orderLines } from "../../market/rows.ts";
+import { orderLines, partsOf } from "../../market/order-line.ts";
 import type { TableIndex } from "../../market/table.ts";
 import { table } from "../../market/table.ts";
+import { sourcing } from "../orders/order-request.ts";
 
 const holdEnd = checked(
   record("the end of a hold", {
@@ -46,13 +47,26 @@ export const holdRow = record("a hold", {
   end: optional(1, holdEnd),
   /** When it was last extended. */
   extended: optional(32, record("an extension", { at: varint(), tick: varint<Ticks>() })),
+  /** Where further units may come from. */
+  sourcing: optional(16, sourcing),
+  /** The last change of its lines. */
+  revision: optional(64, record("a revision", { version: varint(), position: commandPosition })),
 });
 export type HoldRow = Described<typeof holdRow>;
+
+/** It rises with each change of the lines. */
+export const versionOf = ({ revision }: HoldRow): number => revision?.version ?? 1;
+
+/** The position at which its units were counted for its customer. */
+export const countedAt = ({ revision, position }: HoldRow): Position => revision?.position ?? position;
+
+/** What limits count as its lines: each item at each location. */
+export const sizeOf = ({ lines }: HoldRow): number => partsOf(lines).length;
 
 interface HoldGroup {
   /** By the hold's id as text, in the order in which they joined the group. */
   readonly byId: Map<string, HoldRow>;
-  /** The number of their lines, which take most of the memory. */
+  /** The sum of their sizes: lines take most of the memory. */
   lines: number;
 }
 
@@ -72,15 +86,15 @@ class HoldIndex implements TableIndex<HoldRow> {
   }
 
   replace(before: HoldRow | undefined, after: HoldRow | undefined): void {
-    const { hold, lines } = (after ?? before) as HoldRow;
+    const { hold } = (after ?? before) as HoldRow;
     const [from, to] = [before, after].map(
       (row) => row && (row.end === undefined ? this.active : this.ended),
     );
     const key = formatHash(hold);
     if (from !== to) from?.byId.delete(key);
     to?.byId.set(key, after as HoldRow);
-    if (from !== undefined) from.lines -= lines.length;
-    if (to !== undefined) to.lines += lines.length;
+    if (from !== undefined) from.lines -= sizeOf(before as HoldRow);
+    if (to !== undefined) to.lines += sizeOf(after as HoldRow);
     if (before?.customer !== undefined && from === this.active) {
       const theirs = this.activeByCustomer.get(before.customer);
       if (theirs?.delete(before) && theirs.size === 0) this.activeByCustomer.delete(before.customer);
@@ -109,12 +123,16 @@ export const holdsTable = table({
       order_number: "end.order",
     },
   },
+  later: {
+    sourcing: ["hold_sourcing", "position", "sourcing"],
+    revision: ["hold_revisions", "position", "revision"],
+  },
   isPersonal: true,
   // Active ones first. A command that ends several ends them in the order in which they were made.
   compare: (a, b) => (a.end?.position ?? 0) - (b.end?.position ?? 0) || a.position - b.position,
   index: (rows) => new HoldIndex(rows),
-  reserves: ({ end, lines }) => (end === undefined ? lines : []),
-  weight: ({ lines }) => 1 + lines.length,
+  reserves: ({ end, lines }) => (end === undefined ? partsOf(lines) : []),
+  weight: (hold) => 1 + sizeOf(hold),
   problem(rows, counters) {
     if (
       rows.some(

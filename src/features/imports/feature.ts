@@ -7,7 +7,8 @@ import { hash } from "../../market/field-codecs.ts";
 import { indexOf } from "../../market/market.ts";
 import { workPerTurn } from "../../market/work.ts";
 import { itemAdded, itemChanged } from "../items/changes.ts";
-import { decodeImportRows, importRows } from "./import-rows.ts";
+import { locationAdded } from "../locations/add-location.ts";
+import { decodeImportRows, importRows, rulesOfRows } from "./import-rows.ts";
 import {
   applyImport,
   commitImport,
@@ -32,6 +33,7 @@ const stage = command({
   ...common,
   kind: "stage-import",
   code: 23,
+  since: ({ rows }) => rulesOfRows(rows),
   from: "client",
   body: {
     /** Random. */
@@ -78,10 +80,11 @@ const carryOut = command({
   affects(_, scope) {
     scope.all = true;
     scope.forecast.renames++;
+    scope.forecast.relinks++;
   },
   work: workPerTurn,
   refusals: [],
-  changes: [itemAdded, itemChanged],
+  changes: [itemAdded, itemChanged, locationAdded],
   decide: (entry) => ({ kind: "import", parts: applyImport(entry) }) as const,
   describe: () => "carry out a part of the import",
 });

@@ -1,24 +1,52 @@
-/** The rows of an import: items to add, and changes of items. They stay encoded until they are used, because there may be very many. */
-import { ByteReader } from "../../base/bytes.ts";
-import type { Codec } from "../../base/codec.ts";
-import { checked, constant, member, optional, record, signed, union, varint } from "../../base/codec.ts";
-import type { ItemId } from "../../base/units.ts";
-import { itemDefinition } from "../../market/definition-codec.ts";
-import { ownBytes } from "../../market/field-codecs.ts";
-import type { OneOf } from "../../market/reply.ts";
-import { editFields } from "../items/edit-fields.ts";
+/** The rows of an import: locations and items to add, and changes of items. They stay encoded until they are used, because there may be very many. */
 
-const edit = member("kind", "edit-item", 17, {
+import { ByteReader } from "../../base/bytes.ts";
+import type { Codec, Described } from "../../base/codec.ts";
+import {
+  checked,
+  constant,
+  later,
+  member,
+  optional,
+  record,
+  signed,
+  union,
+  varint,
+} from "../../base/codec.ts";
+import type { ItemId } from "../../base/units.ts";
+import { hasStockFields } from "../../market/definition.ts";
+import { itemDefinition, locationFields } from "../../market/definition-codec.ts";
+import { ownBytes } from "../../market/field-codecs.ts";
+import { hasRepeatedName, stockSince } from "../../market/item-links.ts";
+import { defaultLocation, perLocation } from "../../market/item-stock.ts";
+import type { OneOf } from "../../market/reply.ts";
+import { editFields, type ItemEdit, linkFields } from "../items/edit-fields.ts";
+import { stockChangeFields } from "../items/stock-changes.ts";
+
+const firstEdit = member("kind", "edit-item", 17, {
   item: record("an item's id", { kind: constant("id"), id: varint<ItemId>() }),
   ...editFields,
   /**
-   * The item's `supplied` from which `delta` was computed, and only given with it. If the supply has changed since, the
+   * The `supplied` at `default` from which `delta` was computed, and only given with it. If the supply has changed since, the
    * same units may be in the stock already, so the import is refused.
    */
   supplied: optional(1, signed(2)),
 });
 
-const members = [member("kind", "add-item", 2, { item: itemDefinition }), edit] as const;
+/** Changes at locations other than `default`, each with the `supplied` there from which it was computed. */
+const stocks = checked(
+  perLocation(record("a change of stock", { ...stockChangeFields, supplied: signed(2) })),
+  (all) =>
+    hasRepeatedName([defaultLocation, ...all.map(({ location }) => location)])
+      ? "a location that is changed twice"
+      : undefined,
+);
+
+const members = [
+  member("kind", "add-item", 2, { item: itemDefinition }),
+  later(firstEdit, 55, { ...linkFields, stocks: optional(4, stocks) }),
+  member("kind", "add-location", 51, locationFields),
+] as const;
 export type ImportRow = OneOf<typeof members>;
 
 export const importRow: Codec<ImportRow> = checked(
@@ -41,4 +69,37 @@ export const importRows = checked(ownBytes, (rows) => {
 
 /** The texts that the row gives to its item. */
 export const textsOf = (row: ImportRow): { readonly name?: string; readonly sku?: string } =>
-  row.kind === "add-item" ? row.item : (row.texts ?? {});
+  row.kind === "add-item" ? row.item : row.kind === "edit-item" ? (row.texts ?? {}) : {};
+
+type EditRow = Extract<ImportRow, { readonly kind: "edit-item" }>;
+
+/** Its changes of stock, that at `default` included. */
+export function stocksOfRow({ delta, supplied, stocks: others = [] }: EditRow): Described<typeof stocks> {
+  return delta === undefined || supplied === undefined
+    ? others
+    : [{ location: defaultLocation, delta, supplied }, ...others];
+}
+
+/** The row's edit without its removals of units. */
+export function additionsOf({
+  kind: _,
+  item: __,
+  supplied: ___,
+  delta = 0,
+  stocks: all = [],
+  ...edit
+}: EditRow): ItemEdit {
+  const added = all.filter((stock) => stock.delta > 0);
+  return { ...edit, ...(delta > 0 && { delta }), ...(added.length > 0 && { stocks: added }) };
+}
+
+/** The first version of the rules that has all of the rows. */
+export function rulesOfRows(rows: Uint8Array): number {
+  for (const row of decodeImportRows(rows)) {
+    if (row.kind === "add-location" || (row.kind === "add-item" && hasStockFields(row.item)))
+      return stockSince;
+    if (row.kind === "edit-item" && (row.product !== undefined || (row.uses ?? row.stocks) !== undefined))
+      return stockSince;
+  }
+  return 4;
+}

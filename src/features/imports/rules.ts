@@ -12,24 +12,23 @@ import type { Hash128 } from "../../base/hash128.ts";
 import { equalHash } from "../../base/hash128.ts";
 import type { Entry } from "../../market/entry.ts";
 import { putRow, removeRows } from "../../market/entry.ts";
-import { referenceText } from "../../market/item-reference.ts";
-import { stockRefusal } from "../../market/ledger.ts";
+import { defaultLocation } from "../../market/item-stock.ts";
 import type { Market } from "../../market/market.ts";
 import { indexOf, itemWithId, rowsOf } from "../../market/market.ts";
-import { foldName } from "../../market/names.ts";
 import type { OneOf } from "../../market/reply.ts";
 import { refusal, reply } from "../../market/reply.ts";
 import { ruleSet } from "../../market/rules.ts";
-import { editRefusals, stockChanged } from "../items/changes.ts";
 import { addItem, additionRefusal, applyEdit, editRefusal } from "../items/rules.ts";
-import type { ImportRow } from "./import-rows.ts";
-import { decodeImportRows, textsOf } from "./import-rows.ts";
+import { addLocation } from "../locations/add-location.ts";
+import { additionsOf, decodeImportRows } from "./import-rows.ts";
+import { Reserved } from "./reserved.ts";
+import { rowRefusal, rowRefusals } from "./staging-refusal.ts";
 import { importerTable, importInProgress, isImporting, partsTable } from "./tables.ts";
 
 export const importRules = ruleSet(
   {
     importBytesMax: 0,
-    /** In how many items an import may lower the stock, which a single command does. */
+    /** How many stocks an import may lower, each of one item at one location, which a single command does. */
     importRemovalsMax: 5_000,
     /** An import is dropped if its next part does not come within this. */
     importIdleTicks: 10,
@@ -48,8 +47,7 @@ export const importReply = reply({
 
 /** Each also ends the import, if it is the one in progress. */
 export const importRefusals = [
-  ...editRefusals,
-  stockChanged,
+  ...rowRefusals,
   importInProgress,
   /** The import took too long, or was refused before. */
   refusal("import-dropped", 31, {}),
@@ -91,39 +89,33 @@ function rowsRefusal(market: Market, rows: Uint8Array): Refusal | undefined {
   for (const row of decodeImportRows(rows)) {
     const refused = rowRefusal(market, row);
     if (refused !== undefined) return refused;
-    importing.reserve(row);
+    importing.reserved.add(row);
   }
-  return importing.removals.size > rules.importRemovalsMax
+  return importing.reserved.removalCount > rules.importRemovalsMax
     ? { reason: "out-of-range", what: "the number of items whose stock one import lowers" }
     : undefined;
-}
-
-function rowRefusal(market: Market, row: ImportRow): Refusal | undefined {
-  const { names, skus, additions } = indexOf(market, partsTable);
-  const { name, sku } = textsOf(row);
-  if (sku !== undefined && skus.has(sku)) return { reason: "sku-taken", sku };
-  if (name !== undefined && names.has(foldName(name))) return { reason: "name-taken", name };
-  if (row.kind === "add-item") return additionRefusal(market, row.item, additions);
-  const item = market.items[row.item.id - 1];
-  if (item === undefined) return { reason: "item-not-found", item: referenceText(row.item) };
-  // Trades and reservations leave the supply as it is.
-  if (row.supplied !== undefined && row.supplied !== item.supplied)
-    return { reason: "stock-changed", id: item.id, name: item.name, onHand: item.quantity + item.held };
-  return editRefusal(market, item, { ...row, delta: Math.max(0, row.delta ?? 0) });
 }
 
 export function commitImport(entry: Entry, id: Hash128, parts: number): Result {
   const { market } = entry;
   if (!isNext(market, id, parts)) return { reason: "import-dropped" };
-  const { removals } = indexOf(market, partsTable);
-  for (const [item, units] of removals) {
-    const refused = stockRefusal(market, itemWithId(market, item), -units);
+  const removals = Array.from(indexOf(market, partsTable).reserved.removals, ([item, units]) => {
+    const stocks = Array.from(units, ([location, removed]) => ({ location, delta: -removed }));
+    const first = stocks.find(({ location }) => location === defaultLocation);
+    const others = stocks.filter((stock) => stock !== first);
+    return [
+      itemWithId(market, item),
+      { delta: first?.delta ?? 0, ...(others.length > 0 && { stocks: others }) },
+    ] as const;
+  });
+  for (const [item, edit] of removals) {
+    const refused = editRefusal(market, item, edit);
     if (refused !== undefined) {
       dropImport(entry);
       return refused;
     }
   }
-  for (const [item, units] of removals) applyEdit(entry, itemWithId(market, item), { delta: -units });
+  for (const [item, edit] of removals) applyEdit(entry, item, edit);
   addPart(entry, id, new Uint8Array());
   if (entry.actor !== undefined) putRow(entry, importerTable, { id: 1, by: entry.actor });
   return { kind: "import", parts };
@@ -137,18 +129,17 @@ export function applyImport(entry: Entry): number {
   if (part === undefined || !isAccepted) return 0;
   entry.actor = rowsOf(market, importerTable).get(1)?.by;
   for (const row of decodeImportRows(part.rows)) {
-    if (row.kind === "add-item") {
+    if (row.kind === "add-location") addLocation(entry, row);
+    else if (row.kind === "add-item") {
       assert(
         additionRefusal(market, row.item) === undefined,
         () => `an accepted import cannot add ${row.item.name}`,
       );
       addItem(entry, row.item);
     } else {
-      const item = itemWithId(market, row.item.id);
-      const { kind: _, item: __, supplied: ___, delta = 0, ...edit } = row;
       // The decision has removed units already.
-      if (delta > 0) applyEdit(entry, item, { ...edit, delta });
-      else if (Object.keys(edit).length > 0) applyEdit(entry, item, edit);
+      const edit = additionsOf(row);
+      if (Object.keys(edit).length > 0) applyEdit(entry, itemWithId(market, row.item.id), edit);
     }
   }
   removeRows(entry, partsTable, part.position);
@@ -169,6 +160,6 @@ export function dropIdleImport(entry: Entry): void {
 function dropImport(entry: Entry): void {
   const importing = indexOf(entry.market, partsTable);
   for (const { position } of [...importing.parts]) removeRows(entry, partsTable, position);
-  importing.clearReserved();
+  importing.reserved = new Reserved();
   if (rowsOf(entry.market, importerTable).size > 0) removeRows(entry, importerTable, 1);
 }

@@ -6,17 +6,16 @@
 import type { Described } from "../../base/codec.ts";
 import { record, varint, whole } from "../../base/codec.ts";
 import { formatHash } from "../../base/hash128.ts";
-import type { ItemId, Ticks } from "../../base/units.ts";
+import type { Ticks } from "../../base/units.ts";
 import { actor, actorsSince } from "../../market/actor.ts";
 import { commandPosition, hash } from "../../market/field-codecs.ts";
 import type { Market } from "../../market/market.ts";
 import { rowsOf } from "../../market/market.ts";
-import { foldName } from "../../market/names.ts";
 import { refusal } from "../../market/reply.ts";
 import type { TableIndex } from "../../market/table.ts";
 import { table } from "../../market/table.ts";
-import type { ImportRow } from "./import-rows.ts";
-import { decodeImportRows, importRows, textsOf } from "./import-rows.ts";
+import { decodeImportRows, importRows } from "./import-rows.ts";
+import { Reserved } from "./reserved.ts";
 
 const partRow = record("a part of an import", {
   /** That of the command that brought it. */
@@ -33,17 +32,13 @@ class ImportIndex implements TableIndex<StagedPart> {
   readonly parts: StagedPart[] = [];
   /** Of all their rows. */
   bytes = 0;
-  /** What the rows of a staged import will take. Not needed once it is accepted. */
-  additions = 0;
-  readonly names = new Set<string>();
-  readonly skus = new Set<string>();
-  /** The units to be removed from each stock. */
-  readonly removals = new Map<ItemId, number>();
+  /** Not needed once the import is accepted. */
+  reserved = new Reserved();
 
   constructor(parts: readonly StagedPart[]) {
     for (const part of parts) this.replace(undefined, part);
     if (this.isAccepted) return;
-    for (const { rows } of parts) for (const row of decodeImportRows(rows)) this.reserve(row);
+    for (const { rows } of parts) for (const row of decodeImportRows(rows)) this.reserved.add(row);
   }
 
   get isAccepted(): boolean {
@@ -54,21 +49,6 @@ class ImportIndex implements TableIndex<StagedPart> {
     if (before !== undefined) this.parts.splice(this.parts.indexOf(before), 1);
     if (after !== undefined) this.parts.push(after);
     this.bytes += (after?.rows.length ?? 0) - (before?.rows.length ?? 0);
-  }
-
-  /** Notes what a row of a new part will take. */
-  reserve(row: ImportRow): void {
-    const { name, sku } = textsOf(row);
-    if (name !== undefined) this.names.add(foldName(name));
-    if (sku !== undefined) this.skus.add(sku);
-    if (row.kind === "add-item") this.additions++;
-    else if (row.delta !== undefined && row.delta < 0)
-      this.removals.set(row.item.id, (this.removals.get(row.item.id) ?? 0) - row.delta);
-  }
-
-  clearReserved(): void {
-    this.additions = 0;
-    for (const taken of [this.names, this.skus, this.removals]) taken.clear();
   }
 }
 

@@ -1,14 +1,17 @@
 /** What the commands on items answer, and show in the feed of changes. */
 
-import { signed, varint } from "../../base/codec.ts";
+import { optional, signed, varint } from "../../base/codec.ts";
 import type { ShownChange } from "../../market/change.ts";
 import { change } from "../../market/change.ts";
 import { existingItemId, itemName, text } from "../../market/field-codecs.ts";
+import { defaultLocation, stockAt } from "../../market/item-stock.ts";
 import type { Renderer } from "../../market/renderer.ts";
 import { refusal, reply } from "../../market/reply.ts";
 import type { ItemRow } from "../../market/rows.ts";
 import { itemsTable } from "../../market/rows.ts";
-import { ofItem, outOfRange, stockRefusals, unknownItem } from "../../market/stock-refusals.ts";
+import { ofItem, unknownLocation } from "../../market/stock-refusals.ts";
+import { linkRefusals } from "./link-refusals.ts";
+import { stockChangeRefusals, stockChanges, stockMovements } from "./stock-changes.ts";
 
 const showItem = ({ item }: { readonly item: ItemRow }, renderer: Renderer): ShownChange => ({
   number: item.id,
@@ -20,7 +23,10 @@ export const itemAdded = change({
   code: 1,
   fields: { item: itemsTable.row },
   personal: undefined,
-  movements: ({ item: { id, quantity } }) => [{ id, quantity, held: 0 }],
+  movements({ item }) {
+    const elsewhere = (item.places ?? []).map(({ location, quantity: delta }) => ({ location, delta }));
+    return [{ id: item.id, quantity: stockAt(item).quantity, held: 0 }, ...stockMovements(item, elsewhere)];
+  },
   show: showItem,
 });
 
@@ -29,11 +35,13 @@ export const itemChanged = change({
   code: 2,
   fields: {
     item: itemsTable.row,
-    /** Units added to the stock, or removed if negative. */
+    /** Units added at `default`, or removed if negative. */
     delta: signed(1),
+    stocks: optional(2, stockChanges),
   },
   personal: undefined,
-  movements: ({ item: { id }, delta }) => (delta === 0 ? [] : [{ id, quantity: delta, held: 0 }]),
+  movements: ({ item, delta, stocks = [] }) =>
+    stockMovements(item, [{ location: defaultLocation, delta }, ...stocks]),
   show: showItem,
 });
 
@@ -65,10 +73,11 @@ export const changedReply = reply({
 export const additionRefusals = [
   refusal("name-taken", 7, { name: itemName }, ({ name }) => name),
   refusal("sku-taken", 10, { sku: text("a sku") }, ({ sku }) => sku),
-  outOfRange,
+  ...linkRefusals,
+  unknownLocation,
 ] as const;
 
-export const editRefusals = [...additionRefusals, ...stockRefusals, unknownItem] as const;
+export const editRefusals = [...additionRefusals, ...stockChangeRefusals] as const;
 
 /** A stocktake or an import expected another stock. */
 export const stockChanged = refusal(

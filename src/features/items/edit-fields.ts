@@ -1,9 +1,12 @@
 /** The fields that change an item, in a command and in a row of an import. */
+
 import type { RecordOf } from "../../base/codec.ts";
-import { optional, record, signed } from "../../base/codec.ts";
+import { nullable, optional, record, signed } from "../../base/codec.ts";
 import { itemText, price } from "../../market/field-codecs.ts";
+import { productRequest, usesRequest } from "../../market/item-links.ts";
 import { termsChange } from "../../market/item-terms.ts";
 import { nameProblem } from "../../market/names.ts";
+import type { StockChanges } from "./stock-changes.ts";
 
 export const editFields = {
   priceMinor: optional(4, price),
@@ -21,5 +24,8 @@ export const editFields = {
   terms: optional(128, termsChange),
 };
 
-/** What changes about an item. Other fields stay as they are. */
-export type ItemEdit = RecordOf<typeof editFields>;
+/** `null` removes the item from its product, and an empty list removes its uses. */
+export const linkFields = { product: optional(1, nullable(productRequest)), uses: optional(2, usesRequest) };
+
+/** What changes about an item. Other fields stay as they are. `delta` is for the location `default`, `stocks` for others. */
+export type ItemEdit = RecordOf<typeof editFields & typeof linkFields> & { readonly stocks?: StockChanges };

@@ -3,12 +3,16 @@
 import type { RecordOf, ValueOf } from "../../base/codec.ts";
 import { optional, record, signed, varint, whole } from "../../base/codec.ts";
 import { command, nothing } from "../../market/command.ts";
+import { hasStockFields } from "../../market/definition.ts";
 import { itemDefinition } from "../../market/definition-codec.ts";
 import type { Entry } from "../../market/entry.ts";
 import type { Feature } from "../../market/feature.ts";
 import { itemText, price } from "../../market/field-codecs.ts";
+import { stockSince } from "../../market/item-links.ts";
 import type { ItemReference } from "../../market/item-reference.ts";
 import { describeReference, itemReference, referenceText } from "../../market/item-reference.ts";
+import { defaultLocation, locationName, stockAt } from "../../market/item-stock.ts";
+import { findLocation } from "../../market/locations.ts";
 import type { Market } from "../../market/market.ts";
 import { resolveItem } from "../../market/market.ts";
 import { requestLimits } from "../../market/request-limits.ts";
@@ -26,7 +30,7 @@ import {
   stockChanged,
 } from "./changes.ts";
 import type { ItemEdit } from "./edit-fields.ts";
-import { editFields } from "./edit-fields.ts";
+import { editFields, linkFields } from "./edit-fields.ts";
 import { addItem, additionRefusal, applyEdit, editRefusal, restockItems, restockRuleAt } from "./rules.ts";
 
 const common = { from: "client", loads: nothing, work: smallWork } as const;
@@ -39,7 +43,7 @@ const add = command({
   ...common,
   kind: "add-item",
   code: 2,
-  since: ({ item }) => (item.terms === undefined ? 1 : 4),
+  since: ({ item }) => (hasStockFields(item) ? stockSince : item.terms === undefined ? 1 : 4),
   body: { item: itemDefinition },
   affects(_, scope) {
     scope.lists = true;
@@ -57,15 +61,19 @@ const add = command({
 
 interface EditRequest extends ItemEdit {
   readonly item: ItemReference;
+  /** Of `delta` or `count`. */
+  readonly location?: string;
   readonly count?: { readonly onHand: number; readonly expected: number };
 }
 
-function affectsEdited({ item, texts = {}, terms }: EditRequest, scope: Scope): void {
+function affectsEdited({ item, texts = {}, terms, product, uses }: EditRequest, scope: Scope): void {
   scope.addItem(item);
-  // Lists lose a retired item, and are by topic. A new name may be one that a reader did not find before.
-  if ((texts.topic ?? texts.name ?? terms?.retired) !== undefined) scope.lists = true;
+  // Lists lose a retired item, and are by topic or product. A new name may be one that a reader did not find before.
+  if ((texts.topic ?? texts.name ?? terms?.retired) !== undefined || product !== undefined)
+    scope.lists = true;
   if (texts.sku !== undefined) scope.forecast.additions++;
   if (texts.name !== undefined) scope.forecast.renames++;
+  if (uses !== undefined) scope.forecast.relinks++;
 }
 
 function decideEdit(entry: Entry, request: EditRequest) {
@@ -74,19 +82,40 @@ function decideEdit(entry: Entry, request: EditRequest) {
   if (locked !== undefined) return locked;
   const item = resolveItem(market, request.item);
   if (item === undefined) return { reason: "item-not-found", item: referenceText(request.item) } as const;
-  const { count } = request;
-  const onHand = item.quantity + item.held;
+  const { count, location: named = defaultLocation, delta: given, ...others } = request;
+  const location = findLocation(market, named)?.name;
+  if (location === undefined) return { reason: "location-not-found", location: named } as const;
+  const { quantity, held } = stockAt(item, location);
+  const onHand = quantity + held;
   if (count !== undefined && count.expected !== onHand)
     return { reason: "stock-changed", id: item.id, name: item.name, onHand } as const;
-  const edit = count === undefined ? request : { ...request, delta: count.onHand - onHand };
+  const delta = count === undefined ? (given ?? 0) : count.onHand - onHand;
+  const edit = {
+    ...others,
+    ...(location === defaultLocation ? { delta } : { stocks: [{ location, delta }] }),
+  };
   return (
     editRefusal(market, item, edit) ?? ({ kind: "item-changed", item: applyEdit(entry, item, edit) } as const)
   );
 }
 
-function describeEdit({ item, priceMinor, delta, count, texts, terms }: EditRequest): string {
+function describeEdit({
+  item,
+  priceMinor,
+  delta,
+  count,
+  texts,
+  terms,
+  location,
+  product,
+  uses,
+}: EditRequest): string {
   const stock = delta && (delta < 0 ? delta : `+${delta}`);
-  const changes = Object.entries({ price: priceMinor, stock, ...texts, ...terms })
+  const links = {
+    product: product === null ? null : product?.name,
+    uses: uses?.map((use) => describeReference(use.item)).join(" and "),
+  };
+  const changes = Object.entries({ price: priceMinor, stock, location, ...texts, ...terms, ...links })
     .filter(([, value]) => value !== undefined)
     .map(([field, value]) => `${field} ${value ?? "removed"}`);
   if (count !== undefined) changes.push(`count ${count.onHand} instead of ${count.expected}`);
@@ -104,7 +133,9 @@ const edit = command({
   ...editing,
   kind: "edit-item",
   code: 17,
-  since: 4,
+  since: ({ product, uses, location }) =>
+    product === undefined && (uses ?? location) === undefined ? 4 : stockSince,
+  later: { code: 55, body: { ...linkFields, location: optional(4, locationName) } },
   body: {
     item: itemReference(1, 2),
     ...editFields,

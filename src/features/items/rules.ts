@@ -3,14 +3,19 @@
 import type { ItemDefinition, RestockRule } from "../../market/definition.ts";
 import type { Entry } from "../../market/entry.ts";
 import { recordChange, recordItemChange } from "../../market/entry.ts";
-import { setName, setSku, setTexts } from "../../market/item-table.ts";
+import type { ProductRequest } from "../../market/item-links.ts";
+import { defaultLocation } from "../../market/item-stock.ts";
+import { isRetired, setName, setSku, setTexts } from "../../market/item-table.ts";
 import { changedTerms } from "../../market/item-terms.ts";
-import { createItem, maxStock, moveUnits, stockRefusal } from "../../market/ledger.ts";
+import { createItem, maxStock, moveUnits } from "../../market/ledger.ts";
+import { changeLinks, joinProduct, setUses } from "../../market/link-items.ts";
+import { findLocation } from "../../market/locations.ts";
 import type { Item, Market } from "../../market/market.ts";
-import { itemRow } from "../../market/market.ts";
+import { shownItem } from "../../market/market.ts";
 import { foldName } from "../../market/names.ts";
 import type { OneOf } from "../../market/reply.ts";
 import type { ItemRow } from "../../market/rows.ts";
+import { forgetEndedProduct } from "../customers/purchases.ts";
 import {
   type additionRefusals,
   type editRefusals,
@@ -19,24 +24,34 @@ import {
   itemRestocked,
 } from "./changes.ts";
 import type { ItemEdit } from "./edit-fields.ts";
+import { productRefusal, usesRefusal } from "./link-refusals.ts";
+import { changeStocks, type FindLocation, stockChangeRefusal } from "./stock-changes.ts";
 
 /** Why an item cannot be added, if so. `others`: how many others will be added before it. */
 export function additionRefusal(
   market: Market,
   definition: ItemDefinition,
   others = 0,
+  find: FindLocation = (name) => findLocation(market, name),
 ): OneOf<typeof additionRefusals> | undefined {
   if (market.itemsByName.has(foldName(definition.name)))
     return { reason: "name-taken", name: definition.name };
   if (definition.sku !== undefined && market.itemsBySku.has(definition.sku))
     return { reason: "sku-taken", sku: definition.sku };
   if (market.items.length + others >= market.rules.itemsMax) return { reason: "out-of-range", what: "items" };
-  return definition.quantity > maxStock(market) ? { reason: "out-of-range", what: "quantity" } : undefined;
+  const { quantity, stocks = [], product, uses } = definition;
+  const unknown = stocks.find(({ location }) => find(location) === undefined);
+  if (unknown !== undefined) return { reason: "location-not-found", location: unknown.location };
+  if (stocks.reduce((sum, stock) => sum + stock.quantity, quantity) > maxStock(market))
+    return { reason: "out-of-range", what: "quantity" };
+  return (
+    (product && productRefusal(market, undefined, product)) ?? (uses && usesRefusal(market, undefined, uses))
+  );
 }
 
 /** Adds an item for which there is no refusal. */
 export function addItem(entry: Entry, definition: ItemDefinition): ItemRow {
-  const item = itemRow(createItem(entry, definition));
+  const item = shownItem(entry.market, createItem(entry, definition));
   recordChange(entry, itemAdded, { item });
   return item;
 }
@@ -45,35 +60,48 @@ export function addItem(entry: Entry, definition: ItemDefinition): ItemRow {
 export function editRefusal(
   market: Market,
   item: Item,
-  { delta = 0, texts: { name, sku } = {} }: ItemEdit,
+  { delta = 0, stocks = [], texts: { name, sku } = {}, product, uses }: ItemEdit,
+  find?: FindLocation,
 ): OneOf<typeof editRefusals> | undefined {
-  const refusal = stockRefusal(market, item, delta);
+  const refusal = stockChangeRefusal(market, item, [{ location: defaultLocation, delta }, ...stocks], find);
   if (refusal !== undefined) return refusal;
-  if (!Number.isSafeInteger(item.supplied + delta)) return { reason: "out-of-range", what: "supply" };
   if (name !== undefined && (market.itemsByName.get(foldName(name)) ?? item) !== item)
     return { reason: "name-taken", name };
   if (sku !== undefined && (market.itemsBySku.get(sku) ?? item) !== item) return { reason: "sku-taken", sku };
-  return undefined;
+  return (
+    (product ? productRefusal(market, item, product) : undefined) ?? (uses && usesRefusal(market, item, uses))
+  );
 }
 
 /** Changes an item for which there is no refusal. */
 export function applyEdit(
   entry: Entry,
   item: Item,
-  { priceMinor, delta = 0, texts = {}, terms }: ItemEdit,
+  { priceMinor, delta = 0, stocks, texts = {}, terms, product, uses }: ItemEdit,
 ): ItemRow {
   const { market } = entry;
   const { name, title = item.title, topic = item.topic, sku } = texts;
   moveUnits(entry, item, "supply", "free", delta);
+  const elsewhere = stocks && { stocks: changeStocks(entry, item, stocks) };
+  // Before the item is renamed, because the references were checked with the names of that time.
+  if (uses !== undefined) setUses(market, item, uses);
+  if (product !== undefined) changeProduct(entry, item, product);
   if (priceMinor !== undefined) item.priceMinor = priceMinor;
   if (name !== undefined) setName(market, item, name);
   setTexts(market, item, { title, topic });
   if (sku !== undefined) setSku(market, item, sku);
   if (terms !== undefined) item.terms = changedTerms(item.terms, terms, market.position);
   recordItemChange(entry, item);
-  const row = itemRow(item);
-  recordChange(entry, itemChanged, { item: row, delta });
+  const row = shownItem(market, item);
+  recordChange(entry, itemChanged, { item: row, delta, ...elsewhere });
   return row;
+}
+
+function changeProduct(entry: Entry, item: Item, product: ProductRequest | null): void {
+  const before = item.links?.product;
+  if (product === null) changeLinks(entry.market, item, { product: undefined });
+  else joinProduct(entry.market, item, product);
+  if (before !== undefined) forgetEndedProduct(entry, before.name);
 }
 
 /** The market's restock rule, if it applies at this tick. */
@@ -90,7 +118,7 @@ export function restockItems(entry: Entry): void {
   for (const item of market.items) {
     const existing = item.quantity + item.held;
     const units = rule.to - existing;
-    if (existing > rule.when || units <= 0 || item.terms?.retired) continue;
+    if (existing > rule.when || units <= 0 || isRetired(item) || item.links?.hasNoStock) continue;
     if (item.supplied + units > Number.MAX_SAFE_INTEGER) continue;
     moveUnits(entry, item, "supply", "free", units);
     recordChange(entry, itemRestocked, { item: item.id, units });

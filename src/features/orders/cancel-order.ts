@@ -11,14 +11,14 @@ import type { ValueOf } from "../../base/codec.ts";
 import type { OrderNumber } from "../../base/units.ts";
 import type { Entry } from "../../market/entry.ts";
 import { orderState, recordCancellation } from "../../market/entry.ts";
-import { moveUnits, stockRefusal } from "../../market/ledger.ts";
+import { moveLine, stockRefusal } from "../../market/ledger.ts";
 import type { Item, Market } from "../../market/market.ts";
 import { itemWithId } from "../../market/market.ts";
-import { remainingUnits } from "../../market/order-changes.ts";
+import { remainingLines } from "../../market/order-changes.ts";
 import type { OneOf } from "../../market/reply.ts";
 import type { OrderState } from "../../market/rows.ts";
 import type { outOfRange, stockRefusals } from "../../market/stock-refusals.ts";
-import { countPurchase } from "../customers/purchases.ts";
+import { countLines } from "../customers/purchases.ts";
 import { orderRules } from "./order-request.ts";
 import type { reversalRefusals } from "./replies.ts";
 
@@ -43,18 +43,18 @@ export function cancelOrder(
   const state = reversibleOrder(entry, number);
   if ("reason" in state) return state;
   const { order } = state;
-  const remaining = remainingUnits(order, state);
+  const remaining = remainingLines(order, state);
   const sign = order.side === "buy" ? 1 : -1;
   const items = order.lines.map(({ id }) => itemWithId(market, id));
-  for (const [i, item] of items.entries()) item.requested += remaining[i] ?? 0;
+  for (const [i, item] of items.entries()) item.requested += remaining[i]?.quantity ?? 0;
   const refusal = firstRefusal(market, items, sign);
   for (const item of items) item.requested = 0;
   if (refusal !== undefined) return refusal;
-  for (const [i, item] of items.entries()) {
-    const units = remaining[i] ?? 0;
-    moveUnits(entry, item, "customers", "free", sign * units);
-    if (order.side === "buy") countPurchase(entry, item, order.customer, -units, order.position);
+  for (const line of remaining) {
+    if (order.side === "buy") moveLine(entry, line, "customers", "free");
+    else moveLine(entry, line, "free", "customers");
   }
+  if (order.side === "buy") countLines(entry, remaining, order.customer, -1, order.position);
   recordCancellation(entry, number);
   return state;
 }

@@ -4,6 +4,7 @@ import { varint } from "../../base/codec.ts";
 import type { OrderNumber } from "../../base/units.ts";
 import { command, nothing } from "../../market/command.ts";
 import type { Feature } from "../../market/feature.ts";
+import { stockSince } from "../../market/item-links.ts";
 import { orderCancelled, orderPlaced } from "../../market/order-changes.ts";
 import { outOfRange, stockRefusals } from "../../market/stock-refusals.ts";
 import { orderWork, unknownLinesWork } from "../../market/work.ts";
@@ -22,7 +23,7 @@ import { cancelledReply, lineRefusals, placedReply, returnedReply, reversalRefus
 const place = command({
   kind: "place",
   code: placeCode,
-  since: 1,
+  since: ({ sourcing }) => (sourcing === undefined ? 1 : stockSince),
   from: "client",
   body: orderBody,
   problem: shapeProblem,

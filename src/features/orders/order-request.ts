@@ -1,8 +1,10 @@
 /** An order as it is requested. All of its lines are filled, or none. */
+
 import type { Described, RecordOf } from "../../base/codec.ts";
-import { list, optional, record, varint } from "../../base/codec.ts";
+import { flag, list, optional, record, varint } from "../../base/codec.ts";
 import { orderFields, quantity } from "../../market/field-codecs.ts";
 import { describeReference, itemReference } from "../../market/item-reference.ts";
+import { locationName, perLocation } from "../../market/item-stock.ts";
 import { requestLimits } from "../../market/request-limits.ts";
 import { ruleSet } from "../../market/rules.ts";
 import type { Scope } from "../../market/scope.ts";
@@ -15,11 +17,23 @@ const line = record("a line", {
 });
 export type LineRequest = Described<typeof line>;
 
+export const requestedLines = list(line, 1, requestLimits.linesPerOrder, "a number of lines");
+
+/** Where the units of a purchase may come from. */
+export const sourcing = record("a choice of locations", {
+  /** In the order of preference. Absent: all that sell, in the order of their creation. */
+  from: optional(1, perLocation(locationName)),
+  /** All units must come from one location. */
+  isWhole: flag(2),
+});
+export type Sourcing = Described<typeof sourcing>;
+
 export const linesBody = {
   shape: orderFields.shape,
-  lines: list(line, 1, requestLimits.linesPerOrder, "a number of lines"),
+  lines: requestedLines,
   reference: orderFields.reference,
   customer: orderFields.customer,
+  sourcing: optional(16, sourcing),
 };
 export type LinesRequest = RecordOf<typeof linesBody>;
 
@@ -30,11 +44,11 @@ export type OrderRequest = RecordOf<typeof orderBody>;
 export const shapeProblem = ({ shape, lines }: LinesRequest): string | undefined =>
   shape === "single" && lines.length > 1 ? "several lines in a single-line order" : undefined;
 
-export function affectsLines({ lines }: LinesRequest, scope: Scope): void {
+export function affectsLines({ lines }: Pick<LinesRequest, "lines">, scope: Scope): void {
   for (const { item } of lines) scope.addItem(item);
 }
 
-export const describeLines = ({ lines }: LinesRequest): string =>
+export const describeLines = ({ lines }: Pick<LinesRequest, "lines">): string =>
   lines
     .map(({ item, quantity }) => `${quantity} ${item.kind === "name" ? "" : "of "}${describeReference(item)}`)
     .join(", ");

@@ -9,36 +9,32 @@ import type { Entry } from "../../market/entry.ts";
 import { recordOrder } from "../../market/entry.ts";
 import type { ItemReference } from "../../market/item-reference.ts";
 import { referenceText } from "../../market/item-reference.ts";
-import { stockRefusal, tradeUnits } from "../../market/ledger.ts";
+import { stockRefusal, tradeLine } from "../../market/ledger.ts";
 import type { Item, Market } from "../../market/market.ts";
 import { resolveItem } from "../../market/market.ts";
+import type { OrderLine } from "../../market/order-line.ts";
 import type { OneOf } from "../../market/reply.ts";
-import type { Mutable, OrderLine, OrderRow } from "../../market/rows.ts";
-import { countPurchase } from "../customers/purchases.ts";
+import type { Mutable, OrderRow } from "../../market/rows.ts";
+import { countLines } from "../customers/purchases.ts";
+import { allocate } from "./allocate.ts";
 import type { LineRequest, LinesRequest, OrderRequest } from "./order-request.ts";
 import { orderRules } from "./order-request.ts";
 import type { lineRefusals } from "./replies.ts";
-import { termsRefusal } from "./terms-refusal.ts";
+import { type Basket, termsRefusal } from "./terms-refusal.ts";
 
 type Refusal = OneOf<typeof lineRefusals>;
 
 /** If several reasons for a refusal apply, the order of the checks decides, then the order of the lines. */
 export function placeOrder(entry: Entry, request: OrderRequest): Placed | Refusal {
-  const { market } = entry;
-  const { side, lines, customer } = request;
-  const selected = selectLines(market, side, lines, customer);
-  if ("reason" in selected) return selected;
-  const { items, totalMinor } = selected;
-  for (let i = 0; i < items.length; i++) {
-    const item = items[i] as Item;
-    const { quantity } = lines[i] as LineRequest;
-    if (side === "sell") tradeUnits(entry, item, "customers", "free", quantity);
-    else {
-      tradeUnits(entry, item, "free", "customers", quantity);
-      countPurchase(entry, item, customer, quantity, market.position);
-    }
+  const { side, customer } = request;
+  const lines = selectLines(entry.market, side, request);
+  if ("reason" in lines) return lines;
+  for (const line of lines) {
+    if (side === "sell") tradeLine(entry, line, "customers", "free");
+    else tradeLine(entry, line, "free", "customers");
   }
-  return addOrder(entry, side, request, pricedLines(market, items, lines), totalMinor);
+  if (side === "buy") countLines(entry, lines, customer, 1, entry.market.position);
+  return addOrder(entry, side, request, lines, totalOf(lines));
 }
 
 export interface Placed {
@@ -46,37 +42,44 @@ export interface Placed {
   readonly order: OrderRow;
 }
 
-interface SelectedLines {
-  /** The item of each line. */
-  readonly items: readonly Item[];
-  readonly totalMinor: number;
-}
-
-/** The items of the lines and the total, or why they cannot all be filled. */
+/** The lines as they are stored, with the present prices and the units that they take, or why they cannot all be filled. */
 export function selectLines(
   market: Market,
   side: Side,
-  lines: readonly LineRequest[],
-  customer: string | undefined,
-): SelectedLines | Refusal {
+  request: LinesRequest,
+  basket?: Basket,
+): readonly OrderLine[] | Refusal {
   const { sides } = present(market.definition, "a founded market's definition");
   if (!sides.includes(side)) return { reason: "side-not-allowed", side };
+  const { lines: requests, customer, sourcing } = request;
   // Allocated at its final size: a growing array reserves space for many elements, and most orders have one line.
-  const items = new Array<Item>(lines.length);
-  for (let i = 0; i < lines.length; i++) {
-    const line = lines[i] as LineRequest;
+  const items = new Array<Item>(requests.length);
+  let isPlain = sourcing === undefined && basket === undefined;
+  for (let i = 0; i < requests.length; i++) {
+    const line = requests[i] as LineRequest;
     const item = resolveItem(market, line.item);
     if (item === undefined) return itemNotFound(i, line);
+    if (side === "sell" && item.links?.hasNoStock)
+      return { reason: "no-own-stock", line: i, id: item.id, name: item.name };
+    isPlain &&= item.places === undefined && item.links?.uses === undefined;
     items[i] = item;
   }
-  // Several lines may name the same item, so the stock is checked against their sum.
-  for (let i = 0; i < items.length; i++) (items[i] as Item).requested += (lines[i] as LineRequest).quantity;
-  const refusal = checkLines(market, side, items, lines) ?? checkTerms(market, side, items, customer);
+  const priced = pricedLines(market, items, requests);
+  // What is sold to the market goes to the item's own stock at `default`.
+  const isAllocated = side === "buy" && !isPlain;
+  const lines = isAllocated ? allocate(market, priced, sourcing, basket?.dropped) : priced;
+  if ("reason" in lines) return lines;
+  // Several lines may name the same item, so it is checked against their sum.
+  for (let i = 0; i < items.length; i++)
+    (items[i] as Item).requested += (requests[i] as LineRequest).quantity;
+  const refusal =
+    checkLines(market, side, items, requests, isAllocated, basket) ??
+    checkTerms(market, side, items, customer, basket);
   for (const item of items) item.requested = 0;
   if (refusal !== undefined) return refusal;
-  const totalMinor = totalOf(items, lines);
-  if (totalMinor > orderRules.of(market).totalMinorMax) return { reason: "out-of-range", what: "total" };
-  return { items, totalMinor };
+  return totalOf(lines) > orderRules.of(market).totalMinorMax
+    ? { reason: "out-of-range", what: "total" }
+    : lines;
 }
 
 function itemNotFound(line: number, request: LineRequest): Refusal {
@@ -88,11 +91,16 @@ function checkLines(
   side: Side,
   items: readonly Item[],
   lines: readonly LineRequest[],
+  isAllocated: boolean,
+  basket: Basket | undefined,
 ): Refusal | undefined {
   for (let i = 0; i < items.length; i++) {
     const item = items[i] as Item;
+    const { requested } = item;
     const refusal =
-      checkQuantity(market, side, item, i) ?? checkPrice(side, item, lines[i] as LineRequest, i);
+      (isAllocated ? undefined : stockRefusal(market, item, side === "buy" ? -requested : requested, i)) ??
+      checkQuantity(market, item, i, basket) ??
+      checkPrice(side, item, lines[i] as LineRequest, i);
     if (refusal !== undefined) return refusal;
   }
   return undefined;
@@ -103,24 +111,31 @@ function checkTerms(
   side: Side,
   items: readonly Item[],
   customer: string | undefined,
+  basket: Basket | undefined,
 ): Refusal | undefined {
   for (let i = 0; i < items.length; i++) {
-    const item = items[i] as Item;
-    const refusal = item.terms && termsRefusal(market, side, item, i, customer);
+    const { terms, links } = items[i] as Item;
+    const refusal =
+      (terms ?? links?.product?.terms) && termsRefusal(market, { side, customer, items, basket }, i);
     if (refusal !== undefined) return refusal;
   }
   return undefined;
 }
 
-function checkQuantity(market: Market, side: Side, item: Item, line: number): Refusal | undefined {
-  const { id, name, requested } = item;
-  const refusal = stockRefusal(market, item, side === "buy" ? -requested : requested, line);
-  if (refusal !== undefined) return refusal;
+function checkQuantity(
+  market: Market,
+  item: Item,
+  line: number,
+  basket: Basket | undefined,
+): Refusal | undefined {
+  const { id, name } = item;
+  const kept = basket?.kept.reduce((sum, each) => (each.id === id ? sum + each.quantity : sum), 0) ?? 0;
+  const requested = item.requested + kept;
   const maxPerOrder = market.definition?.maxPerOrder;
   if (maxPerOrder !== undefined && requested > maxPerOrder) {
     return { reason: "max-quantity-exceeded", line, id, name, requested, available: maxPerOrder };
   }
-  if (item.volume + item.held + requested > Number.MAX_SAFE_INTEGER)
+  if (item.volume + item.held + item.requested > Number.MAX_SAFE_INTEGER)
     return { reason: "out-of-range", what: "volume" };
   return undefined;
 }
@@ -137,16 +152,13 @@ function checkPrice(side: Side, item: Item, request: LineRequest, line: number):
  * Exact if the result is in range. Beyond that, rounding cannot bring it back below the limit, which is a power of
  * two − 1.
  */
-function totalOf(items: readonly Item[], lines: readonly LineRequest[]): number {
+export function totalOf(lines: readonly OrderLine[]): number {
   let sum = 0;
-  for (let i = 0; i < items.length; i++) {
-    sum += (items[i] as Item).priceMinor * (lines[i] as LineRequest).quantity;
-  }
+  for (const { priceMinor, quantity } of lines) sum += priceMinor * quantity;
   return sum;
 }
 
-/** The lines as they are stored, at the present prices. */
-export function pricedLines(
+function pricedLines(
   market: Market,
   items: readonly Item[],
   requests: readonly LineRequest[],
@@ -175,7 +187,7 @@ function orderLineName(market: Market, item: Item, reference: ItemReference): st
 export function addOrder(
   entry: Entry,
   side: Side,
-  request: Omit<LinesRequest, "lines">,
+  request: Pick<LinesRequest, "shape" | "reference" | "customer">,
   lines: readonly OrderLine[],
   totalMinor: number,
 ): Placed {

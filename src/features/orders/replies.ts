@@ -3,15 +3,18 @@
 import { choice, optional, varint } from "../../base/codec.ts";
 import type { OrderNumber } from "../../base/units.ts";
 import { lineIndex } from "../../market/field-codecs.ts";
+import { locationName } from "../../market/item-stock.ts";
 import { refusal, reply } from "../../market/reply.ts";
 import { orderRow, returnRows } from "../../market/rows.ts";
 import {
   describeShortage,
+  noOwnStock,
   ofItem,
   ofUnits,
   outOfRange,
   stockRefusals,
   unknownItem,
+  unknownLocation,
 } from "../../market/stock-refusals.ts";
 
 export const placedReply = reply({
@@ -60,9 +63,18 @@ export const termsRefusals = [
   outOfRange,
 ] as const;
 
+export const allocationRefusals = [
+  ...stockRefusals,
+  outOfRange,
+  unknownLocation,
+  refusal("location-not-selling", 53, { location: locationName }, ({ location }) => location),
+] as const;
+
 /** Why the lines of a request cannot be filled. */
 export const lineRefusals = [
   ...termsRefusals,
+  ...allocationRefusals,
+  noOwnStock,
   unknownItem,
   refusal("side-not-allowed", 5, { side: choice(["buy", "sell"]) }, ({ side }) => side),
   refusal(

@@ -1,21 +1,74 @@
-/** Which requests an item's terms refuse: retirement, sale dates and limits. */
+/** Which requests the terms of an item or of its product refuse: retirement, sale dates and limits. */
 
+import type { Position } from "../../base/units.ts";
 import type { Side } from "../../market/definition.ts";
-import type { Item, Market } from "../../market/market.ts";
+import type { StoredTerms } from "../../market/item-terms.ts";
+import { type Item, itemWithId, type Market } from "../../market/market.ts";
+import { foldName } from "../../market/names.ts";
+import type { OrderLine } from "../../market/order-line.ts";
 import type { OneOf } from "../../market/reply.ts";
-import { isFullOfCounts, unitsBought } from "../customers/purchases.ts";
+import { isFullOfCounts, type Limited, unitsBought } from "../customers/purchases.ts";
 import type { termsRefusals } from "./replies.ts";
 
-/** Why the item's terms refuse `item.requested` units, if so. */
-export function termsRefusal(
+/** Reserved lines to which a request adds. */
+export interface Basket {
+  readonly kept: readonly OrderLine[];
+  readonly dropped: readonly OrderLine[];
+  /** The position at which their units were counted for the customer. */
+  readonly since: Position;
+}
+
+export interface TermsRequest {
+  readonly side: Side;
+  readonly customer: string | undefined;
+  /** The item of each line. `requested` has its units. */
+  readonly items: readonly Item[];
+  readonly basket: Basket | undefined;
+}
+
+/** An item or a product. */
+interface Subject {
+  readonly key: Limited;
+  /** What a refusal by a limit calls it. */
+  readonly name: string;
+  readonly requested: number;
+  /** Its terms, if the item is one of its items. */
+  termsOf(item: Item): StoredTerms | undefined;
+}
+
+type Refusal = OneOf<typeof termsRefusals>;
+
+/** Why the line's units are refused, if so. */
+export function termsRefusal(market: Market, request: TermsRequest, line: number): Refusal | undefined {
+  const item = request.items[line] as Item;
+  const { id: key, name, requested, links } = item;
+  const own = { key, name, requested, termsOf: (each: Item) => (each === item ? item.terms : undefined) };
+  const refusal = subjectRefusal(market, request, line, own);
+  const product = links?.product;
+  if (refusal !== undefined || product?.terms === undefined) return refusal;
+  const termsOf = ({ links: other }: Item) =>
+    other?.product?.name === product.name ? other.product.terms : undefined;
+  const variants = [...new Set(request.items)].filter(termsOf);
+  const units = variants.reduce((sum, variant) => sum + variant.requested, 0);
+  return subjectRefusal(market, request, line, {
+    key: foldName(product.name),
+    name: product.name,
+    requested: units,
+    termsOf,
+  });
+}
+
+function subjectRefusal(
   market: Market,
-  side: Side,
-  item: Item,
+  request: TermsRequest,
   line: number,
-  customer: string | undefined,
-): OneOf<typeof termsRefusals> | undefined {
-  const { id, name, requested, terms } = item;
+  subject: Subject,
+): Refusal | undefined {
+  const { side, customer, basket } = request;
+  const item = request.items[line] as Item;
+  const terms = subject.termsOf(item);
   if (terms === undefined) return undefined;
+  const { id, name } = item;
   const { retired, maxPerOrder, maxPerCustomer, availableFrom: from, availableUntil: until } = terms;
   if (retired) return { reason: "item-retired", line, id, name };
   if (side === "sell") return undefined;
@@ -24,15 +77,32 @@ export function termsRefusal(
     const dates = { ...(from !== undefined && { from }), ...(until !== undefined && { until }) };
     return { reason: "not-on-sale", line, id, name, ...dates };
   }
+  const { kept, counted } = basket === undefined ? { kept: 0, counted: 0 } : unitsIn(market, basket, subject);
+  const requested = subject.requested + kept;
+  const limited = { line, id, name: subject.name, requested };
   if (maxPerOrder !== undefined && requested > maxPerOrder)
-    return { reason: "max-quantity-exceeded", line, id, name, requested, available: maxPerOrder };
+    return { reason: "max-quantity-exceeded", ...limited, available: maxPerOrder };
   if (maxPerCustomer === undefined) return undefined;
   if (customer === undefined) return { reason: "customer-required", line, id, name };
-  const bought = unitsBought(market, id, customer);
+  const bought = unitsBought(market, subject.key, customer);
   if (bought === 0 && isFullOfCounts(market))
     return { reason: "out-of-range", what: "the number of customers" };
-  const available = Math.max(0, maxPerCustomer - bought);
-  return requested > available
-    ? { reason: "customer-limit", line, id, name, requested, available }
-    : undefined;
+  const available = Math.max(0, maxPerCustomer - Math.max(0, bought - counted));
+  return requested > available ? { reason: "customer-limit", ...limited, available } : undefined;
+}
+
+/** The subject's units that stay in the basket, and those of the basket that the customer's count includes. */
+function unitsIn(market: Market, { kept, dropped, since }: Basket, { termsOf }: Subject) {
+  const sum = (lines: readonly OrderLine[], counts: (terms: StoredTerms) => boolean): number =>
+    lines.reduce((units, { id, quantity }) => {
+      const terms = termsOf(itemWithId(market, id));
+      return terms !== undefined && counts(terms) ? units + quantity : units;
+    }, 0);
+  return {
+    kept: sum(kept, () => true),
+    counted: sum(
+      [...kept, ...dropped],
+      ({ countedSince }) => countedSince !== undefined && since >= countedSince,
+    ),
+  };
 }

@@ -1,23 +1,30 @@
 /**
  * A buyer returns some units of an order, of all named lines or of none. Like a cancellation, that does not change the
- * order or the items' volumes: the trade took place. Units that cannot be sold again leave the supply.
+ * order or the items' volumes: the trade took place. Units that cannot be sold again leave the supply. Others go back to where the
+ * line took them, or to the location that the request names.
  */
 
 import { present } from "../../base/assert.ts";
-import { flag, list, record, varint } from "../../base/codec.ts";
+import { flag, list, optional, record, varint } from "../../base/codec.ts";
 import type { OrderNumber } from "../../base/units.ts";
 import { command } from "../../market/command.ts";
-import { recordReturn } from "../../market/entry.ts";
+import { type Entry, recordReturn } from "../../market/entry.ts";
 import type { Feature } from "../../market/feature.ts";
 import { lineIndex, quantity } from "../../market/field-codecs.ts";
-import { moveUnits } from "../../market/ledger.ts";
+import { stockSince } from "../../market/item-links.ts";
+import { defaultLocation, locationName } from "../../market/item-stock.ts";
+import { moveLine, moveUnits } from "../../market/ledger.ts";
+import { findLocation, type Location } from "../../market/locations.ts";
 import { itemWithId } from "../../market/market.ts";
 import { remainingUnits, unitsReturned } from "../../market/order-changes.ts";
+import { isPlainLine, type OrderLine, partsOf, sliceLine } from "../../market/order-line.ts";
 import { refusal } from "../../market/reply.ts";
 import { requestLimits } from "../../market/request-limits.ts";
-import { ofUnits } from "../../market/stock-refusals.ts";
+import type { ReturnRow } from "../../market/rows.ts";
+import { ofUnits, unknownLocation } from "../../market/stock-refusals.ts";
 import { unknownLinesWork } from "../../market/work.ts";
-import { countPurchase } from "../customers/purchases.ts";
+import { countLines } from "../customers/purchases.ts";
+import { movementAt } from "../items/stock-changes.ts";
 import { reversibleOrder } from "../orders/cancel-order.ts";
 import { returnedReply, reversalRefusals } from "../orders/replies.ts";
 
@@ -29,10 +36,36 @@ const tooLarge = refusal(
   ({ requested, line, available }) => `${requested} of line ${line}, ${available} left`,
 );
 
+/** Moves the units. Returns what the row of the return must say of them, besides their number. */
+function takeBack(
+  entry: Entry,
+  line: OrderLine,
+  restock: boolean,
+  target: Location | undefined,
+): Pick<ReturnRow["lines"][number], "moved" | "location"> {
+  if (!restock || target === undefined) moveLine(entry, line, "customers", restock ? "free" : "supply");
+  if (!restock || (target === undefined && isPlainLine(line))) return {};
+  const parts = partsOf([line]);
+  if (target !== undefined)
+    for (const { id, quantity: units, location = defaultLocation, isUnstocked } of parts) {
+      const item = itemWithId(entry.market, id);
+      const isBack = location === target.name && !isUnstocked;
+      moveUnits(entry, item, "customers", isBack ? "free" : "supply", units, location);
+      if (!isBack && !isUnstocked) moveUnits(entry, item, "supply", "free", units, target.name);
+    }
+  const moved = parts.map(({ id, quantity: units, location: name = defaultLocation, isUnstocked }) => {
+    const { held: _, ...movement } = isUnstocked
+      ? { id, quantity: 0, held: 0 }
+      : movementAt(id, target ?? { name, sells: true }, units);
+    return movement;
+  });
+  return { moved, ...(target && { location: target.name }) };
+}
+
 const returnUnits = command({
   kind: "return-units",
   code: 18,
-  since: 4,
+  since: ({ location }) => (location === undefined ? 4 : stockSince),
   from: "client",
   body: {
     order: varint<OrderNumber>(),
@@ -44,6 +77,8 @@ const returnUnits = command({
     ),
     /** Whether the units can be sold again. */
     restock: flag(1),
+    /** Where they go. Absent: to where they came from. */
+    location: optional(2, locationName),
   },
   problem: ({ lines }) =>
     new Set(lines.map(({ line }) => line)).size < lines.length ? "a line that is returned twice" : undefined,
@@ -51,9 +86,9 @@ const returnUnits = command({
   affects: ({ order }, scope) => scope.addItemsOfOrder(order),
   work: unknownLinesWork,
   replies: [returnedReply],
-  refusals: [...reversalRefusals, tooLarge],
+  refusals: [...reversalRefusals, tooLarge, unknownLocation],
   changes: [unitsReturned],
-  decide(entry, { order: number, lines, restock }) {
+  decide(entry, { order: number, lines, restock, location: named }) {
     const { market, at } = entry;
     const state = reversibleOrder(entry, number);
     if ("reason" in state) return state;
@@ -64,12 +99,15 @@ const returnUnits = command({
       const available = remaining[line] ?? 0;
       if (requested > available) return { reason: "return-too-large", line, requested, available } as const;
     }
+    const target = named === undefined ? undefined : findLocation(market, named);
+    if (named !== undefined && target === undefined)
+      return { reason: "location-not-found", location: named } as const;
     const returned = lines.map(({ line, quantity: units }) => {
-      const item = itemWithId(market, present(order.lines[line], "a returned line").id);
-      moveUnits(entry, item, "customers", restock ? "free" : "supply", units);
-      countPurchase(entry, item, order.customer, -units, order.position);
-      return { line, id: item.id, quantity: units };
+      const left = remaining[line] ?? 0;
+      const given = sliceLine(present(order.lines[line], "a returned line"), left - units, left);
+      return { line, id: given.id, quantity: units, ...takeBack(entry, given, restock, target) };
     });
+    countLines(entry, returned, order.customer, -1, order.position);
     const row = { order: number, position: market.position, at, lines: returned, restocked: restock };
     recordReturn(entry, row);
     return { kind: "returned", order, returns: [...returns, row] } as const;

@@ -26,6 +26,7 @@ import {
   type CacheableRead,
   type CacheKey,
   type Content,
+  pageKey,
   ReplyCache,
   type Slot,
   type UrlsOf,
@@ -66,6 +67,8 @@ export interface LeasedReadsOptions {
 function unknownItem(cacheable: CacheableRead): CacheKey {
   return `\0${cacheable.kind === "id" ? cacheable.id : cacheable.kind === "name" ? cacheable.name : ""}`;
 }
+
+const usesOthers = ({ links }: ItemRow): boolean => links?.uses !== undefined;
 
 export class LeasedReads<Reply, Reader> {
   readonly #host: LeasedReadsHost<Reader>;
@@ -110,7 +113,8 @@ export class LeasedReads<Reply, Reader> {
       this.#host.fail(reader);
       return undefined;
     }
-    const waiter = { reader, minPosition: this.cache.minPositionOf(key), deadlineMs };
+    const { acknowledged } = this.cache;
+    const waiter = { reader, minPosition: this.cache.minPositionOf(key), acknowledged, deadlineMs };
     const expectsPush = key !== undefined && this.cache.expectsPush(key);
     const pushDeadlineMs = expectsPush ? nowMs + cacheLimits.pushTimeoutMs : undefined;
     const request = this.#waiting.add(key ?? unknownItem(cacheable), cacheable, waiter, pushDeadlineMs);
@@ -142,7 +146,7 @@ export class LeasedReads<Reply, Reader> {
   completeFill(nowMs: number, fill: CacheFill, content: Content | undefined, source: Source): void {
     const { cacheable, session } = fill;
     if (content !== undefined) {
-      const key = cacheable.kind === "page" ? (cacheable.topic ?? "") : content.rows[0]?.id;
+      const key = cacheable.kind === "page" ? pageKey(cacheable) : content.rows[0]?.id;
       if (key !== undefined) this.cache.fill(session, key, content);
     }
     // The readers of an ended session were handed back, so nobody waits for this answer.
@@ -154,7 +158,7 @@ export class LeasedReads<Reply, Reader> {
   }
 
   #show(key: SharedRequest["key"], content: Content, source: Source): void {
-    for (const reader of this.#waiting.release(key, content.position))
+    for (const reader of this.#waiting.release(key, content.position, content.rows.some(usesOthers)))
       this.#host.show(reader, content, source);
   }
 
@@ -183,9 +187,11 @@ export class LeasedReads<Reply, Reader> {
   }
 
   /** The leader applied an entry that changed these items. */
-  changed(nowMs: number, link: number, at: Position, rows: readonly ItemRow[]): void {
+  changed(nowMs: number, link: number, at: Position, pushed: readonly ItemRow[]): void {
     this.#applyChanges(this.#lease.expire(nowMs));
     if (this.#lease.sessionOf(link) === undefined) return;
+    // Pushed rows are stored ones, which do not say how many units the items that they use allow.
+    const rows = pushed.filter((row) => !usesOthers(row));
     this.cache.changed(at, rows);
     if (this.#waiting.size === 0) return;
     for (const row of rows) this.#show(row.id, { position: at, rows: [row], more: false }, "order");

@@ -7,7 +7,8 @@
  * So a value that was read at or after an item's last invalidation is current until the next one. The cache
  * therefore keeps minimum positions: for each item; for all items (the session's start, and the last entry
  * that might change anything); and for lists (the last entry that might add an item to one). A page must not
- * be below the minimum of any item on it, nor below that of lists. That an item does not exist is never
+ * be below the minimum of any item on it, nor below that of lists, and no value below that of an item which
+ * its items use. That an item does not exist is never
  * cached, nor is an empty page, because an item that does not exist yet has no invalidations. Once an item is
  * seen, its minimum is not below the position at which it was seen to exist.
  *
@@ -24,15 +25,29 @@ import { LruList, type LruNode, unlinked } from "./lru-list.ts";
 
 /**
  * What can be cached: an item, by its id or by any spelling of its name (in NFC), or the first page of a
- * topic or of all items.
+ * topic, of a product or of all items.
  */
 export type CacheableRead =
   | { readonly kind: "id"; readonly id: number }
   | { readonly kind: "name"; readonly name: string }
-  | { readonly kind: "page"; readonly topic: string | undefined };
+  | CacheablePage;
 
-/** An item's id, or a page's topic. The page of all items has the empty text, which is no topic. */
+/** It has a topic or a product, not both. */
+interface CacheablePage {
+  readonly kind: "page";
+  readonly topic: string | undefined;
+  readonly product?: string | undefined;
+}
+
+/** An item's id, or from `pageKey`. */
 export type CacheKey = number | string;
+
+/** No topic begins with this character. */
+export const productMark = "\x01";
+
+/** The page of all items has the empty text, which is no topic. */
+export const pageKey = ({ topic = "", product }: CacheablePage): string =>
+  product === undefined ? topic : productMark + product;
 
 /**
  * What was read: an item's row or none, or a page's rows; and the position of the state that it was read
@@ -48,6 +63,8 @@ export interface Slot<Reply> extends LruNode<Slot<Reply>> {
   readonly key: CacheKey;
   /** Of the item, if it has one: its name when the URLs were made. */
   name: string;
+  /** Whether the item used others when it was last read. Pushes do not fill such a slot. */
+  usesOthers: boolean;
   /** Written only by the cache. Undefined: invalidated. */
   content: Content | undefined;
   /** The complete reply for this `content`, made by the code that sends it. The cache only drops it. */
@@ -61,14 +78,21 @@ export type UrlsOf = (key: CacheKey, content: Content) => readonly string[];
 
 const positionZero = position(0);
 
+/** The items, besides that of the key, whose changes outdate the content. */
+function dependenciesOf(key: CacheKey, { rows }: Content): readonly ItemId[] {
+  const ids = typeof key === "number" ? [] : rows.map(({ id }) => id);
+  for (const { links } of rows) if (links?.uses !== undefined) ids.push(...links.uses.map(({ id }) => id));
+  return ids;
+}
+
 export class ReplyCache<Reply> {
   readonly #entriesMax: number;
   readonly #urlsOf: UrlsOf;
   readonly #slots = new Map<CacheKey, Slot<Reply>>();
   readonly #slotsByUrl = new Map<string, Slot<Reply>>();
   readonly #lru = new LruList<Slot<Reply>>();
-  /** The cached pages that contain an item. */
-  readonly #pagesWith = new Map<ItemId, Set<Slot<Reply>>>();
+  /** The filled slots that depend on an item: pages that contain it, and whatever uses it. */
+  readonly #dependents = new Map<ItemId, Set<Slot<Reply>>>();
   /**
    * The ids of existing items, by the folded name that they had when they were last seen. This survives sessions, and
    * is bounded by the number of items that a market may have. An item may have been renamed since, so whoever asks by
@@ -128,7 +152,7 @@ export class ReplyCache<Reply> {
     this.#slots.clear();
     this.#slotsByUrl.clear();
     this.#lru.clear();
-    this.#pagesWith.clear();
+    this.#dependents.clear();
     this.#invalidated.clear();
     this.#entries = 0;
   }
@@ -147,8 +171,8 @@ export class ReplyCache<Reply> {
       this.#invalidated.set(item, at);
       const slot = this.#slots.get(item);
       if (slot !== undefined) this.#empty(slot);
-      const pages = this.#pagesWith.get(item);
-      if (pages !== undefined) for (const page of [...pages]) this.#empty(page);
+      const dependents = this.#dependents.get(item);
+      if (dependents !== undefined) for (const dependent of [...dependents]) this.#empty(dependent);
     }
     if (scope.kind === "items") return;
     this.#minListPosition = at;
@@ -173,7 +197,7 @@ export class ReplyCache<Reply> {
       case "name":
         return this.#idsByName.get(foldName(cacheable.name));
       case "page":
-        return cacheable.topic ?? "";
+        return pageKey(cacheable);
     }
   }
 
@@ -201,7 +225,7 @@ export class ReplyCache<Reply> {
    * new value.
    */
   expectsPush(key: CacheKey): boolean {
-    if (typeof key !== "number") return false;
+    if (typeof key !== "number" || this.#slots.get(key)?.usesOthers) return false;
     const invalidated = this.#invalidated.get(key);
     return invalidated !== undefined && invalidated > this.#changedThrough;
   }
@@ -239,11 +263,10 @@ export class ReplyCache<Reply> {
     this.#idsByName.set(folded, id);
   }
 
-  #isCurrent(key: CacheKey, { position: at, rows }: Content): boolean {
-    if (typeof key === "number") return at >= this.#minItemPosition(key);
-    if (at < this.#minListPosition) return false;
-    for (const { id } of rows) if (at < this.#minItemPosition(id)) return false;
-    return true;
+  #isCurrent(key: CacheKey, content: Content): boolean {
+    const at = content.position;
+    if (at < (typeof key === "number" ? this.#minItemPosition(key) : this.#minListPosition)) return false;
+    return dependenciesOf(key, content).every((id) => at >= this.#minItemPosition(id));
   }
 
   /** The leader pushed the rows that a committed entry changed. */
@@ -258,7 +281,15 @@ export class ReplyCache<Reply> {
   }
 
   #open(key: CacheKey, content: Content): Slot<Reply> {
-    const slot: Slot<Reply> = { key, name: "", content: undefined, reply: undefined, urls: [], ...unlinked };
+    const slot: Slot<Reply> = {
+      key,
+      name: "",
+      usesOthers: false,
+      content: undefined,
+      reply: undefined,
+      urls: [],
+      ...unlinked,
+    };
     this.#slots.set(key, slot);
     this.#setUrls(slot, content);
     return slot;
@@ -274,20 +305,15 @@ export class ReplyCache<Reply> {
   #put(slot: Slot<Reply>, content: Content): void {
     this.#empty(slot);
     slot.content = content;
+    slot.usesOthers = content.rows[0]?.links?.uses !== undefined;
     this.#entries++;
-    if (typeof slot.key === "number") {
-      const [row] = content.rows;
-      if (row === undefined || row.name === slot.name) return;
-      // The item was renamed.
-      this.#learnName(row.id, row.name);
-      this.#setUrls(slot, content);
-      return;
-    }
-    for (const { id } of content.rows) {
-      const pages = this.#pagesWith.get(id);
-      if (pages === undefined) this.#pagesWith.set(id, new Set([slot]));
-      else pages.add(slot);
-    }
+    for (const id of dependenciesOf(slot.key, content))
+      this.#dependents.set(id, (this.#dependents.get(id) ?? new Set<Slot<Reply>>()).add(slot));
+    const [row] = content.rows;
+    if (typeof slot.key !== "number" || row === undefined || row.name === slot.name) return;
+    // The item was renamed.
+    this.#learnName(row.id, row.name);
+    this.#setUrls(slot, content);
   }
 
   #empty(slot: Slot<Reply>): void {
@@ -296,11 +322,10 @@ export class ReplyCache<Reply> {
     slot.content = undefined;
     slot.reply = undefined;
     this.#entries--;
-    if (typeof slot.key === "number") return;
-    for (const { id } of content.rows) {
-      const pages = this.#pagesWith.get(id);
-      pages?.delete(slot);
-      if (pages?.size === 0) this.#pagesWith.delete(id);
+    for (const id of dependenciesOf(slot.key, content)) {
+      const dependents = this.#dependents.get(id);
+      dependents?.delete(slot);
+      if (dependents?.size === 0) this.#dependents.delete(id);
     }
   }
 

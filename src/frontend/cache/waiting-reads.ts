@@ -22,7 +22,9 @@ export interface SharedRequest {
 
 interface Waiter<Reader> {
   readonly reader: Reader;
-  readonly minPosition: Position;
+  minPosition: Position;
+  /** The last invalidation of anything when the reader came. */
+  readonly acknowledged: Position;
   readonly deadlineMs: number;
 }
 
@@ -80,10 +82,16 @@ export class WaitingReads<Reader> {
     return undefined;
   }
 
-  /** The value is known as of `at`. Removes and returns the readers that this satisfies. */
-  release(key: CacheKey, at: Position): readonly Reader[] {
+  /**
+   * The value is known as of `at`. Removes and returns the readers that this satisfies. If the value turns out to depend
+   * on other items, it must include every change of anything before each reader came.
+   */
+  release(key: CacheKey, at: Position, dependsOnOthers = false): readonly Reader[] {
     const shared = this.#sharedReads.get(key);
     if (shared === undefined) return [];
+    if (dependsOnOthers)
+      for (const waiter of shared.waiters)
+        if (waiter.acknowledged > waiter.minPosition) waiter.minPosition = waiter.acknowledged;
     return this.#take(shared, ({ minPosition }) => minPosition <= at);
   }
 

@@ -171,7 +171,19 @@ function operation(route: Route<never>, path: string, errors: Fields): Fields {
 }
 
 function changeSchema(apis: readonly FeatureApi[]): Reader {
-  const stock = array(named("StockMovement", reply({ id: integer, quantity: integer }, { held: integer })));
+  const stock = array(
+    named(
+      "StockMovement",
+      reply(
+        { id: integer, quantity: integer },
+        {
+          held: integer,
+          location: describe("Absent: `default`.", string),
+          aside: describe("The change of the units at a location that does not sell.", integer),
+        },
+      ),
+    ),
+  );
   const by = named(
     "Actor",
     reply(

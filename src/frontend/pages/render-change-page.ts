@@ -6,6 +6,7 @@ import type { Change } from "../../features/schema.ts";
 import { readChangeRow, schema } from "../../features/schema.ts";
 import type { ChangeRow } from "../../market/change.ts";
 import { personalRow } from "../../market/erased-rows.ts";
+import type { StockMovement } from "../../market/item-stock.ts";
 import type { Renderer } from "../../market/renderer.ts";
 
 /** What a replica answered. */
@@ -56,14 +57,21 @@ export function attributionOf({ changes }: ChangeRow<Change>, change: Change): A
   return { ...(by && { by }), ...(note?.reference !== undefined && { note: note.reference }) };
 }
 
+function renderMovement({ id, quantity, held, location, aside }: StockMovement): string {
+  const where = location === undefined ? "" : `,${JSON.stringify({ location, aside }).slice(1, -1)}`;
+  return `{"id":${id},"quantity":${quantity}${held === 0 ? "" : `,"held":${held}`}${where}}`;
+}
+
 function renderChange(renderer: Renderer, row: ChangeRow<Change>, change: Change): RenderedChange {
   const { position, at } = row;
-  const { number, details } = schema.kindOfChange(change).show(change, renderer, row);
-  const stock = schema
-    .movements(change)
-    .map(
-      ({ id, quantity, held }) => `{"id":${id},"quantity":${quantity}${held === 0 ? "" : `,"held":${held}`}}`,
-    );
+  const orderFields =
+    change.kind === "order-placed"
+      ? row.changes.map((other) => schema.kindOfChange(other).orderFields?.(other)).find(Boolean)
+      : undefined;
+  const { number, details } = schema
+    .kindOfChange(change)
+    .show(change, renderer, { position, at, orderFields });
+  const stock = schema.movements(change).map(renderMovement);
   const attribution = attributionOf(row, change);
   const time = new Date(at).toISOString();
   const id = `${position}-${change.kind}-${number}`;

@@ -9,7 +9,7 @@ import { present } from "../../base/assert.ts";
 import type { Renderer } from "../../market/renderer.ts";
 import type { ItemRow } from "../../market/rows.ts";
 import type { LeasedReads } from "../cache/leased-reads.ts";
-import type { CacheKey, Content, Slot, UrlsOf } from "../cache/reply-cache.ts";
+import { type CacheKey, type Content, productMark, type Slot, type UrlsOf } from "../cache/reply-cache.ts";
 import type { Arrival, Gate, Peer } from "../http/caller.ts";
 import { visitors } from "../http/caller.ts";
 import { cacheControl, jsonType } from "../http/http-exchange.ts";
@@ -63,13 +63,18 @@ export function renderPage(
   return `{"data":[${rows.map((row) => renderer.item(row)).join(",")}]${next}}`;
 }
 
+function pageQuery(key: string): string {
+  if (key.startsWith(productMark)) return `?product=${encodeURIComponent(key.slice(productMark.length))}`;
+  return key === "" ? "" : `?topic=${encodeURIComponent(key)}`;
+}
+
 /** All URLs that mean exactly this item or page, as most clients write them. */
 export function cachedUrls(resource: string): UrlsOf {
   return (key: CacheKey, { rows }: Content) => {
     const endings =
       typeof key === "number"
         ? [`/${encodeURIComponent(rows[0]?.name ?? key)}`, `/${key}`]
-        : [key === "" ? "" : `?topic=${encodeURIComponent(key)}`];
+        : [pageQuery(key)];
     return [`/${resource}`, `/api/${resource}`, "/api/-/items"].flatMap((path) =>
       endings.map((ending) => path + ending),
     );

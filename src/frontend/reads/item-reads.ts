@@ -217,9 +217,15 @@ function isRenamed({ cacheable }: ItemRead, { rows: [row] }: Content): boolean {
 function queryFor(cacheable: CacheableRead): Query {
   if (cacheable.kind !== "page")
     return { kind: "item", item: cacheable.kind === "id" ? cacheable.id : cacheable.name };
-  const { topic } = cacheable;
+  const { topic, product } = cacheable;
   const limit = requestLimits.pageDefault + 1;
-  return { kind: "items", ...(topic !== undefined && { topic }), after: 0, limit };
+  return {
+    kind: "items",
+    ...(topic !== undefined && { topic }),
+    ...(product !== undefined && { product }),
+    after: 0,
+    limit,
+  };
 }
 
 /** Rows that cannot be decoded count as no answer. */

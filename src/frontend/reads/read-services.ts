@@ -1,4 +1,5 @@
 /** What all reads use, and what they have in common. */
+
 import type { Codec } from "../../base/codec.ts";
 import type { ChangeMonitor } from "../../base/pacing.ts";
 import type { Position } from "../../base/units.ts";
@@ -9,6 +10,7 @@ import type { Restoration } from "../../wire/restoration.ts";
 import { tryReadRows } from "../backends/decoding.ts";
 import type { Replicas } from "../backends/replicas.ts";
 import type { LeasedReads } from "../cache/leased-reads.ts";
+import type { Problem } from "../common/problem.ts";
 import {
   type HttpExchange,
   orderTierTiming,
@@ -64,7 +66,8 @@ export function readCurrent<Row>(
   exchange: HttpExchange,
   query: FeatureQuery,
   codec: Codec<Row>,
-  show: (rows: readonly Row[]) => string,
+  show: (rows: readonly Row[]) => string | Problem,
+  send: (exchange: HttpExchange, text: string, headers: string[]) => void = respondData,
 ): void {
   const deadlineMs = readDeadlineMs(exchange);
   services.barriers.getPosition(deadlineMs, (at) => {
@@ -73,7 +76,10 @@ export function readCurrent<Row>(
       const rows = found.kind === "rows" ? tryReadRows(found.rows, codec) : undefined;
       if (found.kind === "failed" || rows === undefined) return failRead(exchange, linearizable);
       const headers = withPosition(uncachedHeaders(services, exchange, false), found.position);
-      return respondData(exchange, show(rows), headers);
+      const shown = show(rows);
+      return typeof shown === "string"
+        ? send(exchange, shown, headers)
+        : respondProblem(exchange, shown, headers);
     });
   });
 }

@@ -1,11 +1,13 @@
 /** Converts the market's values to SQL columns and back. Hashes are blobs; order lines and outcomes are JSON. */
+
 import { assert } from "../../base/assert.ts";
 import type { Hash128 } from "../../base/hash128.ts";
 import { orderNumber, position, ticks } from "../../base/units.ts";
 import type { JournalRow } from "../../market/change.ts";
+import type { OrderLine } from "../../market/order-line.ts";
 import type { Answer, Outcome } from "../../market/reply.ts";
 import type { AnswerId } from "../../market/request-id.ts";
-import type { CancellationRow, OrderLine, OrderRow, OrderState, ReturnRow } from "../../market/rows.ts";
+import type { CancellationRow, OrderRow, OrderState, ReturnRow } from "../../market/rows.ts";
 
 /** Most significant byte first, so that SQLite's `hex()` returns the same text as `formatHash`. */
 export function putHash(bytes: Uint8Array, offset: number, hash: Hash128): void {

@@ -1,10 +1,9 @@
 import { linesJson } from "../../market/lines-json.ts";
-import type { OrderLine } from "../../market/rows.ts";
+import type { OrderLine } from "../../market/order-line.ts";
 
-/** The text of the column `lines`. It equals the result of `JSON.stringify`. */
+/** The text of the column `lines`. */
 export const linesToJson: (lines: readonly OrderLine[]) => string = linesJson(
-  ({ id, name, quantity, priceMinor }) => [
-    `{"id":${id},"name":${JSON.stringify(name)}`,
-    `,"quantity":${quantity},"priceMinor":${priceMinor}}`,
+  ({ id, name, quantity, priceMinor, from, uses }) => [
+    JSON.stringify({ id, name, quantity, priceMinor, from, uses }),
   ],
 );

@@ -4,14 +4,17 @@ import { csvLine } from "../../../frontend/exports/csv-table.ts";
 import type { ExportTable } from "../../../frontend/exports/exports.ts";
 import type { Period } from "../../../frontend/exports/table-reads.ts";
 import { attributionOf } from "../../../frontend/pages/render-change-page.ts";
-import type { ChangeRow, StockMovement } from "../../../market/change.ts";
+import type { ChangeRow } from "../../../market/change.ts";
 import { personalRow } from "../../../market/erased-rows.ts";
+import type { StockMovement } from "../../../market/item-stock.ts";
+import { returnedMovements } from "../../../market/order-changes.ts";
 import type { Change } from "../../schema.ts";
 import { schema } from "../../schema.ts";
 
 const movementFields = [
   ...["position", "at", "kind", "item_id", "item", "sku", "quantity", "held"],
   ...["order_number", "reference", "customer", "returned", "key", "key_id", "buyer", "note"],
+  ...["location", "aside"],
 ] as const;
 
 /**
@@ -25,14 +28,28 @@ export async function* exportMovements(
   for await (const rows of reads.changes(period)) {
     const moved = rows.flatMap(movementsOf);
     const items = await reads.itemsWithIds(new Set(moved.map(({ id }) => id)));
-    const texts = moved.map(({ id, position, at, kind, quantity, held, returned, about, by, note }) => {
-      const item = items.get(id);
-      const { number, reference, customer } = about;
-      const cells = [position, new Date(at).toISOString(), kind, id, item?.name, item?.sku, quantity, held];
-      const all = [...cells, number, reference, customer, returned, by?.key, by?.keyId, by?.buyer, note];
-      if (format === "csv") return csvLine(all);
-      return `${JSON.stringify(Object.fromEntries(movementFields.map((field, i) => [field, all[i]])))}\n`;
-    });
+    const texts = moved.map(
+      ({ id, position, at, kind, quantity, held, returned, about, by, note, location, aside }) => {
+        const item = items.get(id);
+        const { number, reference, customer } = about;
+        const cells = [position, new Date(at).toISOString(), kind, id, item?.name, item?.sku, quantity, held];
+        const all = [
+          ...cells,
+          number,
+          reference,
+          customer,
+          returned,
+          by?.key,
+          by?.keyId,
+          by?.buyer,
+          note,
+          location,
+          aside,
+        ];
+        if (format === "csv") return csvLine(all);
+        return `${JSON.stringify(Object.fromEntries(movementFields.map((field, i) => [field, all[i]])))}\n`;
+      },
+    );
     yield texts.join("");
   }
 }
@@ -56,8 +73,16 @@ function movementsOf(row: ChangeRow<Change>) {
 function movedUnits(change: Change): readonly (StockMovement & { readonly returned: number })[] {
   if (change.kind !== "units-returned")
     return schema.movements(change).map((movement) => ({ ...movement, returned: 0 }));
-  return change.lines.map(({ id, quantity }) => {
-    return { id, quantity: change.restocked ? quantity : 0, held: 0, returned: quantity };
+  return change.lines.flatMap((line) => {
+    // The first is of the line's own item.
+    const [first = { id: line.id, quantity: 0, held: 0 }, ...others] = returnedMovements(
+      line,
+      change.restocked,
+    );
+    return [
+      { ...first, returned: line.quantity },
+      ...others.map((movement) => ({ ...movement, returned: 0 })),
+    ];
   });
 }
 

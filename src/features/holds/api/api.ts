@@ -6,17 +6,26 @@ import { settingsOf } from "../../../base/setting.ts";
 import { readRows } from "../../../frontend/backends/decoding.ts";
 import type { Problem } from "../../../frontend/common/problem.ts";
 import { openly, operators } from "../../../frontend/http/caller.ts";
-import { reject, respondData, respondProblem, withPosition } from "../../../frontend/http/http-exchange.ts";
+import {
+  reject,
+  respond,
+  respondData,
+  respondProblem,
+  withPosition,
+} from "../../../frontend/http/http-exchange.ts";
 import type { ChangeCounter } from "../../../frontend/http/metrics.ts";
-import { uncachedHeaders } from "../../../frontend/reads/read-services.ts";
+import { readCurrent, uncachedHeaders } from "../../../frontend/reads/read-services.ts";
 import { featureApi } from "../../../frontend/routes/feature-api.ts";
 import type { Host } from "../../../frontend/routes/host.ts";
 import type { AnyCall, Call, Route } from "../../../frontend/routes/route.ts";
 import { route, submit } from "../../../frontend/routes/route.ts";
-import { object } from "../../../frontend/schemas/reader.ts";
-import { data, integer } from "../../../frontend/schemas/replies.ts";
+import { object, type ValuesOf } from "../../../frontend/schemas/reader.ts";
+import { data, integer, named, page, reply } from "../../../frontend/schemas/replies.ts";
 import { freshness } from "../../../frontend/schemas/url.ts";
 import { explainRefusal } from "../../../frontend/writes/change-result.ts";
+import { stockSince } from "../../../market/item-links.ts";
+import { decimal } from "../../../market/money.ts";
+import { requestLimits } from "../../../market/request-limits.ts";
 import { ofUnits } from "../../items/api/refusals.ts";
 import { orderCounter } from "../../orders/api/api.ts";
 import { isOwn, otherCustomer } from "../../orders/api/order-privacy.ts";
@@ -24,9 +33,17 @@ import { placedOrder } from "../../orders/api/schemas.ts";
 import { renderHold } from "../replies.ts";
 import { holdRequestLimits } from "../requests.ts";
 import { holdSettings } from "../settings.ts";
-import { holdRow } from "../tables.ts";
+import { type HoldRow, holdRow } from "../tables.ts";
 import { withTexts } from "./replayed-hold.ts";
-import { confirmation, extension, holdInPath, newHold, shownHold } from "./schemas.ts";
+import {
+  bulkRelease,
+  confirmation,
+  holdChange,
+  holdFilters,
+  holdInPath,
+  newHold,
+  shownHold,
+} from "./schemas.ts";
 
 const secondsByDefault = 600;
 /** For buyers, and for strangers if the market has a token. Extensions are included. */
@@ -72,9 +89,31 @@ function lookUpHold({ host, exchange, parameter: hold, consistency }: Call<Hash1
   });
 }
 
+function listHolds({ host, exchange, query }: Call<undefined, ValuesOf<typeof holdFilters>>): void {
+  const foreign = otherCustomer(exchange, query.customer);
+  if (foreign !== undefined) return reject(exchange, foreign);
+  const { limit = requestLimits.pageDefault, after = 0, ...filter } = query;
+  const { buyer } = exchange.caller.actor ?? {};
+  const show = (rows: readonly HoldRow[]): string => {
+    const shown = rows.slice(0, limit);
+    const next = rows.length > limit ? `,"next":"${shown.at(-1)?.position}"` : "";
+    return `{"data":[${shown.map((hold) => renderHold(hold, host.renderer)).join()}]${next}}`;
+  };
+  const holds = {
+    kind: "holds",
+    ...filter,
+    ...(buyer !== undefined && { buyer }),
+    after,
+    limit: limit + 1,
+  } as const;
+  return readCurrent(host, exchange, holds, holdRow, show, (to, body, headers) =>
+    respond(to, 200, body, headers),
+  );
+}
+
 const counter: ChangeCounter = {
   name: "bazaar_holds_total",
-  help: "Answered requests to make, extend or release a hold, by outcome. A confirmation counts as an order.",
+  help: "Answered requests to make, change, extend or release holds, by outcome. A confirmation counts as an order.",
 };
 
 const routes: readonly Route<Limits>[] = [
@@ -101,6 +140,27 @@ const routes: readonly Route<Limits>[] = [
       });
     },
   }),
+  route("GET /holds", {
+    summary: "List active holds, oldest first. A buyer gets their own.",
+    allow: { ...operators("read", "checkout"), buyers: true },
+    since: stockSince,
+    query: holdFilters,
+    reply: page(shownHold),
+    handle: listHolds,
+  }),
+  route("POST /holds/release", {
+    summary:
+      "Release the active holds that match all given conditions, oldest first. If some remain, send the request again, with a new key.",
+    allow: operators("checkout"),
+    since: stockSince,
+    body: bulkRelease,
+    reply: data(named("ReleasedHolds", reply({ released: integer, remaining: integer }))),
+    changes: { commands: ["release-holds"], counter },
+    handle(call) {
+      const { note, ...filter } = call.body;
+      submit(call, { kind: "release-holds", ...filter }, { note });
+    },
+  }),
   route("GET /holds/:id", {
     summary: "Look a hold up. Its id is its secret: whoever has it may see, extend, confirm and release it.",
     allow: { ...openly("read", "checkout"), buyers: true },
@@ -113,19 +173,22 @@ const routes: readonly Route<Limits>[] = [
   }),
   route("PATCH /holds/:id", {
     summary:
-      "Extend a hold, so that it lasts for at least `expiresIn` seconds from now. It is never shortened.",
+      "Extend a hold, so that it lasts for at least `expiresIn` seconds from now; it is never shortened. Or replace its `lines` in one step: units that stay keep their price, and a refusal leaves the hold as it was.",
     allow: { ...openly("checkout"), buyers: true },
     parameter: holdInPath,
-    body: extension,
+    body: holdChange,
     reply: data(shownHold),
-    changes: { commands: ["extend-hold"], counter },
+    changes: { commands: ["extend-hold", "change-hold"], counter },
     handle(call, limits: Limits) {
+      const { body, parameter: hold } = call;
+      if ("lines" in body)
+        return submit(call, { kind: "change-hold", hold, ...body, unitsMax: limits.unitsMax });
       const ticksMax = longestHold(call, limits);
       if (typeof ticksMax !== "number") return reject(call.exchange, ticksMax);
       return submit(call, {
         kind: "extend-hold",
-        hold: call.parameter,
-        ticks: call.body.expiresIn,
+        hold,
+        ticks: body.seconds,
         ticksMax,
       });
     },
@@ -141,7 +204,7 @@ const routes: readonly Route<Limits>[] = [
   }),
   route("POST /holds/:id/confirm", {
     summary:
-      "Turn a hold into an order, at the prices of the hold. `reference` replaces that of the hold, for example by the number of a payment.",
+      "Turn a hold into an order, at the prices of the hold. `reference` replaces that of the hold, for example by the number of a payment. Once its lines have been changed, `version` is required.",
     allow: openly("checkout"),
     parameter: holdInPath,
     isDirect: true,
@@ -157,7 +220,10 @@ const ended = { status: 409, isFinal: true } as const;
 export const api = featureApi({
   start,
   routes,
-  replies: { hold: { show: ({ hold }, { renderer }) => renderHold(hold, renderer), complete: withTexts } },
+  replies: {
+    hold: { show: ({ hold }, { renderer }) => renderHold(hold, renderer), complete: withTexts },
+    "holds-released": { show: ({ released, remaining }) => JSON.stringify({ released, remaining }) },
+  },
   refusals: {
     "hold-not-found": {
       status: 404,
@@ -176,6 +242,12 @@ export const api = featureApi({
       ...ended,
       facts: { order: integer },
       message: ({ order }) => `This hold was confirmed before, as order ${order}. Nothing was ordered again.`,
+    },
+    "hold-changed": {
+      status: 409,
+      facts: { version: integer, totalMinor: integer },
+      message: ({ version, totalMinor }, { renderer: { digits, currency } }) =>
+        `This hold is not as you expected: it has version ${version} and a total of ${decimal(totalMinor, digits)} ${currency}. Nothing happened. Look at its lines, and send that version if they are what you want.`,
     },
     "hold-too-long": {
       status: 409,
@@ -201,6 +273,7 @@ export const api = featureApi({
   },
   changes: {
     "hold-made": { hold: shownHold },
+    "hold-changed": { hold: shownHold },
     "hold-extended": { hold: shownHold },
     "hold-ended": { hold: shownHold },
   },

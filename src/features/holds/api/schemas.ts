@@ -3,20 +3,33 @@
 import type { Hash128 } from "../../../base/hash128.ts";
 import { parseHash } from "../../../base/hash128.ts";
 import { describeValue, malformed } from "../../../frontend/common/problem.ts";
+import { noteField } from "../../../frontend/routes/route.ts";
 import { text, whole } from "../../../frontend/schemas/fields.ts";
 import {
   annotate,
   convert,
   describe,
+  field,
   Invalid,
   invalid,
+  list,
+  missing,
+  mustBe,
   object,
   optional,
   publishAs,
 } from "../../../frontend/schemas/reader.ts";
 import { integer, named, reply, timestamp, words } from "../../../frontend/schemas/replies.ts";
-import type { PathParameter } from "../../../frontend/schemas/url.ts";
-import { orderFields, orderForms, readOrder } from "../../orders/api/order-body.ts";
+import { digits, limit, type PathParameter, parameter } from "../../../frontend/schemas/url.ts";
+import { requestLimits } from "../../../market/request-limits.ts";
+import {
+  lineForms,
+  lineList,
+  orderFields,
+  orderForms,
+  readLines,
+  readOrder,
+} from "../../orders/api/order-body.ts";
 import { purchaseDetails, purchaseFacts, secret } from "../../orders/api/schemas.ts";
 import { holdRequestLimits } from "../requests.ts";
 
@@ -46,9 +59,78 @@ export const newHold = publishAs(
   { title: "NewHold", oneOf: orderForms("buy", duration) },
 );
 
-export const extension = annotate(object("an extension", { expiresIn }), { examples: [{ expiresIn: 1 }] });
+const version = optional(
+  describe("The hold's `version` as you know it. If it has another, nothing happens.", whole(1)),
+);
 
-export const confirmation = named("Confirmation", object("a confirmation", { reference: optional(text) }));
+/** An extension, or new lines. */
+export const holdChange = publishAs(
+  convert(
+    object("a change of a hold", { ...duration, lines: optional(lineList), version }),
+    ({ expiresIn: seconds, ...body }) => {
+      if (body.lines === undefined) {
+        if (seconds === undefined) return missing("expiresIn", expiresIn);
+        return body.version === undefined ? { seconds } : invalid("version goes with lines; leave it out");
+      }
+      if (seconds !== undefined)
+        return invalid("a change has either lines or expiresIn, not both; send two requests");
+      const lines = readLines({}, body.lines, "buy");
+      return lines instanceof Invalid ? lines : { ...body, lines };
+    },
+  ),
+  {
+    title: "HoldChange",
+    oneOf: [object("an extension", { expiresIn }), object("new lines", { lines: lineForms("buy"), version })],
+    examples: [{ expiresIn: 1 }],
+  },
+);
+
+export const confirmation = named(
+  "Confirmation",
+  object("a confirmation", {
+    reference: optional(text),
+    version,
+    totalMinor: optional(
+      describe("What was paid. If the hold has another total, nothing happens.", whole(0)),
+    ),
+  }),
+);
+
+const customer = parameter("Only the holds of this customer.", text);
+const name = parameter("Only holds with units of this item, also through `uses`.", text);
+
+export const holdFilters = {
+  customer,
+  name,
+  limit,
+  after: parameter("The `next` of the previous page.", digits(0)),
+};
+
+const holdId = field(
+  { extends: secret },
+  (value) => (typeof value === "string" && parseHash(value)) || mustBe("a hold's id", value),
+);
+
+export const bulkRelease = annotate(
+  convert(
+    object("a release", {
+      customer,
+      name,
+      ids: optional(list("ids", holdId, requestLimits.pageMax)),
+      ...noteField,
+    }),
+    (body) =>
+      (body.customer ?? body.name ?? body.ids) === undefined
+        ? invalid("say which holds: give customer, name or ids")
+        : body,
+  ),
+  {
+    title: "HoldRelease",
+    minProperties: 1,
+    not: { required: ["note"], maxProperties: 1 },
+    examples: [{ customer: "ann@example.com" }],
+  },
+);
 
 export const shownHold = named(
   "Hold",
@@ -59,6 +141,7 @@ export const shownHold = named(
         secret,
       ),
       status: words("active", "confirmed", "released", "expired"),
+      version: describe("1 at first. It rises with each change of the lines.", integer),
       ...purchaseFacts,
       expiresAt: describe("Until when it can be confirmed.", timestamp),
     },

@@ -3,7 +3,7 @@
  * out. Where a row may mean two things, it is refused with the question.
  */
 
-import type { ItemTerms } from "../../../market/definition.ts";
+import type { ItemTerms } from "../../../market/item-terms.ts";
 import {
   foldName,
   nameProblem,

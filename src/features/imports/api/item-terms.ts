@@ -3,8 +3,7 @@
 import { parseIsoTime } from "../../../base/iso-time.ts";
 import { time } from "../../../frontend/schemas/fields.ts";
 import { readValue } from "../../../frontend/schemas/reader.ts";
-import type { ItemTerms } from "../../../market/definition.ts";
-import type { TermsChange } from "../../../market/item-terms.ts";
+import type { ItemTerms, TermsChange } from "../../../market/item-terms.ts";
 import { newTextProblem, textProblem } from "../../../market/names.ts";
 import { requestLimits } from "../../../market/request-limits.ts";
 import { comparableText } from "../../../spreadsheet/exported-item.ts";

@@ -9,18 +9,8 @@ import { featureApi } from "../../../frontend/routes/feature-api.ts";
 import type { Call } from "../../../frontend/routes/route.ts";
 import { mediaTypes, route } from "../../../frontend/routes/route.ts";
 import { text, word } from "../../../frontend/schemas/fields.ts";
-import { describe, readValue } from "../../../frontend/schemas/reader.ts";
-import {
-  boolean,
-  data,
-  decimal,
-  integer,
-  named,
-  page,
-  reply,
-  string,
-  timestamp,
-} from "../../../frontend/schemas/replies.ts";
+import { readValue } from "../../../frontend/schemas/reader.ts";
+import { data, page, string } from "../../../frontend/schemas/replies.ts";
 import type { PathParameter } from "../../../frontend/schemas/url.ts";
 import { allDigits, freshness, parameter, parseDigits } from "../../../frontend/schemas/url.ts";
 import type { ItemReference } from "../../../market/item-reference.ts";
@@ -31,33 +21,7 @@ import { changeBody, itemBody } from "./item-body.ts";
 import { addItem, changeItem } from "./item-changes.ts";
 import { itemFilters, listItems } from "./item-lists.ts";
 import { itemRefusals } from "./refusals.ts";
-
-const itemReply = named(
-  "Item",
-  reply(
-    {
-      id: integer,
-      name: string,
-      price: decimal,
-      priceMinor: integer,
-      currency: string,
-      quantity: describe("Units that can be bought now.", integer),
-      held: describe("Units that are reserved.", integer),
-      volume: integer,
-    },
-    {
-      title: string,
-      topic: string,
-      sku: describe("The seller's own identifier for the item, such as a barcode.", string),
-      retired: describe("A retired item cannot be ordered, and is missing from lists.", boolean),
-      maxPerOrder: integer,
-      maxPerCustomer: integer,
-      availableFrom: timestamp,
-      availableUntil: timestamp,
-      unit: describe("What one unit is, such as `g`.", string),
-    },
-  ),
-);
+import { itemReply } from "./schemas.ts";
 
 /** By its id if it is all digits. An id that no item can have is reported as not found. */
 const itemInPath: PathParameter<Exclude<ItemReference, { kind: "sku" }>> = {
@@ -134,7 +98,7 @@ export const api = featureApi({
     }),
     route("PATCH /{items}/:name", {
       summary:
-        "Change an item: its price, title or topic, or its stock by so many units more or, if negative, fewer.",
+        "Change an item: its price, texts, terms, product or uses, or its stock at a location by so many units more or, if negative, fewer.",
       allow: operators("stock"),
       parameter: itemInPath,
       unreadBody: mediaTypes(changeBody),

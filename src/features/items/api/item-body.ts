@@ -14,23 +14,25 @@ import {
   optional,
 } from "../../../frontend/schemas/reader.ts";
 import { nullable } from "../../../frontend/schemas/replies.ts";
-import type { ItemDefinition, ItemTerms } from "../../../market/definition.ts";
-import type { TermsChange } from "../../../market/item-terms.ts";
+import type { ItemDefinition } from "../../../market/definition.ts";
+import type { ItemTerms, TermsChange } from "../../../market/item-terms.ts";
 import { requestLimits } from "../../../market/request-limits.ts";
 import type { CommandOf } from "../../schema.ts";
+import { options, readLinks, readStocks, stocks, uses } from "./link-fields.ts";
 
 const { stockMax } = requestLimits;
+const stock = whole(0, stockMax);
 const removable = <T>(schema: Reader<T>) => optional(nullable(schema));
 
 /** `null` removes a term, and so does `retired: false`. */
-const termFields = {
+export const saleTermFields = {
   retired: removable(flag),
   maxPerOrder: removable(whole(1, stockMax)),
   maxPerCustomer: removable(whole(1, stockMax)),
   availableFrom: removable(time),
   availableUntil: removable(time),
-  unit: removable(newText),
 };
+const termFields = { ...saleTermFields, unit: removable(newText) };
 
 /** What is wrong with the two dates of one request or row, as a sentence without its full stop. */
 export function periodProblem({
@@ -43,7 +45,7 @@ export function periodProblem({
 }
 
 /** Separates the terms from the other fields. */
-function splitTerms<Body extends ValuesOf<typeof termFields>>(
+export function splitTerms<Body extends ValuesOf<typeof termFields>>(
   body: Body,
 ): { readonly terms: TermsChange; readonly others: Omit<Body, keyof typeof termFields> } | Invalid {
   const terms: Record<string, unknown> = {};
@@ -70,7 +72,14 @@ function newItem({ name, other }: TextSchemas): Reader<ItemDefinition & Noted> {
   const body = object("an item", {
     ...texts,
     priceMinor: price,
-    quantity: whole(0, stockMax),
+    quantity: optional(
+      describe("It may be absent with `uses`: then the item has no stock of its own.", stock),
+    ),
+    location: optional(describe("Where `quantity` is. By default at `default`.", text)),
+    locations: optional(stocks),
+    product: optional(newText),
+    options: optional(options),
+    uses: optional(uses),
     ...termFields,
     ...noteField,
   });
@@ -81,7 +90,27 @@ function newItem({ name, other }: TextSchemas): Reader<ItemDefinition & Noted> {
     const terms: ItemTerms = Object.fromEntries(
       Object.entries(split.terms).filter(([, term]) => term !== null),
     );
-    return isEmpty(terms) ? split.others : { ...split.others, terms };
+    const { name, title, topic, sku, priceMinor, note } = fields;
+    const texts = {
+      name,
+      priceMinor,
+      ...(title && { title }),
+      ...(topic && { topic }),
+      ...(sku && { sku }),
+      ...(note && { note }),
+    };
+    const links = readLinks(fields);
+    const units = readStocks(fields);
+    if (links instanceof Invalid) return links;
+    if (units instanceof Invalid) return units;
+    const { product, uses: used } = links;
+    return {
+      ...texts,
+      ...units,
+      ...(!isEmpty(terms) && { terms }),
+      ...(product && { product }),
+      ...(used && { uses: used }),
+    };
   });
 }
 
@@ -102,6 +131,10 @@ function itemChange({ other }: TextSchemas): Reader<ItemChange & Noted> {
     name: optional(newName),
     onHand: optional(describe("Of a stocktake: the units that were counted.", whole(0, stockMax))),
     expected: optional(describe("Of a stocktake: what the market had before it.", whole(0))),
+    location: optional(describe("Of `delta` or of a stocktake. By default `default`.", text)),
+    product: removable(newText),
+    options: optional(options),
+    uses: removable(uses),
     ...termFields,
   };
   const read = (body: ValuesOf<typeof fields>): ItemChange | Invalid => {
@@ -109,7 +142,22 @@ function itemChange({ other }: TextSchemas): Reader<ItemChange & Noted> {
       return invalid(`nothing is to change; give at least one of ${Object.keys(fields).join(", ")}`);
     const split = splitTerms(body);
     if (split instanceof Invalid) return split;
-    const { onHand, expected, priceMinor, delta, ...texts } = split.others;
+    const {
+      onHand,
+      expected,
+      priceMinor,
+      delta,
+      location,
+      product: _,
+      options: __,
+      uses: ___,
+      ...texts
+    } = split.others;
+    const links = readLinks(body);
+    if (links instanceof Invalid) return links;
+    if (location !== undefined && (delta ?? onHand ?? expected) === undefined)
+      return invalid("location says where the stock changes; add delta, or onHand and expected");
+    const later = { ...links, ...(location !== undefined && { location }) };
     const amounts = {
       ...(priceMinor !== undefined && { priceMinor }),
       ...(delta !== undefined && { delta }),
@@ -118,12 +166,15 @@ function itemChange({ other }: TextSchemas): Reader<ItemChange & Noted> {
     const edit = {
       kind: "edit-item",
       ...amounts,
+      ...later,
       ...(terms && { terms }),
       ...(!isEmpty(texts) && { texts }),
     } as const;
     if (onHand === undefined && expected === undefined)
       // Fields that every market knows are sent in a form that every market knows.
-      return (terms ?? texts.name) === undefined ? { kind: "change-item", ...amounts, ...texts } : edit;
+      return (terms ?? texts.name) === undefined && isEmpty(later)
+        ? { kind: "change-item", ...amounts, ...texts }
+        : edit;
     if (delta !== undefined)
       return invalid("a change has either delta or onHand, not both; leave one of them out");
     if (onHand === undefined) return missing("onHand", fields.onHand);
@@ -141,13 +192,20 @@ const cleaned: TextSchemas = { name: newName, other: newText };
 
 export const itemBody = annotate(newItem(cleaned), {
   title: "NewItem",
+  anyOf: [{ required: ["quantity"] }, { required: ["locations"] }, { required: ["uses"] }],
+  dependentRequired: { options: ["product"], location: ["quantity"] },
+  not: { required: ["quantity", "locations"] },
   examples: [{ name: "Something new", priceMinor: 100, quantity: 10 }],
 });
 
 export const changeBody = annotate(itemChange(cleaned), {
   title: "ItemChange",
   minProperties: 1,
-  dependentRequired: { onHand: ["expected"], expected: ["onHand"] },
+  dependentRequired: { onHand: ["expected"], expected: ["onHand"], options: ["product"] },
+  dependentSchemas: {
+    location: { anyOf: [{ required: ["delta"] }, { required: ["onHand"] }] },
+    options: { properties: { product: { type: "string" } } },
+  },
   not: { oneOf: [{ required: ["delta", "onHand"] }, { required: ["note"], maxProperties: 1 }] },
   examples: [{ delta: 1 }],
 });

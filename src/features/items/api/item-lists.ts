@@ -11,6 +11,7 @@ import type { Call } from "../../../frontend/routes/route.ts";
 import { anyText, sku, text, word } from "../../../frontend/schemas/fields.ts";
 import type { ValuesOf } from "../../../frontend/schemas/reader.ts";
 import { digits, limit, parameter } from "../../../frontend/schemas/url.ts";
+import { stockSince } from "../../../market/item-links.ts";
 import type { ItemOrder, ItemRank } from "../../../market/item-ranking.ts";
 import { rankOf } from "../../../market/item-ranking.ts";
 import { requestLimits } from "../../../market/request-limits.ts";
@@ -18,6 +19,7 @@ import type { ItemRow } from "../../../market/rows.ts";
 
 export const itemFilters = {
   topic: parameter("Only items of this topic.", text),
+  product: parameter("Only the variants of this product.", text),
   sku: parameter("The one item that has this sku, or none. Cannot be combined with other filters.", sku),
   q: parameter("Only items with this text in their name or title. Upper and lower case are the same.", text),
   sort: parameter(
@@ -61,24 +63,31 @@ function readList(filters: Filters, { replicas: { rules } }: Host): ItemsQuery |
     if (other !== undefined) return malformed(`sku names one item; leave ${other} out`);
     return unsupported(rules, 2, "skus") ?? { query: { kind: "sku", sku }, limit: 1, cacheable: undefined };
   }
+  const early = filters.product === undefined ? undefined : unsupported(rules, stockSince, "products");
+  if (early !== undefined) return early;
   if ((sort ?? maxQuantity ?? retired) === undefined) return listById(filters);
   return unsupported(rules, 4, "this filter") ?? rankedList(filters);
 }
 
-const textsOf = ({ topic, q }: Filters) => ({
+const textsOf = ({ topic, q, product }: Filters) => ({
+  ...(product !== undefined && { product }),
   ...(topic !== undefined && { topic }),
   ...(q !== undefined && { q }),
 });
 
 function listById(filters: Filters): ItemsQuery | Problem {
-  const { limit = requestLimits.pageDefault, after: cursor, topic, q } = filters;
+  const { limit = requestLimits.pageDefault, after: cursor, topic, q, product } = filters;
   const after = cursor === undefined ? 0 : readCursor(cursor);
   if (typeof after !== "number") return after;
-  const isCached = after === 0 && q === undefined && limit === requestLimits.pageDefault;
+  const isCached =
+    after === 0 &&
+    q === undefined &&
+    (topic === undefined || product === undefined) &&
+    limit === requestLimits.pageDefault;
   return {
     query: { kind: "items", ...textsOf(filters), after, limit: limit + 1 },
     limit,
-    cacheable: isCached ? { kind: "page", topic } : undefined,
+    cacheable: isCached ? { kind: "page", topic, product } : undefined,
   };
 }
 

@@ -1,5 +1,6 @@
 /** The messages of `out-of-range` refusals: each names the limit, and the way out. */
 
+import { requestLimits } from "../../../market/request-limits.ts";
 import type { Range } from "../../../market/stock-refusals.ts";
 import { customerRules } from "../../customers/purchases.ts";
 import { importRules } from "../../imports/rules.ts";
@@ -9,6 +10,7 @@ const latest = { rules: rulesOf(latestRules) };
 const { itemsMax, stockMax } = latest.rules;
 const { purchaseCountsMax } = customerRules.of(latest);
 const { importBytesMax, importRemovalsMax } = importRules.of(latest);
+const { locationsMax, variantsPerProduct, partsPerOrder, linesPerOrder } = requestLimits;
 const count = (limit: number): string => limit.toLocaleString("en-US");
 const exactMax = count(Number.MAX_SAFE_INTEGER);
 
@@ -18,6 +20,10 @@ const messages: Readonly<Record<Range, string>> = {
   supply: `The units that were ever supplied of the item would be more than ${exactMax}. Retire the item, and go on with a new one.`,
   quantity: `The item's stock would be more than the market allows: its maxQuantity, or else ${count(stockMax)} units. Give it fewer units.`,
   items: `A market has at most ${count(itemsMax)} items, retired ones included. Rename a retired item and use it again, or begin a new market.`,
+  locations: `A market has at most ${locationsMax} locations. Use one that exists.`,
+  variants: `A product has at most ${count(variantsPerProduct)} variants. Split it into several products.`,
+  parts: `An order or hold has at most ${count(partsPerOrder)} parts: one for each line, used item and location. Split it into smaller ones.`,
+  lines: `A hold has at most ${linesPerOrder} lines, and units at another price take a line of their own. Make a second hold.`,
   "the number of customers":
     `The market counts purchases for at most ${count(purchaseCountsMax)} pairs of a customer and an item with maxPerCustomer. ` +
     "Its operator can retire the items of past sales, or remove their maxPerCustomer; new customers can buy a second later.",

@@ -1,9 +1,10 @@
 /** What clients are told of the refusals that concern an item's name or stock. */
 
 import { itemNotFound } from "../../../frontend/common/problem.ts";
-import { optional } from "../../../frontend/schemas/reader.ts";
+import { describe, optional } from "../../../frontend/schemas/reader.ts";
 import { integer, string } from "../../../frontend/schemas/replies.ts";
 import type { Views } from "../../../frontend/writes/change-context.ts";
+import type { Refusal } from "../../schema.ts";
 import { rangeMessage } from "./range-refusals.ts";
 
 /** A change of an item has no `line`. */
@@ -11,6 +12,26 @@ export const ofItem = { name: string, line: optional(integer) };
 export const ofUnits = { requested: integer, available: integer };
 
 export const quote = (name: string): string => JSON.stringify(name);
+
+function shortageMessage(refusal: Extract<Refusal, { reason: "insufficient-stock" }>): string {
+  const { name, line, requested, available, held, usedBy, locations, isWhole } = refusal;
+  const where =
+    locations === undefined
+      ? ""
+      : ` at ${locations.slice(0, 5).map(quote).join(", ")}${locations.length > 5 ? ", …" : ""}`;
+  // Without a line, an operator is lowering the stock or has counted it.
+  if (line === undefined)
+    return `The stock of ${quote(name)}${where} cannot fall by ${requested}: only ${available} units are free. If the others are in holds, release these or let them expire first.`;
+  const item = usedBy === undefined ? quote(name) : `${quote(name)}, which ${quote(usedBy)} uses,`;
+  const holds =
+    held === undefined
+      ? ""
+      : ` ${held === 1 ? "1 unit is" : `${held} units are`} held for others, and may come back.`;
+  if (isWhole)
+    return `No single location${where && ` of those${where}`} has everything: of ${item} ${available} are there, not ${requested}. Ask for fewer, or allow a split.${holds}`;
+  if (available === 0) return `${item} is sold out${where}.${holds}`;
+  return `Only ${available} of ${item} are in stock${where}, not ${requested}. Ask for fewer, or wait for more.${holds}`;
+}
 
 export const itemRefusals: Views["refusals"] = {
   "item-not-found": {
@@ -20,14 +41,30 @@ export const itemRefusals: Views["refusals"] = {
   },
   "insufficient-stock": {
     status: 409,
-    facts: { ...ofItem, ...ofUnits },
-    message({ name, line, requested, available }) {
-      // Without a line, an operator is lowering the stock or has counted it.
-      if (line === undefined)
-        return `The stock of ${quote(name)} cannot fall by ${requested}: only ${available} units are free. If the others are in holds, release these or let them expire first.`;
-      if (available === 0) return `${quote(name)} is sold out.`;
-      return `Only ${available} of ${quote(name)} are in stock, not ${requested}. Ask for fewer, or wait for more.`;
+    facts: {
+      ...ofItem,
+      ...ofUnits,
+      held: optional(describe("Units that are held for others, and may come back.", integer)),
+      usedBy: optional(describe("The line's item, if `name` is one that it uses.", string)),
     },
+    message: shortageMessage,
+  },
+  "no-own-stock": {
+    status: 409,
+    facts: ofItem,
+    message: ({ name }) =>
+      `${quote(name)} has no stock of its own. Change the stock of the items that it uses, or remove its uses first.`,
+  },
+  "uses-nested": {
+    status: 409,
+    facts: { name: string },
+    message: ({ name }) =>
+      `${quote(name)} cannot both use other items and be used. Name the items that have the stock directly.`,
+  },
+  "uses-repeated": {
+    status: 422,
+    facts: { name: string },
+    message: ({ name }) => `uses has ${quote(name)} twice. Add its units up in one entry.`,
   },
   "max-quantity-exceeded": {
     status: 409,

@@ -47,6 +47,7 @@ export async function readBatchBody(
 class BatchBuilder implements Batch {
   readonly orders = new EncodedOrders();
   namesSku = false;
+  namesLocations = false;
   sells = false;
   readonly #turn = new EventLoopTurn();
   readonly #pause: Pause;
@@ -60,8 +61,9 @@ class BatchBuilder implements Batch {
     for (const member of members) {
       const order = readOrderInBatch(member, this.orders.count);
       if ("status" in order) return order;
-      const { namesSku, sells } = orderTraits(order);
+      const { namesSku, namesLocations, sells } = orderTraits(order);
       this.namesSku ||= namesSku;
+      this.namesLocations ||= namesLocations;
       this.sells ||= sells;
       if (this.#turn.shouldYieldAfter(this.orders.add(order))) await this.#pause();
     }

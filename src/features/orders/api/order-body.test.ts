@@ -4,7 +4,7 @@ import { Ajv2020 } from "ajv/dist/2020.js";
 import fc from "fast-check";
 import { jsonSchema } from "../../../frontend/docs/json-schema.ts";
 import { isTime, readerOf } from "../../../frontend/schemas/reader.test-support.ts";
-import { confirmation, extension, newHold } from "../../holds/api/schemas.ts";
+import { confirmation, holdChange, newHold } from "../../holds/api/schemas.ts";
 import { changeBody, itemBody } from "../../items/api/item-body.ts";
 import { batchBody, orderBody } from "./order-body.ts";
 import { readWholeBatch } from "./whole-batch.test-support.ts";
@@ -278,7 +278,7 @@ test("the published schemas accept exactly the bodies that are accepted", () => 
     [itemBody, itemBodies, readItemRequest],
     [changeBody, changeBodies, readItemChange],
     [newHold, holdBodies, readerOf(newHold)],
-    [extension, fc.record({ expiresIn: wholes, more: texts }, { requiredKeys: [] }), readerOf(extension)],
+    [holdChange, fc.record({ expiresIn: wholes, more: texts }, { requiredKeys: [] }), readerOf(holdChange)],
     [
       confirmation,
       fc.record({ reference: texts, more: texts }, { requiredKeys: [] }),

@@ -2,7 +2,7 @@
 
 import { itemId } from "../../../base/units.ts";
 import type { Problem } from "../../../frontend/common/problem.ts";
-import { price, quantity, sku, text, whole, word } from "../../../frontend/schemas/fields.ts";
+import { flag, price, quantity, sku, text, whole, word } from "../../../frontend/schemas/fields.ts";
 import type { Entries, Reader, ValuesOf } from "../../../frontend/schemas/reader.ts";
 import {
   convert,
@@ -22,7 +22,7 @@ import { requestLimits } from "../../../market/request-limits.ts";
 import type { Mutable } from "../../../market/rows.ts";
 import type { LineRequest, OrderRequest } from "../order-request.ts";
 
-const { linesPerOrder, ordersPerBatch, itemsMax } = requestLimits;
+const { linesPerOrder, ordersPerBatch, itemsMax, locationsMax } = requestLimits;
 
 const itemNames = { name: text, sku, id: whole(1, itemsMax) };
 const limitNames = { buy: "maxPriceMinor", sell: "minPriceMinor" } as const;
@@ -37,11 +37,24 @@ const itemFields = {
 const lineFields = { ...itemFields, id: optional(itemNames.id) };
 const orderTexts = { reference: optional(text), customer: optional(text) };
 
+const sourceFields = {
+  from: optional(
+    describe(
+      "The units come from the first of these locations that has everything, otherwise from one after another. By default all that sell.",
+      list("locations", text, locationsMax),
+    ),
+  ),
+  split: optional(describe("`false`: all units must come from one location.", flag)),
+};
+
+export const lineList = list("lines", object("a line", lineFields), linesPerOrder);
+
 export const orderFields = {
   ...itemFields,
   type: optional(word("buy", "sell")),
-  lines: optional(list("lines", object("a line", lineFields), linesPerOrder)),
+  lines: optional(lineList),
   ...orderTexts,
+  ...sourceFields,
 };
 
 type Line = ValuesOf<typeof lineFields>;
@@ -77,7 +90,7 @@ function readSingle(body: Line, side: Side): readonly LineRequest[] | Invalid {
   return line instanceof Invalid ? line : [line];
 }
 
-function readLines(body: Line, lines: readonly Line[], side: Side): readonly LineRequest[] | Invalid {
+export function readLines(body: Line, lines: readonly Line[], side: Side): readonly LineRequest[] | Invalid {
   if ((body.name ?? body.sku ?? body.quantity) !== undefined)
     return invalid("an order has either an item and its quantity or lines, not both; leave one of them out");
   const limit = Object.values(limitNames).find((name) => body[name] !== undefined);
@@ -107,23 +120,32 @@ export function readOrder(body: ValuesOf<typeof orderFields>): OrderRequest | In
   const order: Mutable<OrderRequest> = { side, shape: body.lines === undefined ? "single" : "lines", lines };
   if (body.reference !== undefined) order.reference = body.reference;
   if (body.customer !== undefined) order.customer = body.customer;
+  const { from, split } = body;
+  if (from === undefined && split === undefined) return order;
+  if (side === "sell") return invalid("from and split do not apply to orders of type sell; leave them out");
+  if (from !== undefined || !split) order.sourcing = { isWhole: split === false, ...(from && { from }) };
   return order;
+}
+
+function namedBy(side: Side, name: keyof typeof itemNames): Entries {
+  const limit = describe(`The ${side === "buy" ? "highest" : "lowest"} acceptable price per unit.`, price);
+  return { [name]: itemNames[name], quantity, [limitNames[side]]: optional(limit) };
+}
+
+/** What `readLines` accepts, as it is published. */
+export function lineForms(side: Side): Reader {
+  const line = described({
+    title: side === "buy" ? "LineToBuy" : "LineToSell",
+    oneOf: (["name", "id", "sku"] as const).map((name) => object("a line", namedBy(side, name))),
+  });
+  return list("lines", line, linesPerOrder);
 }
 
 /** The combinations of fields that an order of this side may have, each with the `more` fields. */
 export function orderForms(side: Side, more: Entries = {}): readonly Reader[] {
-  const common = { type: side === "buy" ? optional(word(side)) : word(side), ...orderTexts, ...more };
-  const limit = describe(`The ${side === "buy" ? "highest" : "lowest"} acceptable price per unit.`, price);
-  const namedBy = (name: keyof typeof itemNames) => ({
-    [name]: itemNames[name],
-    quantity,
-    [limitNames[side]]: optional(limit),
-  });
-  const line = described({
-    title: side === "buy" ? "LineToBuy" : "LineToSell",
-    oneOf: (["name", "id", "sku"] as const).map((name) => object("a line", namedBy(name))),
-  });
-  const forms = [namedBy("name"), namedBy("sku"), { lines: list("lines", line, linesPerOrder) }];
+  const ofSide = side === "buy" ? { type: optional(word(side)), ...sourceFields } : { type: word(side) };
+  const common = { ...ofSide, ...orderTexts, ...more };
+  const forms = [namedBy(side, "name"), namedBy(side, "sku"), { lines: lineForms(side) }];
   return forms.map((form) => object("an order", { ...form, ...common }));
 }
 

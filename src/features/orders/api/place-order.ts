@@ -4,6 +4,7 @@ import { type Problem, problem, unsupported } from "../../../frontend/common/pro
 import { operators } from "../../../frontend/http/caller.ts";
 import type { Exchange } from "../../../frontend/http/http-exchange.ts";
 import type { Host } from "../../../frontend/routes/host.ts";
+import { stockSince } from "../../../market/item-links.ts";
 import type { OrderRequest } from "../order-request.ts";
 
 const sellsGuarded = problem(
@@ -14,23 +15,30 @@ const sellsGuarded = problem(
 /** The properties of orders that decide whether they are accepted at present. */
 export interface OrderTraits {
   readonly namesSku: boolean;
+  readonly namesLocations: boolean;
   readonly sells: boolean;
 }
 
-export function orderTraits({ lines, side }: OrderRequest): OrderTraits {
-  return { namesSku: lines.some(({ item }) => item.kind === "sku"), sells: side === "sell" };
+export function orderTraits({ lines, side, sourcing }: OrderRequest): OrderTraits {
+  return {
+    namesSku: lines.some(({ item }) => item.kind === "sku"),
+    namesLocations: sourcing !== undefined,
+    sells: side === "sell",
+  };
 }
 
 /**
- * Why orders are not accepted at present, if so. The market may not support skus yet. It may also let only
+ * Why orders are not accepted at present, if so. The market may not support skus or locations yet. It may also let only
  * clients with its token or the scope `stock` sell, because selling raises a stock.
  */
 export function ordersProblem(
   host: Host,
   { caller }: Exchange,
-  { namesSku, sells }: OrderTraits,
+  { namesSku, namesLocations, sells }: OrderTraits,
 ): Problem | undefined {
-  const unknown = namesSku ? unsupported(host.replicas.rules, 2, "skus") : undefined;
+  const unknown =
+    (namesSku ? unsupported(host.replicas.rules, 2, "skus") : undefined) ??
+    (namesLocations ? unsupported(host.replicas.rules, stockSince, "locations") : undefined);
   if (unknown !== undefined) return unknown;
   if (host.config.guardsSells !== true || !sells) return undefined;
   // A market without a token may have been opened since its start.

@@ -34,9 +34,22 @@ export const orderInPath: PathParameter<OrderNumber> = {
 /** 128 bits that prove that the client may see something. */
 export const secret = annotate(anyText, { pattern: "^[0-9a-f]{32}$" });
 
+const from = describe(
+  "Where the units come from. Absent: from `default`. Empty: the item has no stock of its own.",
+  array(named("LineSource", reply({ location: string, quantity: integer }))),
+);
+
+const uses = describe(
+  "What each unit took of other items.",
+  array(reply({ id: integer, name: string, units: integer }, { from })),
+);
+
 const line = named(
   "OrderLine",
-  reply({ id: integer, name: string, quantity: integer, price: decimal, priceMinor: integer }),
+  reply(
+    { id: integer, name: string, quantity: integer, price: decimal, priceMinor: integer },
+    { from, uses },
+  ),
 );
 
 /** What `Renderer.purchase` writes: always, and where it applies. */
@@ -74,9 +87,16 @@ export const returnedUnits = {
   restocked: describe("Whether the units returned to the stock. Otherwise they were written off.", boolean),
 };
 
-const orderReturn = named("OrderReturn", reply({ at: timestamp, ...returnedUnits }));
+export const returnedTo = { location: describe("Absent: the units went to where they came from.", string) };
+
+const orderReturn = named("OrderReturn", reply({ at: timestamp, ...returnedUnits }, returnedTo));
 
 export const orderReply = named(
   "Order",
-  reply(orderFacts, { ...purchaseDetails, cancelledAt: timestamp, returns: array(orderReturn) }),
+  reply(orderFacts, {
+    ...purchaseDetails,
+    cancelledAt: timestamp,
+    returns: array(orderReturn),
+    hold: describe("In the feed's `order-placed`: the hold that became this order.", secret),
+  }),
 );

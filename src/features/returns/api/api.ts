@@ -3,7 +3,7 @@
 import { operators } from "../../../frontend/http/caller.ts";
 import { featureApi } from "../../../frontend/routes/feature-api.ts";
 import { noteField, route, submit } from "../../../frontend/routes/route.ts";
-import { flag, quantity, whole } from "../../../frontend/schemas/fields.ts";
+import { flag, quantity, text, whole } from "../../../frontend/schemas/fields.ts";
 import {
   annotate,
   convert,
@@ -16,7 +16,7 @@ import {
 import { data, integer, reply } from "../../../frontend/schemas/replies.ts";
 import { requestLimits } from "../../../market/request-limits.ts";
 import { ofUnits } from "../../items/api/refusals.ts";
-import { orderInPath, orderReply, returnedUnits } from "../../orders/api/schemas.ts";
+import { orderInPath, orderReply, returnedTo, returnedUnits } from "../../orders/api/schemas.ts";
 
 const { linesPerOrder } = requestLimits;
 
@@ -34,6 +34,14 @@ const lines = convert(list("lines", line, linesPerOrder), (all) => {
 
 const restock = optional(describe("`false`: the units are written off, instead of being sold again.", flag));
 
+const location = optional(describe("Where the units go. By default to where they came from.", text));
+
+const returnBody = convert(object("a return", { lines, restock, location, ...noteField }), (body) =>
+  body.restock === false && body.location !== undefined
+    ? invalid("units that are written off go to no location; leave out restock or location")
+    : body,
+);
+
 export const api = featureApi({
   routes: [
     route("POST /orders/:number/return", {
@@ -41,8 +49,9 @@ export const api = featureApi({
         "Take back some units of an order that bought them. They return to the stock, unless `restock` is false.",
       allow: operators("checkout"),
       parameter: orderInPath,
-      body: annotate(object("a return", { lines, restock, ...noteField }), {
+      body: annotate(returnBody, {
         title: "NewReturn",
+        not: { required: ["restock", "location"], properties: { restock: { const: false } } },
         examples: [{ lines: [{ line: 0, quantity: 1 }] }],
       }),
       reply: data(orderReply),
@@ -64,5 +73,5 @@ export const api = featureApi({
         `Only ${available} units of line ${line} can still be returned, not ${requested}.`,
     },
   },
-  changes: { "units-returned": { returned: reply({ number: integer, ...returnedUnits }) } },
+  changes: { "units-returned": { returned: reply({ number: integer, ...returnedUnits }, returnedTo) } },
 });

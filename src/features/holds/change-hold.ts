@@ -1,0 +1,121 @@
+/**
+ * Replaces the lines of a hold in one step. Units that stay keep their price and their location. Only added units are
+ * checked, as if the dropped ones were free already. So a buyer can swap a size without racing others.
+ */
+import type { RecordOf, ValueOf } from "../../base/codec.ts";
+import { type Entry, putRow, recordChange } from "../../market/entry.ts";
+import { referenceText } from "../../market/item-reference.ts";
+import { defaultLocation } from "../../market/item-stock.ts";
+import { moveLine } from "../../market/ledger.ts";
+import { indexOf, type Market, resolveItem } from "../../market/market.ts";
+import { joinLines, type OrderLine, partsOf, sliceLine } from "../../market/order-line.ts";
+import type { OneOf } from "../../market/reply.ts";
+import { requestLimits } from "../../market/request-limits.ts";
+import { countLines } from "../customers/purchases.ts";
+import { type LineRequest, orderRules, type Sourcing } from "../orders/order-request.ts";
+import { selectLines, totalOf } from "../orders/place-order.ts";
+import type { lineRefusals } from "../orders/replies.ts";
+import { type holdChanged, holdRevised, type inactiveRefusals, type limitRefusals } from "./replies.ts";
+import { type changeBody, holdRules } from "./requests.ts";
+import { findActive, type Held, versionRefusal } from "./rules.ts";
+import { countedAt, type HoldRow, holdsTable, versionOf } from "./tables.ts";
+
+type Refusal =
+  | OneOf<typeof lineRefusals | typeof inactiveRefusals | typeof limitRefusals>
+  | ValueOf<typeof holdChanged>;
+
+/** A requested line: the units that the hold has for it, and how many it needs besides. */
+interface Match {
+  readonly kept: readonly OrderLine[];
+  readonly added: LineRequest | undefined;
+}
+
+export function changeHold(entry: Entry, request: RecordOf<typeof changeBody>): Held | Refusal {
+  const { market } = entry;
+  const hold = findActive(market, request.hold);
+  if ("reason" in hold) return hold;
+  const outdated = request.version === undefined ? undefined : versionRefusal(hold, request);
+  if (outdated !== undefined) return outdated;
+  const matched = matchLines(market, hold.lines, request.lines);
+  if ("reason" in matched) return matched;
+  const { matches, dropped } = matched;
+  const kept = matches.flatMap((match) => match.kept);
+  const wanted = matches.flatMap(({ added }) => added ?? []);
+  if (wanted.length + dropped.length === 0) return { kind: "hold", hold };
+  const requested = request.lines.reduce((sum, { quantity }) => sum + quantity, 0);
+  if (wanted.length > 0 && requested > request.unitsMax)
+    return { reason: "hold-too-large", requested, available: request.unitsMax };
+  const basket = { kept, dropped, since: countedAt(hold) };
+  const sourcing = sourcingOf(hold, kept);
+  const added = selectLines(market, "buy", { ...hold, lines: wanted, ...(sourcing && { sourcing }) }, basket);
+  if ("reason" in added) return atRequestedLine(added, matches);
+  const unplaced = [...added];
+  const lines = matches.flatMap((match) =>
+    joinLines([...match.kept, ...unplaced.splice(0, match.added ? 1 : 0)]),
+  );
+  const tooLarge = sizeRefusal(market, hold, lines);
+  if (tooLarge !== undefined) return tooLarge;
+  for (const line of dropped) moveLine(entry, line, "held", "free");
+  for (const line of added) moveLine(entry, line, "free", "held");
+  // Counted anew, because a limit may be newer than the hold.
+  countLines(entry, hold.lines, hold.customer, -1, basket.since);
+  countLines(entry, lines, hold.customer, 1, market.position);
+  const changed: HoldRow = {
+    ...hold,
+    shape: lines.length === 1 ? hold.shape : "lines",
+    lines,
+    totalMinor: totalOf(lines),
+    revision: { version: versionOf(hold) + 1, position: market.position },
+  };
+  putRow(entry, holdsTable, changed);
+  recordChange(entry, holdRevised, { hold: changed, before: hold.lines });
+  return { kind: "hold", hold: changed };
+}
+
+/** Each requested line takes the held units of its item, the first ones first. The units that none takes are dropped. */
+function matchLines(
+  market: Market,
+  held: readonly OrderLine[],
+  requests: readonly LineRequest[],
+): { readonly matches: readonly Match[]; readonly dropped: readonly OrderLine[] } | Refusal {
+  const rest = [...held];
+  const matches: Match[] = [];
+  for (const [line, request] of requests.entries()) {
+    const item = resolveItem(market, request.item);
+    if (item === undefined) return { reason: "item-not-found", line, item: referenceText(request.item) };
+    const kept: OrderLine[] = [];
+    let missing = request.quantity;
+    for (const [i, old] of rest.entries()) {
+      const units = old.id === item.id ? Math.min(missing, old.quantity) : 0;
+      if (units === 0) continue;
+      kept.push(sliceLine(old, 0, units));
+      rest[i] = sliceLine(old, units, old.quantity);
+      missing -= units;
+    }
+    matches.push({ kept, added: missing === 0 ? undefined : { ...request, quantity: missing } });
+  }
+  return { matches, dropped: rest.filter(({ quantity }) => quantity > 0) };
+}
+
+/** A hold that must not be split gets further units from where its others are. */
+function sourcingOf({ sourcing }: HoldRow, kept: readonly OrderLine[]): Sourcing | undefined {
+  const part = sourcing?.isWhole ? partsOf(kept).find(({ isUnstocked }) => !isUnstocked) : undefined;
+  return part === undefined ? sourcing : { isWhole: true, from: [part.location ?? defaultLocation] };
+}
+
+/** `line` has counted only the lines that add units. */
+function atRequestedLine(refusal: Refusal, matches: readonly Match[]): Refusal {
+  if (!("line" in refusal) || refusal.line === undefined) return refusal;
+  const adding = [...matches.keys()].filter((line) => matches[line]?.added !== undefined);
+  return { ...refusal, line: adding[refusal.line] ?? 0 };
+}
+
+function sizeRefusal(market: Market, hold: HoldRow, lines: readonly OrderLine[]): Refusal | undefined {
+  const parts = partsOf(lines).length;
+  if (lines.length > requestLimits.linesPerOrder) return { reason: "out-of-range", what: "lines" };
+  if (parts > requestLimits.partsPerOrder) return { reason: "out-of-range", what: "parts" };
+  if (totalOf(lines) > orderRules.of(market).totalMinorMax) return { reason: "out-of-range", what: "total" };
+  const growth = parts - partsOf(hold.lines).length;
+  const room = holdRules.of(market).activeHoldLinesMax - indexOf(market, holdsTable).active.lines;
+  return growth > Math.max(0, room) ? { reason: "too-many-holds" } : undefined;
+}

@@ -1,0 +1,50 @@
+/** What the staged rows of an import will take. It follows from the rows alone, so a restarted replica finds the same. */
+import type { ItemId } from "../../base/units.ts";
+import type { LocationDefinition } from "../../market/definition.ts";
+import { foldName } from "../../market/names.ts";
+import { type ImportRow, stocksOfRow, textsOf } from "./import-rows.ts";
+
+/** Names are folded, except in `usable`. */
+export class Reserved {
+  additions = 0;
+  readonly names = new Set<string>();
+  readonly skus = new Set<string>();
+  readonly locations = new Map<string, LocationDefinition>();
+  /** How many items are given each product. */
+  readonly joining = new Map<string, number>();
+  /** The names of the added items that use no others. */
+  readonly usable = new Set<string>();
+  /** The existing items that will use others, and those that will be used. */
+  readonly users = new Set<ItemId>();
+  readonly used = new Set<ItemId>();
+  /** The units to be removed from each item, by location. */
+  readonly removals = new Map<ItemId, Map<string, number>>();
+
+  /** The number of stocks that are lowered. */
+  get removalCount(): number {
+    return [...this.removals.values()].reduce((sum, { size }) => sum + size, 0);
+  }
+
+  add(row: ImportRow): void {
+    if (row.kind === "add-location") return void this.locations.set(foldName(row.name), row);
+    const { name, sku } = textsOf(row);
+    if (name !== undefined) this.names.add(foldName(name));
+    if (sku !== undefined) this.skus.add(sku);
+    const { product, uses = [] } = row.kind === "add-item" ? row.item : row;
+    if (product)
+      this.joining.set(foldName(product.name), (this.joining.get(foldName(product.name)) ?? 0) + 1);
+    for (const { item } of uses) if (item.kind === "id") this.used.add(item.id);
+    if (row.kind === "add-item") {
+      this.additions++;
+      if (uses.length === 0) this.usable.add(row.item.name);
+      return undefined;
+    }
+    const { id } = row.item;
+    if (uses.length > 0) this.users.add(id);
+    for (const { location, delta } of stocksOfRow(row).filter((stock) => stock.delta < 0)) {
+      const units = this.removals.get(id) ?? new Map<string, number>();
+      this.removals.set(id, units.set(foldName(location), (units.get(foldName(location)) ?? 0) - delta));
+    }
+    return undefined;
+  }
+}

@@ -1,0 +1,76 @@
+/**
+ * Checks a row of an import against the market and the rows before it, so that carrying it out cannot fail. Where an
+ * earlier row would make room, as by leaving a product, the check does not count on that.
+ */
+import type { ProductRequest, UsesRequest } from "../../market/item-links.ts";
+import { referenceText } from "../../market/item-reference.ts";
+import { stockAt } from "../../market/item-stock.ts";
+import { findLocation } from "../../market/locations.ts";
+import { type Item, indexOf, type Market } from "../../market/market.ts";
+import { foldName } from "../../market/names.ts";
+import type { OneOf } from "../../market/reply.ts";
+import { editRefusals, stockChanged } from "../items/changes.ts";
+import { productRefusal, usesRefusal } from "../items/link-refusals.ts";
+import { additionRefusal, editRefusal } from "../items/rules.ts";
+import type { FindLocation } from "../items/stock-changes.ts";
+import { locationRefusal, locationRefusals } from "../locations/add-location.ts";
+import { additionsOf, type ImportRow, stocksOfRow, textsOf } from "./import-rows.ts";
+import { partsTable } from "./tables.ts";
+
+export const rowRefusals = [...editRefusals, ...locationRefusals, stockChanged] as const;
+type Refusal = OneOf<typeof rowRefusals>;
+
+export function rowRefusal(market: Market, row: ImportRow): Refusal | undefined {
+  const { names, skus, additions, locations } = indexOf(market, partsTable).reserved;
+  if (row.kind === "add-location")
+    return locations.has(foldName(row.name))
+      ? { reason: "location-taken", location: row.name }
+      : locationRefusal(market, row.name, locations.size);
+  const { name, sku } = textsOf(row);
+  if (sku !== undefined && skus.has(sku)) return { reason: "sku-taken", sku };
+  if (name !== undefined && names.has(foldName(name))) return { reason: "name-taken", name };
+  const find: FindLocation = (given) => findLocation(market, given) ?? locations.get(foldName(given));
+  if (row.kind === "add-item") {
+    const { product, uses, ...item } = row.item;
+    return additionRefusal(market, item, additions, find) ?? linksRefusal(market, undefined, product, uses);
+  }
+  const item = market.items[row.item.id - 1];
+  if (item === undefined) return { reason: "item-not-found", item: referenceText(row.item) };
+  // Trades and reservations leave the supply as it is.
+  for (const { location, supplied } of stocksOfRow(row)) {
+    const stock = stockAt(item, find(location)?.name ?? location);
+    if (supplied !== stock.supplied)
+      return { reason: "stock-changed", id: item.id, name: item.name, onHand: stock.quantity + stock.held };
+  }
+  const { product, uses, ...edit } = additionsOf(row);
+  return editRefusal(market, item, edit, find) ?? linksRefusal(market, item, product ?? undefined, uses);
+}
+
+/** Used items are named by their ids, or by their names if earlier rows add them. */
+function linksRefusal(
+  market: Market,
+  item: Item | undefined,
+  product?: ProductRequest,
+  uses: UsesRequest = [],
+): Refusal | undefined {
+  const { joining, usable, users, used } = indexOf(market, partsTable).reserved;
+  const full = product && productRefusal(market, item, product, joining.get(foldName(product.name)));
+  if (full !== undefined) return full;
+  if (item !== undefined && uses.length > 0 && used.has(item.id))
+    return { reason: "uses-nested", name: item.name };
+  const added = new Set<string>();
+  for (const { item: reference } of uses) {
+    const name =
+      reference.kind === "id" ? (market.items[reference.id - 1]?.name ?? "") : referenceText(reference);
+    if (reference.kind === "id") {
+      if (users.has(reference.id)) return { reason: "uses-nested", name };
+    } else if (reference.kind === "sku" || !usable.has(name)) return { reason: "item-not-found", item: name };
+    else if (added.has(name)) return { reason: "uses-repeated", name };
+    else added.add(name);
+  }
+  return usesRefusal(
+    market,
+    item,
+    uses.filter((use) => use.item.kind === "id"),
+  );
+}

@@ -1,0 +1,50 @@
+/** Why an item cannot join a product, or use other items. */
+import { itemName } from "../../market/field-codecs.ts";
+import type { ProductRequest, UsesRequest } from "../../market/item-links.ts";
+import { referenceText } from "../../market/item-reference.ts";
+import { variantsOf } from "../../market/item-table.ts";
+import { type Item, type Market, resolveItem } from "../../market/market.ts";
+import { type OneOf, refusal } from "../../market/reply.ts";
+import { requestLimits } from "../../market/request-limits.ts";
+import { outOfRange, unknownItem } from "../../market/stock-refusals.ts";
+
+const nameOf = ({ name }: { readonly name: string }): string => name;
+
+export const linkRefusals = [
+  /** The item `name` would both use items and be used. */
+  refusal("uses-nested", 54, { name: itemName }, nameOf),
+  refusal("uses-repeated", 55, { name: itemName }, nameOf),
+  unknownItem,
+  outOfRange,
+] as const;
+
+type Refusal = OneOf<typeof linkRefusals>;
+
+/** `item`: undefined if it is being added. `others`: how many other items will join the product before it. */
+export function productRefusal(
+  market: Market,
+  item: Item | undefined,
+  { name }: ProductRequest,
+  others = 0,
+): Refusal | undefined {
+  const variants = variantsOf(market, name);
+  const hasRoom = variants.length + others < requestLimits.variantsPerProduct;
+  return hasRoom || (item !== undefined && variants.includes(item))
+    ? undefined
+    : { reason: "out-of-range", what: "variants" };
+}
+
+/** `item`: undefined if it is being added. */
+export function usesRefusal(market: Market, item: Item | undefined, uses: UsesRequest): Refusal | undefined {
+  if (item !== undefined && uses.length > 0 && market.users.has(item.id))
+    return { reason: "uses-nested", name: item.name };
+  const used = new Set<Item>();
+  for (const { item: reference } of uses) {
+    const pool = resolveItem(market, reference);
+    if (pool === undefined) return { reason: "item-not-found", item: referenceText(reference) };
+    if (pool === item || pool.links?.uses !== undefined) return { reason: "uses-nested", name: pool.name };
+    if (used.has(pool)) return { reason: "uses-repeated", name: pool.name };
+    used.add(pool);
+  }
+  return undefined;
+}

@@ -1,0 +1,95 @@
+/** Changes of an item's units at its locations, other than by trades. */
+import { type Described, record, signed } from "../../base/codec.ts";
+import type { ItemId } from "../../base/units.ts";
+import type { Entry } from "../../market/entry.ts";
+import {
+  defaultLocation,
+  locationName,
+  perLocation,
+  type StockMovement,
+  stockAt,
+} from "../../market/item-stock.ts";
+import { maxStock, moveUnits, stockRefusal } from "../../market/ledger.ts";
+import { findLocation, type Location } from "../../market/locations.ts";
+import type { Item, Market } from "../../market/market.ts";
+import type { OneOf } from "../../market/reply.ts";
+import type { ItemRow } from "../../market/rows.ts";
+import { noOwnStock, outOfRange, stockRefusals, unknownLocation } from "../../market/stock-refusals.ts";
+
+export const stockChangeFields = {
+  location: locationName,
+  /** Units added, or removed if negative. */
+  delta: signed(1),
+};
+export const stockChanges = perLocation(record("a change of stock", stockChangeFields));
+export type StockChanges = Described<typeof stockChanges>;
+
+export const stockChangeRefusals = [...stockRefusals, outOfRange, unknownLocation, noOwnStock] as const;
+
+/** Finds a location by any spelling of its name. */
+export type FindLocation = (name: string) => Omit<Location, "id"> | undefined;
+
+/** Why the changes cannot all be made, if so. Each location may occur once. */
+export function stockChangeRefusal(
+  market: Market,
+  item: Item,
+  changes: StockChanges,
+  find: FindLocation = (name) => findLocation(market, name),
+): OneOf<typeof stockChangeRefusals> | undefined {
+  const { id, name } = item;
+  let selling = 0;
+  for (const { location: given, delta } of changes) {
+    const location = find(given);
+    if (location === undefined) return { reason: "location-not-found", location: given };
+    if (delta === 0) continue;
+    if (item.links?.hasNoStock) return { reason: "no-own-stock", id, name };
+    const { quantity: available, supplied } = stockAt(item, location.name);
+    const isNamed = item.places !== undefined || location.name !== defaultLocation;
+    if (available + delta < 0)
+      return {
+        reason: "insufficient-stock",
+        id,
+        name,
+        requested: -delta,
+        available,
+        ...(isNamed && { locations: [location.name] }),
+      };
+    if (!Number.isSafeInteger(supplied + delta) && isNamed) return { reason: "out-of-range", what: "supply" };
+    if (location.sells) selling += delta;
+    else if (delta > 0 && available + delta > maxStock(market))
+      return { reason: "out-of-range", what: "quantity" };
+  }
+  const tooMany = selling > 0 ? stockRefusal(market, item, selling) : undefined;
+  return (
+    tooMany ??
+    (Number.isSafeInteger(item.supplied + selling) ? undefined : { reason: "out-of-range", what: "supply" })
+  );
+}
+
+/** Makes changes for which there is no refusal. Returns them with the canonical names of their locations. */
+export function changeStocks(entry: Entry, item: Item, changes: StockChanges): StockChanges {
+  return changes.map(({ location: given, delta }) => {
+    const { name: location } = findLocation(entry.market, given) as Location;
+    moveUnits(entry, item, "supply", "free", delta, location);
+    return { location, delta };
+  });
+}
+
+export function movementAt(
+  id: ItemId,
+  { name: location, sells }: Omit<Location, "id">,
+  units: number,
+): StockMovement {
+  if (location === defaultLocation) return { id, quantity: units, held: 0 };
+  return sells
+    ? { id, quantity: units, held: 0, location }
+    : { id, quantity: 0, held: 0, location, aside: units };
+}
+
+/** `item`: after the changes. */
+export const stockMovements = (item: ItemRow, changes: StockChanges): readonly StockMovement[] =>
+  changes
+    .filter(({ delta }) => delta !== 0)
+    .map(({ location: name, delta }) =>
+      movementAt(item.id, { name, sells: !stockAt(item, name).isAside }, delta),
+    );

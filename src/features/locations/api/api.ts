@@ -1,0 +1,132 @@
+/** Locations and transfers over HTTP. */
+import { operators, visitors } from "../../../frontend/http/caller.ts";
+import { readCurrent } from "../../../frontend/reads/read-services.ts";
+import { featureApi } from "../../../frontend/routes/feature-api.ts";
+import { noteField, route, submit } from "../../../frontend/routes/route.ts";
+import { flag, newText, text, whole } from "../../../frontend/schemas/fields.ts";
+import {
+  annotate,
+  convert,
+  describe,
+  invalid,
+  list,
+  object,
+  optional,
+} from "../../../frontend/schemas/reader.ts";
+import { array, boolean, data, integer, named, reply, string } from "../../../frontend/schemas/replies.ts";
+import { hasRepeatedName, stockSince } from "../../../market/item-links.ts";
+import { locationRow } from "../../../market/locations.ts";
+import { requestLimits } from "../../../market/request-limits.ts";
+import { namingItem } from "../../items/api/link-fields.ts";
+import { quote } from "../../items/api/refusals.ts";
+import { renderLocation } from "../add-location.ts";
+import { renderTransfer } from "../feature.ts";
+
+const shownLocation = named("Location", reply({ name: string, sells: boolean }));
+
+const shownTransfer = named(
+  "Transfer",
+  reply({ from: string, to: string, lines: array(reply({ id: integer, name: string, quantity: integer })) }),
+);
+
+const sells = optional(
+  describe("`false`: its units cannot be bought, as for damaged or incoming goods.", flag),
+);
+
+const line = namingItem("a line", { quantity: whole(1, requestLimits.stockMax) });
+
+const transferBody = annotate(
+  convert(
+    object("a transfer", {
+      from: text,
+      to: text,
+      lines: list("lines", line, requestLimits.linesPerOrder),
+      ...noteField,
+    }),
+    (body) =>
+      hasRepeatedName([body.from, body.to]) ? invalid("from and to are the same location; name two") : body,
+  ),
+  { title: "NewTransfer", examples: [{ from: "default", to: "north", lines: [{ id: 1, quantity: 1 }] }] },
+);
+
+const counter = {
+  name: "bazaar_location_changes_total",
+  help: "Answered additions of locations and transfers by outcome.",
+} as const;
+
+const ofLocation = { facts: { location: string } } as const;
+
+export const api = featureApi({
+  routes: [
+    route("GET /locations", {
+      summary:
+        "All locations, in the order of their creation. Orders without `from` take units in this order.",
+      allow: visitors,
+      since: stockSince,
+      query: {},
+      reply: data(array(shownLocation)),
+      handle: ({ host, exchange }) =>
+        readCurrent(
+          host,
+          exchange,
+          { kind: "locations" },
+          locationRow,
+          (rows) => `[${rows.map(renderLocation).join()}]`,
+        ),
+    }),
+    route("POST /locations", {
+      summary: "Add a location. It cannot be changed or removed later.",
+      allow: operators("stock"),
+      since: stockSince,
+      body: annotate(object("a location", { name: newText, sells }), {
+        title: "NewLocation",
+        examples: [{ name: "north" }],
+      }),
+      reply: data(shownLocation),
+      changes: { commands: ["add-location"], counter },
+      handle: (call) => submit(call, { kind: "add-location", sells: true, ...call.body }),
+    }),
+    route("POST /transfers", {
+      summary: "Move free units from one location to another: those of all lines, or none.",
+      allow: operators("stock"),
+      since: stockSince,
+      body: transferBody,
+      reply: data(shownTransfer),
+      changes: { commands: ["transfer"], counter },
+      handle(call) {
+        const { note, ...transfer } = call.body;
+        submit(call, { kind: "transfer", ...transfer }, { note });
+      },
+    }),
+  ],
+  replies: {
+    location: { show: ({ location }) => renderLocation(location) },
+    transferred: { show: ({ transfer }) => renderTransfer(transfer) },
+  },
+  refusals: {
+    "location-not-found": {
+      ...ofLocation,
+      status: 404,
+      message: ({ location }) =>
+        `There is no location ${quote(location)}. Correct the name, or add it with POST /locations.`,
+    },
+    "location-not-selling": {
+      ...ofLocation,
+      status: 422,
+      isFinal: true,
+      message: ({ location }) =>
+        `The location ${quote(location)} does not sell. Name another, or transfer its units to one that does.`,
+    },
+    "location-taken": {
+      ...ofLocation,
+      status: 409,
+      isFinal: true,
+      message: ({ location }) =>
+        `There is a location ${quote(location)} already. Use it, or choose another name.`,
+    },
+  },
+  changes: {
+    "location-added": { location: shownLocation },
+    "units-transferred": { transfer: shownTransfer },
+  },
+});

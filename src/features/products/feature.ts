@@ -1,0 +1,101 @@
+/**
+ * A product is the items that name it: its variants. Its terms hold for all of them together, besides their own. Items
+ * join and leave it by their own commands (market/link-items.ts).
+ */
+
+import type { Described } from "../../base/codec.ts";
+import { optional, record, varint } from "../../base/codec.ts";
+import { change } from "../../market/change.ts";
+import { allItemsAffected, command, nothing } from "../../market/command.ts";
+import { recordChange, recordItemChange } from "../../market/entry.ts";
+import type { Feature } from "../../market/feature.ts";
+import { productName, stockSince } from "../../market/item-links.ts";
+import { variantsOf } from "../../market/item-table.ts";
+import { changedTerms, storedTerms, termsChange } from "../../market/item-terms.ts";
+import { changeLinks } from "../../market/link-items.ts";
+import type { Market } from "../../market/market.ts";
+import { query } from "../../market/query.ts";
+import { shownTerms } from "../../market/renderer.ts";
+import { refusal, reply } from "../../market/reply.ts";
+import { workPerTurn } from "../../market/work.ts";
+import { importInProgress, isImporting } from "../imports/tables.ts";
+
+export const productRow = record("a product", {
+  name: productName,
+  variants: varint(),
+  terms: optional(1, storedTerms),
+});
+type ProductRow = Described<typeof productRow>;
+
+export const renderProduct = ({ name, variants, terms }: ProductRow): string =>
+  JSON.stringify({ name, variants, ...shownTerms(terms) });
+
+function findProduct(market: Market, given: string): ProductRow | undefined {
+  const variants = variantsOf(market, given);
+  const { name, terms } = variants[0]?.links?.product ?? {};
+  return name === undefined ? undefined : { name, variants: variants.length, ...(terms && { terms }) };
+}
+
+const productChanged = change({
+  kind: "product-changed",
+  code: 50,
+  fields: { product: productRow },
+  personal: undefined,
+  movements: () => [],
+  show: ({ product }) => ({ number: 0, details: `"product":${renderProduct(product)}` }),
+});
+
+const edit = command({
+  kind: "edit-product",
+  code: 50,
+  since: stockSince,
+  from: "client",
+  body: { product: productName, terms: termsChange },
+  loads: nothing,
+  affects: allItemsAffected,
+  work: workPerTurn,
+  replies: [
+    reply({
+      kind: "product",
+      code: 50,
+      fields: { product: productRow },
+      remembered: "reply",
+      describe: ({ product }) => `${product.variants} variants`,
+    }),
+  ],
+  refusals: [
+    refusal("product-not-found", 56, { product: productName }, ({ product }) => product),
+    importInProgress,
+  ],
+  changes: [productChanged],
+  decide(entry, { product: name, terms: changed }) {
+    const { market } = entry;
+    if (isImporting(market)) return { reason: "import-in-progress" } as const;
+    for (const variant of variantsOf(market, name)) {
+      const { terms: before, ...link } = variant.links?.product ?? { name, options: [] };
+      const terms = changedTerms(before, changed, market.position);
+      changeLinks(market, variant, { product: { ...link, ...(terms && { terms }) } });
+      recordItemChange(entry, variant);
+    }
+    const product = findProduct(market, name);
+    if (product === undefined) return { reason: "product-not-found", product: name } as const;
+    recordChange(entry, productChanged, { product });
+    return { kind: "product", product } as const;
+  },
+  describe: ({ product, terms }) => `change product ${product}: ${Object.keys(terms).join(", ")}`,
+});
+
+const productQuery = query({
+  kind: "product",
+  code: 52,
+  fields: { product: productName },
+  row: productRow,
+  run: (market, { product }) => [findProduct(market, product) ?? []].flat(),
+});
+
+export const products = {
+  name: "products",
+  tables: [],
+  commands: [edit],
+  queries: [productQuery],
+} as const satisfies Feature;

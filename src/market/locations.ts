@@ -1,0 +1,64 @@
+/** The market's locations. The kernel has their table, because the ledger moves units between them. */
+import { type Described, flag, record, whole } from "../base/codec.ts";
+import { type Entry, putRow } from "./entry.ts";
+import { stockSince } from "./item-links.ts";
+import { defaultLocation, locationName } from "./item-stock.ts";
+import { indexOf, type Market } from "./market.ts";
+import { foldName } from "./names.ts";
+import { requestLimits } from "./request-limits.ts";
+import { type TableIndex, table } from "./table.ts";
+
+export const locationRow = record("a location", {
+  /** They count the locations in the order of their creation. `default` has 0, and no row. */
+  id: whole(0, requestLimits.locationsMax - 1, "a location's id"),
+  name: locationName,
+  sells: flag(1),
+});
+export type Location = Described<typeof locationRow>;
+
+/** Locations are never changed or removed, because orders name them. */
+class LocationIndex implements TableIndex<Location> {
+  /** By their folded names, in the order of their ids. */
+  readonly byName = new Map<string, Location>();
+  readonly selling: string[] = [];
+
+  constructor(rows: readonly Location[]) {
+    for (const row of [{ id: 0, name: defaultLocation, sells: true }, ...rows]) this.replace(undefined, row);
+  }
+
+  replace(_: Location | undefined, added: Location | undefined): void {
+    if (added === undefined) return;
+    this.byName.set(foldName(added.name), added);
+    if (added.sells) this.selling.push(added.name);
+  }
+}
+
+export const locationsTable = table({
+  name: "locations",
+  since: stockSince,
+  code: 16,
+  row: locationRow,
+  key: ["id"],
+  index: (rows) => new LocationIndex(rows),
+  problem(rows) {
+    const isDense = rows.every(({ id }) => id >= 1 && id <= rows.length);
+    return isDense && new LocationIndex(rows).byName.size > rows.length
+      ? undefined
+      : "the ids of the locations have a gap, or two have the same name";
+  },
+});
+
+export const allLocations = (market: Market): readonly Location[] => [
+  ...indexOf(market, locationsTable).byName.values(),
+];
+
+/** In any spelling of its name. */
+export const findLocation = (market: Market, name: string): Location | undefined =>
+  indexOf(market, locationsTable).byName.get(foldName(name));
+
+/** The caller must ensure that the name is free, and that the market has room. */
+export function createLocation(entry: Entry, { name, sells }: Omit<Location, "id">): Location {
+  const row = { id: indexOf(entry.market, locationsTable).byName.size, name, sells };
+  putRow(entry, locationsTable, row);
+  return row;
+}
