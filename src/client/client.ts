@@ -66,6 +66,7 @@ import type {
   NewApiKey,
   NewApiKeyResult,
   NewItem,
+  NewItemWithoutQuantity,
   Order,
   OrderFilter,
   OrderQueryResult,
@@ -207,7 +208,7 @@ export class BazaarClient {
   }
 
   /** Add an item. Requires the scope `stock`. */
-  async addItem(item: NewItem, key = this.#newKey()): Promise<ItemChangeResult> {
+  async addItem(item: NewItem | NewItemWithoutQuantity, key = this.#newKey()): Promise<ItemChangeResult> {
     return await this.#change("POST", `/${await this.resource()}`, item, key, changedItem);
   }
 

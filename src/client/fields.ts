@@ -37,6 +37,22 @@ export function optionalInteger(from: Fields, name: string): number | undefined 
   return Number.isSafeInteger(value) ? (value as number) : undefined;
 }
 
+/** The fields of `from` that have a parser. Those that it lacks stay absent. */
+export function optionalFields<Parsers extends Record<string, (from: Fields, name: string) => unknown>>(
+  from: Fields,
+  parsers: Parsers,
+): { readonly [Name in keyof Parsers]?: ReturnType<Parsers[Name]> } {
+  const found: Record<string, unknown> = {};
+  for (const name in parsers) if (from[name] !== undefined) found[name] = parsers[name]?.(from, name);
+  return found as { [Name in keyof Parsers]?: ReturnType<Parsers[Name]> };
+}
+
+/** The parser of a field that is a list of objects. */
+export function listOf<T>(parse: (member: Fields) => T): (from: Fields, name: string) => T[] {
+  return (from, name) =>
+    list(from[name], `"${name}"`).map((member) => parse(fields(member, `a member of "${name}"`)));
+}
+
 export function list(value: unknown, what: string): readonly unknown[] {
   if (!Array.isArray(value)) throw new MalformedReply(`${what} is not a list`);
   return value;

@@ -1,5 +1,5 @@
 /** Parses the feed of changes, as parse.ts does other replies. */
-import { fields, integer, list, optionalInteger, text } from "./fields.ts";
+import { fields, integer, list, optionalFields, optionalInteger, text } from "./fields.ts";
 import { parseHold, parseItem, parseOrder, parseReturned } from "./parse.ts";
 import { parseAccess, parseActor, parseKey } from "./parse-access.ts";
 import type { Change, StockMovement } from "./types.ts";
@@ -10,6 +10,7 @@ function parseMovement(value: unknown): StockMovement {
     id: integer(movement, "id"),
     quantity: integer(movement, "quantity"),
     held: optionalInteger(movement, "held") ?? 0,
+    ...optionalFields(movement, { location: text, aside: integer }),
   };
 }
 

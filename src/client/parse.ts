@@ -8,10 +8,12 @@ import {
   integer,
   list,
   MalformedReply,
+  optionalFields,
   optionalInteger,
   optionalText,
   text,
 } from "./fields.ts";
+import { itemStockFields, lineStockFields } from "./parse-stock.ts";
 import type {
   Cluster,
   ClusterProcess,
@@ -68,6 +70,7 @@ export function parseItem(value: unknown): Item {
     availableFrom: optionalText(item, "availableFrom"),
     availableUntil: optionalText(item, "availableUntil"),
     unit: optionalText(item, "unit"),
+    ...optionalFields(item, itemStockFields),
   };
 }
 
@@ -82,6 +85,7 @@ function parseLine(value: unknown): OrderLine {
     name: text(line, "name"),
     quantity: integer(line, "quantity"),
     priceMinor: integer(line, "priceMinor"),
+    ...optionalFields(line, lineStockFields),
   };
 }
 
@@ -103,6 +107,7 @@ export function parseOrder(value: unknown): Order {
     cancelledAt: optionalText(order, "cancelledAt"),
     returns: order.returns === undefined ? [] : list(order.returns, `"returns"`).map(parseReturn),
     secret: optionalText(order, "secret"),
+    ...optionalFields(order, { hold: text }),
   };
 }
 
@@ -111,13 +116,14 @@ function parseReturn(value: unknown): OrderReturn {
   return { at: text(row, "at"), ...parseReturned(row) };
 }
 
-export function parseReturned({ lines, restocked }: Fields): Omit<OrderReturn, "at"> {
+export function parseReturned(returned: Fields): Omit<OrderReturn, "at"> {
   return {
-    lines: list(lines, "the lines of a return").map((line) => {
+    lines: list(returned.lines, "the lines of a return").map((line) => {
       const of = fields(line, "a returned line");
       return { line: integer(of, "line"), quantity: integer(of, "quantity") };
     }),
-    restocked: restocked === true,
+    restocked: returned.restocked === true,
+    ...optionalFields(returned, { location: text }),
   };
 }
 
@@ -184,6 +190,7 @@ export function parseHold(value: unknown): Hold {
     expiresAt: text(hold, "expiresAt"),
     endedAt: optionalText(hold, "endedAt"),
     order: optionalInteger(hold, "order"),
+    ...optionalFields(hold, { version: integer }),
   };
 }
 

@@ -7,8 +7,10 @@ import type { components } from "./api.generated.ts";
 
 type Api = components["schemas"];
 
-/** The fields of a reply's schema, each present. */
-type Read<Reply> = { readonly [Name in keyof Required<Reply>]: Reply[Name] };
+/** The fields of a reply's schema, each present, except the `Optional` ones. */
+type Read<Reply, Optional extends keyof Reply = never> = {
+  readonly [Name in keyof Required<Reply> as Exclude<Name, Optional>]: Reply[Name];
+} & Partial<Pick<Reply, Optional>>;
 
 /** Decimals are left out, because they are not exact, and so is what repeats an order's only line. */
 type Repeated = "price" | "total" | "name" | "quantity";
@@ -33,17 +35,30 @@ export interface ReplyFacts {
   readonly attempts: number;
 }
 
-export interface Item extends Omit<Read<Api["Item"]>, "price" | "retired"> {
+/** Of these, a service that knows locations always sends `unitsSold`. */
+type StockFields =
+  | "unitsSold"
+  | "product"
+  | "options"
+  | "productTerms"
+  | "uses"
+  | "ownQuantity"
+  | "locations";
+
+export interface Item extends Omit<Read<Api["Item"], StockFields>, "price" | "retired"> {
   /** A retired item cannot be ordered, and is missing from lists. */
   readonly retired: boolean;
 }
 
 export interface OrderLine extends Omit<Api["OrderLine"], "price"> {}
 
-export interface OrderReturn extends Read<Api["OrderReturn"]> {}
+export interface OrderReturn extends Read<Api["OrderReturn"], "location"> {}
 
 export interface Order
-  extends Omit<Read<Api["Order"]>, Repeated | "order_number" | "type" | "status" | "lines" | "returns"> {
+  extends Omit<
+    Read<Api["Order"], "hold">,
+    Repeated | "order_number" | "type" | "status" | "lines" | "returns"
+  > {
   readonly side: Side;
   readonly status: string;
   readonly lines: readonly OrderLine[];
@@ -56,8 +71,8 @@ export interface Order
   readonly secret: string | undefined;
 }
 
-/** Units that are reserved for a buyer. */
-export interface Hold extends Omit<Read<Api["Hold"]>, Repeated | "status" | "lines"> {
+/** Units that are reserved for a buyer. `version` is absent if the service cannot change the lines of a hold. */
+export interface Hold extends Omit<Read<Api["Hold"], "version">, Repeated | "status" | "lines"> {
   /** `active`, `confirmed`, `released` or `expired`. */
   readonly status: string;
   readonly lines: readonly OrderLine[];
@@ -92,8 +107,15 @@ type Wish<Forms, Line> = Omit<AnyOf<Forms>, "lines"> &
 /** What a confirmed hold's order has instead of what the hold had. */
 export type Confirmation = Api["Confirmation"];
 
-/** An item to be added. */
-export type NewItem = { readonly [Name in keyof Api["NewItem"]]: NonNullable<Api["NewItem"][Name]> };
+/** An item to be added. It needs `quantity`, `locations` or `uses`. */
+type ItemToAdd = { readonly [Name in keyof Api["NewItem"]]: NonNullable<Api["NewItem"][Name]> };
+
+/** An item to be added with a `quantity`. */
+export type NewItem = ItemToAdd & { readonly quantity: number };
+
+/** An item to be added with units at several `locations`, or with only those of the items that it `uses`. */
+export type NewItemWithoutQuantity = Omit<ItemToAdd, "quantity" | "location"> &
+  (Required<Pick<ItemToAdd, "locations">> | Required<Pick<ItemToAdd, "uses">>);
 
 /** Changes to an item. Fields that are left out stay unchanged, and `null` removes a term. */
 export type ItemChange = Api["ItemChange"];
@@ -297,7 +319,9 @@ export interface OrdersPage extends Page {
 }
 
 /** How a change moved the stock of one item. Units are added, or removed if negative. */
-export interface StockMovement extends Required<Api["StockMovement"]> {}
+export interface StockMovement extends Omit<Api["StockMovement"], "held"> {
+  readonly held: number;
+}
 
 /** A change of the market. */
 export type Change = {

@@ -1,0 +1,46 @@
+/** Parses products, uses and locations, as parse.ts does other replies. */
+import { type Fields, fields, integer, listOf, optionalFields, text } from "./fields.ts";
+
+const flag = (from: Fields, name: string): boolean => from[name] === true;
+
+const saleTerms = {
+  retired: flag,
+  maxPerOrder: integer,
+  maxPerCustomer: integer,
+  availableFrom: text,
+  availableUntil: text,
+};
+
+function options(item: Fields, name: string): Record<string, string> {
+  const all = fields(item[name], `"${name}"`);
+  return Object.fromEntries(Object.keys(all).map((option) => [option, text(all, option)]));
+}
+
+const from = listOf((source) => ({
+  location: text(source, "location"),
+  quantity: integer(source, "quantity"),
+}));
+
+const uses = listOf((use) => ({
+  id: integer(use, "id"),
+  name: text(use, "name"),
+  units: integer(use, "units"),
+  ...optionalFields(use, { from }),
+}));
+
+export const lineStockFields = { from, uses };
+
+export const itemStockFields = {
+  unitsSold: integer,
+  product: text,
+  options,
+  productTerms: (item: Fields, name: string) => optionalFields(fields(item[name], `"${name}"`), saleTerms),
+  uses,
+  ownQuantity: integer,
+  locations: listOf((stock) => ({
+    name: text(stock, "name"),
+    quantity: integer(stock, "quantity"),
+    held: integer(stock, "held"),
+    ...optionalFields(stock, { sells: flag }),
+  })),
+};
