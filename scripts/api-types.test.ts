@@ -39,11 +39,28 @@ export async function others(): Promise<unknown[]> {
   ];
 }
 
+export async function stock(): Promise<unknown[]> {
+  const added = await client.POST("/stocks", { body: { name: "Box", priceMinor: 1, uses: [{ name: "Tea", units: 2 }] } });
+  const made = await client.POST("/holds", { body: { name: "Box", quantity: 1, from: ["north"], split: false } });
+  const params = { path: { id: made.data?.data.id ?? "" } };
+  const changed = await client.PATCH("/holds/{id}", { params, body: { lines: [{ id: 1, quantity: 2 }], version: 1 } });
+  const { error } = await client.POST("/holds/{id}/confirm", { params, body: { version: changed.data?.data.version } });
+  return [
+    added.data?.data.locations?.[0]?.held,
+    error?.error.reason === "hold-changed" && error.error.totalMinor,
+    await client.PATCH("/holds/{id}", { params, body: { expiresIn: 60 } }),
+    await client.POST("/holds/release", { body: { name: "Box" } }),
+    await client.POST("/transfers", { body: { from: "default", to: "north", lines: [{ sku: "7", quantity: 1 }] } }),
+    await client.PATCH("/product-groups/{name}", { params: { path: { name: "Air" } }, body: { maxPerCustomer: null } }),
+  ];
+}
+
 type Delivery = webhooks["change"]["post"]["requestBody"]["content"]["application/json"];
 
 export function receive({ data: change }: Delivery): number | string {
   if (change.kind === "order-placed") return change.order.totalMinor;
   if (change.kind === "hold-ended") return change.hold.status;
+  if (change.kind === "units-transferred") return change.transfer.to;
   // @ts-expect-error: not every change has it
   return change.order;
 }

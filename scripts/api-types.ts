@@ -31,6 +31,7 @@ export const clientTypesFile = new URL("../src/client/api.generated.ts", import.
 const used = [
   ...["Item", "NewItem", "ItemChange", "Order", "NewOrder", "NewReturn", "Hold", "NewHold", "Confirmation"],
   ...["Webhook", "Imported", "StockMovement", "Key", "NewKey", "Access", "AccessChange", "Actor"],
+  ...["Product", "ProductChange", "Location", "NewLocation", "Transfer", "NewTransfer", "HoldRelease"],
 ];
 
 export async function clientTypes(): Promise<string> {

@@ -441,6 +441,98 @@ export interface components {
             readonly keyId?: number;
             readonly buyer?: string;
         };
+        readonly Product: {
+            readonly name: string;
+            /** @description Their number. */
+            readonly variants: number;
+            /** @description A retired item cannot be ordered, and is missing from lists. */
+            readonly retired?: boolean;
+            readonly maxPerOrder?: number;
+            readonly maxPerCustomer?: number;
+            /** Format: date-time */
+            readonly availableFrom?: string;
+            /** Format: date-time */
+            readonly availableUntil?: string;
+        };
+        /**
+         * @example {
+         *       "maxPerOrder": 10
+         *     }
+         */
+        readonly ProductChange: {
+            readonly retired?: boolean | null;
+            readonly maxPerOrder?: number | null;
+            readonly maxPerCustomer?: number | null;
+            /** Format: date-time */
+            readonly availableFrom?: string | null;
+            /** Format: date-time */
+            readonly availableUntil?: string | null;
+        };
+        readonly Location: {
+            readonly name: string;
+            readonly sells: boolean;
+        };
+        /**
+         * @example {
+         *       "name": "north"
+         *     }
+         */
+        readonly NewLocation: {
+            readonly name: string;
+            /** @description `false`: its units cannot be bought, as for damaged or incoming goods. */
+            readonly sells?: boolean;
+        };
+        readonly Transfer: {
+            readonly from: string;
+            readonly to: string;
+            readonly lines: readonly {
+                readonly id: number;
+                readonly name: string;
+                readonly quantity: number;
+            }[];
+        };
+        /**
+         * @example {
+         *       "from": "default",
+         *       "to": "north",
+         *       "lines": [
+         *         {
+         *           "id": 1,
+         *           "quantity": 1
+         *         }
+         *       ]
+         *     }
+         */
+        readonly NewTransfer: {
+            readonly from: string;
+            readonly to: string;
+            readonly lines: readonly ({
+                readonly name: string;
+                readonly quantity: number;
+            } | {
+                readonly id: number;
+                readonly quantity: number;
+            } | {
+                readonly sku: string;
+                readonly quantity: number;
+            })[];
+            /** @description Why the stock changes. The feed shows it. */
+            readonly note?: string;
+        };
+        /**
+         * @example {
+         *       "customer": "ann@example.com"
+         *     }
+         */
+        readonly HoldRelease: {
+            /** @description Only the holds of this customer. */
+            readonly customer?: string;
+            /** @description Only holds with units of this item, also through `uses`. */
+            readonly name?: string;
+            readonly ids?: readonly string[];
+            /** @description Why the stock changes. The feed shows it. */
+            readonly note?: string;
+        };
         readonly LocationStock: {
             readonly name: string;
             readonly quantity: number;

@@ -18,18 +18,21 @@ import {
   parseCluster,
   parseForgotten,
   parseHold,
+  parseHolds,
   parseImport,
   parseItem,
   parseItems,
   parseLeader,
   parseOrder,
   parseOrders,
+  parseReleased,
   parseWebhook,
   parseWebhooks,
   reasonIn,
 } from "./parse.ts";
 import { parseAccess, parseKey, parseKeys } from "./parse-access.ts";
 import { parseChanges } from "./parse-changes.ts";
+import { parseLocation, parseLocations, parseProduct, parseTransfer } from "./parse-stock.ts";
 import { type CallTimes, type Exchanged, Sender } from "./sender.ts";
 import { TokenCache } from "./token-cache.ts";
 import type { Attempt } from "./transport.ts";
@@ -50,8 +53,12 @@ import type {
   Confirmation,
   ForgetResult,
   Hold,
+  HoldChange,
+  HoldFilter,
   HoldQueryResult,
+  HoldRelease,
   HoldResult,
+  HoldsPage,
   HoldWish,
   ImportOptions,
   ImportResult,
@@ -63,10 +70,12 @@ import type {
   ItemResult,
   ItemsPage,
   Leader,
+  LocationResult,
   NewApiKey,
   NewApiKeyResult,
   NewItem,
   NewItemWithoutQuantity,
+  NewLocation,
   Order,
   OrderFilter,
   OrderQueryResult,
@@ -74,11 +83,18 @@ import type {
   OrdersPage,
   OrderWish,
   Placed,
+  ProductChange,
+  ProductChangeResult,
+  ProductResult,
   Refused,
+  ReleaseManyResult,
   ReleaseResult,
   ReplyFacts,
   ReturnResult,
   ReturnWish,
+  StockLocation,
+  TransferResult,
+  TransferWish,
   Webhook,
   WebhookResult,
 } from "./types.ts";
@@ -212,9 +228,7 @@ export class BazaarClient {
     return await this.#change("POST", `/${await this.resource()}`, item, key, changedItem);
   }
 
-  /**
-   * Change the price, title, topic or sku of an item, or its stock by a difference. Requires the scope `stock`.
-   */
+  /** Change an item's price, texts, terms, product or uses, or its stock at a location. Requires the scope `stock`. */
   async changeItem(
     nameOrId: string | number,
     change: ItemChange,
@@ -222,6 +236,47 @@ export class BazaarClient {
   ): Promise<ItemChangeResult> {
     const path = `/${await this.resource()}/${encodeURIComponent(nameOrId)}`;
     return await this.#change("PATCH", path, change, key, changedItem);
+  }
+
+  /** The terms that a product's variants share. `items({ product })` lists the variants. */
+  async product(name: string): Promise<ProductResult> {
+    const { answer, facts } = this.#accept(await this.#get(productPath(name)));
+    const product = readOptionalData(answer, "product-not-found", (body) => parseProduct(body.data));
+    return product === undefined ? { kind: "missing", facts } : { kind: "found", product, facts };
+  }
+
+  /** Set limits, sale dates or retirement for all variants of a product together. Requires the scope `stock`. */
+  async changeProduct(
+    name: string,
+    change: ProductChange,
+    key = this.#newKey(),
+  ): Promise<ProductChangeResult> {
+    return await this.#change("PATCH", productPath(name), change, key, ({ data }) => ({
+      kind: "changed",
+      product: parseProduct(data),
+    }));
+  }
+
+  /** All locations, in the order of their creation. */
+  async locations(): Promise<StockLocation[]> {
+    const { answer } = await this.#get("/-/locations");
+    return readData(answer, (body) => parseLocations(body.data));
+  }
+
+  /** Add a location, which cannot be changed or removed later. Requires the scope `stock`. */
+  async addLocation(location: NewLocation, key = this.#newKey()): Promise<LocationResult> {
+    return await this.#change("POST", "/-/locations", location, key, ({ data }) => ({
+      kind: "added",
+      location: parseLocation(data),
+    }));
+  }
+
+  /** Move free units to another location: those of all lines, or none. Requires the scope `stock`. */
+  async transfer(wish: TransferWish, key = this.#newKey()): Promise<TransferResult> {
+    return await this.#change("POST", "/-/transfers", wish, key, ({ data }) => ({
+      kind: "transferred",
+      transfer: parseTransfer(data),
+    }));
   }
 
   /** Place an order. Pass `key` only to repeat an order that failed with `outcome-unknown`. */
@@ -270,7 +325,12 @@ export class BazaarClient {
     return await this.#change("PATCH", holdPath(id), { expiresIn }, key, held);
   }
 
-  /** Turn a hold into an order, at the prices of the hold. */
+  /** Replace the lines of a hold in one step. Units that stay keep their price. After a refusal the hold is as it was. */
+  async changeHold(id: string, change: HoldChange, key = this.#newKey()): Promise<HoldResult> {
+    return await this.#change("PATCH", holdPath(id), change, key, held);
+  }
+
+  /** Turn a hold into an order, at the prices of the hold. Once its lines have been changed, this needs its `version`. */
   async confirmHold(id: string, confirmation: Confirmation = {}, key = this.#newKey()): Promise<OrderResult> {
     return await this.#change("POST", `${holdPath(id)}/confirm`, confirmation, key, placed);
   }
@@ -281,6 +341,28 @@ export class BazaarClient {
       kind: "released",
       hold: parseHold(data),
     }));
+  }
+
+  /** Release the oldest of the matching holds, up to 2,000 lines. Requires the scope `checkout`. */
+  async releaseHolds(which: HoldRelease, key = this.#newKey()): Promise<ReleaseManyResult> {
+    return await this.#change("POST", "/holds/release", which, key, ({ data }) => ({
+      kind: "released",
+      ...parseReleased(data),
+    }));
+  }
+
+  /** One page of active holds, the oldest first. Requires the scope `read` or `checkout`. Buyers get their own. */
+  async holds(filter: HoldFilter & { readonly after?: string } = {}): Promise<HoldsPage> {
+    const { answer, facts } = this.#accept(await this.#get("/holds", { ...filter }));
+    return { ...readData(answer, (body) => ({ holds: parseHolds(body.data), next: nextOf(body) })), facts };
+  }
+
+  /** All active holds. Pages are fetched as in `eachItem`. */
+  eachHold(filter: HoldFilter = {}): AsyncIterable<Hold> {
+    return eachRow(async (after) => {
+      const page = await this.holds({ limit: pageMax, ...filter, ...(after !== undefined && { after }) });
+      return { rows: page.holds, next: page.next };
+    });
   }
 
   /** An ended hold is missing once a day has passed. */
@@ -565,6 +647,10 @@ function held({ data }: Fields): { readonly kind: "held"; readonly hold: Hold } 
 
 function holdPath(id: string): string {
   return `/holds/${encodeURIComponent(id)}`;
+}
+
+function productPath(name: string): string {
+  return `/-/product-groups/${encodeURIComponent(name)}`;
 }
 
 function nextOf({ next }: Fields): string | undefined {

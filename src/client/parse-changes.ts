@@ -2,6 +2,7 @@
 import { fields, integer, list, optionalFields, optionalInteger, text } from "./fields.ts";
 import { parseHold, parseItem, parseOrder, parseReturned } from "./parse.ts";
 import { parseAccess, parseActor, parseKey } from "./parse-access.ts";
+import { parseLocation, parseProduct, parseTransfer } from "./parse-stock.ts";
 import type { Change, StockMovement } from "./types.ts";
 
 function parseMovement(value: unknown): StockMovement {
@@ -42,7 +43,14 @@ function parseChange(value: unknown): Change {
       return { ...common, kind, item: parseItem(change.item) };
     case "item-restocked":
       return { ...common, kind };
+    case "product-changed":
+      return { ...common, kind, product: parseProduct(change.product) };
+    case "location-added":
+      return { ...common, kind, location: parseLocation(change.location) };
+    case "units-transferred":
+      return { ...common, kind, transfer: parseTransfer(change.transfer) };
     case "hold-made":
+    case "hold-changed":
     case "hold-extended":
     case "hold-ended":
       return { ...common, kind, hold: parseHold(change.hold) };

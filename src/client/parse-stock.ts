@@ -1,5 +1,6 @@
 /** Parses products, uses and locations, as parse.ts does other replies. */
-import { type Fields, fields, integer, listOf, optionalFields, text } from "./fields.ts";
+import { type Fields, fields, integer, list, listOf, optionalFields, text } from "./fields.ts";
+import type { Product, StockLocation, Transfer } from "./types.ts";
 
 const flag = (from: Fields, name: string): boolean => from[name] === true;
 
@@ -44,3 +45,32 @@ export const itemStockFields = {
     ...optionalFields(stock, { sells: flag }),
   })),
 };
+
+export function parseProduct(value: unknown): Product {
+  const product = fields(value, "a product");
+  return {
+    name: text(product, "name"),
+    variants: integer(product, "variants"),
+    ...optionalFields(product, saleTerms),
+  };
+}
+
+export function parseLocation(value: unknown): StockLocation {
+  const location = fields(value, "a location");
+  return { name: text(location, "name"), sells: flag(location, "sells") };
+}
+
+export function parseLocations(value: unknown): StockLocation[] {
+  return list(value, "the list of locations").map(parseLocation);
+}
+
+const movedLines = listOf((line) => ({
+  id: integer(line, "id"),
+  name: text(line, "name"),
+  quantity: integer(line, "quantity"),
+}));
+
+export function parseTransfer(value: unknown): Transfer {
+  const transfer = fields(value, "a transfer");
+  return { from: text(transfer, "from"), to: text(transfer, "to"), lines: movedLines(transfer, "lines") };
+}

@@ -194,6 +194,24 @@ export function parseHold(value: unknown): Hold {
   };
 }
 
+export function parseHolds(value: unknown): Hold[] {
+  return list(value, "the list of holds").map(parseHold);
+}
+
+export function parseReleased(value: unknown): { readonly released: number; readonly remaining: number } {
+  const counts = fields(value, "the reply");
+  return { released: integer(counts, "released"), remaining: integer(counts, "remaining") };
+}
+
+const refusalFacts = {
+  name: text,
+  usedBy: text,
+  held: integer,
+  location: text,
+  version: integer,
+  totalMinor: integer,
+};
+
 export function parseRefusal(value: unknown, status: number): Refused {
   const error = fields(value, `"error"`);
   return {
@@ -205,6 +223,7 @@ export function parseRefusal(value: unknown, status: number): Refused {
     priceMinor: optionalInteger(error, "priceMinor"),
     order: optionalInteger(error, "order"),
     secondsLeft: optionalInteger(error, "secondsLeft"),
+    ...optionalFields(error, refusalFacts),
     ...(error.reason === "buyer-limit" && { limit: text(error, "limit") }),
   };
 }

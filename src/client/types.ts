@@ -104,8 +104,21 @@ type Wish<Forms, Line> = Omit<AnyOf<Forms>, "lines"> &
     | { readonly lines: readonly Line[] }
   );
 
-/** What a confirmed hold's order has instead of what the hold had. */
-export type Confirmation = Api["Confirmation"];
+/** The hold's `version` as you know it. If it has another, the request is refused with `hold-changed`. */
+interface KnownVersion {
+  readonly version?: number | undefined;
+}
+
+/** All lines that a hold is to have. */
+export interface HoldChange extends KnownVersion {
+  readonly lines: readonly Omit<LineWish, "minPriceMinor">[];
+}
+
+/** What you expect of a hold, and the `reference` that its order has instead of the hold's. */
+export interface Confirmation extends Omit<Api["Confirmation"], "version">, KnownVersion {}
+
+/** Selects the holds that match all given conditions. It needs `customer`, `name` or `ids`. */
+export type HoldRelease = Api["HoldRelease"];
 
 /** An item to be added. It needs `quantity`, `locations` or `uses`. */
 type ItemToAdd = { readonly [Name in keyof Api["NewItem"]]: NonNullable<Api["NewItem"][Name]> };
@@ -119,6 +132,23 @@ export type NewItemWithoutQuantity = Omit<ItemToAdd, "quantity" | "location"> &
 
 /** Changes to an item. Fields that are left out stay unchanged, and `null` removes a term. */
 export type ItemChange = Api["ItemChange"];
+
+/** The terms that the variants of a product share. */
+export type Product = Api["Product"];
+
+/** Fields that are left out stay unchanged, and `null` removes a term. */
+export type ProductChange = Api["ProductChange"];
+
+/** A place where units are, such as a warehouse. */
+export type StockLocation = Api["Location"];
+
+export type NewLocation = Api["NewLocation"];
+
+/** Units that were moved between two locations. */
+export type Transfer = Api["Transfer"];
+
+/** Free units to be moved. */
+export type TransferWish = Api["NewTransfer"];
 
 /** The service refused the request, which had no effect. */
 export interface Refused {
@@ -134,6 +164,18 @@ export interface Refused {
   readonly order: number | undefined;
   /** For how many seconds the units can be held at most, if that was the reason. */
   readonly secondsLeft: number | undefined;
+  /** The item or product that the refusal is about. */
+  readonly name?: string;
+  /** Of `insufficient-stock`: the line's item, if `name` is one that it uses. */
+  readonly usedBy?: string;
+  /** Of `insufficient-stock`: units that are held for others, and may come back. */
+  readonly held?: number;
+  /** The location that does not exist, does not sell, or exists already. */
+  readonly location?: string;
+  /** Of `hold-changed`: the hold's present version. */
+  readonly version?: number;
+  /** Of `hold-changed`: the hold's present total. */
+  readonly totalMinor?: number;
   /** Of `buyer-limit`: `units`, `seconds` or `items`. */
   readonly limit?: string;
   /** Of `buyer-limit`: after how long the limit ends by itself. */
@@ -164,6 +206,23 @@ export type BatchResult = (
 export type HoldResult = ({ readonly kind: "held"; readonly hold: Hold } | Refused) & Concluded;
 
 export type ReleaseResult = ({ readonly kind: "released"; readonly hold: Hold } | Refused) & Concluded;
+
+/** `released`: the number of holds. If `remaining` others match, call again with a new key. */
+export type ReleaseManyResult = (
+  | { readonly kind: "released"; readonly released: number; readonly remaining: number }
+  | Refused
+) &
+  Concluded;
+
+/** `product` shows the state after the change. */
+export type ProductChangeResult = ({ readonly kind: "changed"; readonly product: Product } | Refused) &
+  Concluded;
+
+export type LocationResult = ({ readonly kind: "added"; readonly location: StockLocation } | Refused) &
+  Concluded;
+
+export type TransferResult = ({ readonly kind: "transferred"; readonly transfer: Transfer } | Refused) &
+  Concluded;
 
 export type Cancellation = Pick<Api["NewReturn"], "note">;
 
@@ -259,9 +318,15 @@ export type HoldQueryResult =
   | { readonly kind: "found"; readonly hold: Hold; readonly facts: ReplyFacts }
   | { readonly kind: "missing"; readonly facts: ReplyFacts };
 
+export type ProductResult =
+  | { readonly kind: "found"; readonly product: Product; readonly facts: ReplyFacts }
+  | { readonly kind: "missing"; readonly facts: ReplyFacts };
+
 /** Selects the items of a list. */
 export interface ItemFilter {
   readonly topic?: string;
+  /** Only the variants of this product. */
+  readonly product?: string;
   /** Text that the name or title must contain. */
   readonly q?: string;
   /** `stock`: the lowest first. `sales`: the highest first. Default: `id`. */
@@ -292,6 +357,15 @@ export interface OrderFilter {
   readonly limit?: number;
 }
 
+/** Selects the active holds of a list. */
+export interface HoldFilter {
+  readonly customer?: string;
+  /** Only holds with units of the item with this name, also through `uses`. */
+  readonly name?: string;
+  /** The size of a page, from 1 to 1,000; default 100. */
+  readonly limit?: number;
+}
+
 /** Selects changes of the market. */
 export interface ChangeFilter {
   /** Only changes after this position. The `next` of a page gives the following page. */
@@ -305,7 +379,7 @@ export interface ChangeFilter {
 }
 
 interface Page {
-  /** Pass this as `after` for the next page of items, or as `before` for orders. `undefined`: this is the last page. */
+  /** Pass this as `after` for the next page of items or holds, or as `before` for orders. `undefined`: this is the last page. */
   readonly next: string | undefined;
   readonly facts: ReplyFacts;
 }
@@ -318,7 +392,11 @@ export interface OrdersPage extends Page {
   readonly orders: readonly Order[];
 }
 
-/** How a change moved the stock of one item. Units are added, or removed if negative. */
+export interface HoldsPage extends Page {
+  readonly holds: readonly Hold[];
+}
+
+/** How a change moved the stock of one item at one location. Units are added, or removed if negative. */
 export interface StockMovement extends Omit<Api["StockMovement"], "held"> {
   readonly held: number;
 }
@@ -343,7 +421,10 @@ export type Change = {
   /** `item` shows the state after the change. */
   | { readonly kind: "item-added" | "item-changed"; readonly item: Item }
   | { readonly kind: "item-restocked" }
-  | { readonly kind: "hold-made" | "hold-extended" | "hold-ended"; readonly hold: Hold }
+  | { readonly kind: "product-changed"; readonly product: Product }
+  | { readonly kind: "location-added"; readonly location: StockLocation }
+  | { readonly kind: "units-transferred"; readonly transfer: Transfer }
+  | { readonly kind: "hold-made" | "hold-changed" | "hold-extended" | "hold-ended"; readonly hold: Hold }
   /**
    * The numbers of the orders that no longer name their customer, and the positions of the changes of holds that do not
    * any more.
