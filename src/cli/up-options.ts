@@ -7,7 +7,7 @@ import { shown } from "../base/flags.ts";
 import { featureSettings } from "../features/operation.ts";
 import { dialects } from "../frontend/dialects/all.ts";
 import { builtinMarkets } from "../market/builtin-markets.ts";
-import type { MarketDefinition } from "../market/definition.ts";
+import { hasStockFields, type MarketDefinition } from "../market/definition.ts";
 import type { Tokens } from "../supervisor/access-token.ts";
 import { CertificateFiles } from "../supervisor/certificate-files.ts";
 import { readTextFile } from "../supervisor/text-file.ts";
@@ -28,6 +28,15 @@ export function requireCourseFlags(flags: FlagsOf<"up">): void {
   if (flags["tls-cert"] !== undefined) refuse("does not support TLS; leave --tls-cert and --tls-key out.");
   if (flags["allow-origin"].length > 0)
     refuse("does not support requests from other origins; leave --allow-origin out.");
+}
+
+/** Throws `CommandFailure` for a market that the published protocol would count wrongly. */
+export function requireCourseMarket({ items, locations = [] }: MarketDefinition): void {
+  if (locations.length === 0 && !items.some(hasStockFields)) return;
+  throw usageFailure(
+    "--log course does not support products, uses or locations, and the market file has some.",
+    "Remove them from the file, or leave --log out.",
+  );
 }
 
 /** The files of `--tls-cert` and `--tls-key`, if they are given. Throws `CommandFailure` if they cannot be used. */

@@ -35,6 +35,7 @@ import {
   missingItemsWarning,
   openSellsWarning,
   requireCourseFlags,
+  requireCourseMarket,
   requireOrigins,
   requireServes,
   requireTokenFlags,
@@ -213,6 +214,7 @@ export async function run(flags: FlagsOf<"up">): Promise<ExitCode> {
   const { engine, url: engineUrl } = flags.join ?? flags.log;
   const directory = resolve(flags.data);
   const market = flags.market === undefined ? undefined : await chooseMarket(flags.market, directory);
+  if (engine === "course" && market !== undefined) requireCourseMarket(market);
   const shape = shapeOf(flags);
   const warnings = new SharedWarnings();
   const certificates = await certificatesOf(flags);
