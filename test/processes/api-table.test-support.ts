@@ -332,6 +332,85 @@ export function apiTable(definition: MarketDefinition): readonly Row[] {
     confirm("its order", confirmationPath, shows({ number: last + 1, type: "buy", lines: [line(2, 1)] })),
   ];
 
+  const addLocation = rowsOf("POST /locations");
+  const transfer = rowsOf("POST /transfers");
+  const lookUpProduct = rowsOf("GET /product-groups/{name}");
+  const changeProduct = rowsOf("PATCH /product-groups/{name}");
+  const releaseMany = rowsOf("POST /holds/release");
+  const [north, damaged] = [
+    { name: "north", sells: true },
+    { name: "damaged", sells: false },
+  ];
+  const variant = { name: "Air 42", priceMinor: 100, product: "Air", options: { size: "42" } };
+  const pair = { name: "Pair", priceMinor: 150, uses: [{ name: "Air 42", units: 2 }] };
+  const moved = (quantity: number) => ({
+    from: "north",
+    to: "damaged",
+    lines: [{ name: "Air 42", quantity }],
+  });
+  const pairs = (quantity: number) => ({ lines: [{ name: "Pair", quantity }] });
+  const product = shows({ name: "Air", variants: 1, maxPerOrder: 2 });
+  const noProduct = refuses(404, "product-not-found", { product: "Nothing" });
+  const stock: readonly Row[] = [
+    addLocation("a location", "/locations", shows(north), { body: { name: "north" } }),
+    addLocation("one that does not sell", "/locations", shows(damaged), { body: damaged }),
+    addLocation("a used name", "/locations", refuses(409, "location-taken"), { body: { name: "NORTH" } }),
+    addLocation("a location without the token", "/locations", unauthorized, { body: north, token: "" }),
+    rowsOf("GET /locations")("all locations", "/locations", shows([{ name: "default" }, north, damaged])),
+    add(
+      "a variant at a location",
+      itemsUrl,
+      shows({ ...variant, locations: [{ name: "north", quantity: 6 }] }),
+      {
+        body: { ...variant, quantity: 6, location: "north" },
+      },
+    ),
+    list("the variants of a product", `${itemsUrl}?product=air`, shows([variant])),
+    changeProduct("a shared limit", "/product-groups/Air", product, { body: { maxPerOrder: 2 } }),
+    changeProduct("a missing product", "/product-groups/Nothing", noProduct, { body: { retired: true } }),
+    lookUpProduct("a product", "/product-groups/air", product),
+    lookUpProduct("a missing product", "/product-groups/Nothing", noProduct),
+    transfer("a transfer", "/transfers", shows(moved(1)), { body: moved(1) }),
+    transfer("more than is there", "/transfers", refuses(409, "insufficient-stock", { available: 5 }), {
+      body: moved(6),
+    }),
+    transfer("a missing location", "/transfers", refuses(404, "location-not-found", { location: "west" }), {
+      body: { ...moved(1), to: "west" },
+    }),
+    add("a bundle", itemsUrl, shows({ ...pair, quantity: 2 }), { body: pair }),
+    add("a bundle of bundles", itemsUrl, refuses(409, "uses-nested", { name: "Pair" }), {
+      body: { ...pair, name: "Pairs", uses: [{ name: "Pair" }] },
+    }),
+    change("an item that is used twice", url("Pair"), refuses(422, "uses-repeated", { name: "Air 42" }), {
+      body: { uses: [...pair.uses, ...pair.uses] },
+    }),
+    change("the stock of a bundle", url("Pair"), refuses(409, "no-own-stock"), { body: { delta: 1 } }),
+    place("an order of damaged goods", "/orders", refuses(422, "location-not-selling"), {
+      body: { ...pairs(1), from: ["damaged"] },
+    }),
+    hold("a basket", "/holds", shows({ version: 1 }), { body: { ...pairs(1), customer: "Bo" } }),
+    rowsOf("PATCH /holds/{id}")("other lines", holdPath, shows({ version: 2, ...pairs(2) }), {
+      body: pairs(2),
+    }),
+    confirm(
+      "a changed hold without its version",
+      confirmationPath,
+      refuses(409, "hold-changed", { version: 2, totalMinor: 300 }),
+    ),
+    place(
+      "a bundle whose parts are held",
+      "/orders",
+      refuses(409, "insufficient-stock", { name: "Air 42", usedBy: "Pair", available: 1, held: 4 }),
+      { body: pairs(1) },
+    ),
+    rowsOf("GET /holds")("the holds of a used item", "/holds?name=Air%2042", shows([{ customer: "Bo" }])),
+    rowsOf("GET /holds")("holds without the token", "/holds", unauthorized, { token: "" }),
+    releaseMany("no condition", "/holds/release", malformed, { body: {} }),
+    releaseMany("the holds of a customer", "/holds/release", shows({ released: 1, remaining: 0 }), {
+      body: { customer: "Bo" },
+    }),
+  ];
+
   const processes = [
     { name: "order-1", role: "order", id: 1, up: true, state: "leader", orders: last + 2 },
     { name: "catalog-1", role: "catalog", id: 1, up: true },
@@ -358,6 +437,7 @@ export function apiTable(definition: MarketDefinition): readonly Row[] {
     ...access,
     ...managing,
     ...holds,
+    ...stock,
     ...operating,
   ];
 }
