@@ -70,6 +70,11 @@ const duringPayment = [
     "the goods",
   ],
   ["the key is used for something else", `await client.extendHold(id, 700, "confirm-" + id)`, "the goods"],
+  [
+    "the buyer changes the basket",
+    `await client.changeHold(id, { lines: [{ name: "Assam", quantity: 10 }] })`,
+    "the money",
+  ],
   ["the hold is released", "await client.releaseHold(id)", "the money"],
   ["the hold expires", `while ((await client.holdById(id)).hold.status === "active");`, "the money"],
 ] as const;
@@ -184,8 +189,8 @@ test("the programs for a sale do what their page says, and every unit and change
     const customer = `ada-${++buyers}`;
     const server = example("server.mjs")
       .text.replace(
-        '=> "payment-17";',
-        `=> { const reference = "payment-17"; ${meanwhile}; return reference; };`,
+        '=> ({ reference: "payment-17", totalMinor: cents });',
+        `=> { const reference = "payment-17"; ${meanwhile}; return { reference, totalMinor: cents }; };`,
       )
       .replace("(id) => undefined;", `(id) => ${earlier};`);
     const program = example("checkout.mjs")
@@ -209,9 +214,16 @@ test("the programs for a sale do what their page says, and every unit and change
       assert.deepEqual([said, orders.length], expected);
     });
   }
+  const paid = (totalMinor: number): string => `(${JSON.stringify({ reference: "payment-17", totalMinor })})`;
+  await t.test("server.mjs refunds an earlier charge for a basket that has grown since", async () => {
+    assert.deepEqual(await checkOut('console.log("charged")', "", "", paid(650)), {
+      said: "650 cents returned\nthe basket is gone\n",
+      orders: [],
+    });
+  });
   await t.test("server.mjs refunds an earlier charge for a hold that has ended since", async () => {
     const released = "(await buyer.releaseHold(basket.hold.id)).hold.id";
-    assert.deepEqual(await checkOut('console.log("charged")', "basket.hold.id", released, '"payment-17"'), {
+    assert.deepEqual(await checkOut('console.log("charged")', "basket.hold.id", released, paid(2430)), {
       said: "2430 cents returned\nthe basket is gone\n",
       orders: [],
     });
