@@ -18,13 +18,19 @@ export interface Item {
   /** Units sold, minus those bought back. */
   readonly volume: number;
   readonly retired?: boolean;
+  readonly uses?: readonly { readonly name: string; readonly units: number }[];
+  readonly locations?: readonly { readonly name: string; readonly quantity: number }[];
 }
+
+/** Whether `quantity` is the item's own stock at `default`, which is what a change without a location concerns. */
+export const hasOneStock = ({ uses, locations }: Item): boolean => (uses ?? locations) === undefined;
 
 export interface Hold {
   readonly id: string;
   readonly status: "active" | "confirmed" | "released" | "expired";
   readonly name?: string;
   readonly quantity?: number;
+  readonly lines: readonly { readonly id: number; readonly uses?: readonly { readonly id: number }[] }[];
   readonly order?: number;
   readonly expiresAt: string;
 }

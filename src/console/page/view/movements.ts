@@ -14,6 +14,7 @@ export interface Change {
   readonly order?: Order;
   readonly hold?: Hold;
   readonly returned?: { readonly number: number };
+  readonly transfer?: { readonly from: string; readonly to: string };
 }
 
 const refreshMs = 3_000;
@@ -33,32 +34,39 @@ export interface History {
 
 export const noHistory: History = { changes: [], holds: new Map(), after: "0" };
 
-/** The history with the changes that follow it. */
-export function withChanges(history: History, found: readonly Change[], after: string): History {
+/** The history of the item with this id, with the changes that follow it. */
+export function withChanges(
+  item: number,
+  history: History,
+  found: readonly Change[],
+  after: string,
+): History {
   const holds = new Map(history.holds);
   for (const { kind, hold } of found) {
     if (hold === undefined) continue;
-    if (kind === "hold-ended") holds.delete(hold.id);
+    // The end of a hold that no longer has the item will not be among its changes.
+    const hasItem = hold.lines.some((line) => [line, ...(line.uses ?? [])].some(({ id }) => id === item));
+    if (kind === "hold-ended" || !hasItem) holds.delete(hold.id);
     else holds.set(hold.id, hold);
   }
   return { changes: [...history.changes, ...found].slice(-shownMax), holds, after };
 }
 
 /** Reads on. A long history takes several calls, so that it does not hold up the market. */
-async function readOn(actions: Actions, name: string, history: History): Promise<History> {
+async function readOn(actions: Actions, { id, name }: Item, history: History): Promise<History> {
   let longer = history;
   for (let page = 0; page < pagesMax; page++) {
     const path = `changes?name=${encodeURIComponent(name)}&limit=${pageChanges}&after=${longer.after}`;
     const reply = await actions.market("GET", path);
     const found = dataOf<readonly Change[]>(reply);
-    longer = withChanges(longer, found, (reply.body as { readonly next: string }).next);
+    longer = withChanges(id, longer, found, (reply.body as { readonly next: string }).next);
     // A page may be short although more follow.
     if (found.length === 0) break;
   }
   return longer;
 }
 
-function reasonOf({ kind, order, hold, returned }: Change): string {
+function reasonOf({ kind, order, hold, returned, transfer }: Change): string {
   switch (kind) {
     case "order-placed":
       return `order ${order?.number}: ${order?.type === "sell" ? "sold to the market" : "bought"}${order?.customer ? ` by ${order.customer}` : ""}`;
@@ -74,6 +82,10 @@ function reasonOf({ kind, order, hold, returned }: Change): string {
       return "the market refilled it";
     case "hold-made":
       return "reserved by a hold";
+    case "units-transferred":
+      return `moved from ${transfer?.from} to ${transfer?.to}`;
+    case "hold-changed":
+      return "a hold was changed";
     case "hold-extended":
       return "a hold was extended";
     case "hold-ended":
@@ -81,6 +93,20 @@ function reasonOf({ kind, order, hold, returned }: Change): string {
     default:
       return kind;
   }
+}
+
+/** A change may move an item in several lines, and at several locations. */
+export function movedUnits(
+  { stock }: Change,
+  item: number,
+): { readonly quantity: number; readonly held: number } {
+  const sum = { quantity: 0, held: 0 };
+  for (const { id, quantity, held = 0 } of stock) {
+    if (id !== item) continue;
+    sum.quantity += quantity;
+    sum.held += held;
+  }
+  return sum;
 }
 
 const signed = (units: number): string => (units > 0 ? `+${whole(units)}` : whole(units));
@@ -93,7 +119,7 @@ export function Movements(
   const { data, failure } = useLoaded(
     item.name,
     async () => {
-      const longer = await readOn(actions, item.name, history);
+      const longer = await readOn(actions, item, history);
       setHistory(longer);
       return longer;
     },
@@ -114,11 +140,15 @@ export function Movements(
       h(
         "ul",
         { key: "holds", class: "plain-list" },
-        [...holds.values()].map(({ id, quantity, expiresAt }) =>
+        [...holds.values()].map(({ id, name = item.name, quantity, expiresAt }) =>
           h(
             "li",
             { key: id, class: "row" },
-            h("span", null, `${quantity ?? "some"} until ${timeOfDay(Date.parse(expiresAt), false)}`),
+            h(
+              "span",
+              null,
+              `${quantity ?? "some"}${name === item.name ? "" : ` of ${name}`} until ${timeOfDay(Date.parse(expiresAt), false)}`,
+            ),
             h("code", null, id.slice(0, 8)),
             state.rights.control && h(ActionButton, { label: "Release", run: () => release(id) }),
           ),
@@ -137,13 +167,13 @@ export function Movements(
             isTall: true,
           },
           changes.toReversed().map((change) => {
-            const moved = change.stock.find(({ id }) => id === item.id);
+            const moved = movedUnits(change, item.id);
             return h(
               "tr",
               { key: change.id },
               h("td", null, timeOfDay(Date.parse(change.at), false)),
-              h("td", { class: "number" }, signed(moved?.quantity ?? 0)),
-              h("td", { class: "number" }, moved?.held === undefined ? "" : signed(moved.held)),
+              h("td", { class: "number" }, signed(moved.quantity)),
+              h("td", { class: "number" }, moved.held === 0 ? "" : signed(moved.held)),
               h("td", null, reasonOf(change)),
             );
           }),

@@ -3,7 +3,16 @@
 import { h, type JSX } from "preact";
 import { useState } from "preact/hooks";
 import { duration, plural, whole } from "./format.ts";
-import { dataOf, type Hold, type Item, loadItems, money, type Order, useLoaded } from "./market-data.ts";
+import {
+  dataOf,
+  type Hold,
+  hasOneStock,
+  type Item,
+  loadItems,
+  money,
+  type Order,
+  useLoaded,
+} from "./market-data.ts";
 import {
   ActionButton,
   Empty,
@@ -175,7 +184,11 @@ export function ShopScreen(props: ScreenProps): JSX.Element {
           options: (items ?? []).map(({ name, quantity }) => [name, `${name} (${quantity})`] as const),
           choose: setChosen,
         }),
-        h(ActionButton, { label: "Leave only one", disabled: !rights.control, run: leaveOne }),
+        h(ActionButton, {
+          label: "Leave only one",
+          disabled: !rights.control || !hasOneStock(item),
+          run: leaveOne,
+        }),
         removed !== undefined &&
           h(ActionButton, {
             label: `Put ${plural(removed.quantity, "unit")} of ${removed.name} back`,

@@ -4,7 +4,7 @@ import { h, type JSX } from "preact";
 import { useState } from "preact/hooks";
 import { minorOf, whole } from "./format.ts";
 import { ImportExport } from "./import-export.ts";
-import { dataOf, type Item, loadItems, money, useLoaded } from "./market-data.ts";
+import { dataOf, hasOneStock, type Item, loadItems, money, useLoaded } from "./market-data.ts";
 import { Movements } from "./movements.ts";
 import {
   ActionButton,
@@ -35,6 +35,14 @@ function Field(props: {
     h("span", { class: "field-name" }, label),
     h("input", { type, value, placeholder: hint, onInput: (event) => set(event.currentTarget.value) }),
   );
+}
+
+function stockText({ uses = [], locations = [] }: Item): string {
+  return [
+    ...uses.map(({ name, units }) => `Each unit takes ${whole(units)} of ${name}.`),
+    ...locations.map(({ name, quantity }) => `At ${name}: ${whole(quantity)}.`),
+    "Change such stock with the API or a file (docs/stock.md).",
+  ].join(" ");
 }
 
 function EditItem(props: ScreenProps & { readonly item: Item; readonly changed: () => void }): JSX.Element {
@@ -70,38 +78,40 @@ function EditItem(props: ScreenProps & { readonly item: Item; readonly changed: 
   return h(
     "div",
     { class: "forms" },
-    h(
-      "div",
-      { class: "row" },
-      h(Field, {
-        label: "Add or remove units",
-        value: delta,
-        set: setDelta,
-        type: "number",
-        hint: "10 or -3",
-      }),
-      h(ActionButton, {
-        label: "Change stock",
-        disabled: !Number.isInteger(Number(delta)) || Number(delta) === 0,
-        run: add,
-      }),
-    ),
-    h(
-      "div",
-      { class: "row" },
-      h(Field, {
-        label: "Counted, held ones included",
-        value: counted,
-        set: setCounted,
-        type: "number",
-        hint: String(item.quantity + item.held),
-      }),
-      h(ActionButton, {
-        label: "Save the count",
-        disabled: counted === "" || !(Number(counted) >= 0),
-        run: count,
-      }),
-    ),
+    hasOneStock(item) &&
+      h(
+        "div",
+        { class: "row" },
+        h(Field, {
+          label: "Add or remove units",
+          value: delta,
+          set: setDelta,
+          type: "number",
+          hint: "10 or -3",
+        }),
+        h(ActionButton, {
+          label: "Change stock",
+          disabled: !Number.isInteger(Number(delta)) || Number(delta) === 0,
+          run: add,
+        }),
+      ),
+    hasOneStock(item) &&
+      h(
+        "div",
+        { class: "row" },
+        h(Field, {
+          label: "Counted, held ones included",
+          value: counted,
+          set: setCounted,
+          type: "number",
+          hint: String(item.quantity + item.held),
+        }),
+        h(ActionButton, {
+          label: "Save the count",
+          disabled: counted === "" || !(Number(counted) >= 0),
+          run: count,
+        }),
+      ),
     h(
       "div",
       { class: "row" },
@@ -216,6 +226,7 @@ export function StockScreen(props: ScreenProps): JSX.Element {
         h(
           Section,
           { title: item.name, key: item.id },
+          !hasOneStock(item) && h("p", { class: "muted" }, stockText(item)),
           rights.control && h(EditItem, { ...props, item, changed: reload }),
           h(Movements, { ...props, item, changed: reload }),
         ),
