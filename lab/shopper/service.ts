@@ -13,6 +13,8 @@ export interface ShownItem {
   readonly quantity: number;
   readonly volume?: number | undefined;
   readonly priceMinor?: number | undefined;
+  /** The other items from which each unit takes. */
+  readonly uses?: readonly { readonly name: string }[];
 }
 
 /** An order of one item. */

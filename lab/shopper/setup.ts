@@ -33,7 +33,8 @@ export async function setUp(options: ShopOptions): Promise<Setup> {
     if (fault !== undefined) throw new RangeError(fault);
     const requested = typeof options.items === "string" ? undefined : options.items;
     const listing = await service.list(requested);
-    const items = chosenItems(requested, listing.items, service);
+    const chosen = chosenItems(requested, listing.items, service);
+    const items = options.record === undefined ? chosen : independentItems(chosen, requested !== undefined);
     return { items, header: headerOf(options, items, listing) };
   } finally {
     service.close();
@@ -71,6 +72,16 @@ function chosenItems(
       names.length === 0 ? "" : `; it has ${names.join(", ")}${listed.length > namesTold ? ", …" : ""}`;
     throw new RangeError(`${service} has no item ${name}${others}`);
   });
+}
+
+/** A recording does not say which items share their stock, so `verify` would take a sale of one for a fault of another. */
+function independentItems(chosen: readonly ShownItem[], areNamed: boolean): readonly ShownItem[] {
+  const items = chosen.filter(({ uses }) => uses === undefined);
+  const bundle = chosen.find(({ uses }) => uses !== undefined);
+  if (bundle === undefined || (items.length > 0 && !areNamed)) return items;
+  throw new RangeError(
+    `${bundle.name} uses other items, so a recording of its orders cannot be verified; shop for items without uses, or without a recording`,
+  );
 }
 
 function headerOf(

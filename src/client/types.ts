@@ -156,7 +156,7 @@ export interface Refused {
   readonly reason: string;
   readonly message: string;
   readonly status: number;
-  /** The available quantity, if that was the reason. */
+  /** The available quantity of `name`, if that was the reason. */
   readonly available: number | undefined;
   /** The current price, if that was the reason. */
   readonly priceMinor: number | undefined;

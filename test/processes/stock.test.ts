@@ -281,7 +281,7 @@ test("a restart with the same file, and a restored backup, keep products with th
   );
 });
 
-test("the manual's market file with all these fields founds a market, and starts it again", async (t) => {
+test("the manual's market file with all these fields founds a market and starts it again, and shoppers judge it rightly", async (t) => {
   const page = readFileSync(new URL("../../docs/market-files.md", import.meta.url), "utf8");
   const [, text] = /^## Products, uses and locations$.*?^```json\n(.*?)^```/ms.exec(page) ?? [];
   const definition = JSON.parse(present(text, "the example")) as object;
@@ -293,6 +293,15 @@ test("the manual's market file with all these fields founds a market, and starts
     { name: "Socks", quantity: 42 },
     { name: "Three socks", quantity: 14 },
   ]);
+
+  const history = small.file("history.jsonl");
+  const shopping = ["--iterations", "10", "--alone", "--record", history];
+  await succeed(small, "shop", ...shopping);
+  const verified = await bazaar("verify", history);
+  assert.match(verified.stdout, /^ok: .* on 2 items, values exact/);
+  const named = await small.run("shop", "--items", "Three socks", ...shopping);
+  assert.match(named.stderr, /Three socks uses other items/);
+
   const course = await bazaar(
     "up",
     "--log",
