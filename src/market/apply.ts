@@ -135,13 +135,21 @@ function recordActor(
   { key, buyer, note: reference }: Actor,
   order: OrderNumber | undefined,
 ): void {
+  const { market, at, journal } = entry;
+  const last = journal.at(-1);
+  const [only, second] = (last?.entries ?? []) as readonly ValueOf<typeof acted>[];
+  const isPlain =
+    (buyer ?? reference ?? second ?? only?.note) === undefined && only?.kind === "acted" && !only.isBuyer;
+  // The orders that one key places in a row share their entries, which are then copied and serialised once.
+  if (last !== undefined && isPlain && only.key?.id === key?.id && only.key?.name === key?.name)
+    return void journal.push({ position: market.position, at, entries: last.entries });
   const change: Mutable<Omit<ValueOf<typeof acted>, "kind">> = { isBuyer: buyer !== undefined };
   if (key !== undefined) change.key = key;
   if (reference !== undefined) {
     const customer = order === undefined ? undefined : orderState(entry, order)?.order.customer;
     change.note = { position: entry.market.position, reference, ...(customer !== undefined && { customer }) };
   }
-  recordChange(entry, acted, change);
+  return recordChange(entry, acted, change);
 }
 
 function makeAnswer(schema: Schema, market: Market, id: AnswerId, body: Hash128, reply: AnyReply): Answer {

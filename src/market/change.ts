@@ -74,10 +74,12 @@ export interface ChangeRow<Change = AnyChange> {
 }
 
 /** The changes of one kind in rows of the journal, each with its row. */
-export function* changesIn<T extends AnyChange>(
+export function changesIn<T extends AnyChange>(
   journal: Iterable<JournalRow>,
   { name }: ChangeKind<T>,
-): Iterable<[change: T, row: JournalRow]> {
+): readonly [change: T, row: JournalRow][] {
+  const found: [T, JournalRow][] = [];
   for (const row of journal)
-    for (const entry of row.entries) if (entry.kind === name) yield [entry as T, row];
+    for (const entry of row.entries) if (entry.kind === name) found.push([entry as T, row]);
+  return found;
 }

@@ -79,9 +79,10 @@ test("names and titles of a market file are cleaned and normalised", () => {
 const rose = file.items[0];
 const aText = "it must be a text of 1 to 128 characters";
 const aCount = "must be a whole number, not negative";
-const marketFields = "name, resource, currency, sides, items, restock, maxQuantity, maxPerOrder";
+const marketFields =
+  "name, resource, currency, sides, items, restock, maxQuantity, maxPerOrder, locations, products";
 const itemFields =
-  "name, title, topic, sku, price, priceMinor, quantity, maxPerOrder, maxPerCustomer, availableFrom, availableUntil, unit";
+  "name, title, topic, sku, price, priceMinor, quantity, maxPerOrder, maxPerCustomer, availableFrom, availableUntil, unit, product, options, uses, locations";
 
 /** Every kind of mistake. The message says where it is, what is wrong, and what is right. */
 const mistakes: Readonly<Record<string, readonly [value: unknown, ...problems: string[]]>> = {

@@ -51,9 +51,10 @@ export function changesAsOf(changes: OrderChanges, asOf: Position | undefined): 
 }
 
 /** The returns of units that the journal records. */
-export function* returnsIn(journal: readonly JournalRow[]): Iterable<ReturnRow> {
-  for (const [{ order, lines, restocked }, { position, at }] of changesIn(journal, unitsReturned))
-    yield { order, position, at, lines, restocked };
+export function returnsIn(journal: readonly JournalRow[]): readonly ReturnRow[] {
+  return changesIn(journal, unitsReturned).map(([{ order, lines, restocked }, { position, at }]) => {
+    return { order, position, at, lines, restocked };
+  });
 }
 
 /** The units of each line that the buyer still has, with what they took. Returns give back a line's last units first. */

@@ -70,6 +70,8 @@ test("rules version 1 is the same as when it was released", () => {
     endedHoldTicks: 86_400,
     endedHoldLinesMax: 100_000,
     expiredLinesPerCommand: 500,
+    releasedLinesPerCommand: 2_000,
+    reportsHeldUnits: false,
     purchaseCountsMax: 250_000,
     purchaseCountsKept: Number.POSITIVE_INFINITY,
     comparesCustomerKeys: false,

@@ -17,6 +17,7 @@ import {
 import type { Command } from "../features/schema.ts";
 import { latestRules } from "../features/schema.ts";
 import { allItems } from "../market/market.ts";
+import { partsOf } from "../market/order-line.ts";
 import type { ItemRow } from "../market/rows.ts";
 import type { InvalidationScope } from "../wire/lease.ts";
 import { invalidationOf, OrderItems, scopeOf } from "./affected-items.ts";
@@ -72,7 +73,9 @@ test("every change of an entry is announced when it is appended, with the right 
       };
       for (const commands of list) {
         const scope = scopeOf(shop.market, commands, leaderTerm.unapplied, (command) =>
-          "order" in command ? shop.orders[command.order]?.lines.map(({ id }) => id) : undefined,
+          "order" in command && command.order < shop.orders.length
+            ? partsOf(shop.orders[command.order]?.lines ?? []).map(({ id }) => id)
+            : undefined,
         );
         leaderTerm.appended(logIndex(appended.length + 1), commands.length, scope);
         appended.push({ commands, position: leaderTerm.position, scope: invalidationOf(scope) });

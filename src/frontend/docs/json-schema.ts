@@ -33,10 +33,11 @@ function expand(node: Fields): Fields {
     const { $schema: _, ...json } = toJsonSchema(node as unknown as Reader, config);
     return expand(json);
   }
-  const { extends: base, anyOf, ...own } = node;
-  if (isFields(base)) return { ...expand(base), ...own };
-  if (!Array.isArray(anyOf)) return node;
-  // Only `nullable` gives this.
+  const { extends: base, ...more } = node;
+  if (isFields(base)) return { ...expand(base), ...more };
+  const { anyOf, ...own } = node;
+  // As `nullable` gives it.
+  if (!Array.isArray(anyOf) || anyOf[1]?.type !== "null") return node;
   const wrapped = expand(anyOf[0] as Fields);
   return { ...wrapped, ...own, type: [wrapped.type, "null"] };
 }

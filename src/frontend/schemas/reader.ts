@@ -46,23 +46,53 @@ export function missing(name: string, schema: v.GenericSchema): Invalid {
   });
 }
 
-function step<Input, Output>(read: (value: Input) => Output | Invalid): v.RawTransformAction<Input, Output> {
-  return v.rawTransform(({ dataset, addIssue, NEVER }) => {
+type Read<T> = (value: unknown) => T | Invalid;
+
+/**
+ * The functions of the schemas that `field` has made. Schemas that contain them call these directly: through Valibot's
+ * pipes, an order of a batch would take a twentieth more processor time.
+ */
+const reads = new WeakMap<object, Read<unknown>>();
+
+/** The problem of a member, as one of the value that contains it. */
+const within = (key: string | number, { explain }: Invalid): Invalid =>
+  new Invalid((path) => explain(typeof key === "number" ? `${path}[${key}]` : fieldPath(path, key)));
+
+const firstIssue = { abortEarly: true } as const;
+
+function readOf<T>(schema: v.GenericSchema<unknown, T>): Read<T> {
+  const byValibot = (value: unknown): T | Invalid => {
+    const read = v.safeParse(schema, value, firstIssue);
+    if (read.success) return read.output;
+    const [{ path = [], input, message }] = read.issues;
+    const problem = input instanceof Invalid ? input : invalid(message);
+    return path
+      .map(({ key }) => key as string | number)
+      .reduceRight((inner, key) => within(key, inner), problem);
+  };
+  return (reads.get(schema) as Read<T> | undefined) ?? byValibot;
+}
+
+/** `json`: the JSON Schema of what `read` accepts. It may contain other schemas of this kind. */
+export function field<T>(json: Fields, read: Read<T>): Reader<T> {
+  const step = v.rawTransform<unknown, T>(({ dataset, addIssue, NEVER }) => {
     const output = read(dataset.value);
     if (!(output instanceof Invalid)) return output;
     addIssue({ input: output });
     return NEVER;
   });
-}
-
-/** `json`: the JSON Schema of what `read` accepts. It may contain other schemas of this kind. */
-export function field<T>(json: Fields, read: (value: unknown) => T | Invalid): Reader<T> {
-  return v.pipe(v.unknown(), v.metadata(json), step(read));
+  const schema = v.pipe(v.unknown(), v.metadata(json), step);
+  reads.set(schema, read);
+  return schema;
 }
 
 /** Checks or converts what the schema has read, for example a combination of fields. */
 export function convert<T, U>(schema: Reader<T>, read: (value: T) => U | Invalid): Reader<U> {
-  return v.pipe(schema, step(read));
+  const readFirst = readOf(schema);
+  return field({ extends: schema }, (value) => {
+    const first = readFirst(value);
+    return first instanceof Invalid ? first : read(first);
+  });
 }
 
 /** Adds keywords to the published schema. One with a `title` is published once, under that name. */
@@ -72,7 +102,7 @@ export function annotate<T>(schema: Reader<T>, json: Fields): Reader<T> {
 
 /** Publishes `json` instead of the schema's own description. A test must show that both accept the same. */
 export function publishAs<T>(schema: Reader<T>, json: Fields): Reader<T> {
-  return v.pipe(v.unknown(), v.metadata(json), schema);
+  return field(json, readOf(schema));
 }
 
 export const describe = <T>(description: string, schema: Reader<T>): Reader<T> =>
@@ -83,7 +113,11 @@ export function object<const E extends Entries>(what: string, entries: E): Reade
   const known = new Set(Object.keys(entries));
   const required = Object.entries(entries).filter(([, { type }]) => type !== "exact_optional");
   const listed = known.size === 0 ? "there are none" : `known: ${[...known].join(", ")}`;
-  const hasTheseFields = (value: unknown): Fields | Invalid => {
+  const members = Object.entries(entries).map(([name, schema]) => {
+    const isOptional = v.isOfType("exact_optional", schema);
+    return { name, read: readOf((isOptional ? Reflect.get(schema, "wrapped") : schema) as Reader) };
+  });
+  return field({ extends: v.strictObject(entries) }, (value) => {
     if (!isFields(value)) {
       const shape = `with the fields of ${what} (${listed}); got ${describeValue(value)}`;
       return new Invalid(
@@ -97,25 +131,34 @@ export function object<const E extends Entries>(what: string, entries: E): Reade
       return new Invalid((path) => `${given} is not a field of ${path || what}; leave it out (${listed})`);
     }
     for (const [name, schema] of required) if (value[name] === undefined) return missing(name, schema);
-    return value;
-  };
-  return v.pipe(field({ extends: v.strictObject(entries) }, hasTheseFields) as Reader, v.object(entries));
+    const fields: Record<string, unknown> = {};
+    for (const { name, read } of members) {
+      if (value[name] === undefined) continue;
+      const member = read(value[name]);
+      if (member instanceof Invalid) return within(name, member);
+      fields[name] = member;
+    }
+    return fields as ValuesOf<E>;
+  });
 }
 
 /** A list of 1 to `max` members, which `what` names: "lines". Its length is checked before any member is read. */
 export function list<T>(what: string, member: Reader<T>, max: number): Reader<readonly T[]> {
-  const hasLength = (value: unknown): unknown => {
-    if (Array.isArray(value) && value.length >= 1 && value.length <= max) return value;
-    const got = Array.isArray(value) ? `${value.length} ${what}` : describeValue(value);
-    return invalid(`must be a list of 1 to ${max.toLocaleString("en-US")} ${what}; got ${got}`);
-  };
-  return v.pipe(
-    field({ type: "array", minItems: 1, maxItems: max, items: member }, hasLength),
-    v.array(member),
-  );
+  const read = readOf(member);
+  return field({ type: "array", minItems: 1, maxItems: max, items: member }, (value) => {
+    if (!Array.isArray(value) || value.length < 1 || value.length > max) {
+      const got = Array.isArray(value) ? `${value.length} ${what}` : describeValue(value);
+      return invalid(`must be a list of 1 to ${max.toLocaleString("en-US")} ${what}; got ${got}`);
+    }
+    const members: T[] = [];
+    for (const given of value) {
+      const next = read(given);
+      if (next instanceof Invalid) return within(members.length, next);
+      members.push(next);
+    }
+    return members;
+  });
 }
-
-const firstIssue = { abortEarly: true } as const;
 
 /** `name`: what messages call the value, unless it is a whole body. */
 export function readValue<T>(
@@ -123,10 +166,6 @@ export function readValue<T>(
   value: unknown,
   name = "",
 ): { readonly value: T } | Problem {
-  const read = v.safeParse(schema, value, firstIssue);
-  if (read.success) return { value: read.output };
-  const [{ path = [], input, message }] = read.issues;
-  let at = name;
-  for (const { key } of path) at = typeof key === "number" ? `${at}[${key}]` : fieldPath(at, String(key));
-  return malformed((input instanceof Invalid ? input : invalid(message)).explain(at));
+  const read = readOf(schema)(value);
+  return read instanceof Invalid ? malformed(read.explain(name)) : { value: read };
 }

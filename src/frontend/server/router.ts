@@ -38,6 +38,7 @@ function partAt(path: string, place: number): string {
   return path.slice(path.lastIndexOf("/", end - 1) + 1, end);
 }
 
+/** Routes that came with these rules or later leave their first word to a market that calls its items so. */
 const yieldingSince = 6;
 
 const firstPart = (path: string): string | undefined => path.split("/")[1];

@@ -27,16 +27,16 @@ import { changesPage } from "../../market/changes-page.ts";
 import { isSameCustomer } from "../../market/customer-key.ts";
 import type { MarketDefinition } from "../../market/definition.ts";
 import { erasuresIn, journalWithout, withoutCustomer } from "../../market/erased-rows.ts";
-import { ItemRanking } from "../../market/item-ranking.ts";
 import { lookUpByCleanName, lookUpItem } from "../../market/item-table.ts";
 import type { TableChanges } from "../../market/keyed-rows.ts";
-import { itemRow, listItems, rowsOf } from "../../market/market.ts";
+import { itemRow, rowsOf } from "../../market/market.ts";
 import { changesAsOf } from "../../market/order-changes.ts";
 import type { CancellationRow, ItemRow, OrderRow, OrderState } from "../../market/rows.ts";
 import { itemsTable, orderStateRow } from "../../market/rows.ts";
 import { StoredRowCache } from "../../market/stored-rows.ts";
+import { queryItems } from "../../reads/item-queries.ts";
 import type { Query, ReadRequest } from "../../reads/read-request.ts";
-import { readRequests } from "../../reads/read-request.ts";
+import { isItemQuery, readRequests } from "../../reads/read-request.ts";
 import type { Connection } from "../../wire/connection.ts";
 import { helloFrame, readHello } from "../../wire/hello.ts";
 import { Listener } from "../../wire/listener.ts";
@@ -50,6 +50,7 @@ import {
   type SubmissionOutcome,
   serviceFrames,
 } from "../../wire/service.ts";
+import { readItemRows } from "../backends/decoding.ts";
 import { type Committed, FakeLeases } from "./fake-leases.test-support.ts";
 
 /** The one market, with what a store would hold. */
@@ -153,39 +154,12 @@ export class FakeMarket {
       for (const row of page) writeRow(writer, row);
       return { rows: writer.finish(), more: page.length < found.length };
     };
+    if (isItemQuery(query)) {
+      const found = queryItems(() => this.#market, itemRow, query);
+      const page = present(typeof found === "function" ? found(() => false) : found, "a page");
+      return write(readItemRows(page.rows), itemsTable.row.write);
+    }
     switch (query.kind) {
-      case "position":
-        return write([], itemsTable.row.write);
-      case "item":
-        return write(this.#item(query.item), itemsTable.row.write);
-      case "sku":
-        return write(
-          listItems(this.#market, { limit: this.#market.items.length }).filter(
-            ({ sku }) => sku === query.sku,
-          ),
-          itemsTable.row.write,
-        );
-      case "matching": {
-        const named = [...query.ids, ...query.names].flatMap((item) => this.#item(item));
-        const others = query.skus.flatMap((sku) => lookUpItem(this.#market, { kind: "sku", sku }) ?? []);
-        return write([...new Set([...named, ...others.map(itemRow)])], itemsTable.row.write);
-      }
-      case "items": {
-        const { topic, q, after, limit } = query;
-        const texts = { ...(topic !== undefined && { topic }), ...(q !== undefined && { q }) };
-        return write(
-          listItems(this.#market, { ...texts, after: itemId(after), limit }),
-          itemsTable.row.write,
-        );
-      }
-      case "ranked-items": {
-        const { afterValue, afterId, ...ranking } = query;
-        const after = afterId !== undefined && { value: afterValue ?? "", id: itemId(afterId) };
-        return write(
-          new ItemRanking(this.#market, { ...ranking, ...(after && { after }) }).run()?.map(itemRow) ?? [],
-          itemsTable.row.write,
-        );
-      }
       case "order":
         return write(
           this.#states(this.#orders.slice(query.number, query.number + 1), at),

@@ -5,6 +5,7 @@ import { present } from "../../base/assert.ts";
 import { ByteReader, DecodeError } from "../../base/bytes.ts";
 import { formatHash } from "../../base/hash128.ts";
 import { schema } from "../../features/schema.ts";
+import type { JournalRow } from "../../market/change.ts";
 import { customerErased } from "../../market/erased-rows.ts";
 import { returnsIn } from "../../market/order-changes.ts";
 import type { Answer } from "../../market/reply.ts";
@@ -37,6 +38,7 @@ export function groupWriter(
     tables.orders.end();
     for (const row of group.cancellations) tables.cancellations.add(row);
     for (const row of group.journal) tables.journal.add(row);
+    tables.journal.end();
     erase(group.journal);
     for (const { table, removed, rows } of group.tables) {
       const writer = present(described.get(table), table);
@@ -65,7 +67,9 @@ export function appendOnlyWriters(
   const cancel = database.prepare("INSERT INTO cancellations VALUES (?, ?, ?) ON CONFLICT DO NOTHING");
   const answers = bulkInsert(database, "answers", Array(7).fill("?"));
   const batch = database.prepare("INSERT INTO batches VALUES (?, ?)");
-  const record = database.prepare("INSERT INTO journal VALUES (?, ?, ?)");
+  const record = bulkInsert(database, "journal", ["?", "?", "?"]);
+  /** The orders that one key places in a row share their entries. */
+  let last = { entries: [] as JournalRow["entries"], text: "[]" };
   const addErasure = database.prepare("INSERT INTO erasures VALUES (?)");
   const addReturn = database.prepare("INSERT INTO returns VALUES (?, ?, ?, ?, ?)");
   return {
@@ -92,12 +96,13 @@ export function appendOnlyWriters(
     },
     journal: {
       add(row) {
-        record.run(row.position, row.at, JSON.stringify(row.entries));
+        if (row.entries !== last.entries) last = { entries: row.entries, text: JSON.stringify(row.entries) };
+        record.add([row.position, row.at, last.text]);
         if (row.entries.some(({ kind }) => kind === customerErased.name)) addErasure.run(row.position);
         for (const { position, order, at, lines, restocked } of returnsIn([row]))
           addReturn.run(position, order, at, JSON.stringify(lines), restocked ? 1 : 0);
       },
-      end() {},
+      end: record.end,
     },
     answers: {
       add(answer) {

@@ -242,8 +242,11 @@ describe("the gate", { concurrency: true }, () => {
     assert.deepEqual(await feed("name=FishCo"), before);
     const exported = async () =>
       await (await fetch(`${world.url}/changes?format=csv`, { headers: local })).text();
-    assert.match(await exported(), /,key,key_id,buyer,note\r\n.*hold-made.*,web,\d+,ann,\r\n/);
-    assert.match(await exported(), /,local,,,'=broken\r\n/);
+    assert.match(
+      await exported(),
+      /,key,key_id,buyer,note,location,aside\r\n.*hold-made.*,web,\d+,ann,,,\r\n/,
+    );
+    assert.match(await exported(), /,local,,,'=broken,,\r\n/);
     for (let after: string | undefined = "0"; after !== undefined; )
       after = (
         (await world.post("/customers/forget", { customer: "ann", after }, local)).body.data as {

@@ -192,9 +192,13 @@ const cleaned: TextSchemas = { name: newName, other: newText };
 
 export const itemBody = annotate(newItem(cleaned), {
   title: "NewItem",
-  anyOf: [{ required: ["quantity"] }, { required: ["locations"] }, { required: ["uses"] }],
   dependentRequired: { options: ["product"], location: ["quantity"] },
-  not: { required: ["quantity", "locations"] },
+  not: {
+    oneOf: [
+      { required: ["quantity", "locations"] },
+      { properties: { quantity: false, locations: false, uses: false } },
+    ],
+  },
   examples: [{ name: "Something new", priceMinor: 100, quantity: 10 }],
 });
 

@@ -228,6 +228,7 @@ const orderBodies = fc.oneof(
   ),
   fc.record({ name: texts, quantity: wholes, type: sides }, required),
   fc.record({ ...good, type: sides, ...prices }, required),
+  fc.record({ ...good, type: sides, from: fc.array(texts, { maxLength: 1 }), split: fc.boolean() }, required),
   fc.record(
     { lines: fc.array(fc.oneof(goodLines, lines), { maxLength: 3 }), type: sides, name: texts },
     { requiredKeys: ["lines"] },
@@ -243,7 +244,21 @@ const holdBodies = fc
   .map(([order, expiresIn]) =>
     typeof order === "object" && order !== null && expiresIn !== undefined ? { ...order, expiresIn } : order,
   );
+const someFields = { requiredKeys: [] };
+const locationNames = fc.constantFrom<unknown>("north", 7);
+const links = {
+  product: fc.constantFrom<unknown>("Air", null, 7),
+  options: fc.constantFrom<unknown>({ size: "42" }, { size: 42 }, []),
+  uses: fc.constantFrom<unknown>([{ name: "Hall" }], [{ id: 1, units: 2 }], [{ id: 1, sku: "7" }], [], null),
+  location: locationNames,
+};
 const itemBodies = fc.oneof(
+  fc
+    .record(
+      { ...links, quantity: wholes, locations: fc.constant([{ name: "north", quantity: 1 }]) },
+      someFields,
+    )
+    .map((fields) => ({ name: "tux", priceMinor: 1, ...fields })),
   fc.record(item, { requiredKeys: ["name", "priceMinor"] }),
   fc.record(
     { ...good, title: texts, priceMinor: fc.constant(1), quantity: wholes },
@@ -251,6 +266,7 @@ const itemBodies = fc.oneof(
   ),
 );
 const changeBodies = fc.oneof(
+  fc.record({ ...links, delta: fc.constant(1) }, someFields),
   fc.record(
     { priceMinor: wholes, delta: wholes, title: texts, topic: texts, more: texts },
     { requiredKeys: [] },
@@ -278,7 +294,14 @@ test("the published schemas accept exactly the bodies that are accepted", () => 
     [itemBody, itemBodies, readItemRequest],
     [changeBody, changeBodies, readItemChange],
     [newHold, holdBodies, readerOf(newHold)],
-    [holdChange, fc.record({ expiresIn: wholes, more: texts }, { requiredKeys: [] }), readerOf(holdChange)],
+    [
+      holdChange,
+      fc.record(
+        { expiresIn: wholes, lines: fc.array(goodLines, { maxLength: 2 }), version: wholes, more: texts },
+        { requiredKeys: [] },
+      ),
+      readerOf(holdChange),
+    ],
     [
       confirmation,
       fc.record({ reference: texts, more: texts }, { requiredKeys: [] }),

@@ -1,0 +1,47 @@
+/** Calls to a front-end over a fake replica, for the tests of products, uses, locations and baskets. */
+import assert from "node:assert/strict";
+import type { TestContext } from "node:test";
+import { type WorldOptions, worldFor } from "./fake-world.test-support.ts";
+
+// biome-ignore lint/suspicious/noExplicitAny: tests look into replies of every shape
+type Json = any;
+
+export async function shopFor(t: TestContext, options?: WorldOptions) {
+  const world = await worldFor(t, options);
+  const send = async (
+    request: string,
+    body?: object,
+    headers: Record<string, string> = {},
+  ): Promise<Json> => {
+    const [method = "", path = ""] = request.split(" ");
+    const init = { method, headers: { ...headers, "content-type": "application/json" } };
+    return (await world.get(path, { ...init, ...(body && { body: JSON.stringify(body) }) })).body;
+  };
+  /** The reply's data. It must succeed. */
+  const ok = async (...call: Parameters<typeof send>): Promise<Json> => {
+    const { data, error } = await send(...call);
+    assert.equal(error, undefined, call[0]);
+    return data;
+  };
+  return {
+    world,
+    send,
+    ok,
+    /** The error. It must have this reason. */
+    async refused(reason: string, ...call: Parameters<typeof send>): Promise<Json> {
+      const { data, error } = await send(...call);
+      assert.equal(error?.reason, reason, JSON.stringify(error ?? data));
+      return error;
+    },
+    add: (name: string, fields: object): Promise<Json> =>
+      ok("POST /stocks", { name, priceMinor: 100, ...fields }),
+    /** What can be bought of each. */
+    quantities: (...names: string[]): Promise<number[]> =>
+      Promise.all(names.map(async (name) => (await ok(`GET /stocks/${name}`)).quantity)),
+  };
+}
+
+/** A body with these lines, each a name and a quantity. */
+export const linesOf = (units: Record<string, number>) => ({
+  lines: Object.entries(units).map(([name, quantity]) => ({ name, quantity })),
+});
