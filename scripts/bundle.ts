@@ -17,7 +17,10 @@ const programs: Readonly<Record<string, readonly string[]>> = {
   "src/cli/main.ts": [],
   "src/cli/programs/order.ts": ["src/store/sqlite/reader-worker.ts", "src/store/sqlite/writer-worker.ts"],
   "src/cli/programs/catalog.ts": [],
-  "src/cli/programs/frontend.ts": ["src/frontend/pages/page-renderer-thread.ts"],
+  "src/cli/programs/frontend.ts": [
+    "src/frontend/pages/page-renderer-thread.ts",
+    "src/spreadsheet/workbook-thread.ts",
+  ],
 };
 
 /** Files that the programs read from their own folder. */

@@ -70,7 +70,7 @@ export const layers: Readonly<Record<string, Layer | "anything">> = {
   "log/embedded": { imports: ["log", "raft", "wire", "base"] },
   store: { imports: ["features/schema", "base", "market"] },
   threads: { imports: ["base"] },
-  spreadsheet: { imports: ["market", "base"] },
+  spreadsheet: { imports: ["threads", "market", "base"] },
   "store/sqlite": { imports: ["features/schema", "store", "threads", "base", "market"] },
   wire: { imports: ["features/operation", "base"] },
   reads: { imports: ["features/schema", "market", "wire", "base"] },

@@ -363,6 +363,12 @@ export interface components {
             readonly unchanged: number;
             readonly keptStocks: number;
             readonly problemCount: number;
+            /** @description Rows that are no items, such as those with only a picture. Warnings say why. */
+            readonly skipped: number;
+            readonly addedLocations: readonly {
+                readonly name: string;
+                readonly sells: boolean;
+            }[];
             /** @description Of a dry run; otherwise a file with problems is refused. */
             readonly problems: readonly components["schemas"]["FileProblem"][];
             readonly changes: readonly {
@@ -375,8 +381,10 @@ export interface components {
                 };
             }[];
             readonly warningCount: number;
-            /** @description What is imported, but perhaps not as you meant it, such as new items without stock. At most 100. */
+            /** @description What is skipped, shortened, or perhaps not imported as you meant it, such as new items without stock. At most 100. */
             readonly warnings: readonly components["schemas"]["FileWarning"][];
+            /** @description Whose file it is: `shopify-inventory`, `shopify-products`, `woocommerce`, `magento-catalog`, `magento-stock-sources`, `square`, `prestashop`, `vendure`, `bazaar` for an export, or `table` for any other. */
+            readonly format: string;
             readonly encoding: string;
             readonly columns: {
                 readonly [key: string]: string;
@@ -384,6 +392,8 @@ export interface components {
             /** @description Headings of the columns that were not read. */
             readonly ignoredColumns: readonly string[];
             readonly example?: string;
+            /** @description The sheet of a workbook that was read. */
+            readonly sheet?: string;
         };
         readonly StockMovement: {
             readonly id: number;

@@ -16,12 +16,20 @@ export interface ColumnChoice {
   readonly columns: ReadonlyMap<ItemColumn, number>;
   /** The quantities are only 0 and 1, under a heading such as `In stock`: they may mean no and yes. */
   readonly mayBeYesNo: boolean;
-  /** Warnings about headings that lost to a more certain one for the quantity or the price. */
+  /** Warnings about headings that were not read, although they may be meant. */
   readonly doubts: readonly string[];
 }
 
-/** Otherwise what is wrong, as sentences. */
-export function chooseColumns(table: TableStart, named: NamedColumns): ColumnChoice | string {
+/**
+ * `known`: the columns of a shop's format that the user has not named, each with the places that it may have.
+ * Otherwise returns what is wrong, as sentences.
+ */
+export function chooseColumns(
+  start: TableStart,
+  named: NamedColumns,
+  known: ReadonlyMap<ItemColumn, readonly number[]> = new Map(),
+): ColumnChoice | string {
+  const table = withProducts(start, named);
   const { headings, meanings } = table;
   const columns = new Map<ItemColumn, number>();
   for (const [column, heading] of named) {
@@ -31,16 +39,30 @@ export function chooseColumns(table: TableStart, named: NamedColumns): ColumnCho
     columns.set(column, place);
   }
   const taken = new Set(columns.values());
+  for (const [column, [place, other]] of known) {
+    if (place === undefined || taken.has(place)) continue;
+    if (other !== undefined) return bothMayBe(column, [place, other], headings);
+    columns.set(column, place);
+    taken.add(place);
+  }
   const free = [...headings.keys()].filter((i) => !taken.has(i));
   const doubts: string[] = [];
   for (const column of Object.keys(itemColumns) as ItemColumn[]) {
-    if (named.has(column)) continue;
+    if (named.has(column) || known.has(column)) continue;
+    if ((column === "options" || column === "productTerms") && !columns.has("product")) continue;
     const meant = free.filter((i) => meanings[i]?.column === column);
     const places = column === "quantity" ? quantityPlaces(meant, table) : meant;
     const [chosen, other] =
       column === "price" ? pricePlaces(places, free, table) : mostCertain(places, table);
     if (chosen === undefined) continue;
     if (other !== undefined) return bothMayBe(column, [chosen, other], headings);
+    if ((column === "options" || column === "uses") && isProse(chosen, table)) {
+      const heading = headings[chosen] ?? "";
+      doubts.push(
+        `${JSON.stringify(heading)} was not read, because its cells are not like "${column === "uses" ? "Hall=4; Ribbon=1" : "size=42; color=red"}". To read it, say ${columnFlag(column, heading)}.`,
+      );
+      continue;
+    }
     columns.set(column, chosen);
     const rival = places.find((i) => i !== chosen && !salePrice.test(foldHeading(headings[i] ?? "")));
     if (rival !== undefined && (column === "price" || column === "quantity"))
@@ -50,6 +72,25 @@ export function chooseColumns(table: TableStart, named: NamedColumns): ColumnCho
   }
   const quantity = named.has("quantity") ? undefined : columns.get("quantity");
   return { columns, doubts, mayBeYesNo: quantity !== undefined && yesNo(quantity, table) === "perhaps" };
+}
+
+/** `Product` is over the names, unless `name` is, or the file has options from which names follow. */
+function withProducts(table: TableStart, named: NamedColumns): TableStart {
+  const isBeside = table.meanings.some(
+    (meaning, i) =>
+      (meaning?.column === "name" && meaning.match === "own name") ||
+      (meaning?.column === "options" && !isProse(i, table)),
+  );
+  if (isBeside || named.has("options")) return table;
+  const name = { column: "name", match: "other name" } as const;
+  return { ...table, meanings: table.meanings.map((one) => (one?.column === "product" ? name : one)) };
+}
+
+/** Whether a column that should have pairs has other texts, such as what a thing is good for. */
+function isProse(place: number, { meanings, rows }: TableStart): boolean {
+  if (meanings.some((meaning) => meaning?.column === "exported")) return false;
+  const cells = rows.map((cells) => cells[place]?.trim() ?? "").filter((cell) => cell !== "");
+  return cells.length > 0 && !cells.some((cell) => cell.includes("="));
 }
 
 function namedPlace(column: ItemColumn, heading: string, headings: readonly string[]): number | string {

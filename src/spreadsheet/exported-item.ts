@@ -1,17 +1,19 @@
 /**
  * The column `as exported` of an exported file of items. It says what each item was at the time of the export, in a
  * form that spreadsheets leave alone. By it, an import tells the edits of a person from what has changed in the market
- * since.
+ * since. The form `v2` adds links and locations to `v1`, and is written only for items that have any.
  */
 import { hash128 } from "../base/hash128.ts";
+import { defaultLocation, stockAt } from "../market/item-stock.ts";
 import { cleanName } from "../market/names.ts";
 import type { ItemRow } from "../market/rows.ts";
+import { linkCell, linkColumns } from "./link-columns.ts";
 import { termCell, termColumns } from "./term-columns.ts";
 
 const textFields = ["name", "sku", "title", "topic"] as const;
 export type TextField = (typeof textFields)[number];
 
-const fields = [...textFields, ...termColumns] as const;
+const fields = [...textFields, ...termColumns, ...linkColumns] as const;
 type Field = (typeof fields)[number];
 
 export interface ExportedItem {
@@ -19,9 +21,8 @@ export interface ExportedItem {
   isFrom(market: string): boolean;
   readonly id: number;
   readonly priceMinor: number;
-  readonly quantity: number;
-  /** Units added by then other than by trades. It differs today if somebody else has changed the stock. */
-  readonly supplied: number;
+  /** `supplied`: units added by then other than by trades. It differs today if somebody else has changed the stock. */
+  stockAt(location: string): { readonly quantity: number; readonly supplied: number };
   /** Whether the field had this text. */
   had(field: Field, text: string | undefined): boolean;
 }
@@ -39,29 +40,53 @@ function fingerprint(text: string | undefined): string {
 
 /** `market`: what identifies the market. */
 export function describeExported(item: ItemRow, market: string): string {
-  const numbers = [item.id, item.priceMinor, item.quantity, item.supplied];
+  const { links, places } = item;
+  const { quantity, supplied } = stockAt(item);
   const texts = [
     ...textFields.map((field) => item[field]),
     ...termColumns.map((column) => termCell(column, item.terms)),
   ];
-  return ["v1", fingerprint(market), ...numbers, ...texts.map(fingerprint)].join(":");
+  const parts = [
+    fingerprint(market),
+    item.id,
+    item.priceMinor,
+    quantity,
+    supplied,
+    ...texts.map(fingerprint),
+  ];
+  if (links === undefined && places === undefined) return ["v1", ...parts].join(":");
+  const linked = linkColumns.map((column) => fingerprint(linkCell(column, links)));
+  const stocks = (places ?? []).map((at) => `/${fingerprint(at.location)}:${at.quantity}:${at.supplied}`);
+  return ["v2", ...parts, ...linked].join(":") + stocks.join("");
 }
 
-const pattern = /^v1:(\w+):(\d+):(\d+):(\d+):(-?\d+):(\w+(?::\w+){9})$/;
+const pattern = /^v([12]):(\w+):(\d+):(\d+):(\d+):(-?\d+):(\w+(?::\w+){9,13})(\/.*)?$/;
+const placePattern = /^(\w+):(\d{1,15}):(-?\d{1,15})$/;
 
 /** Returns `undefined` if the cell was changed. */
 export function parseExported(cell: string): ExportedItem | undefined {
-  const [, market, id, priceMinor, quantity, supplied, texts] = pattern.exec(cell) ?? [];
+  const [, version, market, id, priceMinor, quantity, supplied, texts, others = ""] =
+    pattern.exec(cell) ?? [];
   if (texts === undefined) return undefined;
   if (![id, priceMinor, quantity, supplied].every((number) => Number.isSafeInteger(Number(number))))
     return undefined;
   const fingerprints = texts.split(":");
+  if (fingerprints.length !== fields.length - (version === "1" ? linkColumns.length : 0)) return undefined;
+  const places = new Map<string, { readonly quantity: number; readonly supplied: number }>();
+  for (const place of others.split("/").slice(1)) {
+    const [, location, quantity, supplied] = placePattern.exec(place) ?? [];
+    if (location === undefined) return undefined;
+    places.set(location, { quantity: Number(quantity), supplied: Number(supplied) });
+  }
   return {
     isFrom: (name) => fingerprint(name) === market,
     id: Number(id),
     priceMinor: Number(priceMinor),
-    quantity: Number(quantity),
-    supplied: Number(supplied),
-    had: (field, text) => fingerprint(text) === fingerprints[fields.indexOf(field)],
+    stockAt: (location) =>
+      location === defaultLocation
+        ? { quantity: Number(quantity), supplied: Number(supplied) }
+        : (places.get(fingerprint(location)) ?? { quantity: 0, supplied: 0 }),
+    had: (field, text) =>
+      fingerprint(text) === (fingerprints[fields.indexOf(field)] ?? fingerprint(undefined)),
   };
 }

@@ -5,3 +5,5 @@ export interface FileProblem {
   /** Complete sentences: what is wrong, and what to do. */
   readonly problem: string;
 }
+
+export const saveAsCsv = "In the spreadsheet, choose Save as, then CSV UTF-8.";

@@ -10,14 +10,24 @@ export type ItemColumn =
   | "price"
   | "priceMinor"
   | "quantity"
+  | "location"
+  | "product"
+  | "options"
+  | "productTerms"
+  | "uses"
   | "exported"
   | "currency";
+
+/** The texts of a row's columns. */
+export type ColumnCells = Partial<Record<ItemColumn, string>>;
+
+export const numberColumns = ["price", "priceMinor", "quantity", "maxPerOrder", "maxPerCustomer"] as const;
 
 /** All are in the form of `foldHeading`. The first name of each column is its own, which exports write. */
 export const itemColumns: Readonly<Record<ItemColumn, readonly [string, ...string[]]>> = {
   name: [
     "name",
-    ...["item", "item name", "product", "product name", "article", "article name"],
+    ...["item", "item name", "product name", "article", "article name"],
     ...["artikel", "artikelname", "artikelbezeichnung", "bezeichnung", "produkt", "produktname"],
     ...[
       "nom",
@@ -136,6 +146,12 @@ export const itemColumns: Readonly<Record<ItemColumn, readonly [string, ...strin
   availableFrom: ["available from"],
   availableUntil: ["available until"],
   unit: ["unit", "unit of measure", "uom", "einheit", "mengeneinheit", "unité", "unidad", "unità", "eenheid"],
+  location: ["location"],
+  // In most files this heading is over the names: see `chooseColumns`.
+  product: ["product"],
+  options: ["options"],
+  productTerms: ["product terms"],
+  uses: ["uses"],
   exported: ["as exported"],
   currency: ["currency", "währung", "devise", "moneda", "valuta"],
 };

@@ -3,11 +3,11 @@ import { test } from "node:test";
 import fc from "fast-check";
 import { itemId, position } from "../base/units.ts";
 import { describeExported } from "./exported-item.ts";
-import type { FileProblem } from "./file-problem.ts";
 import { neutralizeFormulas, restoreFormulas } from "./formula-text.ts";
-import { type ItemFileOptions, type ItemFileRow, openItemFile } from "./item-file.ts";
+import { type FileRow, type ItemFileOptions, openItemFile } from "./item-file.ts";
+import { readPairs, writePairs } from "./pair-list.ts";
 
-type Row = ItemFileRow | FileProblem;
+type Row = FileRow;
 
 const dollars = { currency: "USD", decimals: 2 } as const;
 
@@ -120,6 +120,9 @@ const refusals: readonly (readonly [file: string | Uint8Array, cause: RegExp])[]
   ["name,price\nA,12.5\nB,12. Mai\n", /^3: .*looks like a date/],
   ["name,price\nA,#REF!\n", /spreadsheet's error/],
   ['name,price\nA,1.5\nB,"3,5"\nC,"1,234"\n', /^4: "1,234" may be 1234 or 1.234/],
+  ["name,quantity,quantity @ Default\nA,1,2\n", /^2: The row has two quantities for "Default"/],
+  ["name,location,quantity\nA,x,1\nA,X,2\n", /^3: Line 2 .* at the same location/],
+  ["name,location,price\nA,x,1\nA,y,2\n", /^3: Line 2 .* differs in the price/],
   ["name,price\n", /There are no rows/],
   ["name,quantity\nA,2.5\n", /is not a whole number/],
   ["name,quantity\nA,-5\n", /is negative/],
@@ -199,7 +202,7 @@ test("rows that span the pieces of a large file are read whole", async () => {
   const rows = Array.from({ length: 9_000 }, (_, i) => `"Ä ""${i}""\nsecond",${i}.25\r\n`);
   const read1 = withoutLines(await read(`name,price\r\n${rows.join("")}`));
   assert.equal(read1.length, rows.length);
-  assert.ok(read1.every((row, i) => "name" in row && row.name === `Ä "${i}"\nsecond`));
+  assert.ok(read1.every((row, i) => "name" in row && row.name === `Ä "${i}" second`));
 });
 
 test("texts that look like formulas are neutralized, and every text comes back as it was", () => {
@@ -210,6 +213,64 @@ test("texts that look like formulas are neutralized, and every text comes back a
       const written = neutralizeFormulas(text);
       assert.equal(restoreFormulas(written), text);
       assert.ok(!/(^|;)\s*[=+\-@]/.test(written), written);
+    }),
+  );
+});
+
+test("long descriptions and line breaks are made to fit, and reported", async () => {
+  const file = `name,description\n"Tea\r\npot","${'a ""b"" '.repeat(100_000)}"\nCup,"two\nlines"\nMug,${"😀".repeat(129)}\n`;
+  const opened = await openItemFile(Buffer.from(file), dollars, async () => {});
+  assert.ok(!("problem" in opened));
+  assert.deepEqual(withoutLines([...opened.rows()]), [
+    { name: "Tea pot", title: `${'a "b" '.repeat(21)}a…` },
+    { name: "Cup", title: "two lines" },
+    { name: "Mug", title: `${"😀".repeat(127)}…` },
+  ]);
+  assert.deepEqual(opened.notes.warnings(), [
+    { line: 2, warning: "Line breaks and tabs in the name are read as spaces." },
+    { line: 2, warning: "The title is too long, and is shortened. Also in line 6." },
+    { line: 4, warning: "Line breaks and tabs in the title are read as spaces." },
+  ]);
+  assert.match(await problemIn(`name\n"${"a".repeat(5_000_000)}"\n`), /^2: A quotation mark/);
+});
+
+test("`product` is the name, unless the file has names or options", async () => {
+  const first = async (file: string): Promise<unknown> => withoutLines(await read(file))[0];
+  const options = [{ name: "size", value: "42" }];
+  assert.deepEqual(await first("Product\nAir\n"), { name: "Air" });
+  assert.deepEqual(await first("product,name\nAir,Big\n"), { name: "Big", product: "Air" });
+  assert.deepEqual(await first("product,options\nAir,size=42\n"), {
+    name: "Air - 42",
+    product: "Air",
+    options,
+  });
+  assert.deepEqual(await first("Product,Options,Uses\nSoap,red or blue,washing\n"), { name: "Soap" });
+});
+
+test("the rows of an item at several locations are joined, but shelves are no locations", async () => {
+  const file = "name,price,location,quantity\nA,1,north,2\nB,1,,3\n";
+  assert.deepEqual(withoutLines(await read(`${file}a,,Default,4\nA,1,south,0\n`))[0], {
+    ...{ name: "A", priceMinor: 100, quantity: 4 },
+    stocks: [
+      { location: "north", quantity: 2 },
+      { location: "south", quantity: 0 },
+    ],
+  });
+  assert.deepEqual(withoutLines(await read(file))[0], { name: "A", priceMinor: 100, quantity: 2 });
+  const located = await read(file, { hasLocations: true, location: "east" });
+  assert.deepEqual(
+    located.map((row) => "stocks" in row && row.stocks),
+    [[{ location: "north", quantity: 2 }], [{ location: "east", quantity: 3 }]],
+  );
+});
+
+test("pairs come back as they were written, whatever is in them", () => {
+  const text = fc
+    .string({ unit: fc.constantFrom(..."a;=\\ "), minLength: 1 })
+    .filter((one) => one === one.trim());
+  fc.assert(
+    fc.property(fc.array(fc.record({ name: text, value: text }, { noNullPrototype: true })), (pairs) => {
+      assert.deepEqual(readPairs(writePairs(pairs)), pairs);
     }),
   );
 });

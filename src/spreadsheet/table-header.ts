@@ -2,7 +2,10 @@
 import { type ColumnChoice, chooseColumns } from "./column-choice.ts";
 import type { FileProblem } from "./file-problem.ts";
 import { headingMeanings } from "./heading-meaning.ts";
+import type { ItemColumn } from "./item-columns.ts";
 import { columnFlag, type NamedColumns, placesOf } from "./named-columns.ts";
+import { recognizeShop, type ShopHeader } from "./shops/shop-header.ts";
+import { type FileLocation, storeOf } from "./store-columns.ts";
 import { readRecords } from "./table-records.ts";
 
 export interface TableHeader extends ColumnChoice {
@@ -11,8 +14,9 @@ export interface TableHeader extends ColumnChoice {
   readonly line: number;
   /** All column names, as they are written. */
   readonly headings: readonly string[];
-  /** Headings of columns that mean nothing here. */
-  readonly ignored: readonly string[];
+  /** The columns that have the quantities of one location. */
+  readonly stores: readonly (FileLocation & { readonly place: number; readonly heading: string })[];
+  readonly shop: ShopHeader | undefined;
 }
 
 /** In the order in which they are preferred if several would do. */
@@ -25,13 +29,18 @@ const recordsSearched = 50;
 const rowsExamined = 500;
 
 /**
- * The header is the first row that names the most columns. `start`: the beginning of the file's text, with at least its
- * header. `currency`: the market's.
+ * The header is the first row that names the most columns, or is that of a shop's format. `start`: the beginning of the file's text, with at least its
+ * header. `currency`: the market's. `known`: the separator, if it is certain.
  */
-export function findHeader(start: string, currency: string, named: NamedColumns): TableHeader | FileProblem {
+export function findHeader(
+  start: string,
+  currency: string,
+  named: NamedColumns,
+  known?: string,
+): TableHeader | FileProblem {
   const meaningOf = headingMeanings(currency);
   // Excel reads the separator from such a line, and some programs write one.
-  const told = /^\s*"?sep=(.)"?\s*(?:\r|\n|$)/i.exec(start)?.[1];
+  const told = known ?? /^\s*"?sep=(.)"?\s*(?:\r|\n|$)/i.exec(start)?.[1];
   let best: Pick<TableHeader, "separator" | "line" | "headings"> | undefined;
   let most = 0;
   for (const separator of told === undefined ? separators : [told]) {
@@ -40,7 +49,9 @@ export function findHeader(start: string, currency: string, named: NamedColumns)
       const headings = cells.map((cell) => cell.trim());
       const found = new Set(headings.flatMap((heading) => meaningOf(heading)?.column ?? []));
       for (const [column, heading] of named) if (placesOf(heading, headings).length > 0) found.add(column);
-      if (found.size > most) [best, most] = [{ separator, line, headings }, found.size];
+      const stores = headings.some((heading) => storeOf(heading) !== undefined) ? 1 : 0;
+      const count = recognizeShop(headings) === undefined ? found.size + stores : Number.POSITIVE_INFINITY;
+      if (count > most) [best, most] = [{ separator, line, headings }, count];
       if (--left === 0) break;
     }
   }
@@ -52,8 +63,32 @@ export function findHeader(start: string, currency: string, named: NamedColumns)
   const rows: (readonly string[])[] = [];
   for (const row of readRecords([start], separator))
     if (row.line > line && rows.push(row.cells) === rowsExamined) break;
-  const choice = chooseColumns({ headings, meanings: headings.map(meaningOf), rows }, named);
-  if (typeof choice === "string") return { line, problem: choice };
-  const used = new Set(choice.columns.values());
-  return { ...best, ...choice, ignored: headings.filter((heading, i) => heading !== "" && !used.has(i)) };
+  const shop = recognizeShop(headings);
+  // Who names the column of quantities wants no other.
+  const stores = named.has("quantity") ? [] : storeColumns(headings, shop);
+  const meanings = headings.map(meaningOf);
+  for (const { place } of stores) meanings[place] = undefined;
+  const choice = chooseColumns({ headings, meanings, rows }, named, shop && knownPlaces(shop, named));
+  return typeof choice === "string" ? { line, problem: choice } : { ...best, ...choice, stores, shop };
+}
+
+function storeColumns(headings: readonly string[], shop: ShopHeader | undefined): TableHeader["stores"] {
+  return headings.flatMap((heading, place) => {
+    const name = shop?.format.storeOf?.(heading);
+    const store = name ? { name } : storeOf(heading);
+    return store === undefined ? [] : [{ ...store, place, heading }];
+  });
+}
+
+function knownPlaces(
+  { format, placeOf }: ShopHeader,
+  named: NamedColumns,
+): ReadonlyMap<ItemColumn, readonly number[]> {
+  const known = new Map<ItemColumn, readonly number[]>();
+  for (const [column, headings] of Object.entries(format.columns) as [ItemColumn, readonly string[]][]) {
+    const places = headings.flatMap((heading) => placeOf(heading) ?? []);
+    if (named.has(column) || (places.length === 0 && headings.length > 0)) continue;
+    known.set(column, column === "price" ? places : places.slice(0, 1));
+  }
+  return known;
 }

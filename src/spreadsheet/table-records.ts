@@ -11,8 +11,8 @@ export interface TableRecord {
   readonly isUnclosed?: true;
 }
 
-/** A longer record has an unclosed quotation mark. */
-const recordCharactersMax = 256 * 1024;
+/** A longer record has an unclosed quotation mark. Descriptions may be long, because they can contain pictures. */
+const recordCharactersMax = 4 * 1024 * 1024;
 
 const [quote, lineFeed, carriageReturn, space] = [0x22, 0x0a, 0x0d, 0x20];
 
@@ -80,11 +80,15 @@ export function* readRecords(pieces: Iterable<string>, separator: string): Gener
       start = parsed.end;
     }
   };
+  let unfinished = 0;
   for (const piece of pieces) {
     text = text.slice(start) + piece;
     start = 0;
+    // A long record is not parsed again for each of its pieces.
+    if (text.length < Math.min(2 * unfinished, recordCharactersMax)) continue;
     yield* next(false);
-    if (text.length - start <= recordCharactersMax) continue;
+    unfinished = text.length - start;
+    if (unfinished <= recordCharactersMax) continue;
     yield { line, cells: [], isUnclosed: true };
     return;
   }

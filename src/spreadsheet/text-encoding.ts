@@ -6,7 +6,7 @@
  * a wrong guess would silently spoil every name with an accent.
  */
 import { isUtf8 } from "node:buffer";
-import type { FileProblem } from "./file-problem.ts";
+import { type FileProblem, saveAsCsv } from "./file-problem.ts";
 
 export interface TextEncoding {
   /** A label that `TextDecoder` accepts, such as `utf-8`. */
@@ -27,13 +27,10 @@ const byteOrderMarks: readonly (readonly [label: string, mark: readonly number[]
 
 /** Files that are no text, by their first bytes. */
 const otherFormats: readonly (readonly [start: string, what: string])[] = [
-  ["PK\u0003\u0004", "a workbook (such as .xlsx or .ods), not a text file"],
-  ["\u00d0\u00cf\u0011\u00e0", "a workbook of an old Excel (.xls), not a text file"],
+  ["\u00d0\u00cf\u0011\u00e0", "a workbook of an old Excel (.xls), or one with a password"],
   ["%PDF", "a PDF"],
   ["\u001f\u008b", "compressed; unpack it first"],
 ];
-
-const saveAsCsv = "In the spreadsheet, choose Save as, then CSV UTF-8.";
 
 /** So much is examined for the zero bytes of UTF-16. */
 const sampleBytes = 4_096;

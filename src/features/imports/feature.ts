@@ -1,10 +1,11 @@
 /** Imports add and change many items by one decision, all or none. rules.ts has the decisions. */
 
-import { varint } from "../../base/codec.ts";
+import { boolean, varint } from "../../base/codec.ts";
 import { allItemsAffected, command, noItems, nothing } from "../../market/command.ts";
 import type { Feature } from "../../market/feature.ts";
 import { hash } from "../../market/field-codecs.ts";
 import { indexOf } from "../../market/market.ts";
+import { query } from "../../market/query.ts";
 import { workPerTurn } from "../../market/work.ts";
 import { itemAdded, itemChanged } from "../items/changes.ts";
 import { locationAdded } from "../locations/add-location.ts";
@@ -89,12 +90,21 @@ const carryOut = command({
   describe: () => "carry out a part of the import",
 });
 
+/** Whether any item has a product or uses others. Only then an export has the columns for that. */
+const linkedQuery = query({
+  kind: "has-links",
+  code: 60,
+  fields: {},
+  row: boolean,
+  run: ({ variants, users }) => [variants.size + users.size > 0],
+});
+
 export const imports = {
   name: "imports",
   rules: importRules,
   tables: [partsTable, importerTable],
   commands: [stage, commit, carryOut],
-  queries: [],
+  queries: [linkedQuery],
   verbs: importVerbs,
   tick: { changes: [], affects: noItems, run: dropIdleImport },
 } as const satisfies Feature;

@@ -3,8 +3,9 @@
  * from catalogs and followers, like lists.
  */
 
+import type { Codec } from "../../base/codec.ts";
 import type { Position } from "../../base/units.ts";
-import type { Change } from "../../features/schema.ts";
+import type { Change, FeatureQuery } from "../../features/schema.ts";
 import { readChangeRow } from "../../features/schema.ts";
 import type { ChangeRow } from "../../market/change.ts";
 import type { ItemRow, OrderRow, OrderState } from "../../market/rows.ts";
@@ -83,6 +84,17 @@ export class TableReads {
     );
     if (found.kind === "failed") throw new TableUnavailable();
     return found;
+  }
+
+  /** The rows of a feature's query; none while the market's rules are older than `since`. */
+  async rows<Row>(query: FeatureQuery, codec: Codec<Row>, since: number): Promise<readonly Row[]> {
+    const { replicas, now } = this.#services;
+    if ((replicas.rules?.version ?? 1) < since) return [];
+    const found = await new Promise<ReadResult>((resolve) =>
+      replicas.ask(query, freshnessAt(this.#at), "replica", now() + orderTimes.readDeadlineMs, resolve),
+    );
+    if (found.kind === "failed") throw new TableUnavailable();
+    return readRows(found.rows, codec);
   }
 
   /** The items with these ids. */

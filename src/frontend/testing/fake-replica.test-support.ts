@@ -30,7 +30,7 @@ import { erasuresIn, journalWithout, withoutCustomer } from "../../market/erased
 import { ItemRanking } from "../../market/item-ranking.ts";
 import { lookUpByCleanName, lookUpItem } from "../../market/item-table.ts";
 import type { TableChanges } from "../../market/keyed-rows.ts";
-import { itemRow, listItems, rowsOf } from "../../market/market.ts";
+import { itemRow, listItems, rowsOf, shownItem } from "../../market/market.ts";
 import { changesAsOf } from "../../market/order-changes.ts";
 import type { CancellationRow, ItemRow, OrderRow, OrderState } from "../../market/rows.ts";
 import { itemsTable, orderStateRow } from "../../market/rows.ts";
@@ -168,7 +168,10 @@ export class FakeMarket {
       case "matching": {
         const named = [...query.ids, ...query.names].flatMap((item) => this.#item(item));
         const others = query.skus.flatMap((sku) => lookUpItem(this.#market, { kind: "sku", sku }) ?? []);
-        return write([...new Set([...named, ...others.map(itemRow)])], itemsTable.row.write);
+        return write(
+          [...new Set([...named, ...others.map((item) => shownItem(this.#market, item))])],
+          itemsTable.row.write,
+        );
       }
       case "items": {
         const { topic, q, after, limit } = query;
@@ -256,7 +259,7 @@ export class FakeMarket {
         ? ({ kind: "id", id: itemId(item) } as const)
         : ({ kind: "name", name: item } as const);
     const found = lookUpByCleanName(this.#market, reference);
-    return found === undefined ? [] : [itemRow(found)];
+    return found === undefined ? [] : [shownItem(this.#market, found)];
   }
 
   #list({

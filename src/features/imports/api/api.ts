@@ -15,6 +15,7 @@ import {
   string,
   words,
 } from "../../../frontend/schemas/replies.ts";
+import { shopNames } from "../../../spreadsheet/shops/shop-header.ts";
 import { fileRefused, ItemImports, importOptions, lineProblem } from "./import-items.ts";
 import { importLimits } from "./limits.ts";
 
@@ -24,6 +25,11 @@ const summary = named(
     {
       dryRun: boolean,
       ...{ added: integer, changed: integer, unchanged: integer, keptStocks: integer, problemCount: integer },
+      skipped: describe(
+        "Rows that are no items, such as those with only a picture. Warnings say why.",
+        integer,
+      ),
+      addedLocations: array(reply({ name: string, sells: boolean })),
       problems: describe("Of a dry run; otherwise a file with problems is refused.", array(lineProblem)),
       changes: array(
         reply({
@@ -35,14 +41,18 @@ const summary = named(
       ),
       warningCount: integer,
       warnings: describe(
-        `What is imported, but perhaps not as you meant it, such as new items without stock. At most ${importLimits.listed}.`,
+        `What is skipped, shortened, or perhaps not imported as you meant it, such as new items without stock. At most ${importLimits.listed}.`,
         array(named("FileWarning", reply({ warning: string }, { line: integer }))),
+      ),
+      format: describe(
+        `Whose file it is: ${shopNames.map((name) => `\`${name}\``).join(", ")}, \`bazaar\` for an export, or \`table\` for any other.`,
+        string,
       ),
       encoding: string,
       columns: described({ type: "object", additionalProperties: string }),
       ignoredColumns: describe("Headings of the columns that were not read.", array(string)),
     },
-    { example: string },
+    { example: string, sheet: describe("The sheet of a workbook that was read.", string) },
   ),
 );
 
@@ -51,12 +61,16 @@ export const api = featureApi({
   routes: [
     route("POST /{items}/import", {
       summary:
-        "Add and update items from a file, as a spreadsheet saves it: all rows or none. The body is the file.",
+        "Add and update items from a file, as a spreadsheet or a shop system saves it: all rows or none. The body is the file: text, or an .xlsx workbook.",
       allow: operators("stock"),
       since: 4,
       query: importOptions,
       unreadBody: {
         "text/csv": annotate(string, { examples: ["name,price,quantity\nSomething else,17.99,10\n"] }),
+        "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet": described({
+          type: "string",
+          format: "binary",
+        }),
       },
       reply: data(summary),
       errors: [fileRefused, "outcome-unknown", "internal"],

@@ -25,18 +25,22 @@ import { field, Invalid } from "../../../frontend/schemas/reader.ts";
 import { array, integer, named, reply, string } from "../../../frontend/schemas/replies.ts";
 import { parameter, repeated, toggle } from "../../../frontend/schemas/url.ts";
 import { actorsSince } from "../../../market/actor.ts";
+import { stockSince } from "../../../market/item-links.ts";
+import { locationRow } from "../../../market/locations.ts";
 import type { ItemRow } from "../../../market/rows.ts";
 import { itemsTable } from "../../../market/rows.ts";
 import type { FileProblem } from "../../../spreadsheet/file-problem.ts";
 import { openItemFile } from "../../../spreadsheet/item-file.ts";
-import { columnKey, readNamedColumns } from "../../../spreadsheet/named-columns.ts";
+import { readNamedColumns } from "../../../spreadsheet/named-columns.ts";
 import { orderTimes } from "../../../wire/request-deadlines.ts";
 import { latestRules, rulesOf } from "../../schema.ts";
 import { receiveFile } from "./file-body.ts";
+import { ImportLocations } from "./import-locations.ts";
 import { ImportPlan, type ItemNames } from "./import-plan.ts";
 import { submitImport } from "./import-submission.ts";
+import { importSummary } from "./import-summary.ts";
 import { importLimits } from "./limits.ts";
-import { setStockProblem, stockWarnings } from "./stock-warnings.ts";
+import { setStockProblem } from "./stock-warnings.ts";
 
 export const importOptions = {
   dryRun: parameter("Only say what would happen, and list every problem.", toggle),
@@ -52,6 +56,8 @@ export const importOptions = {
       return typeof columns === "string" ? new Invalid(() => columns) : columns;
     }),
   ),
+  location: parameter("Where the units are of rows that do not say it. Default: `default`.", text),
+  sheet: parameter("Which sheet of a workbook has the items, if several may.", anyText),
   note: parameter("Why the stock changes. The feed shows it.", text),
   encoding: parameter("The file's encoding, such as `windows-1250`, if it cannot be recognised.", anyText),
 };
@@ -119,9 +125,20 @@ export class ItemImports {
       ...others
     } = options;
     const mark = decimal && ({ decimalMark: decimal === "comma" ? "," : "." } as const);
-    const file = await openItemFile(bytes, { currency, decimals, namedColumns, ...mark, ...others }, () =>
-      setImmediate(),
-    );
+    const at = await this.#currentPosition();
+    const locations = at === undefined ? undefined : await this.#locations(at);
+    if (at === undefined || locations === undefined) return respondProblem(exchange, readTimedOut);
+    if (options.location !== undefined && locations.find(options.location) === undefined)
+      return respondProblem(exchange, refusedFile([{ problem: locations.missing(options.location) }], 1));
+    const reading = {
+      currency,
+      decimals,
+      namedColumns,
+      hasLocations: locations.hasOthers,
+      ...mark,
+      ...others,
+    };
+    const file = await openItemFile(bytes, reading, () => setImmediate());
     if ("problem" in file) return respondProblem(exchange, refusedFile([file], 1));
     const wrong = setStock ? setStockProblem(file) : undefined;
     if (wrong !== undefined) return respondProblem(exchange, refusedFile([wrong], 1));
@@ -130,13 +147,14 @@ export class ItemImports {
       market: this.#host.config.cluster,
       maxStock: this.#host.maxQuantity,
       decimals,
-      columns: new Set(file.columns.keys()),
-      hasMereIds: file.hasMereIds,
     };
-    const plan = new ImportPlan(comparison, rulesOf(latestRules).itemsMax);
-    const at = await this.#currentPosition();
-    const isCompared = at !== undefined && (await plan.compare(file, (names) => this.#find(names, at)));
-    if (!isCompared) return respondProblem(exchange, readTimedOut);
+    const plan = new ImportPlan(file, comparison, rulesOf(latestRules).itemsMax, locations);
+    if (!(await plan.compare((names) => this.#find(names, at))))
+      return respondProblem(exchange, readTimedOut);
+    const early = plan.hasLinks
+      ? unsupported(this.#host.replicas.rules, stockSince, "products, uses and locations")
+      : undefined;
+    if (early !== undefined) return respondProblem(exchange, early);
     let position: Position | undefined;
     if (!dryRun) {
       if (plan.problemCount > 0)
@@ -148,18 +166,7 @@ export class ItemImports {
       if (typeof submitted === "object") return respondProblem(exchange, submitted);
       position = submitted;
     }
-    const { added, changed, unchanged, keptStocks, changes, problemCount, problems } = plan;
-    const { encoding, example, ignoredColumns } = file;
-    const columns = Object.fromEntries(
-      Array.from(file.columns, ([column, heading]) => [columnKey(column), heading]),
-    );
-    const general = stockWarnings(file, plan, setStock).map((warning) => ({ warning }));
-    const warnings = [...general, ...plan.warnings].slice(0, importLimits.listed);
-    const summary = {
-      ...{ dryRun, added, changed, unchanged, keptStocks, problemCount, problems, changes },
-      ...{ warningCount: general.length + plan.warningCount, warnings },
-      ...{ encoding, ...(example !== undefined && { example }), columns, ignoredColumns },
-    };
+    const summary = { dryRun, ...importSummary(file, plan, setStock), addedLocations: locations.added };
     return respondData(
       exchange,
       JSON.stringify(summary),
@@ -171,6 +178,23 @@ export class ItemImports {
   #currentPosition(): Promise<Position | undefined> {
     const { barriers, now } = this.#host;
     return new Promise((resolve) => barriers.getPosition(now() + orderTimes.readDeadlineMs, resolve));
+  }
+
+  #locations(at: Position): Promise<ImportLocations | undefined> {
+    const { replicas, now } = this.#host;
+    if ((replicas.rules?.version ?? 1) < stockSince) return Promise.resolve(new ImportLocations());
+    return new Promise((resolve) => {
+      replicas.ask(
+        { kind: "locations" },
+        freshnessAt(at),
+        "replica",
+        now() + orderTimes.readDeadlineMs,
+        (found) => {
+          const rows = found.kind === "rows" ? tryReadRows(found.rows, locationRow) : undefined;
+          resolve(rows && new ImportLocations(rows));
+        },
+      );
+    });
   }
 
   /** The items in that state or a newer one. If they change once more, the market notices it. */
@@ -189,9 +213,12 @@ function refusedFile(problems: readonly FileProblem[], problemCount: number): Pr
   const [first] = problems;
   const where = first?.line === undefined ? "" : `Line ${first.line}: `;
   const more = problemCount > 1 ? ` There are ${problemCount - 1} more problems.` : "";
+  const flag = /--(sheet|location)\b/.exec(first?.problem ?? "")?.[1];
   const byHttp = first?.problem.includes("--column")
     ? " By HTTP, each --column is a parameter column=NAME=HEADING."
-    : "";
+    : flag === undefined
+      ? ""
+      : ` By HTTP, --${flag} is the parameter ${flag}.`;
   const message = `Nothing was imported. ${where}${first?.problem ?? ""}${byHttp}${more}`;
   return problem(fileRefused, message, { problemCount, problems });
 }

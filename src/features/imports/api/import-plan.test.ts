@@ -25,12 +25,12 @@ const [a, b] = items.map((item) => describeExported(item, "here"));
 async function plan(text: string, itemsMax = 10): Promise<ImportPlan> {
   const file = await openItemFile(Buffer.from(text), { currency: "USD", decimals: 2 }, async () => {});
   assert.ok(!("problem" in file));
-  const columns = new Set(file.columns.keys());
   const made = new ImportPlan(
-    { ...{ setStock: false, market: "here", maxStock: 100, decimals: 2 }, columns },
+    file,
+    { setStock: false, market: "here", maxStock: 100, decimals: 2 },
     itemsMax,
   );
-  assert.ok(await made.compare(file, async () => items));
+  assert.ok(await made.compare(async () => items));
   return made;
 }
 

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { itemId, position } from "../../../base/units.ts";
 import type { ItemRow } from "../../../market/rows.ts";
 import { describeExported, parseExported } from "../../../spreadsheet/exported-item.ts";
-import type { ItemFileRow } from "../../../spreadsheet/item-file.ts";
+import type { ItemFileRow } from "../../../spreadsheet/item-row.ts";
 import { type Comparison, compareRow, FoundItems } from "./item-comparison.ts";
 
 const cheese: ItemRow = {

@@ -3,6 +3,7 @@
  * out. Where a row may mean two things, it is refused with the question.
  */
 
+import type { ItemDefinition } from "../../../market/definition.ts";
 import type { ItemTerms } from "../../../market/item-terms.ts";
 import {
   foldName,
@@ -15,45 +16,52 @@ import {
 import { requestLimits } from "../../../market/request-limits.ts";
 import type { ItemRow } from "../../../market/rows.ts";
 import { comparableText, type TextField } from "../../../spreadsheet/exported-item.ts";
-import type { ItemFileRow } from "../../../spreadsheet/item-file.ts";
+import type { ItemFileRow } from "../../../spreadsheet/item-row.ts";
 import { columnFlag } from "../../../spreadsheet/named-columns.ts";
 import { isDateFrom, isSpoiledCode, mayComeFrom } from "../../../spreadsheet/spoiled-codes.ts";
 import type { ImportRow } from "../import-rows.ts";
 import { changedTerms, datesProblem } from "./item-terms.ts";
+import { changedLinks, type LinksChange } from "./link-comparison.ts";
+import { quoted } from "./quoted.ts";
+import { compareStocks, newStockProblem, quantitiesOf, type StockOptions } from "./stock-comparison.ts";
 
-export interface ComparisonOptions {
-  /** Whether a quantity without the column `as exported` replaces the stock of an existing item. */
-  readonly setStock: boolean;
+export interface ComparisonOptions extends StockOptions {
   /** What identifies the market in exported files. */
   readonly market: string;
-  /** The most units that the market allows of one item. */
-  readonly maxStock: number;
   /** Of the market's prices. */
   readonly decimals: number;
   /** The columns that the file has. */
   readonly columns: ReadonlySet<string>;
   /** The file's skus are ids, which another system may have given to other items. */
   readonly hasMereIds?: boolean;
+  /** Of a shop's file: whether it describes items, or has only their stocks. */
+  readonly shopFile?: "catalog" | "inventory";
 }
 
-type Edit = Omit<Extract<ImportRow, { kind: "edit-item" }>, "kind" | "item" | "supplied">;
+type Edit = Omit<Extract<ImportRow, { kind: "edit-item" }>, "kind" | "item" | "supplied" | keyof LinksChange>;
 
 export type Comparison =
-  | { readonly kind: "added"; readonly row: ImportRow; readonly name: string }
+  | { readonly kind: "added"; readonly item: ItemDefinition; readonly links: LinksChange }
   | {
       readonly kind: "changed" | "unchanged";
       readonly item: ItemRow;
       readonly edit: Edit;
+      readonly links: LinksChange;
       /** The file's quantity is another, but may be that of an earlier day. It was ignored. */
       readonly keptStock: boolean;
       /** A complete sentence. */
       readonly warning?: string;
+      /** A sentence that is the same for all rows with its cause. */
+      readonly note?: string;
     }
+  | { readonly kind: "skipped"; readonly note: string }
   /** A complete sentence. */
   | { readonly kind: "impossible"; readonly problem: string };
 
+/** Of a row that is about an item. */
+export type Change = Extract<Comparison, { readonly links: LinksChange }>;
+
 const impossible = (problem: string): Comparison => ({ kind: "impossible", problem });
-const quoted = (text: string): string => JSON.stringify(text.length > 60 ? `${text.slice(0, 59)}…` : text);
 
 /** The items that rows may be about, by everything that identifies them. */
 export class FoundItems {
@@ -120,7 +128,7 @@ export function compareRow(row: ItemFileRow, found: FoundItems, options: Compari
     return impossible(
       `The id ${difference} If the ids are your skus, say ${columnFlag("sku")} with their heading; if not, ${columnFlag("sku", "")} finds items by their names.`,
     );
-  return "item" in compared
+  return "edit" in compared
     ? { ...compared, warning: `The sku ${difference} The row is applied to that item, which keeps its name.` }
     : compared;
 }
@@ -128,9 +136,16 @@ export function compareRow(row: ItemFileRow, found: FoundItems, options: Compari
 const skuOfOther = ({ sku = "", name }: ItemRow): string =>
   `The sku ${quoted(sku)} belongs to ${quoted(name)}, but the row is about another item. Correct one of them.`;
 
-function newItem(row: ItemFileRow, { maxStock, columns }: ComparisonOptions): Comparison {
-  const { name, sku, title, topic, priceMinor, quantity = 0 } = row;
+function newItem(row: ItemFileRow, options: ComparisonOptions): Comparison {
+  const { columns, shopFile } = options;
+  const { name, sku, title, topic, priceMinor, quantity = 0, stocks } = row;
   if (sku !== undefined && isSpoiledCode(sku)) return impossible(spoiledSku(sku));
+  if (shopFile === "inventory")
+    return impossible(
+      `There is no item ${name === undefined ? `with the sku ${quoted(sku ?? "")}` : quoted(name)}, and this file has only stocks. Import the shop's products first, or delete the row.`,
+    );
+  if (shopFile === "catalog" && priceMinor === undefined && columns.has("price"))
+    return { kind: "skipped", note: "The row is skipped, because it has no price." };
   const needs = (column: "name" | "price", isFound: boolean): string =>
     `a new item needs a ${column}.${isFound ? "" : ` If a column has it, say ${columnFlag(column)}.`}`;
   if (name === undefined)
@@ -146,9 +161,11 @@ function newItem(row: ItemFileRow, { maxStock, columns }: ComparisonOptions): Co
     (title && fieldProblem("title", title)) ??
     (topic && fieldProblem("topic", topic)) ??
     (sku && fieldProblem("sku", sku)) ??
-    numberProblem({ priceMinor, quantity });
+    priceProblem(row) ??
+    newStockProblem(row, options);
   if (wrong) return impossible(wrong);
-  if (quantity > maxStock) return impossible(tooMany(quantity, maxStock));
+  const links = changedLinks(row, undefined, columns);
+  if (typeof links === "string") return impossible(links);
   const change = changedTerms(row, undefined, new Set());
   if (typeof change === "string") return impossible(change);
   // There is nothing to remove from a new item.
@@ -161,12 +178,11 @@ function newItem(row: ItemFileRow, { maxStock, columns }: ComparisonOptions): Co
     priceMinor,
     quantity,
     ...(Object.keys(terms).length > 0 && { terms }),
+    ...(stocks !== undefined && { stocks }),
+    ...(links.uses?.length && quantitiesOf(row).length === 0 && ({ hasNoStock: true } as const)),
   };
-  return { kind: "added", row: { kind: "add-item", item }, name: item.name };
+  return { kind: "added", item, links };
 }
-
-const tooMany = (quantity: number, maxStock: number): string =>
-  `A stock of ${quantity} is more than this market allows: ${maxStock} at most.`;
 
 const spoiledSku = (sku: string): string => spoiledText("sku", sku, "number");
 
@@ -197,13 +213,8 @@ function fieldProblem(field: TextField, text: string): string | undefined {
   return wrong && `The ${field} ${quoted(value)} ${wrong}.${advice}`;
 }
 
-function numberProblem({
-  priceMinor = 0,
-  quantity = 0,
-}: Pick<ItemFileRow, "priceMinor" | "quantity">): string | undefined {
-  if (priceMinor > requestLimits.priceMinorMax) return "The price is too high.";
-  return quantity > requestLimits.stockMax ? "The quantity is too large." : undefined;
-}
+const priceProblem = ({ priceMinor = 0 }: ItemFileRow): string | undefined =>
+  priceMinor > requestLimits.priceMinorMax ? "The price is too high." : undefined;
 
 type Mutable<T> = { -readonly [Name in keyof T]: T[Name] };
 
@@ -234,8 +245,10 @@ function compareItem(row: ItemFileRow, item: ItemRow, options: ComparisonOptions
   const terms = changedTerms(row, item.terms, options.columns);
   if (typeof terms === "string") return impossible(terms);
   if (Object.keys(terms).length > 0) edit.terms = terms;
-  const { priceMinor, quantity, exported } = row;
-  const wrong = numberProblem(row);
+  const links = changedLinks(row, item.links, options.columns);
+  if (typeof links === "string") return impossible(links);
+  const { priceMinor, exported } = row;
+  const wrong = priceProblem(row);
   if (wrong !== undefined) return impossible(wrong);
   if (priceMinor !== undefined && priceMinor !== item.priceMinor && priceMinor !== exported?.priceMinor) {
     const factor = 10 ** options.decimals;
@@ -244,18 +257,11 @@ function compareItem(row: ItemFileRow, item: ItemRow, options: ComparisonOptions
         return impossible(mistakenUnit(item, priceMinor > known, factor));
     edit.priceMinor = priceMinor;
   }
-  const delta = quantity === undefined ? 0 : stockChange(row, quantity, item, options.setStock);
-  if (typeof delta === "string") return impossible(delta);
-  if (delta !== 0 && delta !== undefined) edit.delta = delta;
-  const stock = item.quantity + (delta ?? 0);
-  if (stock < 0)
-    return impossible(
-      `Of ${quoted(item.name)} there are only ${item.quantity} units, of which ${-(delta ?? 0)} cannot be removed.`,
-    );
-  if (stock > item.quantity && stock + (item.held ?? 0) > options.maxStock)
-    return impossible(tooMany(stock, options.maxStock));
-  const kind = Object.keys(edit).length === 0 ? "unchanged" : "changed";
-  return { kind, item, edit, keptStock: delta === undefined };
+  const stocks = compareStocks(row, item, options);
+  if (typeof stocks === "string") return impossible(stocks);
+  const { change, ...kept } = stocks;
+  const kind = Object.keys({ ...edit, ...change, ...links }).length === 0 ? "unchanged" : "changed";
+  return { kind, item, edit: { ...edit, ...change }, links, ...kept };
 }
 
 /** A text that a spreadsheet took for a number, such as `007`, is not an edit. */
@@ -269,30 +275,4 @@ function isEdited(
   return (
     current === undefined || (comparableText(text) !== comparableText(current) && !mayComeFrom(text, current))
   );
-}
-
-/**
- * The units to add. A quantity that was edited in an exported file means the difference, so that sales since the export
- * are kept. If the same difference is in the item's supply already, the file was imported before. Any other quantity
- * that replaces the stock was counted, and held units are still on the shelf. Returns `undefined` if the quantity is
- * ignored, and a sentence if it is unclear.
- */
-function stockChange(
-  { exported }: ItemFileRow,
-  quantity: number,
-  item: ItemRow,
-  setStock: boolean,
-): number | undefined | string {
-  if (exported === undefined) {
-    if (!setStock) return quantity === item.quantity ? 0 : undefined;
-    const { held = 0 } = item;
-    if (quantity < held)
-      return `Of ${quoted(item.name)}, ${held} units are held for customers, so there cannot be only ${quantity}. Count again, or release holds first.`;
-    return quantity - held - item.quantity;
-  }
-  const difference = quantity - exported.quantity;
-  const since = item.supplied - exported.supplied;
-  if (difference === 0 || since === difference) return 0;
-  if (since === 0) return difference;
-  return `The stock of ${quoted(item.name)} was changed since this file was exported, besides by orders (by ${since}). Export again, and repeat the edit.`;
 }

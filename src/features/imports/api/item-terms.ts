@@ -7,7 +7,7 @@ import type { ItemTerms, TermsChange } from "../../../market/item-terms.ts";
 import { newTextProblem, textProblem } from "../../../market/names.ts";
 import { requestLimits } from "../../../market/request-limits.ts";
 import { comparableText } from "../../../spreadsheet/exported-item.ts";
-import type { ItemFileRow } from "../../../spreadsheet/item-file.ts";
+import type { ItemFileRow } from "../../../spreadsheet/item-row.ts";
 import { type TermColumn, termCell, termColumns } from "../../../spreadsheet/term-columns.ts";
 import { periodProblem } from "../../items/api/item-body.ts";
 

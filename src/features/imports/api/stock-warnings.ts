@@ -12,9 +12,10 @@ function yesNoDoubt({ columns }: ItemFile): string {
 
 /** Why the file cannot replace stocks. */
 export function setStockProblem(file: ItemFile): FileProblem | undefined {
-  const { columns, ignoredColumns, mayBeYesNo } = file;
+  const { columns, stores, mayBeYesNo } = file;
+  const ignoredColumns = file.ignoredColumns();
   if (mayBeYesNo) return { problem: yesNoDoubt(file) };
-  if (columns.has("quantity") || ignoredColumns.length === 0) return undefined;
+  if (columns.has("quantity") || stores.length > 0 || ignoredColumns.length === 0) return undefined;
   return {
     problem: `Stocks are to be replaced, but no column was recognised as the quantity. These were ignored: ${listHeadings(ignoredColumns)}. If one counts units, and does not just say yes or no, name it with ${columnFlag("quantity")}. Otherwise import without --set-stock.`,
   };
@@ -28,9 +29,10 @@ export function stockWarnings(file: ItemFile, plan: ImportPlan, setStock: boolea
   if (count === 0) return warnings;
   const items = count === 1 ? "1 new item starts" : `${count} new items start`;
   const advice =
-    file.ignoredColumns.length === 0 ? "" : ` If it has one, name it with ${columnFlag("quantity")}.`;
-  const why = file.columns.has("quantity")
-    ? "the quantity is empty."
-    : `no column of quantities was found in the file.${advice}`;
+    file.ignoredColumns().length === 0 ? "" : ` If it has one, name it with ${columnFlag("quantity")}.`;
+  const why =
+    file.columns.has("quantity") || file.stores.length > 0
+      ? "the quantity is empty."
+      : `no column of quantities was found in the file.${advice}`;
   return [...warnings, `${items} with a stock of 0, because ${why}`];
 }

@@ -20,7 +20,11 @@ interface Outcome {
   readonly keptStocks: number;
   readonly problemCount: number;
   readonly problems: readonly Problem[];
-  /** These, and `columns`, are absent if the running market is of an older version. */
+  /** The optional ones are absent if the running market is of an older version. */
+  readonly format?: string;
+  readonly sheet?: string;
+  readonly skipped?: number;
+  readonly addedLocations?: readonly { readonly name: string; readonly sells: boolean }[];
   readonly warningCount?: number;
   readonly warnings?: readonly { readonly line?: number; readonly warning: string }[];
   readonly columns?: Readonly<Record<string, string>>;
@@ -62,6 +66,7 @@ function valueText([field, value]: readonly [string, unknown]): string {
 function describe(outcome: Outcome, dryRun: boolean): string {
   const { added, changed, unchanged, keptStocks, changes, encoding, example, ignoredColumns } = outcome;
   const { warnings = [], warningCount = 0, columns = {} } = outcome;
+  const { format = "table", sheet, skipped = 0, addedLocations = [] } = outcome;
   const lines = changes.map(({ line, name, kind, values: { terms, ...values } }) => {
     const all = Object.entries({ ...values, ...terms }).filter(
       ([field, value]) => field !== "name" || value !== name,
@@ -71,8 +76,14 @@ function describe(outcome: Outcome, dryRun: boolean): string {
   const shown = dryRun ? lines : [];
   if (dryRun && added + changed > lines.length) shown.push(`and ${added + changed - lines.length} more`);
   shown.push(
-    `${added} added, ${changed} changed, ${unchanged} unchanged${dryRun ? ": a dry run, nothing was imported" : ""}`,
+    `${added} added, ${changed} changed, ${unchanged} unchanged${skipped > 0 ? `, ${skipped} skipped` : ""}${dryRun ? ": a dry run, nothing was imported" : ""}`,
   );
+  if (format !== "table" && format !== "bazaar") shown.push(`recognised as ${format}`);
+  if (sheet !== undefined) shown.push(`read from the sheet ${JSON.stringify(sheet)}`);
+  const locations = addedLocations.map(
+    ({ name, sells }) => JSON.stringify(name) + (sells ? "" : " (does not sell)"),
+  );
+  if (locations.length > 0) shown.push(`new locations: ${locations.join(", ")}`);
   if (keptStocks > 0)
     shown.push(
       `the stock of ${keptStocks} items was kept, because orders may have changed it; --set-stock replaces it`,
@@ -82,7 +93,9 @@ function describe(outcome: Outcome, dryRun: boolean): string {
       `read as ${encoding}, such as ${JSON.stringify(example)}; if that is wrong, name the --encoding`,
     );
   const read = Object.entries(columns)
-    .filter(([column, heading]) => column !== heading.toLowerCase().replaceAll(" ", "-"))
+    .filter(
+      ([column, heading]) => column !== heading && column !== heading.toLowerCase().replaceAll(" ", "-"),
+    )
     .map(([column, heading]) => `${column}=${JSON.stringify(heading)}`);
   if (read.length > 0) shown.push(`columns read as ${read.join(", ")}`);
   if (ignoredColumns.length > 0) shown.push(`columns without a meaning here: ${ignoredColumns.join(", ")}`);
@@ -103,6 +116,8 @@ export async function run(
     setStock: String(flags["set-stock"]),
     ...(flags.decimal !== undefined && { decimal: flags.decimal }),
     ...(flags.encoding !== undefined && { encoding: flags.encoding }),
+    ...(flags.location !== undefined && { location: flags.location }),
+    ...(flags.sheet !== undefined && { sheet: flags.sheet }),
   });
   for (const column of flags.column) query.append("column", column);
   const response = await requestAsOperator(flags.data, `RESOURCE/import?${query}`, {

@@ -1,19 +1,27 @@
 /** The export of all items, which can be edited and imported again. */
 
-import { csvLine } from "../../../frontend/exports/csv-table.ts";
+import { boolean } from "../../../base/codec.ts";
+import { type Cell, csvLine } from "../../../frontend/exports/csv-table.ts";
 import type { ExportTable } from "../../../frontend/exports/exports.ts";
+import { stockSince } from "../../../market/item-links.ts";
+import { defaultLocation, stockAt } from "../../../market/item-stock.ts";
+import { locationRow } from "../../../market/locations.ts";
 import { decimal } from "../../../market/money.ts";
 import type { ItemRow } from "../../../market/rows.ts";
 import { describeExported } from "../../../spreadsheet/exported-item.ts";
-import type { ItemColumn } from "../../../spreadsheet/item-columns.ts";
-import { itemColumns } from "../../../spreadsheet/item-columns.ts";
+import { type ItemColumn, itemColumns } from "../../../spreadsheet/item-columns.ts";
+import { linkCell, linkColumns } from "../../../spreadsheet/link-columns.ts";
+import { storeHeading } from "../../../spreadsheet/store-columns.ts";
 import { termCell, termColumns } from "../../../spreadsheet/term-columns.ts";
 
-const itemFields = [
-  ...["name", "sku", "title", "topic", "price", "quantity"],
-  ...termColumns,
-  "exported",
-] as readonly ItemColumn[];
+const headingsOf = (columns: readonly ItemColumn[]): readonly string[] =>
+  columns.map((column) => itemColumns[column][0]);
+
+/** Empty where the item never was, and everywhere if it has no stock of its own. */
+function quantityCell(item: ItemRow, location: string): Cell {
+  if (location === defaultLocation) return item.links?.hasNoStock ? undefined : stockAt(item).quantity;
+  return item.places?.find((place) => place.location === location)?.quantity;
+}
 
 /** A byte order mark, by which spreadsheets recognise UTF-8: this table is made to be edited in one. */
 const byteOrderMark = "\ufeff";
@@ -23,22 +31,35 @@ export async function* exportItems(
     ExportTable<{ readonly decimal?: "comma" | "point" }>
   >
 ): AsyncGenerator<string, void> {
+  if (format === "jsonl") {
+    for await (const items of reads.items()) yield items.map((item) => `${renderer.item(item)}\n`).join("");
+    return;
+  }
+  const [all, [hasLinks]] = await Promise.all([
+    reads.rows({ kind: "locations" }, locationRow, stockSince),
+    reads.rows({ kind: "has-links" }, boolean, stockSince),
+  ]);
+  const locations = all.length > 1 ? all.map(({ name }) => name) : [defaultLocation];
+  const links = hasLinks ? linkColumns : [];
   const decimalComma = mark === "comma";
   const separator = decimalComma ? ";" : ",";
   const line = (item: ItemRow): string => {
-    const { name, sku, title, topic, priceMinor, quantity, terms } = item;
+    const { name, sku, title, topic, priceMinor, terms } = item;
     const amount = decimal(priceMinor, renderer.digits);
-    const price = decimalComma ? amount.replace(".", ",") : amount;
-    const shownTerms = termColumns.map((column) => termCell(column, terms));
-    const exported = describeExported(item, market);
-    return csvLine([name, sku, title, topic, price, quantity, ...shownTerms, exported], separator);
+    const cells = [
+      ...[name, sku, title, topic, decimalComma ? amount.replace(".", ",") : amount],
+      ...locations.map((location) => quantityCell(item, location)),
+      ...termColumns.map((column) => termCell(column, terms)),
+      ...links.map((column) => linkCell(column, item.links)),
+      describeExported(item, market),
+    ];
+    return csvLine(cells, separator);
   };
-  if (format === "csv")
-    yield byteOrderMark +
-      csvLine(
-        itemFields.map((field) => itemColumns[field][0]),
-        separator,
-      );
-  for await (const items of reads.items())
-    yield items.map((item) => (format === "csv" ? line(item) : `${renderer.item(item)}\n`)).join("");
+  const headings = [
+    ...headingsOf(["name", "sku", "title", "topic", "price"]),
+    ...(all.length > 1 ? all.map(storeHeading) : headingsOf(["quantity"])),
+    ...headingsOf([...termColumns, ...links, "exported"]),
+  ];
+  yield byteOrderMark + csvLine(headings, separator);
+  for await (const items of reads.items()) yield items.map(line).join("");
 }

@@ -1,0 +1,58 @@
+/** The market's locations, and those that an import adds. */
+
+import type { LocationDefinition } from "../../../market/definition.ts";
+import { defaultLocation } from "../../../market/item-stock.ts";
+import { foldName, newTextProblem, textProblem } from "../../../market/names.ts";
+import { requestLimits } from "../../../market/request-limits.ts";
+import { listHeadings } from "../../../spreadsheet/column-choice.ts";
+import { comparableText } from "../../../spreadsheet/exported-item.ts";
+import type { FileLocation } from "../../../spreadsheet/store-columns.ts";
+import { quoted } from "./quoted.ts";
+
+const keyOf = (name: string): string => foldName(comparableText(name));
+
+export class ImportLocations {
+  readonly added: LocationDefinition[] = [];
+  /** The names of those that do not sell. */
+  readonly aside = new Set<string>();
+  readonly #all = new Map<string, LocationDefinition>();
+
+  constructor(existing: readonly LocationDefinition[] = []) {
+    for (const location of [{ name: defaultLocation, sells: true }, ...existing]) this.#keep(location);
+  }
+
+  get hasOthers(): boolean {
+    return this.#all.size > 1;
+  }
+
+  find(name: string): LocationDefinition | undefined {
+    return this.#all.get(keyOf(name));
+  }
+
+  /** Sentences for a name that `find` does not know. */
+  missing(name: string): string {
+    const names = Array.from(this.#all.values(), (location) => location.name);
+    return `There is no location ${quoted(name)}. Choose one of ${listHeadings(names)}, or add it with POST /locations.`;
+  }
+
+  /** Otherwise what is wrong, as sentences. */
+  findOrAdd({ name: given, sells = true }: FileLocation): LocationDefinition | string {
+    const known = this.find(given);
+    if (known?.sells && !sells)
+      return `The location ${quoted(known.name)} sells, but the file says that its units are not for sale. Rename the column.`;
+    if (known !== undefined) return known;
+    const name = comparableText(given);
+    const wrong = textProblem(name) ?? newTextProblem(name);
+    if (wrong !== undefined) return `The location ${quoted(name)} ${wrong}.`;
+    if (this.#all.size === requestLimits.locationsMax)
+      return `The location ${quoted(name)} cannot be added, because a market has at most ${requestLimits.locationsMax}.`;
+    this.added.push({ name, sells });
+    return this.#keep({ name, sells });
+  }
+
+  #keep(location: LocationDefinition): LocationDefinition {
+    this.#all.set(keyOf(location.name), location);
+    if (!location.sells) this.aside.add(location.name);
+    return location;
+  }
+}

@@ -1,0 +1,36 @@
+/** Collects what an import skips, shortens or reads otherwise than it is written, so that each cause is reported once. */
+
+/** Something that is imported, but perhaps not as its user meant it. */
+export interface FileWarning {
+  /** Absent: it concerns the whole file. */
+  readonly line?: number;
+  /** Complete sentences. */
+  readonly warning: string;
+}
+
+/** Reports something about the row that is being read. `sentence` is the same for all rows with this cause. */
+export type Note = (sentence: string) => void;
+
+const linesListed = 10;
+
+export class FileNotes {
+  readonly #causes = new Map<string, { readonly lines: number[]; count: number; last: number }>();
+
+  add(line: number, sentence: string): void {
+    const cause = this.#causes.get(sentence) ?? { lines: [], count: 0, last: 0 };
+    this.#causes.set(sentence, cause);
+    if (cause.last === line) return;
+    cause.last = line;
+    if (++cause.count <= linesListed) cause.lines.push(line);
+  }
+
+  /** One for each cause, at its first line. */
+  warnings(): readonly FileWarning[] {
+    return Array.from(this.#causes, ([sentence, { lines, count }]) => {
+      const [line = 0, ...others] = lines;
+      const more = count > lines.length ? ` and ${count - lines.length} more` : "";
+      const also = ` Also in ${others.length === 1 ? "line" : "lines"} ${others.join(", ")}${more}.`;
+      return { line, warning: others.length === 0 ? sentence : sentence + also };
+    });
+  }
+}

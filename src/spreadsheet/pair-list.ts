@@ -1,0 +1,29 @@
+/** Several named values in one cell: `size=42; color=red`. A backslash protects `;`, `=` and itself. */
+
+export interface Pair {
+  readonly name: string;
+  /** Empty if the cell has only the name. */
+  readonly value: string;
+}
+
+const protect = (text: string): string => text.replace(/[;=\\]/g, "\\$&");
+
+export function writePairs(pairs: readonly Pair[]): string {
+  return pairs.map(({ name, value }) => `${protect(name)}=${protect(value)}`).join("; ");
+}
+
+export function readPairs(cell: string): readonly Pair[] {
+  const pairs: Pair[] = [];
+  let name: string | undefined;
+  let text = "";
+  for (const [token, guarded] of [...cell.matchAll(/\\([;=\\])|[^;=\\]+|./gs), [";"]]) {
+    if (token === "=" && name === undefined) [name, text] = [text, ""];
+    else if (token !== ";") text += guarded ?? token;
+    else {
+      if (name !== undefined) pairs.push({ name: name.trim(), value: text.trim() });
+      else if (text.trim() !== "") pairs.push({ name: text.trim(), value: "" });
+      [name, text] = [undefined, ""];
+    }
+  }
+  return pairs;
+}

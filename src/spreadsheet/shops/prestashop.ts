@@ -1,0 +1,32 @@
+/** PrestaShop's products: its template for imports, and the export of its list. Neither has combinations. */
+import { noteOtherPrice, retiredBy, type ShopFormat } from "./shop-format.ts";
+
+const prices = [
+  ...["Price tax excluded", "Price tax included", "Price tax excluded or Price tax included"],
+  ...["Price (tax excl.)", "Price (tax incl.)"],
+];
+
+export const prestaShop: ShopFormat = {
+  name: "prestashop",
+  signs: ["Name", "Active (0/1)|Product ID", prices.join("|")],
+  columns: {
+    name: ["Name"],
+    sku: ["Reference"],
+    title: ["Description", "Summary", "Short description"],
+    topic: ["Categories (x,y,z...)", "Category"],
+    price: prices,
+    quantity: ["Quantity"],
+    retired: ["Active (0/1)"],
+  },
+  values: {
+    topic: (cell) => (cell.split(/[,;]/, 1)[0] ?? "").trim(),
+    retired: retiredBy([1], [0]),
+  },
+  roundsPrices: true,
+  open: () => ({
+    item(row, _, note) {
+      noteOtherPrice(row, note, "Discount amount", "Discount percent");
+      return { id: row("Product ID", "ID") };
+    },
+  }),
+};

@@ -1,0 +1,158 @@
+/**
+ * Turns the records of a shop's file into the cells of items. Shops allow what a market does not: long names, names of
+ * digits, and two items with the same name or sku. Such texts are changed, alike in each file of the same shop.
+ */
+import { cleanName, foldName } from "../../market/names.ts";
+import { requestLimits } from "../../market/request-limits.ts";
+import type { Note } from "../file-notes.ts";
+import { oneLine, shortened, textOfHtml, withoutInvisibles } from "../fitted-text.ts";
+import type { ColumnCells } from "../item-columns.ts";
+import { fitted, optionsLabel, type RowCells, spoiledText, variantName } from "../item-row.ts";
+import type { NamedColumns } from "../named-columns.ts";
+import { writePairs } from "../pair-list.ts";
+import type { TableHeader } from "../table-header.ts";
+import { withoutNumberSign } from "../workbook-cells.ts";
+import type { ShopFormat, ShopItem, ShopReader, ShopRow } from "./shop-format.ts";
+import type { ShopHeader } from "./shop-header.ts";
+
+const { nameCodePoints, optionsPerItem } = requestLimits;
+
+/** So much of a description is searched for its first words. */
+const htmlCharactersRead = 8_000;
+
+/** What follows a shortened name keeps so many code points. */
+const endingCodePoints = 80;
+
+const tidy = (text: string): string => cleanName(withoutInvisibles(oneLine(withoutNumberSign(text))));
+
+/** If it is too long, the start is shortened, because the ending tells it from others. */
+function withEnding(start: string, ending: string, note: Note): string {
+  const whole = start + ending;
+  if (fitted(whole, "name", note) === whole) return whole;
+  const end = shortened(ending, endingCodePoints);
+  return shortened(start, nameCodePoints - [...end].length) + end;
+}
+
+/** Gives each name to the first who asks for it. */
+class UniqueNames {
+  readonly #owners = new Map<string, string>();
+
+  claim(name: string, owner: string, hint: string, note: Note): string {
+    const key = foldName(name);
+    if (!this.#owners.has(key)) this.#owners.set(key, owner);
+    const isDigits = /^\d+$/.test(name);
+    if (hint === "" || (this.#owners.get(key) === owner && !isDigits)) return name;
+    note(
+      `The name ${isDigits ? "has only digits" : "is also that of an earlier row"}, so a code is added to it.`,
+    );
+    return withEnding(name, ` (${tidy(hint)})`, note);
+  }
+}
+
+export class ShopRows {
+  /** The places of the columns that the format has looked at. */
+  readonly placesRead = new Set<number>();
+  readonly #shop: ShopHeader;
+  readonly #values: readonly (readonly [keyof ColumnCells, NonNullable<ShopFormat["values"]>["name"]])[];
+  readonly #reader: ShopReader;
+  readonly #products = new UniqueNames();
+  readonly #items = new UniqueNames();
+  readonly #skuOwners = new Map<string, string>();
+  /** Variants repeat the description of their product. */
+  #description = { html: "", text: "" };
+
+  constructor(header: TableHeader, shop: ShopHeader, named: NamedColumns) {
+    this.#shop = shop;
+    const { values = {} } = shop.format;
+    this.#values = [...header.columns.keys()]
+      .filter((one) => !named.has(one))
+      .map((one) => [one, values[one]]);
+    this.#reader = shop.format.open();
+  }
+
+  /** Must be called for all records before the first is read. */
+  survey(record: readonly string[], cells: ColumnCells): void {
+    const row = this.#row(record);
+    this.#reader.survey?.(
+      row,
+      this.#translate(row, cells, () => {}),
+    );
+  }
+
+  /** Otherwise why the record is skipped. */
+  read(record: readonly string[], given: RowCells, note: Note): RowCells | string {
+    const { format } = this.#shop;
+    const row = this.#row(record);
+    const own = this.#translate(row, given.cells, note);
+    const item = this.#reader.item(row, own, note);
+    if (typeof item === "string") return item;
+    const cells = { ...own, ...item.cells };
+    this.#name(cells, item, note);
+    if (cells.title) cells.title = this.#title(cells.title, note);
+    if (cells.topic) cells.topic = tidy(cells.topic);
+    const stores = given.stores.map(({ location, cell }) => ({
+      location,
+      cell: format.storeValue?.(cell, location, row, note) ?? cell,
+    }));
+    return { cells, stores };
+  }
+
+  #row(record: readonly string[]): ShopRow {
+    return (...headings) => {
+      for (const heading of headings) {
+        const place = this.#shop.placeOf(heading);
+        if (place === undefined) continue;
+        this.placesRead.add(place);
+        return withoutNumberSign(record[place] ?? "");
+      }
+      return "";
+    };
+  }
+
+  #translate(row: ShopRow, given: Readonly<ColumnCells>, note: Note): ColumnCells {
+    const cells = { ...given };
+    for (const [column, value] of this.#values)
+      if (value) cells[column] = value(cells[column] ?? "", row, note);
+    return cells;
+  }
+
+  #name(cells: ColumnCells, { id: given, hint = given, variant, pool }: ShopItem, note: Note): void {
+    const id = given || cells.sku || "";
+    if (cells.sku && (this.#skuOwners.get(cells.sku) ?? id) !== id) {
+      note("The sku is also that of an earlier row, so this item gets none.");
+      cells.sku = "";
+    }
+    if (cells.sku) this.#skuOwners.set(cells.sku, id);
+    let name = fitted(tidy(cells.name ?? ""), "name", note);
+    if (variant !== undefined) {
+      const { productId } = variant;
+      const product = this.#products.claim(
+        fitted(tidy(variant.product), "name", note),
+        productId,
+        productId,
+        note,
+      );
+      if (variant.options.length > optionsPerItem) note(`Only the first ${optionsPerItem} options are kept.`);
+      const options = variant.options.slice(0, optionsPerItem).map(({ name, value }) => ({
+        name: fitted(tidy(name), "option", note),
+        value: fitted(tidy(value), "option", note),
+      }));
+      name ||= withEnding(product, variantName("", tidy(variant.label ?? optionsLabel(options))), note);
+      if (!this.#shop.format.isInventory) Object.assign(cells, { product, options: writePairs(options) });
+    }
+    if (pool !== undefined) {
+      const used = this.#items.claim(shortened(tidy(pool.name)), pool.id, pool.hint, () => {});
+      cells.uses = writePairs([{ name: used, value: "1" }]);
+    }
+    cells.name = name && this.#items.claim(name, id, cells.sku || hint, note);
+  }
+
+  #title(html: string, note: Note): string {
+    if (html !== this.#description.html)
+      this.#description = { html, text: tidy(textOfHtml(html.slice(0, htmlCharactersRead))) };
+    const title = fitted(this.#description.text, "title", note);
+    if (!spoiledText.test(title)) return title;
+    note("The description is left out, because a wrong encoding has damaged it.");
+    return "";
+  }
+}

@@ -1,0 +1,55 @@
+/** Square's item library. Each row is a variation of the item that it names, with several columns for each store. */
+import { noteOtherPrice, numberedPairs, type ShopFormat, type ShopReader } from "./shop-format.ts";
+
+const optionsMax = 6;
+
+function open(): ShopReader {
+  /** Items that have variations other than the one that Square gives to every item. */
+  const products = new Set<string>();
+  return {
+    survey(row, { name = "" }) {
+      if (!/^(?:regular)?$/i.test(row("Variation Name")) || row("Option Value 1") !== "") products.add(name);
+    },
+    item(row, { name: product = "" }, note) {
+      const [id, label] = [row("Token"), row("Variation Name")];
+      noteOtherPrice(row, note, "Online Sale Price");
+      if (!products.has(product)) return { id };
+      const named = numberedPairs(optionsMax, (n) => ({
+        name: row(`Option Name ${n}`) || `Option ${n}`,
+        value: row(`Option Value ${n}`),
+      }));
+      const options = named.length > 0 ? named : [{ name: "Variation", value: label || "Regular" }];
+      return {
+        id,
+        cells: { name: "" },
+        variant: { productId: product, product, options, ...(label !== "" && { label }) },
+      };
+    },
+  };
+}
+
+export const square: ShopFormat = {
+  name: "square",
+  signs: ["Item Name", "Variation Name", "Token|SKU"],
+  columns: {
+    name: ["Item Name"],
+    sku: ["SKU"],
+    title: ["Description"],
+    topic: ["Reporting Category", "Category", "Categories"],
+    price: ["Price"],
+    retired: ["Archived"],
+  },
+  values: {
+    // The seller enters such a price at the till.
+    price: (cell) => (/^vari(?:able|es)$/i.test(cell) ? "" : cell),
+  },
+  storeOf: (heading) => /^current[ _]?quantity[ _](.+)$/is.exec(heading)?.[1],
+  storeValue(cell, store, row, note) {
+    const quantity = row(`New Quantity ${store}`) || cell;
+    if (row(`Price ${store}`) !== row("Price")) noteOtherPrice(row, note, `Price ${store}`);
+    if (!/^n/i.test(row(`Enabled ${store}`))) return quantity;
+    if (/[1-9]/.test(quantity)) note("A quantity is left out, because the item is not enabled at its store.");
+    return "";
+  },
+  open,
+};

@@ -1,0 +1,95 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { zipSync } from "fflate";
+import { readFile } from "./read-file.test-support.ts";
+import { checkedWorkbook } from "./workbook-archive.ts";
+import { workbookLimits } from "./workbook-limits.ts";
+
+const relations = "http://schemas.openxmlformats.org/officeDocument/2006/relationships";
+
+/** A string is a text. Otherwise the attributes and the value of a cell. */
+type Cell = string | readonly [attributes: string, value: string];
+
+const number = (stored: string): Cell => ["", stored];
+
+function sheetXml(rows: readonly (readonly Cell[])[]): string {
+  const xml = rows.map((cells, i) => {
+    const all = cells.map((cell, column) => {
+      const start = `<c r="${String.fromCharCode(65 + column)}${i + 1}"`;
+      if (typeof cell === "string") return `${start} t="inlineStr"><is><t>${cell}</t></is></c>`;
+      return `${start} ${cell[0]}><v>${cell[1]}</v></c>`;
+    });
+    return `<row r="${i + 1}">${all.join("")}</row>`;
+  });
+  return `<worksheet><sheetData>${xml.join("")}</sheetData></worksheet>`;
+}
+
+/** Style 1 fills numbers with zeros, and style 2 shows them as dates. */
+function workbook(sheets: Readonly<Record<string, string>>): Uint8Array {
+  const each = (xml: (name: string, n: number) => string): string =>
+    Object.keys(sheets)
+      .map((name, i) => xml(name, i + 1))
+      .join("");
+  const parts = {
+    "xl/workbook.xml": `<workbook xmlns:r="${relations}"><sheets>${each((name, n) => `<sheet name="${name}" sheetId="${n}" r:id="s${n}"/>`)}</sheets></workbook>`,
+    "xl/_rels/workbook.xml.rels": `<Relationships><Relationship Id="f" Type="${relations}/styles" Target="styles.xml"/>${each((_, n) => `<Relationship Id="s${n}" Type="${relations}/worksheet" Target="worksheets/${n}.xml"/>`)}</Relationships>`,
+    "xl/styles.xml":
+      '<styleSheet><numFmts><numFmt numFmtId="164" formatCode="00000"/></numFmts><cellXfs><xf numFmtId="0"/><xf numFmtId="164"/><xf numFmtId="14"/></cellXfs></styleSheet>',
+    ...Object.fromEntries(Object.values(sheets).map((xml, i) => [`xl/worksheets/${i + 1}.xml`, xml])),
+  };
+  return zipSync(Object.fromEntries(Object.entries(parts).map(([name, xml]) => [name, Buffer.from(xml)])));
+}
+
+test("a workbook's codes stay texts, its numbers have 15 digits, and problems name its rows", async () => {
+  const items = sheetXml([
+    ["name", "sku", "price", "quantity"],
+    ["Two\nlines, &quot;ä&quot;", "00423", number("17.989999999999998"), number("2.9999999999999996")],
+    [],
+    ["Long", number("4.006381333931E12"), "1,50", "1.500"],
+    ["Padded", ['s="1"', "42"], number("1E-2"), number("0")],
+    ["Lost", number("1.23456789012345E+17"), number("1")],
+    ["Third", "", number("1.234")],
+    ["Broken", "", ['t="e"', "#REF!"]],
+    ["Day", "", ['s="2"', "46000"]],
+  ]);
+  const read = await readFile(workbook({ Help: sheetXml([["Fill in the price."]]), Items: items }));
+  assert.deepEqual(read.rows.slice(0, 4), [
+    'Two lines, "ä" [00423] 1799 3',
+    "Long [4006381333931] 150 1500",
+    "Padded [00042] 1 0",
+    "Lost [1.23456789012345E+17] 100",
+  ]);
+  assert.match(
+    read.rows.slice(4).join("\n"),
+    /^7: .*"1.234" has more than 2.*\n8: .*"#REF!".*\n9: .* like a date/,
+  );
+  assert.deepEqual([read.sheet, read.warnings[0]], ["Items", 'These sheets were not read: "Help".']);
+});
+
+test("between sheets of items the user is asked, and the answer is followed", async () => {
+  const sheet = (name: string): string =>
+    sheetXml([
+      ["name", "price"],
+      [name, number("1")],
+    ]);
+  const file = workbook({ May: sheet("A"), June: sheet("B") });
+  const [asked, chosen] = await Promise.all([readFile(file), readFile(file, { sheet: "june" })]);
+  assert.match(asked.rows.join(), /Several sheets .*"May", "June".* --sheet "May"/);
+  assert.deepEqual(chosen.rows, ["B 100"]);
+});
+
+test("a workbook is refused while it is unpacked, whatever size its directory states", async (t) => {
+  const limits: { unpackedBytes: number } = workbookLimits;
+  t.mock.property(limits, "unpackedBytes", 2 ** 20);
+  const file = Buffer.from(workbook({ Items: " ".repeat(2 ** 20) }));
+  const lastEntry = file.lastIndexOf("PK\u0001\u0002");
+  file.writeUInt32LE(10, lastEntry + 24);
+  assert.match(String(await checkedWorkbook(file)), /larger than 1 MiB when it is unpacked/);
+});
+
+test("a value far from the table, and another kind of archive, are refused before they are parsed", async () => {
+  const far =
+    '<worksheet><sheetData><row r="900000"><c r="XFD900000"><v>1</v></c></row></sheetData></worksheet>';
+  assert.match(String(await checkedWorkbook(workbook({ Items: far }))), /span more than 20000000 cells/);
+  assert.match(String(await checkedWorkbook(zipSync({ "content.xml": Buffer.from("<a/>") }))), /not \.xlsx/);
+});
