@@ -3,10 +3,13 @@
  * from catalogs and followers, like lists.
  */
 
+import type { Codec } from "../../base/codec.ts";
 import type { Position } from "../../base/units.ts";
-import type { Change } from "../../features/schema.ts";
+import type { Change, FeatureQuery } from "../../features/schema.ts";
 import { readChangeRow } from "../../features/schema.ts";
 import type { ChangeRow } from "../../market/change.ts";
+import { stockSince } from "../../market/item-links.ts";
+import { locationRow } from "../../market/locations.ts";
 import type { ItemRow, OrderRow, OrderState } from "../../market/rows.ts";
 import { orderTimes } from "../../wire/request-deadlines.ts";
 import { readItemRows, readOrders, readRows } from "../backends/decoding.ts";
@@ -83,6 +86,22 @@ export class TableReads {
     );
     if (found.kind === "failed") throw new TableUnavailable();
     return found;
+  }
+
+  /** The rows of a feature's query; none while the market's rules are older than `since`. */
+  async rows<Row>(query: FeatureQuery, codec: Codec<Row>, since: number): Promise<readonly Row[]> {
+    const { replicas, now } = this.#services;
+    if ((replicas.rules?.version ?? 1) < since) return [];
+    const found = await new Promise<ReadResult>((resolve) =>
+      replicas.ask(query, freshnessAt(this.#at), "replica", now() + orderTimes.readDeadlineMs, resolve),
+    );
+    if (found.kind === "failed") throw new TableUnavailable();
+    return readRows(found.rows, codec);
+  }
+
+  /** Whether the market has others than `default`. */
+  async hasLocations(): Promise<boolean> {
+    return (await this.rows({ kind: "locations" }, locationRow, stockSince)).length > 1;
   }
 
   /** The items with these ids. */

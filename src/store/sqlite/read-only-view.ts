@@ -26,6 +26,8 @@ export interface ReadOnlyView {
   readonly skus: ReadonlyMap<ItemId, string>;
   /** Whether units of any order were returned. */
   readonly hasReturns: boolean;
+  /** Whether the market has others than `default`. */
+  readonly hasLocations: boolean;
   /**
    * The orders up to a position, in their state at that position, ascending by number. `through` must not exceed
    * `position`.
@@ -69,6 +71,7 @@ function readView(database: Database.Database): ReadOnlyView | undefined {
     copying: readCopyMark(database) !== undefined,
     skus: new Map(database.prepare<[], [ItemId, string]>("SELECT item, sku FROM skus").raw().all()),
     hasReturns: database.prepare("SELECT 1 FROM returns LIMIT 1").get() !== undefined,
+    hasLocations: database.prepare("SELECT 1 FROM locations LIMIT 1").get() !== undefined,
     orders: (through) => ordersThrough(database, nextOrder, through < position ? through : position),
     orderFrom: (number) => orderFrom.get(number, nextOrder - 1) as PlacedOrder | undefined,
     close: () => database.close(),

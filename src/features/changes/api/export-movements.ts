@@ -14,7 +14,6 @@ import { schema } from "../../schema.ts";
 const movementFields = [
   ...["position", "at", "kind", "item_id", "item", "sku", "quantity", "held"],
   ...["order_number", "reference", "customer", "returned", "key", "key_id", "buyer", "note"],
-  ...["location", "aside"],
 ] as const;
 
 /**
@@ -24,7 +23,9 @@ const movementFields = [
 export async function* exportMovements(
   ...[reads, , { format, ...period }]: Parameters<ExportTable<Period>>
 ): AsyncGenerator<string, void> {
-  if (format === "csv") yield csvLine(movementFields);
+  const hasPlaces = format === "jsonl" || (await reads.hasLocations());
+  const fields = [...movementFields, ...(hasPlaces ? ["location", "aside"] : [])];
+  if (format === "csv") yield csvLine(fields);
   for await (const rows of reads.changes(period)) {
     const moved = rows.flatMap(movementsOf);
     const items = await reads.itemsWithIds(new Set(moved.map(({ id }) => id)));
@@ -46,8 +47,8 @@ export async function* exportMovements(
           location,
           aside,
         ];
-        if (format === "csv") return csvLine(all);
-        return `${JSON.stringify(Object.fromEntries(movementFields.map((field, i) => [field, all[i]])))}\n`;
+        if (format === "csv") return csvLine(all.slice(0, fields.length));
+        return `${JSON.stringify(Object.fromEntries(fields.map((field, i) => [field, all[i]])))}\n`;
       },
     );
     yield texts.join("");

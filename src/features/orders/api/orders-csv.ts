@@ -5,6 +5,8 @@
  */
 import type { ItemId } from "../../../base/units.ts";
 import { currencyDecimals } from "../../../market/currency.ts";
+import { defaultLocation } from "../../../market/item-stock.ts";
+import type { OrderLine } from "../../../market/order-line.ts";
 import { decimal } from "../../../market/money.ts";
 import { remainingUnits } from "../../../market/order-changes.ts";
 import type { OrderState } from "../../../market/rows.ts";
@@ -40,10 +42,11 @@ export interface UsedColumns {
   /** Unset: if any item has one. */
   readonly hasSkus?: boolean;
   readonly hasReturns?: boolean;
+  readonly hasLocations?: boolean;
 }
 
-export function csvHeader({ hasSkus = false, hasReturns = false }: UsedColumns = {}): string {
-  return `${[...columns, ...(hasSkus ? ["sku"] : []), ...(hasReturns ? ["returned"] : [])].join(",")}\r\n`;
+export function csvHeader({ hasSkus = false, hasReturns = false, hasLocations = false }: UsedColumns = {}): string {
+  return `${[...columns, ...(hasSkus ? ["sku"] : []), ...(hasReturns ? ["returned"] : []), ...(hasLocations ? ["from"] : [])].join(",")}\r\n`;
 }
 
 /** Texts that need quotes. Some programs trim spaces at the ends of unquoted cells. */
@@ -65,6 +68,11 @@ function neutralized(text: string): string {
   return quoted(text.replace(formula, "$1'"));
 }
 
+/** As in `north: 2, south: 1`. */
+function sourcesOf({ quantity: all, from = [{ location: defaultLocation, quantity: all }] }: OrderLine): string {
+  return from.map(({ location, quantity }) => `${location}: ${quantity}`).join(", ");
+}
+
 export interface CsvOptions extends UsedColumns {
   /** Keep all texts as clients wrote them, including formulas. */
   readonly raw?: boolean;
@@ -81,6 +89,7 @@ export function csvRows(
     skus = noSkus,
     hasSkus = skus.size > 0,
     hasReturns = false,
+    hasLocations = false,
     decimals = currencyDecimals(currency),
   }: CsvOptions = {},
 ): (state: OrderState) => string {
@@ -93,12 +102,13 @@ export function csvRows(
     const end = `${currency},${cell(reference)},${cell(customer)}`;
     const remaining = hasReturns ? remainingUnits(order, { ...(returns && { returns }) }) : [];
     let rows = "";
-    for (const [i, { id, name, quantity, priceMinor }] of lines.entries()) {
+    for (const [i, line] of lines.entries()) {
+      const { id, name, quantity, priceMinor } = line;
       const price = decimal(priceMinor, decimals);
       const amount = decimal(priceMinor * quantity, decimals);
       const sku = !hasSkus ? "" : `,${cell(skus.get(id) ?? "")}`;
       const returned = hasReturns ? `,${quantity - (remaining[i] ?? 0)}` : "";
-      rows += `${number},${i + 1},${facts},${id},${cell(name)},${quantity},${price},${amount},${end}${sku}${returned}\r\n`;
+      rows += `${number},${i + 1},${facts},${id},${cell(name)},${quantity},${price},${amount},${end}${sku}${returned}${hasLocations ? `,${cell(sourcesOf(line))}` : ""}\r\n`;
     }
     return rows;
   };
