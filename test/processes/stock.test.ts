@@ -32,7 +32,7 @@ const definition = {
   locations: [{ name: "north" }, { name: "south" }, { name: "damaged", sells: false }],
   products: [{ name: "Air", maxPerCustomer: 2 }],
   items: [
-    { name: "Hall", price: 0, quantity: hallSeats },
+    { name: "Hall", price: 0, quantity: hallSeats, retired: true },
     ...tickets.map((name) => ({
       ...{ name, price: 20, product: "Concert", uses: [{ name: "Hall", units: seatsOf[name] }] },
       ...(name === "Early" && { quantity: earlyTickets }),
@@ -137,6 +137,7 @@ test("300 buyers get exactly the hall through three kinds of ticket while the le
   assert.deepEqual(stale, []);
   assert.ok(cached > 0, "some reads came from a cache");
   assert.equal(leftAfter(sold).Hall, 0);
+  assert.equal((await itemOf(clientOf(0), "Hall")).retired, true);
   assert.ok(sold.Early <= earlyTickets);
   const ordered = { Early: 0, Regular: 0, Family: 0 };
   for await (const { lines } of clientOf(0).eachOrder())
