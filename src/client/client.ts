@@ -469,19 +469,23 @@ export class BazaarClient {
   }
 
   /**
-   * Add and update items from the text of a file (docs/files.md), all rows or none. Requires the scope `stock`.
-   * Importing the same file again changes nothing.
+   * Add and update items from a file (docs/files.md), all rows or none: its text, or its bytes, as for a workbook. Requires the
+   * scope `stock`. Importing the same file again changes nothing.
    */
-  async importItems(file: string, options: ImportOptions = {}): Promise<ImportResult> {
+  async importItems(file: string | Uint8Array, options: ImportOptions = {}): Promise<ImportResult> {
     const query = new URLSearchParams();
     const { columns = {}, ...others } = options;
     for (const [name, value] of Object.entries(others))
       if (value !== undefined) query.set(name, String(value));
     for (const [name, heading] of Object.entries(columns)) query.append("column", `${name}=${heading}`);
-    const headers = { ...this.#headers, "content-type": "text/csv; charset=utf-8" };
+    const [body, type] =
+      typeof file === "string"
+        ? [file, "text/csv; charset=utf-8"]
+        : [new Uint8Array(file), "application/octet-stream"];
+    const headers = { ...this.#headers, "content-type": type };
     const path = `/api/${await this.resource()}/import?${query}`;
     const key = this.#newKey();
-    const what: Attempt = { method: "POST", path, headers, body: file };
+    const what: Attempt = { method: "POST", path, headers, body };
     const purpose = { kind: "change", key, isWhole: () => true } as const;
     const exchanged = await this.#sender.exchange(what, purpose, { delayMs: importMs });
     const parse = ({ data }: Fields) => ({ kind: "imported", ...parseImport(data) }) as const;

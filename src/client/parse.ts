@@ -7,13 +7,14 @@ import {
   fields,
   integer,
   list,
+  listOf,
   MalformedReply,
   optionalFields,
   optionalInteger,
   optionalText,
   text,
 } from "./fields.ts";
-import { itemStockFields, lineStockFields } from "./parse-stock.ts";
+import { itemStockFields, lineStockFields, parseLocation } from "./parse-stock.ts";
 import type {
   Cluster,
   ClusterProcess,
@@ -161,6 +162,12 @@ export function parseImport(value: unknown): Imported {
       return { line: optionalInteger(row, "line"), warning: text(row, "warning") };
     }),
     ignoredColumns: list(imported.ignoredColumns, `"ignoredColumns"`).map(String),
+    ...optionalFields(imported, {
+      format: text,
+      sheet: text,
+      skipped: integer,
+      addedLocations: listOf(parseLocation),
+    }),
   };
 }
 

@@ -32,5 +32,15 @@ test("the typed client manages webhooks and imports items", async (t) => {
   });
   assert.partialDeepStrictEqual(await client.importItems(file), { kind: "imported", added: 1, problems: [] });
   assert.partialDeepStrictEqual(await client.importItems(file), { added: 0, unchanged: 1 });
+  await client.addLocation({ name: "north" });
+  const bytes = Buffer.from("name;price;quantity\nMüsli;2,50;7\n", "latin1");
+  assert.partialDeepStrictEqual(await client.importItems(bytes, { location: "north" }), {
+    format: "table",
+    skipped: 0,
+    addedLocations: [],
+  });
+  assert.partialDeepStrictEqual(await client.item("Müsli"), {
+    item: { locations: [{ name: "north", quantity: 7 }] },
+  });
   assert.equal((await client.importItems("name\n\n")).kind, "refused");
 });
