@@ -145,6 +145,9 @@ export function parseImport(value: unknown): Imported {
     added: integer(imported, "added"),
     changed: integer(imported, "changed"),
     unchanged: integer(imported, "unchanged"),
+    // An older service sends neither.
+    skipped: optionalInteger(imported, "skipped") ?? 0,
+    format: optionalText(imported, "format") ?? "table",
     problems: list(imported.problems, `"problems"`).map((problem) => {
       const row = fields(problem, "a problem");
       return { line: optionalInteger(row, "line"), problem: text(row, "problem") };

@@ -204,13 +204,15 @@ export interface ImportOptions {
   readonly decimal?: "comma" | "point";
   /** Which heading of the file is which column, such as `{ price: "Regular price" }`. `""`: the file has none. */
   readonly columns?: Readonly<Record<string, string>>;
+  /** Where the units are of rows that do not say it. */
+  readonly location?: string;
   /** Why the stock changes. The feed shows it. */
   readonly note?: string;
 }
 
 /** The numbers of items that were, or would be, added, changed and left as they are. */
 export interface Imported
-  extends Pick<Api["Imported"], "added" | "changed" | "unchanged" | "ignoredColumns"> {
+  extends Pick<Api["Imported"], "added" | "changed" | "unchanged" | "skipped" | "format" | "ignoredColumns"> {
   /** Of a dry run; otherwise a file with problems is refused. */
   readonly problems: readonly Read<Api["FileProblem"]>[];
   /** What is imported, but perhaps not as you meant it, such as new items without stock. At most 100. */

@@ -72,7 +72,7 @@ export function ImportExport(props: ScreenProps & { readonly changed: () => void
           "Add and change items from a file",
           h("input", {
             type: "file",
-            accept: ".csv,.tsv,.txt",
+            accept: ".csv,.tsv,.txt,.xlsx",
             onChange: (event) => {
               setFile(event.currentTarget.files?.[0]);
               setPlan(undefined);
