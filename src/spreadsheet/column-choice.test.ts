@@ -71,6 +71,7 @@ test("yes and no are no quantity, but counts under the same headings are", async
     (await columnsOf(`sku,${table}`)).quantity;
   assert.equal(await quantity("In stock?\nA,1\nB,0\nC,backorder\n"), undefined);
   assert.equal(await quantity("Available\nA,yes\nB,no\n"), undefined);
+  assert.equal(await quantity("Inventory\nA,Y\nB,N\n"), undefined);
   assert.equal(await quantity("In stock?,Stock\nA,1,\n"), "Stock");
   assert.equal(await quantity("Available,Stock on hand\nA,1,7\n"), "Stock on hand");
   assert.equal(await quantity("In stock?\nA,1\nB,25\n"), "In stock?");

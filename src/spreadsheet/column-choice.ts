@@ -89,9 +89,12 @@ function withProducts(table: TableStart, named: NamedColumns): TableStart {
 /** Whether a column that should have pairs has other texts, such as what a thing is good for. */
 function isProse(place: number, { meanings, rows }: TableStart): boolean {
   if (meanings.some((meaning) => meaning?.column === "exported")) return false;
-  const cells = rows.map((cells) => cells[place]?.trim() ?? "").filter((cell) => cell !== "");
+  const cells = filledCells(place, rows);
   return cells.length > 0 && !cells.some((cell) => cell.includes("="));
 }
+
+const filledCells = (place: number, rows: TableStart["rows"]): readonly string[] =>
+  rows.map((cells) => cells[place]?.trim() ?? "").filter((cell) => cell !== "");
 
 function namedPlace(column: ItemColumn, heading: string, headings: readonly string[]): number | string {
   const [place, other] = placesOf(heading, headings);
@@ -159,8 +162,9 @@ const availability = /^(?:product |item )?(?:in ?stock|on ?hand|(?:stock )?avail
 function yesNo(place: number, { headings, rows }: TableStart): "yes" | "perhaps" | "no" {
   const heading = headings[place] ?? "";
   const isQuestion = heading.includes("?");
+  const cells = filledCells(place, rows);
+  if (cells.length > 0 && cells.every((cell) => /^(?:y|n|yes|no)$/i.test(cell))) return "yes";
   if (!isQuestion && !availability.test(foldHeading(heading))) return "no";
-  const cells = rows.map((cells) => cells[place]?.trim() ?? "").filter((cell) => cell !== "");
   if (cells.some((cell) => /\d/.test(cell) && !/^[01](?:[.,]0{1,2})?$/.test(cell))) return "no";
   if (isQuestion || (cells.length > 0 && cells.every((cell) => /^\p{L}/u.test(cell)))) return "yes";
   return cells.some((cell) => cell.startsWith("1")) ? "perhaps" : "no";

@@ -57,7 +57,7 @@ export interface RowFormat {
   readonly roundsPrices: boolean;
 }
 
-/** Names and skus are looked up, many at once. No item has one that is nearly as long. */
+/** Names and skus are looked up, many at once. No item has one that is nearly as long. Of titles, no more is read. */
 const textCharactersMax = 1_000;
 
 /** Of the columns with pairs: several times what an item can have. */
@@ -75,21 +75,25 @@ type Texts = Partial<Record<(typeof textColumns)[number], string>>;
 function readTexts(cells: ColumnCells, note: Note): Texts | string {
   const texts: Texts = {};
   for (const column of textColumns) {
-    const cell = withoutNumberSign(cells[column] ?? "");
+    const isDescriptive = column === "title" || column === "topic";
+    const cell = withoutNumberSign(cells[column] ?? "").slice(
+      0,
+      isDescriptive ? textCharactersMax : undefined,
+    );
     if (cell === "") continue;
     const about = (): string => `The ${itemColumns[column][0]} ${JSON.stringify(cell.slice(0, 60))}`;
     if (errorText.test(cell)) return `${about()} is a spreadsheet's error. Mend the formula.`;
-    if (spoiledText.test(cell))
-      return `${about()} was damaged when the file was opened in a wrong encoding. Start again from the original.`;
-    const isDescriptive = column === "title" || column === "topic";
     const most = pairColumns.some((one) => one === column) ? pairCharactersMax : textCharactersMax;
-    if (!isDescriptive && cell.length > most)
+    if (cell.length > most)
       return `${about()}… has ${cell.length} characters, which is too long. Check whether a quotation mark is missing.`;
     const line = oneLine(cell);
     if (line !== cell) note(`Line breaks and tabs in the ${itemColumns[column][0]} are read as spaces.`);
     // Some programs write codes as formulas, so that spreadsheets leave them alone.
     const text = restoreFormulas(/^="(.*)"$/.exec(line)?.[1] ?? line).normalize("NFC");
-    texts[column] = isDescriptive ? fitted(text, column, note) : text;
+    const kept = isDescriptive ? fitted(text, column, note) : text;
+    if (spoiledText.test(kept))
+      return `${about()} was damaged when the file was opened in a wrong encoding. Start again from the original.`;
+    texts[column] = kept;
   }
   return texts;
 }

@@ -92,5 +92,5 @@ export async function checkedWorkbook(bytes: Uint8Array): Promise<Uint8Array | s
       return `The workbook's sheets span more than ${workbookLimits.cells} cells. Delete what is far from the table.`;
     parts.set(name, Buffer.from(sheet.xml, "latin1"));
   }
-  return zipSync(Object.fromEntries(parts), { level: 0 });
+  return zipSync(Object.fromEntries(parts), { level: 0, mtime: "2000-01-01" });
 }

@@ -36,6 +36,9 @@ async function read(bytes: Uint8Array): Promise<readonly SheetText[] | FileProbl
 }
 
 lowerThreadPriority();
+// The library parses in pieces, which it halves whenever one takes 7 ms, and copies all rows after each. With very many
+// rows the copy alone takes that long, and it never ends. Nothing else in this thread reads the clock.
+Date.now = () => 0;
 const outcome = await read((workerData as ThreadData<Uint8Array>).data).catch((error: unknown) => ({
   problem: `The workbook cannot be read (${String(error instanceof Error ? error.message : error).slice(0, 200)}). ${saveAsCsv}`,
 }));

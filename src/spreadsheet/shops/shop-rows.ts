@@ -17,13 +17,14 @@ import type { ShopHeader } from "./shop-header.ts";
 
 const { nameCodePoints, optionsPerItem } = requestLimits;
 
-/** So much of a description is searched for its first words. */
-const htmlCharactersRead = 8_000;
+/** So much of a text is searched for its first words. */
+const charactersRead = 8_000;
 
 /** What follows a shortened name keeps so many code points. */
 const endingCodePoints = 80;
 
-const tidy = (text: string): string => cleanName(withoutInvisibles(oneLine(withoutNumberSign(text))));
+const tidy = (text: string): string =>
+  cleanName(withoutInvisibles(oneLine(withoutNumberSign(text).slice(0, charactersRead))));
 
 /** If it is too long, the start is shortened, because the ending tells it from others. */
 function withEnding(start: string, ending: string, note: Note): string {
@@ -149,7 +150,7 @@ export class ShopRows {
 
   #title(html: string, note: Note): string {
     if (html !== this.#description.html)
-      this.#description = { html, text: tidy(textOfHtml(html.slice(0, htmlCharactersRead))) };
+      this.#description = { html, text: tidy(textOfHtml(html.slice(0, charactersRead))) };
     const title = fitted(this.#description.text, "title", note);
     if (!spoiledText.test(title)) return title;
     note("The description is left out, because a wrong encoding has damaged it.");

@@ -133,6 +133,10 @@ test("a shop's inventory replaces the stock from its file of products, and count
   assert.match(await refusal(world, inventory), /no item "Tee - S".* products first/);
   const { format, added, skipped } = await imported(world, products);
   assert.deepEqual([format, added, skipped], ["shopify-products", 1, 1]);
+  const square = "Token,Item Name,Variation Name,Price,Archived\n1,Bun,,2,Y\n2,Pie,,3,N\n";
+  await imported(world, square);
+  const { Bun, Pie } = await itemsOf(world);
+  assert.deepEqual([Bun?.retired, Pie?.retired], ["yes", undefined]);
   const { warnings } = await imported(world, inventory, "?setStock=true");
   assert.match(warnings[0]?.warning ?? "", /replace the units .* at "default"/);
   assert.deepEqual((await itemsOf(world))["Tee - S"], {

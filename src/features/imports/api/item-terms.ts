@@ -11,8 +11,8 @@ import type { ItemFileRow } from "../../../spreadsheet/item-row.ts";
 import { type TermColumn, termCell, termColumns } from "../../../spreadsheet/term-columns.ts";
 import { periodProblem } from "../../items/api/item-body.ts";
 
-const yes = /^(?:yes|true|1|x|ja|wahr|oui|vrai|sí|si|verdadero|vero)$/i;
-const no = /^(?:no|false|0|nein|falsch|non|faux|falso)$/i;
+const yes = /^(?:yes|y|true|1|x|ja|j|wahr|oui|vrai|sí|si|verdadero|vero)$/i;
+const no = /^(?:no|n|false|0|nein|falsch|non|faux|falso)$/i;
 
 /** The value of a cell; `null` for a term that does not apply. Otherwise what is wrong, as a sentence. */
 function readTerm(

@@ -94,7 +94,7 @@ function describe(outcome: Outcome, dryRun: boolean): string {
     );
   const read = Object.entries(columns)
     .filter(
-      ([column, heading]) => column !== heading && column !== heading.toLowerCase().replaceAll(" ", "-"),
+      ([column, heading]) => !heading.includes("@") && column !== heading.toLowerCase().replaceAll(" ", "-"),
     )
     .map(([column, heading]) => `${column}=${JSON.stringify(heading)}`);
   if (read.length > 0) shown.push(`columns read as ${read.join(", ")}`);
