@@ -8,6 +8,8 @@ import type { Position } from "../../base/units.ts";
 import type { Change, FeatureQuery } from "../../features/schema.ts";
 import { readChangeRow } from "../../features/schema.ts";
 import type { ChangeRow } from "../../market/change.ts";
+import { stockSince } from "../../market/item-links.ts";
+import { locationRow } from "../../market/locations.ts";
 import type { ItemRow, OrderRow, OrderState } from "../../market/rows.ts";
 import { orderTimes } from "../../wire/request-deadlines.ts";
 import { readItemRows, readOrders, readRows } from "../backends/decoding.ts";
@@ -95,6 +97,11 @@ export class TableReads {
     );
     if (found.kind === "failed") throw new TableUnavailable();
     return readRows(found.rows, codec);
+  }
+
+  /** Whether the market has others than `default`. */
+  async hasLocations(): Promise<boolean> {
+    return (await this.rows({ kind: "locations" }, locationRow, stockSince)).length > 1;
   }
 
   /** The items with these ids. */
