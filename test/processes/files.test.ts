@@ -6,6 +6,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { call } from "../../lab/harness/http.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { BazaarClient } from "../../src/client/client.ts";
+import { number, sheetXml, workbook } from "../../src/spreadsheet/workbook.test-support.ts";
 import { shareMarket } from "./market.test-support.ts";
 
 const theMarket = shareMarket({ frontends: 2 });
@@ -17,7 +18,7 @@ async function run(verb: string, ...words: readonly string[]): Promise<string> {
 }
 
 /** Writes a file for the market's tests, and returns its path. */
-function fileWith(name: string, text: string): string {
+function fileWith(name: string, text: string | Uint8Array): string {
   const path = theMarket().file(name);
   writeFileSync(path, text);
   return path;
@@ -95,4 +96,21 @@ test("an import is carried out wholly or not at all, whichever processes are kil
     before += rows;
   }
   assert.match(await run("check", "--deep"), /equal at position/);
+});
+
+test("a shop's workbook is recognised, and its stores become locations", async () => {
+  const sheet = sheetXml([
+    ["Token", "Item Name", "Variation Name", "SKU", "Price", "Current Quantity Pier"],
+    ["1", "Latte", "Small", "007", number("3.5"), number("6")],
+    ["2", "Latte", "Large", "008", "variable", number("2")],
+  ]);
+  const lines = (await run("import", fileWith("shop.xlsx", workbook({ Items: sheet })))).split("\n");
+  assert.deepEqual(lines.slice(0, 4), [
+    "1 added, 0 changed, 0 unchanged, 1 skipped",
+    "recognised as square",
+    'read from the sheet "Items"',
+    'new locations: "Pier"',
+  ]);
+  await run("import", fileWith("count.csv", "sku,quantity\n007,9\n"), "--set-stock", "--location", "pier");
+  assert.match(await run("export", "items"), /\r\nLatte - Small,007,,,3.5,0,9,.*,Latte,Variation=Small,/);
 });

@@ -1,0 +1,37 @@
+/** Writes small workbooks. */
+import { zipSync } from "fflate";
+
+const relations = "http://schemas.openxmlformats.org/officeDocument/2006/relationships";
+
+/** A string is a text. Otherwise the attributes and the value of a cell. */
+type Cell = string | readonly [attributes: string, value: string];
+
+export const number = (stored: string): Cell => ["", stored];
+
+export function sheetXml(rows: readonly (readonly Cell[])[]): string {
+  const xml = rows.map((cells, i) => {
+    const all = cells.map((cell, column) => {
+      const start = `<c r="${String.fromCharCode(65 + column)}${i + 1}"`;
+      if (typeof cell === "string") return `${start} t="inlineStr"><is><t>${cell}</t></is></c>`;
+      return `${start} ${cell[0]}><v>${cell[1]}</v></c>`;
+    });
+    return `<row r="${i + 1}">${all.join("")}</row>`;
+  });
+  return `<worksheet><sheetData>${xml.join("")}</sheetData></worksheet>`;
+}
+
+/** Style 1 fills numbers with zeros, and style 2 shows them as dates. */
+export function workbook(sheets: Readonly<Record<string, string>>): Uint8Array {
+  const each = (xml: (name: string, n: number) => string): string =>
+    Object.keys(sheets)
+      .map((name, i) => xml(name, i + 1))
+      .join("");
+  const parts = {
+    "xl/workbook.xml": `<workbook xmlns:r="${relations}"><sheets>${each((name, n) => `<sheet name="${name}" sheetId="${n}" r:id="s${n}"/>`)}</sheets></workbook>`,
+    "xl/_rels/workbook.xml.rels": `<Relationships><Relationship Id="f" Type="${relations}/styles" Target="styles.xml"/>${each((_, n) => `<Relationship Id="s${n}" Type="${relations}/worksheet" Target="worksheets/${n}.xml"/>`)}</Relationships>`,
+    "xl/styles.xml":
+      '<styleSheet><numFmts><numFmt numFmtId="164" formatCode="00000"/></numFmts><cellXfs><xf numFmtId="0"/><xf numFmtId="164"/><xf numFmtId="14"/></cellXfs></styleSheet>',
+    ...Object.fromEntries(Object.values(sheets).map((xml, i) => [`xl/worksheets/${i + 1}.xml`, xml])),
+  };
+  return zipSync(Object.fromEntries(Object.entries(parts).map(([name, xml]) => [name, Buffer.from(xml)])));
+}
