@@ -213,7 +213,11 @@ function layerRules(name: string, layer: Layer): IRegularForbiddenRuleType[] {
       from: { path: `${filesOf(name)}.*${testFiles}` },
       to: {
         path: "^(src|lab)/",
-        pathNot: [...allowed, "^(src|lab)/features/", ...(usesFrontend ? ["^src/frontend/"] : [])],
+        pathNot: [
+          ...allowed,
+          "^(src|lab)/features/",
+          ...(usesFrontend ? ["^src/frontend/", "^src/reads/item-queries"] : []),
+        ],
       },
     },
   ];

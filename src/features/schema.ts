@@ -65,10 +65,10 @@ export function requiredRules(command: AnyCommand): number {
   );
 }
 
-/** See market/work.ts. */
-export function commandWork(command: AnyCommand): number {
-  const { work } = schema.kindOf(command);
-  return typeof work === "number" ? work : work(command);
+/** See market/work.ts. With a market, it includes what depends on that. */
+export function commandWork(command: AnyCommand, market?: Market): number {
+  const { work, workIn } = schema.kindOf(command);
+  return (typeof work === "number" ? work : work(command)) + ((market && workIn?.(market, command)) ?? 0);
 }
 
 /** For `log show`. */

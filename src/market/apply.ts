@@ -135,21 +135,28 @@ function recordActor(
   { key, buyer, note: reference }: Actor,
   order: OrderNumber | undefined,
 ): void {
-  const { market, at, journal } = entry;
-  const last = journal.at(-1);
-  const [only, second] = (last?.entries ?? []) as readonly ValueOf<typeof acted>[];
-  const isPlain =
-    (buyer ?? reference ?? second ?? only?.note) === undefined && only?.kind === "acted" && !only.isBuyer;
-  // The orders that one key places in a row share their entries, which are then copied and serialised once.
-  if (last !== undefined && isPlain && only.key?.id === key?.id && only.key?.name === key?.name)
-    return void journal.push({ position: market.position, at, entries: last.entries });
+  if (key !== undefined && buyer === undefined && reference === undefined && repeatActor(entry, key)) return;
   const change: Mutable<Omit<ValueOf<typeof acted>, "kind">> = { isBuyer: buyer !== undefined };
   if (key !== undefined) change.key = key;
   if (reference !== undefined) {
     const customer = order === undefined ? undefined : orderState(entry, order)?.order.customer;
     change.note = { position: entry.market.position, reference, ...(customer !== undefined && { customer }) };
   }
-  return recordChange(entry, acted, change);
+  recordChange(entry, acted, change);
+}
+
+/**
+ * If the journal's last row says nothing but that this key has acted, the current command shares its entries. The store
+ * then copies and serialises them once for all orders of a batch.
+ */
+function repeatActor({ market, at, journal }: Entry, key: NonNullable<Actor["key"]>): boolean {
+  const { entries = [] } = journal.at(-1) ?? {};
+  if (entries.length !== 1 || entries[0]?.kind !== acted.name) return false;
+  const last = entries[0] as ValueOf<typeof acted>;
+  const isSame =
+    last.key?.id === key.id && last.key.name === key.name && !last.isBuyer && last.note === undefined;
+  if (isSame) journal.push({ position: market.position, at, entries });
+  return isSame;
 }
 
 function makeAnswer(schema: Schema, market: Market, id: AnswerId, body: Hash128, reply: AnyReply): Answer {

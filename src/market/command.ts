@@ -74,6 +74,8 @@ interface Description<Kind, From, Body, Later, C> {
   readonly later?: { readonly code: number; readonly body: Later };
   /** What is wrong with a command whose fields are valid one by one. Reading refuses it. */
   problem?(command: C): string | undefined;
+  /** Work besides `work` that only the market tells, such as that for used items. The leader keeps entries small by it. */
+  workIn?(market: Market, command: C): number;
   /** For a command without a body: how many of them the leader proposes after a tick. */
   due?(market: Market): number;
 }
@@ -89,6 +91,7 @@ export interface CommandKind<
   /** Writes only what belongs to the body. */
   readonly body: Member<C>;
   decide(entry: Entry, command: C): unknown;
+  workIn?(market: Market, command: C): number;
   due?(market: Market): number;
 }
 

@@ -7,7 +7,9 @@
 
 import { isCurrency } from "./currency.ts";
 import type { ItemDefinition, MarketDefinition } from "./definition.ts";
+import { itemsPerFoundingCommand } from "./definition-head.ts";
 import { hasRepeatedName } from "./item-links.ts";
+import { referenceText } from "./item-reference.ts";
 import { defaultLocation } from "./item-stock.ts";
 import { foldName, nameProblem, newNameProblem, newTextProblem, skuProblem, textProblem } from "./names.ts";
 import { requestLimits } from "./request-limits.ts";
@@ -48,6 +50,18 @@ const restockTicksMax = 30 * 24 * 60 * 60;
  * they miss heartbeats, and elections follow one another.
  */
 const restockedItemsMax = 100_000;
+
+/** Of the items of one founding command, which must fit into a log entry: about 25 locations for each item. */
+const stockCharactersMax = 600_000;
+
+function stockCharacters(items: readonly ItemDefinition[]): number {
+  const texts = items.flatMap(({ stocks = [], uses = [], product }) => [
+    ...stocks.map(({ location }) => location),
+    ...uses.map(({ item }) => referenceText(item)),
+    ...(product?.options ?? []).map(({ name, value }) => name + value),
+  ]);
+  return texts.reduce((sum, text) => sum + text.length + 12, 0);
+}
 
 /** Collects the problems found. */
 class Problems {
@@ -170,6 +184,12 @@ export function validateNewDefinition(definition: MarketDefinition): readonly De
   if (/^[A-Z]{3}$/.test(currency) && !isCurrency(currency))
     problems.add("currency", "is not a current ISO 4217 code, such as USD, EUR or JPY");
   problems.add("name", newTextProblem(name));
+  for (let first = 0; first < items.length; first += itemsPerFoundingCommand)
+    if (stockCharacters(items.slice(first, first + itemsPerFoundingCommand)) > stockCharactersMax)
+      problems.add(
+        `items[${first}]`,
+        `and the next ${itemsPerFoundingCommand - 1} items have too many locations, uses and options for a market file; leave them out, and add them with \`bazaar import\``,
+      );
   for (const [i, item] of items.entries()) {
     if (problems.found.length >= problemsMax) break;
     problems.add(`items[${i}].name`, newNameProblem(item.name));

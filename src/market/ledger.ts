@@ -77,10 +77,15 @@ function changePlace(
     held: before.held + change.held,
     supplied: before.supplied + change.supplied,
   };
-  item.places =
-    index === -1
-      ? [...places, place].sort((a, b) => locationOf(a.location).id - locationOf(b.location).id)
-      : places.with(index, place);
+  if (index !== -1) item.places = places.with(index, place);
+  else {
+    const { id } = locationOf(location);
+    item.places = places.toSpliced(
+      places.findLastIndex((each) => locationOf(each.location).id < id) + 1,
+      0,
+      place,
+    );
+  }
   return place;
 }
 

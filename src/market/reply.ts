@@ -6,8 +6,10 @@ import {
   type AnyFields,
   type Codec,
   type Flat,
+  later,
   type Member,
   member,
+  type OptionalCodec,
   type RecordOf,
   type ValueOf,
   varint,
@@ -70,6 +72,15 @@ export function refusal<const Reason extends string, F extends AnyFields>(
   describe?: (refusal: RefusalOf<Reason, F>) => string,
 ): RefusalKind<RefusalOf<Reason, F>> {
   return { ...(member("reason", reason, code, fields) as Member<never>), ...(describe && { describe }) };
+}
+
+/** A refusal that has gained optional fields after a release (see `later` in codec.ts). */
+export function laterRefusal<T extends object, F extends Readonly<Record<string, OptionalCodec<unknown>>>>(
+  kind: RefusalKind<T>,
+  code: number,
+  fields: F,
+): RefusalKind<Flat<T & RecordOf<F>>> {
+  return later(kind, code, fields);
 }
 
 export const transient = <T>(kind: RefusalKind<T>): RefusalKind<T> => ({ ...kind, isTransient: true });

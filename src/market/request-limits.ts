@@ -9,6 +9,8 @@ export const requestLimits = {
   linesPerOrder: 100,
   /** An order has a part for each line, each item that the line takes, and each location from which it takes that. */
   partsPerOrder: 1_000,
+  /** The same for all of its returns together, so that the order still fits into a reply. */
+  returnedPartsPerOrder: 10_000,
   usesPerItem: 20,
   optionsPerItem: 10,
   variantsPerProduct: 2_048,

@@ -79,6 +79,8 @@ test("rules version 1 is the same as when it was released", () => {
     importBytesMax: 0,
     importRemovalsMax: 5_000,
     importIdleTicks: 10,
+    importRemovalCharactersMax: 2_000_000,
+    importCharactersPerCommand: 100_000,
     webhooksMax: 0,
     webhookClaimTicks: 15,
     webhookRetryTicks: 259_200,

@@ -16,7 +16,7 @@ export interface Forecast {
   renames: number;
   /** Commands that may change which items an item uses. */
   relinks: number;
-  /** Rows that may come to reserve other items, each by a number from its key. */
+  /** Reservations whose items these commands may replace, each by the first word of its id. */
   readonly revised: number[];
   /** Commands that may create an order. */
   orders: number;
@@ -73,7 +73,7 @@ export class Scope {
     return Math.min(this.#earlier.shortestTimer, this.forecast.shortestTimer);
   }
 
-  /** Whether an unapplied command before the current one may change which items this row reserves. */
+  /** Whether an unapplied command before the current one may replace the items of this reservation. */
   isRevised(row: number): boolean {
     return this.#earlier.revised.includes(row) || this.forecast.revised.includes(row);
   }

@@ -1,17 +1,8 @@
 /** The refusals that several features give. */
-import {
-  type Codec,
-  constant,
-  later,
-  type OptionalCodec,
-  optional,
-  type ValueOf,
-  varint,
-  whole,
-} from "../base/codec.ts";
+import { type Codec, constant, type OptionalCodec, optional, varint, whole } from "../base/codec.ts";
 import { existingItemId, itemName, text } from "./field-codecs.ts";
 import { locationName, perLocation } from "./item-stock.ts";
-import { type RefusalKind, refusal } from "./reply.ts";
+import { laterRefusal, refusal } from "./reply.ts";
 import { requestLimits } from "./request-limits.ts";
 
 const lineNumber = whole(0, requestLimits.linesPerOrder, "a line");
@@ -30,23 +21,34 @@ export const ofItem = { id: existingItemId, name: itemName };
 /** `requested` is summed over all lines of the item. `available` is the most that would have been accepted. */
 export const ofUnits = { requested: varint(), available: varint() };
 
+/** If a limit is that of the item's product, whose units are then summed over all variants. */
+export const ofProduct = { product: optional(1, text("a product")) };
+
 export const describeShortage = (short: { name: string; requested: number; available: number }): string =>
   `${short.requested} ${short.name} asked, ${short.available} available`;
 
-const shortage = later(refusal("insufficient-stock", 2, { line, ...ofItem, ...ofUnits }), 50, {
-  /** Units that are reserved for others, and may come back. */
-  held: optional(1, varint()),
-  /** The line's item, if it is not the one that ran out, but uses it. */
-  usedBy: optional(2, itemName),
-  /** The only locations that count. */
-  locations: optional(4, perLocation(locationName)),
-  /** The request wanted everything from one location. */
-  isWhole: optional(8, constant(true)),
-});
+const shortage = laterRefusal(
+  refusal("insufficient-stock", 2, { line, ...ofItem, ...ofUnits }, describeShortage),
+  50,
+  {
+    /** Units that are reserved for others, and may come back. */
+    held: optional(1, varint()),
+    /** The line's item, if it is not the one that ran out, but uses it. */
+    usedBy: optional(2, itemName),
+    /** The only locations that count. */
+    locations: optional(4, perLocation(locationName)),
+    /** The request wanted everything from one location. */
+    isWhole: optional(8, constant(true)),
+  },
+);
 
 export const stockRefusals = [
-  { ...shortage, describe: describeShortage } as RefusalKind<ValueOf<typeof shortage>>,
-  refusal("max-quantity-exceeded", 3, { line, ...ofItem, ...ofUnits }, describeShortage),
+  shortage,
+  laterRefusal(
+    refusal("max-quantity-exceeded", 3, { line, ...ofItem, ...ofUnits }, describeShortage),
+    59,
+    ofProduct,
+  ),
 ] as const;
 
 export const unknownLocation = refusal(
@@ -72,6 +74,7 @@ export type Range =
   | "variants"
   | "parts"
   | "lines"
+  | "returns"
   | "the number of customers"
   | "the size of the import"
   | "the number of items whose stock one import lowers";

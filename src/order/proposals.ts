@@ -3,11 +3,13 @@
  * collect for the next entry. So the size of entries adapts to the load, and no command waits for an entry to fill
  * up.
  */
+
 import { DurationHistogram } from "../base/duration-histogram.ts";
 import { OperatingFailure } from "../base/failure.ts";
 import type { Term } from "../base/units.ts";
 import type { Command } from "../features/schema.ts";
 import { commandWork, encodeBatch } from "../features/schema.ts";
+import type { Market } from "../market/market.ts";
 import { workPerTurn } from "../market/work.ts";
 import type { FrontendLink } from "./frontend-link.ts";
 
@@ -47,6 +49,7 @@ export interface ProposedEntry {
 }
 
 export interface ProposalsHost {
+  readonly market?: Market;
   /** The term in which this replica may append; `undefined` if it may not. */
   fence(): Term | undefined;
   /** `payload` is the encoded `commands`. Throws as the log's `append` does. */
@@ -157,7 +160,7 @@ export class Proposals {
     for (; count < waiting.length; count++) {
       const proposal = waiting[count] as Proposal;
       const { length } = proposal.bytes;
-      work += commandWork(proposal.command);
+      work += commandWork(proposal.command, this.#host.market);
       if (count > 0 && (work > entryWork || bytes + length > limits.bytesPerEntry)) break;
       bytes += length;
     }

@@ -151,6 +151,7 @@ export class Replica {
       notice: () => this.#notice(),
     });
     this.#proposals = new Proposals({
+      market: this.#market,
       fence: () => this.#fence(),
       append: (payload, commands, fence, token) => this.#append(payload, commands, fence, token),
       wallClock,

@@ -29,8 +29,8 @@ function limitsOf(market: Market): { readonly units: number; readonly seconds: n
 }
 
 function activeHolds(market: Market, customer: string): readonly HoldRow[] {
-  const all = indexOf(market, holdsTable).activeByCustomer.get(customer) ?? [];
-  return [...all].filter(({ expires }) => expires > market.ticks);
+  const all = indexOf(market, holdsTable).activeOf(customer);
+  return all.filter((hold) => hold.customer === customer && hold.expires > market.ticks);
 }
 
 function activeHold(market: Market, id: Hash128): HoldRow | undefined {

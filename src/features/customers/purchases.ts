@@ -80,8 +80,9 @@ function addUnits(entry: Entry, limited: Limited, customer: string, more: number
 }
 
 /**
- * Counts the units that a customer has bought or reserved, or given back if `sign` is -1. `since`: the position at which the
- * units were taken; a limit that is newer does not count them. Limits from up to `countedAt` have counted them already.
+ * Counts the units that a customer has bought or reserved, or given back if `sign` is -1. A limit counts only units that were
+ * taken after it was set; `since` is the position at which they were. With `countedAt`, limits that existed at that position
+ * are left out, because they have counted these units then.
  */
 export function countLines(
   entry: Entry,

@@ -18,7 +18,7 @@ import type { lineRefusals } from "../orders/replies.ts";
 import { type holdChanged, holdRevised, type inactiveRefusals, type limitRefusals } from "./replies.ts";
 import { type changeBody, holdRules } from "./requests.ts";
 import { findActive, type Held, versionRefusal } from "./rules.ts";
-import { countedAt, type HoldRow, holdsTable, versionOf } from "./tables.ts";
+import { countedAt, type HoldRow, holdsTable, sizeOf, versionOf } from "./tables.ts";
 
 type Refusal =
   | OneOf<typeof lineRefusals | typeof inactiveRefusals | typeof limitRefusals>
@@ -115,7 +115,7 @@ function sizeRefusal(market: Market, hold: HoldRow, lines: readonly OrderLine[])
   if (lines.length > requestLimits.linesPerOrder) return { reason: "out-of-range", what: "lines" };
   if (parts > requestLimits.partsPerOrder) return { reason: "out-of-range", what: "parts" };
   if (totalOf(lines) > orderRules.of(market).totalMinorMax) return { reason: "out-of-range", what: "total" };
-  const growth = parts - partsOf(hold.lines).length;
+  const growth = sizeOf({ ...hold, lines }) - sizeOf(hold);
   const room = holdRules.of(market).activeHoldLinesMax - indexOf(market, holdsTable).active.lines;
   return growth > Math.max(0, room) ? { reason: "too-many-holds" } : undefined;
 }

@@ -6,13 +6,14 @@ import { allItemsAffected, command, noItems, nothing } from "../../market/comman
 import type { Feature } from "../../market/feature.ts";
 import { hash, orderFields } from "../../market/field-codecs.ts";
 import { stockSince } from "../../market/item-links.ts";
-import { indexOf } from "../../market/market.ts";
+import { indexOf, type Market } from "../../market/market.ts";
 import { orderPlaced } from "../../market/order-changes.ts";
 import { partsOf } from "../../market/order-line.ts";
 import { query } from "../../market/query.ts";
 import type { Scope } from "../../market/scope.ts";
+import { unknownItem } from "../../market/stock-refusals.ts";
 import { orderWork, unknownLinesWork, workPerTurn } from "../../market/work.ts";
-import { affectsLines, describeLines, shapeProblem } from "../orders/order-request.ts";
+import { affectsLines, describeLines, shapeProblem, stockWork } from "../orders/order-request.ts";
 import { lineRefusals, placedReply } from "../orders/replies.ts";
 import { changeHold } from "./change-hold.ts";
 import {
@@ -42,7 +43,7 @@ import {
 } from "./rules.ts";
 import { holdFilter, selectHolds } from "./select-holds.ts";
 import { holdSettings } from "./settings.ts";
-import { holdRow, holdsTable } from "./tables.ts";
+import { holdRow, holdsTable, sizeOf } from "./tables.ts";
 
 const common = { since: 4, from: "client", loads: nothing, work: unknownLinesWork } as const;
 
@@ -55,6 +56,11 @@ function affectsHeld({ hold }: { readonly hold: Hash128 }, scope: Scope): void {
   if (found === undefined && scope.shortestTimer < Number.POSITIVE_INFINITY) scope.all = true;
   if (scope.isRevised(hold[0])) scope.all = true;
   for (const { id } of partsOf(found?.lines ?? [])) scope.items.add(id);
+}
+
+function heldWork(market: Market, { hold }: { readonly hold: Hash128 }): number {
+  const found = indexOf(market, holdsTable).find(hold);
+  return found === undefined ? 0 : 2 * (sizeOf(found) - found.lines.length);
 }
 
 function affectsExpired(scope: Scope): void {
@@ -79,6 +85,7 @@ const make = command({
     scope.forecast.shortestTimer = Math.min(scope.forecast.shortestTimer, request.ticks);
   },
   work: orderWork,
+  workIn: stockWork,
   replies: [holdReply],
   refusals: [...limitRefusals, ...lineRefusals],
   changes: [holdMade],
@@ -101,6 +108,7 @@ const confirm = command({
     affectsHeld(request, scope);
     scope.forecast.orders++;
   },
+  workIn: heldWork,
   replies: [placedReply],
   refusals: [...inactiveRefusals, holdChanged],
   changes: [holdEnded, orderPlaced],
@@ -114,6 +122,7 @@ const release = command({
   code: 14,
   body: { hold: hash },
   affects: affectsHeld,
+  workIn: heldWork,
   replies: [holdReply],
   refusals: inactiveRefusals,
   changes: [holdEnded],
@@ -130,7 +139,7 @@ const releaseMany = command({
   affects: allItemsAffected,
   work: workPerTurn,
   replies: [releasedReply],
-  refusals: [],
+  refusals: [unknownItem],
   changes: [holdEnded],
   decide: releaseHolds,
   describe: ({ name }) => `release many holds${name === undefined ? "" : ` of ${name}`}`,
@@ -148,6 +157,7 @@ const revise = command({
     scope.forecast.revised.push(request.hold[0]);
   },
   work: (request) => unknownLinesWork + orderWork(request),
+  workIn: (market, request) => heldWork(market, request) + stockWork(market, request),
   replies: [holdReply],
   refusals: [...inactiveRefusals, holdChanged, ...limitRefusals, ...lineRefusals],
   changes: [holdRevised],

@@ -15,10 +15,12 @@ import type { Entry } from "../../market/entry.ts";
 import { putRow, recordChange, removeRows } from "../../market/entry.ts";
 import { moveLine, tradeLine } from "../../market/ledger.ts";
 import type { Market } from "../../market/market.ts";
-import { indexOf } from "../../market/market.ts";
+import { indexOf, resolveItem } from "../../market/market.ts";
 import type { OneOf } from "../../market/reply.ts";
 import type { Mutable, OrderRow } from "../../market/rows.ts";
+import type { unknownItem } from "../../market/stock-refusals.ts";
 import { countLines } from "../customers/purchases.ts";
+import { canonicalSourcing } from "../orders/allocate.ts";
 import type { Placed } from "../orders/place-order.ts";
 import { addOrder, selectLines, setOrderTexts, totalOf } from "../orders/place-order.ts";
 import type { lineRefusals } from "../orders/replies.ts";
@@ -77,7 +79,7 @@ export function makeHold(
     expires: ticks(market.ticks + request.ticks + partialTick),
   };
   setOrderTexts(hold, request);
-  if (request.sourcing !== undefined) hold.sourcing = request.sourcing;
+  if (request.sourcing !== undefined) hold.sourcing = canonicalSourcing(market, request.sourcing);
   return store(entry, holdMade, hold);
 }
 
@@ -124,7 +126,10 @@ export function releaseHold(entry: Entry, id: Hash128): Held | Inactive {
 export function releaseHolds(
   entry: Entry,
   filter: RecordOf<typeof holdFilter>,
-): Omit<ValueOf<typeof releasedReply>, "position"> {
+): Omit<ValueOf<typeof releasedReply>, "position"> | ValueOf<typeof unknownItem> {
+  const { name } = filter;
+  if (name !== undefined && resolveItem(entry.market, { kind: "name", name }) === undefined)
+    return { reason: "item-not-found", item: name };
   const holds = selectHolds(entry.market, filter);
   let [released, left] = [0, holdRules.of(entry.market).releasedLinesPerCommand];
   for (const hold of holds) {

@@ -1,7 +1,6 @@
 /** Finds the active holds of a customer or of an item, to list or to release them. */
 import { list, optional, type RecordOf } from "../../base/codec.ts";
 import { formatHash } from "../../base/hash128.ts";
-import { customerKey } from "../../market/customer-key.ts";
 import { hash, itemName, text } from "../../market/field-codecs.ts";
 import { indexOf, type Market, resolveItem } from "../../market/market.ts";
 import { partsOf } from "../../market/order-line.ts";
@@ -12,7 +11,7 @@ import { type HoldRow, holdsTable } from "./tables.ts";
 export const holdFilter = {
   /** In any spelling. */
   customer: optional(1, text("a customer")),
-  /** In exactly this spelling. */
+  /** Instead of `customer`: in exactly this spelling. */
   buyer: optional(2, text("a buyer")),
   /** The hold has units of the item with this name, also if its lines only use the item. */
   name: optional(4, itemName),
@@ -24,15 +23,15 @@ export function selectHolds(
   market: Market,
   { customer, buyer, name, ids }: RecordOf<typeof holdFilter>,
 ): HoldRow[] {
-  const { active, activeByCustomer } = indexOf(market, holdsTable);
+  const holds = indexOf(market, holdsTable);
   const item = name === undefined ? undefined : resolveItem(market, { kind: "name", name });
-  const key = customer === undefined ? undefined : customerKey(customer);
-  const listed = ids && new Set(ids.map(formatHash));
-  const candidates = buyer === undefined ? active.byId.values() : (activeByCustomer.get(buyer) ?? []);
+  const owner = buyer ?? customer;
+  const listed = ids && new Set(ids.flatMap((id) => holds.active.byId.get(formatHash(id)) ?? []));
+  const candidates = owner === undefined ? (listed ?? holds.active.byId.values()) : holds.activeOf(owner);
   const matches = (hold: HoldRow): boolean =>
     hold.expires > market.ticks &&
     (name === undefined || partsOf(hold.lines).some(({ id }) => id === item?.id)) &&
-    (key === undefined || (hold.customer !== undefined && customerKey(hold.customer) === key)) &&
-    (listed === undefined || listed.has(formatHash(hold.hold)));
+    (buyer === undefined || hold.customer === buyer) &&
+    listed?.has(hold) !== false;
   return [...candidates].filter(matches).sort((a, b) => a.position - b.position);
 }

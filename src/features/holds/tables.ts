@@ -2,11 +2,13 @@
  * The market's holds. Active holds reserve units. Ended ones are remembered for a while, so that a late request learns
  * what became of its hold.
  */
+
 import type { Described } from "../../base/codec.ts";
 import { checked, choice, optional, record, varint } from "../../base/codec.ts";
 import type { Hash128 } from "../../base/hash128.ts";
 import { formatHash } from "../../base/hash128.ts";
 import type { OrderNumber, Position, Ticks } from "../../base/units.ts";
+import { customerKey } from "../../market/customer-key.ts";
 import { commandPosition, hash, orderFields } from "../../market/field-codecs.ts";
 import { orderLines, partsOf } from "../../market/order-line.ts";
 import type { TableIndex } from "../../market/table.ts";
@@ -60,8 +62,11 @@ export const versionOf = ({ revision }: HoldRow): number => revision?.version ??
 /** The position at which its units were counted for its customer. */
 export const countedAt = ({ revision, position }: HoldRow): Position => revision?.position ?? position;
 
-/** What limits count as its lines: each item at each location. */
-export const sizeOf = ({ lines }: HoldRow): number => partsOf(lines).length;
+/** What limits count as its lines: each stock that it takes from, and every ten locations that it names. */
+export function sizeOf({ lines, sourcing: chosen }: Pick<HoldRow, "lines" | "sourcing">): number {
+  const stocked = partsOf(lines).reduce((count, { isUnstocked }) => (isUnstocked ? count : count + 1), 0);
+  return stocked + Math.floor((chosen?.from?.length ?? 0) / 10);
+}
 
 interface HoldGroup {
   /** By the hold's id as text, in the order in which they joined the group. */
@@ -73,8 +78,8 @@ interface HoldGroup {
 class HoldIndex implements TableIndex<HoldRow> {
   readonly active: HoldGroup = { byId: new Map(), lines: 0 };
   readonly ended: HoldGroup = { byId: new Map(), lines: 0 };
-  /** By the exact text of their customer, in no particular order. */
-  readonly activeByCustomer = new Map<string, Set<HoldRow>>();
+  /** By the key of their customer, in no particular order. */
+  readonly #activeByCustomer = new Map<string, Set<HoldRow>>();
 
   constructor(rows: readonly HoldRow[]) {
     for (const row of rows) this.replace(undefined, row);
@@ -83,6 +88,11 @@ class HoldIndex implements TableIndex<HoldRow> {
   find(id: Hash128): HoldRow | undefined {
     const key = formatHash(id);
     return this.active.byId.get(key) ?? this.ended.byId.get(key);
+  }
+
+  /** In any spelling of the customer. */
+  activeOf(customer: string): readonly HoldRow[] {
+    return [...(this.#activeByCustomer.get(customerKey(customer)) ?? [])];
   }
 
   replace(before: HoldRow | undefined, after: HoldRow | undefined): void {
@@ -96,12 +106,16 @@ class HoldIndex implements TableIndex<HoldRow> {
     if (from !== undefined) from.lines -= sizeOf(before as HoldRow);
     if (to !== undefined) to.lines += sizeOf(after as HoldRow);
     if (before?.customer !== undefined && from === this.active) {
-      const theirs = this.activeByCustomer.get(before.customer);
-      if (theirs?.delete(before) && theirs.size === 0) this.activeByCustomer.delete(before.customer);
+      const customer = customerKey(before.customer);
+      const theirs = this.#activeByCustomer.get(customer);
+      if (theirs?.delete(before) && theirs.size === 0) this.#activeByCustomer.delete(customer);
     }
     if (after?.customer !== undefined && to === this.active) {
-      const theirs = this.activeByCustomer.get(after.customer) ?? new Set();
-      this.activeByCustomer.set(after.customer, theirs.add(after));
+      const customer = customerKey(after.customer);
+      this.#activeByCustomer.set(
+        customer,
+        (this.#activeByCustomer.get(customer) ?? new Set<HoldRow>()).add(after),
+      );
     }
   }
 }

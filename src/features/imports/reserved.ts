@@ -10,8 +10,8 @@ export class Reserved {
   readonly names = new Set<string>();
   readonly skus = new Set<string>();
   readonly locations = new Map<string, LocationDefinition>();
-  /** How many items are given each product. */
-  readonly joining = new Map<string, number>();
+  /** The items that are given each product: existing ones by their ids, added ones as 0. */
+  readonly joining = new Map<string, number[]>();
   /** The names of the added items that use no others. */
   readonly usable = new Set<string>();
   /** The existing items that will use others, and those that will be used. */
@@ -31,8 +31,11 @@ export class Reserved {
     if (name !== undefined) this.names.add(foldName(name));
     if (sku !== undefined) this.skus.add(sku);
     const { product, uses = [] } = row.kind === "add-item" ? row.item : row;
-    if (product)
-      this.joining.set(foldName(product.name), (this.joining.get(foldName(product.name)) ?? 0) + 1);
+    if (product) {
+      const items = this.joining.get(foldName(product.name)) ?? [];
+      items.push(row.kind === "add-item" ? 0 : row.item.id);
+      this.joining.set(foldName(product.name), items);
+    }
     for (const { item } of uses) if (item.kind === "id") this.used.add(item.id);
     if (row.kind === "add-item") {
       this.additions++;

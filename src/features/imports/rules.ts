@@ -6,6 +6,7 @@
  */
 
 import { assert } from "../../base/assert.ts";
+import { ByteReader } from "../../base/bytes.ts";
 import type { ValueOf } from "../../base/codec.ts";
 import { varint } from "../../base/codec.ts";
 import type { Hash128 } from "../../base/hash128.ts";
@@ -13,14 +14,14 @@ import { equalHash } from "../../base/hash128.ts";
 import type { Entry } from "../../market/entry.ts";
 import { putRow, removeRows } from "../../market/entry.ts";
 import { defaultLocation } from "../../market/item-stock.ts";
-import type { Market } from "../../market/market.ts";
+import type { Item, Market } from "../../market/market.ts";
 import { indexOf, itemWithId, rowsOf } from "../../market/market.ts";
 import type { OneOf } from "../../market/reply.ts";
 import { refusal, reply } from "../../market/reply.ts";
 import { ruleSet } from "../../market/rules.ts";
 import { addItem, additionRefusal, applyEdit, editRefusal } from "../items/rules.ts";
 import { addLocation } from "../locations/add-location.ts";
-import { additionsOf, decodeImportRows } from "./import-rows.ts";
+import { additionsOf, decodeImportRows, type ImportRow, importRow } from "./import-rows.ts";
 import { Reserved } from "./reserved.ts";
 import { rowRefusal, rowRefusals } from "./staging-refusal.ts";
 import { importerTable, importInProgress, isImporting, partsTable } from "./tables.ts";
@@ -32,6 +33,12 @@ export const importRules = ruleSet(
     importRemovalsMax: 5_000,
     /** An import is dropped if its next part does not come within this. */
     importIdleTicks: 10,
+    /**
+     * The journal stores each changed item whole, and one position's changes must fit into a page of the feed. So the
+     * locations and uses of the items that the decision changes, and of those that a later command does, are limited.
+     */
+    importRemovalCharactersMax: 2_000_000,
+    importCharactersPerCommand: 100_000,
   },
   { 4: { importBytesMax: 64 * 1024 * 1024 } },
 );
@@ -55,6 +62,20 @@ export const importRefusals = [
 
 type Refusal = OneOf<typeof importRefusals>;
 type Result = Omit<ValueOf<typeof importReply>, "position"> | Refusal;
+
+const tooManyRemovals = {
+  reason: "out-of-range",
+  what: "the number of items whose stock one import lowers",
+} as const;
+
+/** About what its locations and uses add to the item's row. */
+function stockCharacters(market: Market, { places = [], links }: Item): number {
+  const used = (links?.uses ?? []).map(({ id }) => itemWithId(market, id).name);
+  return [...places.map(({ location }) => location), ...used].reduce(
+    (sum, name) => sum + name.length + 12,
+    0,
+  );
+}
 
 function addPart(entry: Entry, id: Hash128, rows: Uint8Array): void {
   const { position, ticks: tick } = entry.market;
@@ -91,9 +112,7 @@ function rowsRefusal(market: Market, rows: Uint8Array): Refusal | undefined {
     if (refused !== undefined) return refused;
     importing.reserved.add(row);
   }
-  return importing.reserved.removalCount > rules.importRemovalsMax
-    ? { reason: "out-of-range", what: "the number of items whose stock one import lowers" }
-    : undefined;
+  return importing.reserved.removalCount > rules.importRemovalsMax ? tooManyRemovals : undefined;
 }
 
 export function commitImport(entry: Entry, id: Hash128, parts: number): Result {
@@ -108,8 +127,11 @@ export function commitImport(entry: Entry, id: Hash128, parts: number): Result {
       { delta: first?.delta ?? 0, ...(others.length > 0 && { stocks: others }) },
     ] as const;
   });
+  let characters = 0;
   for (const [item, edit] of removals) {
-    const refused = editRefusal(market, item, edit);
+    characters += stockCharacters(market, item);
+    const isTooLarge = characters > importRules.of(market).importRemovalCharactersMax;
+    const refused = isTooLarge ? tooManyRemovals : editRefusal(market, item, edit);
     if (refused !== undefined) {
       dropImport(entry);
       return refused;
@@ -128,24 +150,37 @@ export function applyImport(entry: Entry): number {
   const [part] = parts;
   if (part === undefined || !isAccepted) return 0;
   entry.actor = rowsOf(market, importerTable).get(1)?.by;
-  for (const row of decodeImportRows(part.rows)) {
-    if (row.kind === "add-location") addLocation(entry, row);
-    else if (row.kind === "add-item") {
-      assert(
-        additionRefusal(market, row.item) === undefined,
-        () => `an accepted import cannot add ${row.item.name}`,
-      );
-      addItem(entry, row.item);
-    } else {
-      // The decision has removed units already.
-      const edit = additionsOf(row);
-      if (Object.keys(edit).length > 0) applyEdit(entry, itemWithId(market, row.item.id), edit);
-    }
+  const reader = new ByteReader(part.rows);
+  for (let left = importRules.of(market).importCharactersPerCommand; reader.remaining > 0 && left > 0; ) {
+    const item = applyRow(entry, importRow.read(reader));
+    if (item !== undefined) left -= stockCharacters(market, item);
+  }
+  if (reader.remaining > 0) {
+    putRow(entry, partsTable, { ...part, rows: part.rows.slice(-reader.remaining) });
+    return parts.length;
   }
   removeRows(entry, partsTable, part.position);
   // The last part only says that the import is accepted.
   if (parts.length === 1) dropImport(entry);
   return parts.length;
+}
+
+/** Returns the item that it has added or changed. */
+function applyRow(entry: Entry, row: ImportRow): Item | undefined {
+  const { market } = entry;
+  if (row.kind === "add-location") return void addLocation(entry, row);
+  if (row.kind === "add-item") {
+    assert(
+      additionRefusal(market, row.item) === undefined,
+      () => `an accepted import cannot add ${row.item.name}`,
+    );
+    return itemWithId(market, addItem(entry, row.item).id);
+  }
+  // The decision has removed units already.
+  const edit = additionsOf(row);
+  const item = itemWithId(market, row.item.id);
+  if (Object.keys(edit).length > 0) applyEdit(entry, item, edit);
+  return item;
 }
 
 /** An import whose front-end has died would keep others from editing items. */

@@ -54,7 +54,14 @@ function linksRefusal(
   uses: UsesRequest = [],
 ): Refusal | undefined {
   const { joining, usable, users, used } = indexOf(market, partsTable).reserved;
-  const full = product && productRefusal(market, item, product, joining.get(foldName(product.name)));
+  const key = foldName(product?.name ?? "");
+  const given = joining.get(key) ?? [];
+  const isNew = (id: number): boolean => foldName(market.items[id - 1]?.links?.product?.name ?? "") !== key;
+  // Those that are variants already are left out only when it matters, because that takes longer.
+  const full =
+    product &&
+    productRefusal(market, item, product, given.length) &&
+    productRefusal(market, item, product, given.filter(isNew).length);
   if (full !== undefined) return full;
   if (item !== undefined && uses.length > 0 && used.has(item.id))
     return { reason: "uses-nested", name: item.name };

@@ -46,8 +46,8 @@ class ImportIndex implements TableIndex<StagedPart> {
   }
 
   replace(before: StagedPart | undefined, after: StagedPart | undefined): void {
-    if (before !== undefined) this.parts.splice(this.parts.indexOf(before), 1);
-    if (after !== undefined) this.parts.push(after);
+    const index = before === undefined ? this.parts.length : this.parts.indexOf(before);
+    this.parts.splice(index, 1, ...(after === undefined ? [] : [after]));
     this.bytes += (after?.rows.length ?? 0) - (before?.rows.length ?? 0);
   }
 }

@@ -45,6 +45,7 @@ const add = command({
   code: 2,
   since: ({ item }) => (hasStockFields(item) ? stockSince : item.terms === undefined ? 1 : 4),
   body: { item: itemDefinition },
+  work: ({ item }) => smallWork + 3 * (item.stocks?.length ?? 0),
   affects(_, scope) {
     scope.lists = true;
     scope.forecast.additions++;

@@ -1,4 +1,5 @@
 /** Locations are added, and units are transferred between them. market/item-stock.ts says how an item stores its units. */
+
 import { type Described, list, record, varint, whole } from "../../base/codec.ts";
 import { change } from "../../market/change.ts";
 import { command, noItems, nothing } from "../../market/command.ts";
@@ -18,6 +19,7 @@ import { unknownItem } from "../../market/stock-refusals.ts";
 import { orderWork, smallWork } from "../../market/work.ts";
 import { importInProgress, isImporting } from "../imports/tables.ts";
 import { changeStocks, movementAt, stockChangeRefusal, stockChangeRefusals } from "../items/stock-changes.ts";
+import { stockWork } from "../orders/order-request.ts";
 import { addLocation, locationAdded, locationRefusal, locationRefusals } from "./add-location.ts";
 
 const { linesPerOrder, stockMax } = requestLimits;
@@ -100,6 +102,7 @@ const transfer = command({
     for (const { item } of lines) scope.addItem(item);
   },
   work: orderWork,
+  workIn: stockWork,
   replies: [
     reply({
       kind: "transferred",

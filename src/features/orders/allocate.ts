@@ -3,7 +3,7 @@
  * item is summed over all lines first, because several lines may take the same item, directly or through `uses`.
  */
 import type { ItemId } from "../../base/units.ts";
-import { defaultLocation, stockAt } from "../../market/item-stock.ts";
+import { defaultLocation, stockAt, stocksOf } from "../../market/item-stock.ts";
 import { findLocation, locationsTable } from "../../market/locations.ts";
 import { type Item, indexOf, itemWithId, type Market } from "../../market/market.ts";
 import { type OrderLine, partsOf, type Source } from "../../market/order-line.ts";
@@ -14,17 +14,30 @@ import type { allocationRefusals } from "./replies.ts";
 
 type Refusal = OneOf<typeof allocationRefusals>;
 
+const tooManyParts = { reason: "out-of-range", what: "parts" } as const;
+
 /** What a request needs of one item. */
 interface Demand {
   readonly item: Item;
   /** The first line that needs it. */
   readonly line: number;
   units: number;
-  /** The units that are still to be had, by location. */
+  /** The units that are still to be had, at the locations that were looked at. */
   readonly free: Map<string, number>;
+  /** Whether these are all at which the item is. */
+  isComplete: boolean;
 }
 
-const freeAt = ({ free }: Demand, location: string): number => free.get(location) ?? 0;
+/** Most requests are filled at the first locations that they look at, so an item's others are read only when needed. */
+function freeAt(demand: Demand, location: string): number {
+  const { item, free } = demand;
+  if (!free.has(location) && !demand.isComplete) {
+    demand.isComplete = free.size > 2;
+    for (const place of demand.isComplete ? stocksOf(item) : [stockAt(item, location)])
+      if (!free.has(place.location)) free.set(place.location, place.quantity);
+  }
+  return free.get(location) ?? 0;
+}
 
 /**
  * The lines with what they take: everything from the first location that has everything, otherwise from one location after
@@ -39,6 +52,8 @@ export function allocate(
   const locations =
     from === undefined ? indexOf(market, locationsTable).selling : sellingLocations(market, from);
   if ("reason" in locations) return locations;
+  const least = lines.reduce((sum, { id }) => sum + 1 + (itemWithId(market, id).links?.uses?.length ?? 0), 0);
+  if (least > requestLimits.partsPerOrder) return tooManyParts;
   const demands = sumDemands(market, lines);
   for (const { id, quantity, location = defaultLocation, isUnstocked } of partsOf(givenBack)) {
     const demand = isUnstocked ? undefined : demands.get(id);
@@ -46,28 +61,15 @@ export function allocate(
   }
   const all = [...demands.values()];
   const whole = locations.find((location) => all.every((demand) => demand.units <= freeAt(demand, location)));
-  const short = whole === undefined ? shortage(all, locations, isWhole) : undefined;
-  if (short !== undefined) {
-    const {
-      demand: {
-        item: { id, name, held },
-        line,
-        units: requested,
-      },
-      available,
-    } = short;
-    const asked = lines[line] as OrderLine;
-    const heldByOthers = partsOf(givenBack).reduce(
-      (rest, part) => rest - (part.id === id ? part.quantity : 0),
-      held,
-    );
-    return {
-      ...{ reason: "insufficient-stock", line, id, name, requested, available },
-      ...(heldByOthers > 0 && { held: heldByOthers }),
-      ...(asked.id !== id && { usedBy: asked.name }),
-      ...(from !== undefined && { locations }),
-      ...(isWhole && { isWhole }),
-    };
+  if (whole === undefined) {
+    const counted = isWhole ? [closestLocation(all, locations)] : locations;
+    const short = all.find((demand) => demand.units > freeIn(demand, counted));
+    if (short !== undefined)
+      return {
+        ...shortage(short, counted, lines, givenBack),
+        ...((from !== undefined || isWhole) && { locations: counted }),
+        ...(isWhole && { isWhole }),
+      };
   }
   const take = (id: ItemId, units: number): { readonly from?: readonly Source[] } => {
     const demand = demands.get(id) as Demand;
@@ -82,9 +84,14 @@ export function allocate(
     });
     return { ...line, ...own, ...(used && { uses: used }) };
   });
-  return partsOf(allocated).length > requestLimits.partsPerOrder
-    ? { reason: "out-of-range", what: "parts" }
-    : allocated;
+  return partsOf(allocated).length > requestLimits.partsPerOrder ? tooManyParts : allocated;
+}
+
+/** A choice that `allocate` has accepted, as it is stored. */
+export function canonicalSourcing(market: Market, { from, isWhole }: Sourcing): Sourcing {
+  return from === undefined
+    ? { isWhole }
+    : { from: sellingLocations(market, from) as readonly string[], isWhole };
 }
 
 /** The canonical names, each once. */
@@ -104,11 +111,7 @@ function sumDemands(market: Market, lines: readonly OrderLine[]): ReadonlyMap<It
   const add = (item: Item, units: number, line: number): void => {
     const demand = demands.get(item.id);
     if (demand !== undefined) demand.units += units;
-    else {
-      const free = new Map([[defaultLocation, stockAt(item).quantity]]);
-      for (const { location, quantity } of item.places ?? []) free.set(location, quantity);
-      demands.set(item.id, { item, line, units, free });
-    }
+    else demands.set(item.id, { item, line, units, free: new Map(), isComplete: false });
   };
   for (const [line, { id, quantity }] of lines.entries()) {
     const item = itemWithId(market, id);
@@ -118,28 +121,50 @@ function sumDemands(market: Market, lines: readonly OrderLine[]): ReadonlyMap<It
   return demands;
 }
 
-/** The item that is lacking, if no single location has everything. */
+const freeIn = (demand: Demand, locations: readonly string[]): number =>
+  locations.reduce((sum, location) => sum + freeAt(demand, location), 0);
+
+/** The first of those at which the fewest units are missing. */
+function closestLocation(demands: readonly Demand[], locations: readonly string[]): string {
+  const missing = locations.map((location) =>
+    demands.reduce((sum, demand) => sum + Math.max(0, demand.units - freeAt(demand, location)), 0),
+  );
+  return locations[missing.indexOf(Math.min(...missing))] as string;
+}
+
+/** Only these locations count, and only units that others hold. */
 function shortage(
-  demands: readonly Demand[],
+  demand: Demand,
   locations: readonly string[],
-  isWhole: boolean,
-): { readonly demand: Demand; readonly available: number } | undefined {
-  const firstLacking = (availableOf: (free: readonly number[]) => number) =>
-    demands
-      .map((demand) => ({
-        demand,
-        available: availableOf(locations.map((location) => freeAt(demand, location))),
-      }))
-      .find(({ demand, available }) => demand.units > available);
-  if (!isWhole) return firstLacking((free) => free.reduce((sum, units) => sum + units, 0));
-  // If each item is somewhere in full, the first location shows what is missing.
-  return firstLacking((free) => Math.max(...free)) ?? firstLacking(([first = 0]) => first);
+  lines: readonly OrderLine[],
+  givenBack: readonly OrderLine[],
+) {
+  const { item, line, units: requested } = demand;
+  const { id, name } = item;
+  let held = 0;
+  for (const place of stocksOf(item)) if (locations.includes(place.location)) held += place.held;
+  for (const part of partsOf(givenBack))
+    if (part.id === id && locations.includes(part.location ?? defaultLocation)) held -= part.quantity;
+  const asked = lines[line] as OrderLine;
+  return {
+    ...({
+      reason: "insufficient-stock",
+      line,
+      id,
+      name,
+      requested,
+      available: freeIn(demand, locations),
+    } as const),
+    ...(held > 0 && { held }),
+    ...(asked.id !== id && { usedBy: asked.name }),
+  };
 }
 
 function takeUnits(demand: Demand, units: number, locations: readonly string[]): readonly Source[] {
   const sources: Source[] = [];
   let missing = units;
   for (const location of locations) {
+    if (missing === 0) break;
     const quantity = Math.min(missing, freeAt(demand, location));
     if (quantity === 0) continue;
     demand.free.set(location, freeAt(demand, location) - quantity);

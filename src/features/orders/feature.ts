@@ -16,6 +16,7 @@ import {
   orderRules,
   placeCode,
   shapeProblem,
+  stockWork,
 } from "./order-request.ts";
 import { placeOrder } from "./place-order.ts";
 import { cancelledReply, lineRefusals, placedReply, returnedReply, reversalRefusals } from "./replies.ts";
@@ -33,6 +34,7 @@ const place = command({
     scope.forecast.orders++;
   },
   work: orderWork,
+  workIn: stockWork,
   replies: [placedReply],
   refusals: lineRefusals,
   changes: [orderPlaced],

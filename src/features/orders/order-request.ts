@@ -5,9 +5,12 @@ import { flag, list, optional, record, varint } from "../../base/codec.ts";
 import { orderFields, quantity } from "../../market/field-codecs.ts";
 import { describeReference, itemReference } from "../../market/item-reference.ts";
 import { locationName, perLocation } from "../../market/item-stock.ts";
+import { locationsTable } from "../../market/locations.ts";
+import { type Item, type Market, resolveItem, rowsOf } from "../../market/market.ts";
 import { requestLimits } from "../../market/request-limits.ts";
 import { ruleSet } from "../../market/rules.ts";
 import type { Scope } from "../../market/scope.ts";
+import { placesPerWork } from "../../market/work.ts";
 
 const line = record("a line", {
   item: itemReference(1, 4),
@@ -46,6 +49,19 @@ export const shapeProblem = ({ shape, lines }: LinesRequest): string | undefined
 
 export function affectsLines({ lines }: Pick<LinesRequest, "lines">, scope: Scope): void {
   for (const { item } of lines) scope.addItem(item);
+}
+
+/** The work for the items that the lines use, and for their locations. */
+export function stockWork(market: Market, { lines }: Pick<LinesRequest, "lines">): number {
+  if (market.users.size === 0 && rowsOf(market, locationsTable).size === 0) return 0;
+  const forPlaces = (item: Item | undefined): number => (item?.places?.length ?? 0) / placesPerWork;
+  let work = 0;
+  for (const line of lines) {
+    const item = resolveItem(market, line.item);
+    work += forPlaces(item);
+    for (const { id } of item?.links?.uses ?? []) work += 2 + forPlaces(market.items[id - 1]);
+  }
+  return work;
 }
 
 export const describeLines = ({ lines }: Pick<LinesRequest, "lines">): string =>

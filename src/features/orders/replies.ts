@@ -4,12 +4,13 @@ import { choice, optional, varint } from "../../base/codec.ts";
 import type { OrderNumber } from "../../base/units.ts";
 import { lineIndex } from "../../market/field-codecs.ts";
 import { locationName } from "../../market/item-stock.ts";
-import { refusal, reply } from "../../market/reply.ts";
+import { laterRefusal, refusal, reply } from "../../market/reply.ts";
 import { orderRow, returnRows } from "../../market/rows.ts";
 import {
   describeShortage,
   noOwnStock,
   ofItem,
+  ofProduct,
   ofUnits,
   outOfRange,
   stockRefusals,
@@ -58,7 +59,7 @@ export const saleEndedRefusals = [
 export const termsRefusals = [
   ...saleEndedRefusals,
   refusal("customer-required", 19, ofLine, nameOf),
-  refusal("customer-limit", 20, { ...ofLine, ...ofUnits }, describeShortage),
+  laterRefusal(refusal("customer-limit", 20, { ...ofLine, ...ofUnits }, describeShortage), 60, ofProduct),
   ...stockRefusals,
   outOfRange,
 ] as const;

@@ -29,8 +29,7 @@ export interface TermsRequest {
 /** An item or a product. */
 interface Subject {
   readonly key: Limited;
-  /** What a refusal by a limit calls it. */
-  readonly name: string;
+  readonly product?: string;
   readonly requested: number;
   /** Its terms, if the item is one of its items. */
   termsOf(item: Item): StoredTerms | undefined;
@@ -41,8 +40,8 @@ type Refusal = OneOf<typeof termsRefusals>;
 /** Why the line's units are refused, if so. */
 export function termsRefusal(market: Market, request: TermsRequest, line: number): Refusal | undefined {
   const item = request.items[line] as Item;
-  const { id: key, name, requested, links } = item;
-  const own = { key, name, requested, termsOf: (each: Item) => (each === item ? item.terms : undefined) };
+  const { id: key, requested, links } = item;
+  const own = { key, requested, termsOf: (each: Item) => (each === item ? item.terms : undefined) };
   const refusal = subjectRefusal(market, request, line, own);
   const product = links?.product;
   if (refusal !== undefined || product?.terms === undefined) return refusal;
@@ -52,7 +51,7 @@ export function termsRefusal(market: Market, request: TermsRequest, line: number
   const units = variants.reduce((sum, variant) => sum + variant.requested, 0);
   return subjectRefusal(market, request, line, {
     key: foldName(product.name),
-    name: product.name,
+    product: product.name,
     requested: units,
     termsOf,
   });
@@ -79,16 +78,24 @@ function subjectRefusal(
   }
   const { kept, counted } = basket === undefined ? { kept: 0, counted: 0 } : unitsIn(market, basket, subject);
   const requested = subject.requested + kept;
-  const limited = { line, id, name: subject.name, requested };
+  const { product } = subject;
+  const limited = { line, id, name, requested };
   if (maxPerOrder !== undefined && requested > maxPerOrder)
-    return { reason: "max-quantity-exceeded", ...limited, available: maxPerOrder };
+    return {
+      reason: "max-quantity-exceeded",
+      ...limited,
+      available: maxPerOrder,
+      ...(product && { product }),
+    };
   if (maxPerCustomer === undefined) return undefined;
   if (customer === undefined) return { reason: "customer-required", line, id, name };
   const bought = unitsBought(market, subject.key, customer);
   if (bought === 0 && isFullOfCounts(market))
     return { reason: "out-of-range", what: "the number of customers" };
   const available = Math.max(0, maxPerCustomer - Math.max(0, bought - counted));
-  return requested > available ? { reason: "customer-limit", ...limited, available } : undefined;
+  return requested > available
+    ? { reason: "customer-limit", ...limited, available, ...(product && { product }) }
+    : undefined;
 }
 
 /** The subject's units that stay in the basket, and those of the basket that the customer's count includes. */

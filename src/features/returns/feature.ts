@@ -21,7 +21,7 @@ import { isPlainLine, type OrderLine, partsOf, sliceLine } from "../../market/or
 import { refusal } from "../../market/reply.ts";
 import { requestLimits } from "../../market/request-limits.ts";
 import type { ReturnRow } from "../../market/rows.ts";
-import { ofUnits, unknownLocation } from "../../market/stock-refusals.ts";
+import { ofUnits, outOfRange, unknownLocation } from "../../market/stock-refusals.ts";
 import { unknownLinesWork } from "../../market/work.ts";
 import { countLines } from "../customers/purchases.ts";
 import { movementAt } from "../items/stock-changes.ts";
@@ -86,7 +86,7 @@ const returnUnits = command({
   affects: ({ order }, scope) => scope.addItemsOfOrder(order),
   work: unknownLinesWork,
   replies: [returnedReply],
-  refusals: [...reversalRefusals, tooLarge, unknownLocation],
+  refusals: [...reversalRefusals, tooLarge, unknownLocation, outOfRange],
   changes: [unitsReturned],
   decide(entry, { order: number, lines, restock, location: named }) {
     const { market, at } = entry;
@@ -99,6 +99,9 @@ const returnUnits = command({
       const available = remaining[line] ?? 0;
       if (requested > available) return { reason: "return-too-large", line, requested, available } as const;
     }
+    const parts = returns.flatMap((row) => row.lines).reduce((sum, { moved = [] }) => sum + moved.length, 0);
+    if (parts >= requestLimits.returnedPartsPerOrder)
+      return { reason: "out-of-range", what: "returns" } as const;
     const target = named === undefined ? undefined : findLocation(market, named);
     if (named !== undefined && target === undefined)
       return { reason: "location-not-found", location: named } as const;

@@ -66,7 +66,7 @@ export function readCurrent<Row>(
   exchange: HttpExchange,
   query: FeatureQuery,
   codec: Codec<Row>,
-  show: (rows: readonly Row[]) => string | Problem,
+  show: (rows: readonly Row[], more: boolean) => string | Problem,
   send: (exchange: HttpExchange, text: string, headers: string[]) => void = respondData,
 ): void {
   const deadlineMs = readDeadlineMs(exchange);
@@ -76,7 +76,7 @@ export function readCurrent<Row>(
       const rows = found.kind === "rows" ? tryReadRows(found.rows, codec) : undefined;
       if (found.kind === "failed" || rows === undefined) return failRead(exchange, linearizable);
       const headers = withPosition(uncachedHeaders(services, exchange, false), found.position);
-      const shown = show(rows);
+      const shown = show(rows, found.more);
       return typeof shown === "string"
         ? send(exchange, shown, headers)
         : respondProblem(exchange, shown, headers);

@@ -94,9 +94,9 @@ function listHolds({ host, exchange, query }: Call<undefined, ValuesOf<typeof ho
   if (foreign !== undefined) return reject(exchange, foreign);
   const { limit = requestLimits.pageDefault, after = 0, ...filter } = query;
   const { buyer } = exchange.caller.actor ?? {};
-  const show = (rows: readonly HoldRow[]): string => {
+  const show = (rows: readonly HoldRow[], more: boolean): string => {
     const shown = rows.slice(0, limit);
-    const next = rows.length > limit ? `,"next":"${shown.at(-1)?.position}"` : "";
+    const next = more || rows.length > limit ? `,"next":"${shown.at(-1)?.position}"` : "";
     return `{"data":[${shown.map((hold) => renderHold(hold, host.renderer)).join()}]${next}}`;
   };
   const holds = {
@@ -211,7 +211,11 @@ const routes: readonly Route<Limits>[] = [
     body: confirmation,
     reply: data(placedOrder),
     changes: { commands: ["confirm-hold"], counter: orderCounter },
-    handle: (call) => submit(call, { kind: "confirm-hold", hold: call.parameter, ...call.body }),
+    handle(call) {
+      // No version means the first, and is understood under older rules too.
+      const { version, ...others } = call.body;
+      submit(call, { kind: "confirm-hold", hold: call.parameter, ...(version === 1 ? others : call.body) });
+    },
   }),
 ];
 
@@ -247,7 +251,7 @@ export const api = featureApi({
       status: 409,
       facts: { version: integer, totalMinor: integer },
       message: ({ version, totalMinor }, { renderer: { digits, currency } }) =>
-        `This hold is not as you expected: it has version ${version} and a total of ${decimal(totalMinor, digits)} ${currency}. Nothing happened. Look at its lines, and send that version if they are what you want.`,
+        `This hold is not as you expected: it has version ${version} and a total of ${decimal(totalMinor, digits)} ${currency}. Nothing happened. Look at its lines, and have that total paid before you confirm that version.`,
     },
     "hold-too-long": {
       status: 409,

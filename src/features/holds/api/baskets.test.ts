@@ -104,6 +104,7 @@ describe("a basket", { concurrency: true }, () => {
     );
     assert.deepEqual(await listed(`after=${(await send("GET /holds?limit=2")).next}`), [2]);
     await refused("malformed", "POST /holds/release", {});
+    await refused("item-not-found", "POST /holds/release", { name: "None" });
     assert.deepEqual(await ok("POST /holds/release", { customer: "ann@x.org" }), {
       released: 2,
       remaining: 0,

@@ -24,11 +24,12 @@ const messages: Readonly<Record<Range, string>> = {
   variants: `A product has at most ${count(variantsPerProduct)} variants. Split it into several products.`,
   parts: `An order or hold has at most ${count(partsPerOrder)} parts: one for each line, used item and location. Split it into smaller ones.`,
   lines: `A hold has at most ${linesPerOrder} lines, and units at another price take a line of their own. Make a second hold.`,
+  returns: `The returns of one order have at most ${count(requestLimits.returnedPartsPerOrder)} parts: one for each line, used item and location. Cancel the order to take back the rest, or restock the units.`,
   "the number of customers":
     `The market counts purchases for at most ${count(purchaseCountsMax)} pairs of a customer and an item with maxPerCustomer. ` +
     "Its operator can retire the items of past sales, or remove their maxPerCustomer; new customers can buy a second later.",
   "the size of the import": `The changes of one import may take at most ${importBytesMax / 2 ** 20} MiB. Split the file.`,
-  "the number of items whose stock one import lowers": `One import may lower the stock of at most ${count(importRemovalsMax)} items. Split the file.`,
+  "the number of items whose stock one import lowers": `One import may lower the stock of at most ${count(importRemovalsMax)} items, and of fewer if they are at many locations. Split the file.`,
 };
 
 export function rangeMessage(what: Range): string {

@@ -11,6 +11,10 @@ import { rangeMessage } from "./range-refusals.ts";
 export const ofItem = { name: string, line: optional(integer) };
 export const ofUnits = { requested: integer, available: integer };
 
+export const ofProduct = {
+  product: optional(describe("If the limit is that of the item's product.", string)),
+};
+
 export const quote = (name: string): string => JSON.stringify(name);
 
 function shortageMessage(refusal: Extract<Refusal, { reason: "insufficient-stock" }>): string {
@@ -28,7 +32,7 @@ function shortageMessage(refusal: Extract<Refusal, { reason: "insufficient-stock
       ? ""
       : ` ${held === 1 ? "1 unit is" : `${held} units are`} held for others, and may come back.`;
   if (isWhole)
-    return `No single location${where && ` of those${where}`} has everything: of ${item} ${available} are there, not ${requested}. Ask for fewer, or allow a split.${holds}`;
+    return `No single location has everything. The closest lacks ${item.replace(/,$/, "")}: there are ${available}${where}, not ${requested}. Ask for fewer, or allow a split.${holds}`;
   if (available === 0) return `${item} is sold out${where}.${holds}`;
   return `Only ${available} of ${item} are in stock${where}, not ${requested}. Ask for fewer, or wait for more.${holds}`;
 }
@@ -53,7 +57,7 @@ export const itemRefusals: Views["refusals"] = {
     status: 409,
     facts: ofItem,
     message: ({ name }) =>
-      `${quote(name)} has no stock of its own. Change the stock of the items that it uses, or remove its uses first.`,
+      `${quote(name)} has no stock of its own. Change the stock of the items that it uses, or remove its uses in an earlier request.`,
   },
   "uses-nested": {
     status: 409,
@@ -68,9 +72,9 @@ export const itemRefusals: Views["refusals"] = {
   },
   "max-quantity-exceeded": {
     status: 409,
-    facts: { ...ofItem, ...ofUnits },
-    message: ({ name, requested, available }) =>
-      `${requested} of ${quote(name)} are more than the market's rules allow at present: ${available} at most.`,
+    facts: { ...ofItem, ...ofUnits, ...ofProduct },
+    message: ({ name, product = name, requested, available }) =>
+      `${requested} of ${quote(product)} are more than the market's rules allow at present: ${available} at most.`,
   },
   "stock-changed": {
     status: 409,

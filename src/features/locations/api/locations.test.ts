@@ -36,6 +36,12 @@ describe("locations", { concurrency: true }, () => {
       split: false,
     });
     assert.deepEqual([whole.available, whole.held], [4, 1]);
+    assert.match(whole.message, /there are 4 at "south", not 5/);
+    assert.equal(
+      (await refused("insufficient-stock", "POST /orders", { ...linesOf({ Shoe: 3 }), from: ["north"] }))
+        .held,
+      undefined,
+    );
     assert.equal(
       (
         await refused("insufficient-stock", "POST /orders", {
@@ -95,7 +101,10 @@ describe("locations", { concurrency: true }, () => {
     await ok("POST /orders", linesOf({ Shoe: 6 }));
     const exported = async (table: string) => (await fetch(`${world.url}/${table}?format=csv`)).text();
     assert.match(await exported("orders"), /,from\r\n.*,"north: 3, south: 3"\r\n$/);
-    assert.match(await exported("changes"), /,location,aside\r\n.*order-placed,11,Shoe,,-3,[^\r]*,south,\r\n$/s);
+    assert.match(
+      await exported("changes"),
+      /,location,aside\r\n.*order-placed,11,Shoe,,-3,[^\r]*,south,\r\n$/s,
+    );
   });
 
   test("are restocked and counted one by one, and a call without a location means default", async (t) => {

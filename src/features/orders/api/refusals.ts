@@ -5,7 +5,7 @@ import { optional } from "../../../frontend/schemas/reader.ts";
 import { integer, string, timestamp } from "../../../frontend/schemas/replies.ts";
 import type { Views } from "../../../frontend/writes/change-context.ts";
 import { decimal } from "../../../market/money.ts";
-import { ofItem, ofUnits, quote } from "../../items/api/refusals.ts";
+import { ofItem, ofProduct, ofUnits, quote } from "../../items/api/refusals.ts";
 
 const iso = (ms: number | undefined): string | undefined =>
   ms === undefined ? undefined : new Date(ms).toISOString();
@@ -34,9 +34,9 @@ export const orderRefusals: Views["refusals"] = {
   },
   "customer-limit": {
     status: 409,
-    facts: { ...ofItem, ...ofUnits },
-    message: ({ name, requested, available }) =>
-      `This customer can have ${available} more of ${quote(name)}, not ${requested}.`,
+    facts: { ...ofItem, ...ofUnits, ...ofProduct },
+    message: ({ name, product = name, requested, available }) =>
+      `This customer can have ${available} more of ${quote(product)}, not ${requested}.`,
   },
   "price-changed": {
     status: 409,

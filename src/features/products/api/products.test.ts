@@ -20,7 +20,7 @@ describe("a product", { concurrency: true }, () => {
       ...linesOf({ Air42: 1, Air43: 1 }),
       customer: "ann",
     });
-    assert.deepEqual([both.name, both.requested, both.available], ["Air", 2, 1]);
+    assert.deepEqual([both.product, both.requested, both.available], ["Air", 2, 1]);
     const { number } = await ok("POST /orders", buy("Air42"));
     await refused("customer-limit", "POST /holds", buy("Air43"));
     await ok(`POST /orders/${number}/cancel`);

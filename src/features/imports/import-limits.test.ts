@@ -1,0 +1,80 @@
+/** Imports whose items have many locations or variants. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { importPart } from "../../../lab/features/imports/generator.test-support.ts";
+import { itemId } from "../../base/units.ts";
+import { validateNewDefinition } from "../../market/definition-validation.ts";
+import { marketState } from "../../market/market.ts";
+import { requestLimits } from "../../market/request-limits.ts";
+import { goods, inSession, named, openShop, order, Shop } from "../fixture.test-support.ts";
+import { commandWork, restoreMarket } from "../schema.ts";
+import type { ImportRow } from "./import-rows.ts";
+
+const locations = Array.from({ length: 50 }, (_, i) => ({ name: `Store ${i}`, sells: true }));
+const stocks = locations.map(({ name }) => ({ location: name, quantity: 1 }));
+const itemsWith = (count: number, fields: object) =>
+  Array.from({ length: count }, (_, i) => ({ name: `I${i}`, priceMinor: 1, quantity: 1, ...fields }));
+const edits = (count: number, fields: object): ImportRow[] =>
+  Array.from({ length: count }, (_, i) => ({
+    kind: "edit-item",
+    item: { kind: "id", id: itemId(i + 1) },
+    ...fields,
+  }));
+const commit = (parts: number) =>
+  ({ kind: "commit-import", id: inSession(9), import: [1, 2, 3, 4], parts }) as const;
+const stores = { ...goods, locations, items: itemsWith(30, { stocks }) };
+
+test("a part of items with many locations is carried out in several commands, also after a restart", () => {
+  let shop = openShop(stores);
+  const late = edits(1, { priceMinor: 3 });
+  shop.run([
+    importPart(inSession(0), 0, edits(30, { priceMinor: 2 })),
+    importPart(inSession(1), 1, late),
+    commit(2),
+  ]);
+  const changed: number[] = [];
+  while (changed.length < 4) {
+    shop = new Shop(restoreMarket(marketState(shop.market)), shop);
+    shop.overrideRules({ importCharactersPerCommand: 10_000 });
+    changed.push(shop.run([{ kind: "apply-import" }]).items.length);
+  }
+  assert.deepEqual(changed, [11, 11, 8, 1]);
+  assert.deepEqual(
+    shop.market.items.map(({ priceMinor }) => priceMinor),
+    [3, ...Array(29).fill(2)],
+  );
+});
+
+test("an import lowers fewer stocks if the items are at many locations", () => {
+  const shop = openShop(stores);
+  shop.overrideRules({ importRemovalCharactersMax: 10_000 });
+  const { replies, items } = shop.run([
+    importPart(inSession(0), 0, edits(30, { delta: -1, supplied: 1 })),
+    commit(1),
+  ]);
+  assert.deepEqual([replies.map(({ kind }) => kind), items], [["import", "refused"], []]);
+});
+
+test("items that are variants already take no further room in their product", () => {
+  const count = requestLimits.variantsPerProduct - 1;
+  const product = { name: "Air" };
+  const shop = openShop({ ...goods, items: itemsWith(count, { product }) });
+  const add = (name: string): ImportRow => ({
+    kind: "add-item",
+    item: { name, priceMinor: 1, quantity: 0, product },
+  });
+  assert.equal(
+    shop.runOne(importPart(inSession(0), 0, [...edits(5, { product }), add("Last")])).kind,
+    "import",
+  );
+  assert.equal(shop.runOne(importPart(inSession(1), 1, [add("One more")])).kind, "refused");
+});
+
+test("a market file with more locations than a log entry holds is refused, and an order of such items counts as more work", () => {
+  assert.match(
+    validateNewDefinition({ ...stores, items: itemsWith(1_000, { stocks }) })[0]?.problem ?? "",
+    /bazaar import/,
+  );
+  const buy = order(inSession(0), "buy", named("I0", 1));
+  assert.ok(commandWork(buy, openShop(stores).market) >= 2 * commandWork(buy));
+});
