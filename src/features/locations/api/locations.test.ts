@@ -36,6 +36,12 @@ describe("locations", { concurrency: true }, () => {
       split: false,
     });
     assert.deepEqual([whole.available, whole.held], [4, 1]);
+    assert.match(whole.message, /there are 4 at "south", not 5/);
+    assert.equal(
+      (await refused("insufficient-stock", "POST /orders", { ...linesOf({ Shoe: 3 }), from: ["north"] }))
+        .held,
+      undefined,
+    );
     assert.equal(
       (
         await refused("insufficient-stock", "POST /orders", {
