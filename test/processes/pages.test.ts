@@ -157,6 +157,10 @@ test("the API's reference lists every operation, and each of its examples succee
         .getByLabel("number", { exact: true })
         .fill(present(/"number": (\d+)/.exec(placed)?.[1], "a number"));
     }
+    if (name.includes("/product-groups/")) {
+      dataOf(await call(`${market().url}/stocks/BoarCo`, { method: "PATCH", body: { product: "Boars" } }));
+      await form.getByLabel("name", { exact: true }).fill("Boars");
+    }
     const [, collection] = /^\w+ (\S+)\/\{id\}/.exec(name) ?? [];
     if (collection !== undefined) {
       const made = await send(formOf(page, `POST ${collection}`));
