@@ -212,6 +212,7 @@ export function parseReleased(value: unknown): { readonly released: number; read
 
 const refusalFacts = {
   name: text,
+  product: text,
   usedBy: text,
   held: integer,
   location: text,

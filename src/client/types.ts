@@ -156,7 +156,7 @@ export interface Refused {
   readonly reason: string;
   readonly message: string;
   readonly status: number;
-  /** The available quantity of `name`, if that was the reason. */
+  /** The available quantity, if that was the reason. With `usedBy`, it is that of the used item. */
   readonly available: number | undefined;
   /** The current price, if that was the reason. */
   readonly priceMinor: number | undefined;
@@ -164,8 +164,10 @@ export interface Refused {
   readonly order: number | undefined;
   /** For how many seconds the units can be held at most, if that was the reason. */
   readonly secondsLeft: number | undefined;
-  /** The item or product that the refusal is about. */
+  /** The item that the refusal is about. */
   readonly name?: string;
+  /** The product whose limit was reached, or that does not exist. */
+  readonly product?: string;
   /** Of `insufficient-stock`: the line's item, if `name` is one that it uses. */
   readonly usedBy?: string;
   /** Of `insufficient-stock`: units that are held for others, and may come back. */

@@ -257,7 +257,7 @@ test("a restart with the same file, and a restored backup, keep products with th
     const client = connect(t, next.url);
     const is = assert.partialDeepStrictEqual;
     assert.deepEqual(await stateOf(client), before);
-    is(await client.order({ name: "Air 42", ...ada }), { reason: "customer-limit", name: "Air" });
+    is(await client.order({ name: "Air 42", ...ada }), { reason: "customer-limit", product: "Air" });
     is(await client.confirmHold(id), { reason: "hold-changed", version: 2 });
     is(await client.confirmHold(id, { version: 2 }), { order: { totalMinor: 13_900 } });
     is(await client.cancelOrder(number), { kind: "cancelled" });
