@@ -17,9 +17,9 @@ function errorOf({ body }: Pick<Answer, "body">): Readonly<Record<string, unknow
 test("look up, order, ask for the order; an unknown item is 404, too little stock 409", async () => {
   const { url } = theMarket();
   const fish = await call(`${url}/stocks/FishCo`);
-  const { id, quantity, volume, ...facts } = dataOf(fish);
+  const { id, quantity, volume, unitsSold, ...facts } = dataOf(fish);
   assert.deepEqual(facts, { name: "FishCo", price: 17.99, priceMinor: 1799, currency: "USD", held: 0 });
-  assert.deepEqual([id, quantity, volume], [1, 1_000, 0]);
+  assert.deepEqual([id, quantity, volume, unitsSold], [1, 1_000, 0, 0]);
 
   const answer = await call(`${url}/orders`, { body: { name: "FishCo", quantity: 3, type: "buy" } });
   const { at, ...order } = dataOf(answer);
