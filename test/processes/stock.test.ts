@@ -108,10 +108,14 @@ test("300 buyers get exactly the hall through three kinds of ticket while the le
     if (result.kind === "held") assert.equal((await client.confirmHold(result.hold.id)).kind, "placed");
   };
 
-  /** Everybody tries once. `fault` strikes after the first reply, and a third of the buyers come right after it. */
+  /** Three buyers try one by one, then all at once. `fault` strikes after the first reply, and a third of the buyers come right after it. */
   const rush = async (fault: () => Promise<unknown>): Promise<void> => {
-    // Fills the caches with what the buyers are about to change.
+    // In a crowd each ticket's own sales renew its cached reply. A single sale must renew those of the other tickets too.
     await readEverything();
+    for (const buyer of tickets.keys()) {
+      await buy(buyer);
+      await readEverything();
+    }
     const first = Array.from({ length: (2 * buyers) / 3 }, (_, buyer) => buy(buyer));
     await Promise.race(first);
     await fault();
