@@ -68,6 +68,8 @@ export interface ItemFile {
   readonly notes: FileNotes;
   /** The skus are under a heading such as `Product ID`. Another system may have given the same ids to other items. */
   readonly hasMereIds: boolean;
+  /** It is a shop's file of products, and nobody has said at which location its units are. */
+  readonly mayHaveTotals: boolean;
   /** They can be read once. */
   rows(): Iterable<FileRow>;
 }
@@ -122,6 +124,11 @@ export async function openItemFile(
     doubts: [...unread, ...header.doubts],
     notes,
     hasMereIds: !namedColumns.has("sku") && /product ?id/.test(foldHeading(columns.get("sku") ?? "")),
+    mayHaveTotals:
+      shop !== undefined &&
+      !shop.format.isInventory &&
+      !columns.has("location") &&
+      options.location === undefined,
     rows: () => rows,
   };
 }

@@ -50,7 +50,7 @@ export interface ShopFormat {
   readonly values?: Readonly<Partial<Record<ItemColumn, (cell: string, row: ShopRow, note: Note) => string>>>;
   /** The file has only stocks, of items that exist. */
   readonly isInventory?: true;
-  /** The shop has no units but at the file's stores, whereas its file of products puts them at `default`. */
+  /** The file's stores have all units of the shop, also those that another file has put at `default`. */
   readonly listsAllStores?: true;
   /** Prices have more decimals than the shop shows. */
   readonly roundsPrices?: true;

@@ -43,6 +43,7 @@ export const square: ShopFormat = {
     // The seller enters such a price at the till.
     price: (cell) => (/^vari(?:able|es)$/i.test(cell) ? "" : cell),
   },
+  listsAllStores: true,
   storeOf: (heading) => /^current[ _]?quantity[ _](.+)$/is.exec(heading)?.[1],
   storeValue(cell, store, row, note) {
     const quantity = row(`New Quantity ${store}`) || cell;

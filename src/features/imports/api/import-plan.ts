@@ -66,10 +66,10 @@ export class ImportPlan {
 
   /** `itemsMax`: the most items that the market can have. */
   constructor(file: ItemFile, options: PlanOptions, itemsMax: number, locations = new ImportLocations()) {
-    const { shop, columns, hasMereIds } = file;
+    const { shop, columns, hasMereIds, mayHaveTotals } = file;
     this.#file = file;
     this.#options = {
-      ...{ ...options, columns: new Set(columns.keys()), hasMereIds, aside: locations.aside },
+      ...{ ...options, columns: new Set(columns.keys()), hasMereIds, mayHaveTotals, aside: locations.aside },
       ...(shop && {
         shopFile: shop.isInventory ? "inventory" : "catalog",
         listsAllStores: shop.listsAllStores === true,
@@ -160,7 +160,7 @@ export class ImportPlan {
       const location = addsLocations
         ? this.#locations.findOrAdd({ name })
         : (this.#locations.find(name) ??
-          `${this.#locations.missing(name)} To add all that the file names, say ${columnFlag("location", columns.get("location"))}.`);
+          `${this.#locations.missing(name)} To add all that the file names, say ${columnFlag("location", columns.get("location"))}. If they are shelves, leave them out with ${columnFlag("location", "")}.`);
       if (typeof location === "string") return void this.#report({ line: row.line, problem: location });
       stocks.push({ location: location.name, quantity });
     }

@@ -145,6 +145,32 @@ test("a shop's inventory replaces the stock from its file of products, and count
   });
 });
 
+test("no order of a shop's files counts a unit twice", async (t) => {
+  const world = await worldFor(t);
+  const products = "Handle,Title,Variant Inventory Qty,Variant Price\nt,Tee,10,9\n";
+  const inventory = "Handle,Title,Option1 Value,SKU,HS Code,COO,Dock,Mall\nt,Tee,Default Title,,,,6,4\n";
+  const count = "?setStock=true";
+  const total = async (): Promise<unknown> => (await world.get("/stocks/Tee")).body.data.quantity;
+  await imported(world, products);
+  assert.equal((await imported(world, inventory)).keptStocks, 1);
+  await world.post("/transfers", { from: "default", to: "Dock", lines: [{ name: "Tee", quantity: 1 }] });
+  await imported(world, inventory, count);
+  assert.equal(await total(), 10, "after a transfer");
+  assert.match(await refusal(world, products, count), /10 units at other locations.* --location default/);
+  await imported(world, products, `${count}&location=default`);
+  assert.equal(await total(), 20, "as the user said");
+  const oneStore = "name,location,quantity\nTee,Dock,6\n";
+  assert.match(
+    (await imported(world, oneStore, count)).warnings[0]?.warning ?? "",
+    /keeps its units at "default"/,
+  );
+  await imported(world, "Token,Item Name,Variation Name,Current Quantity Dock\n1,Tee,,6\n", count);
+  assert.equal(await total(), 10, "from Square");
+  await imported(world, products, `${count}&location=default`);
+  await world.post("/holds", { name: "Tee", quantity: 10 });
+  assert.match(await refusal(world, inventory, count), /10 units are held at "default"/);
+});
+
 test("wrong links are refused with their line", async (t) => {
   const world = await worldFor(t);
   const cases: readonly (readonly [rows: string, cause: RegExp])[] = [

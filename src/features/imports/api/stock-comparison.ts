@@ -4,6 +4,7 @@ import { defaultLocation, ownQuantity, type Place, stockAt } from "../../../mark
 import { requestLimits } from "../../../market/request-limits.ts";
 import type { ItemRow } from "../../../market/rows.ts";
 import type { FileStock, ItemFileRow } from "../../../spreadsheet/item-row.ts";
+import { columnFlag } from "../../../spreadsheet/named-columns.ts";
 import { quoted } from "./quoted.ts";
 
 export interface StockOptions {
@@ -11,8 +12,10 @@ export interface StockOptions {
   readonly setStock: boolean;
   /** The most units that the market allows of one item. */
   readonly maxStock: number;
-  /** The file's stores have all units of the shop, also those that another of its files has put at `default`. */
+  /** The file's stores have all units of the shop, also those that another file has put at `default`. */
   readonly listsAllStores?: boolean;
+  /** The file's quantities may be sums over all locations. */
+  readonly mayHaveTotals?: boolean;
   /** The locations that do not sell. */
   readonly aside?: ReadonlySet<string>;
 }
@@ -64,10 +67,9 @@ export function compareStocks(
   const given = quantitiesOf(row);
   if (given.some(isTooLarge)) return tooLarge;
   const isCount = setStock && row.exported === undefined && given.length > 0;
-  const first = stockAt(item);
-  const isSplit =
-    isCount && options.listsAllStores && row.quantity === undefined && !item.places && first.quantity > 0;
-  const stocks = isSplit ? [{ location: defaultLocation, quantity: first.held }, ...given] : given;
+  const count = isCount ? countedStocks(row, item, options) : { stocks: given };
+  if (typeof count === "string") return count;
+  const { stocks, ...note } = count;
   const changes: { location: string; delta: number; supplied: number }[] = [];
   let keptStock = false;
   let added = 0;
@@ -90,16 +92,44 @@ export function compareStocks(
   if (added > 0 && stock + (item.held ?? 0) > maxStock) return tooMany(stock, maxStock);
   const delta = changes.find(({ location }) => location === defaultLocation)?.delta;
   const others = changes.filter(({ location }) => location !== defaultLocation);
-  const hasMore = isCount && row.stocks === undefined && ownQuantity(item) > first.quantity;
-  const note = isSplit
-    ? `The stores' quantities replace the units that the item had at "${defaultLocation}".`
-    : hasMore
-      ? `The quantity replaces only the stock at "${defaultLocation}". The item keeps its units at other locations.`
-      : undefined;
   return {
     change: { ...(delta !== undefined && { delta }), ...(others.length > 0 && { stocks: others }) },
     keptStock,
-    ...(note !== undefined && { note }),
+    ...note,
+  };
+}
+
+/**
+ * The stocks that a row replaces. A shop's file of products puts its units at `default`, and its inventory lists the same
+ * units by store, so together they must not count them twice. Otherwise returns the question, as sentences.
+ */
+function countedStocks(
+  row: ItemFileRow,
+  item: ItemRow,
+  { listsAllStores, mayHaveTotals }: StockOptions,
+): { readonly stocks: readonly FileStock[]; readonly note?: string } | string {
+  const stocks = quantitiesOf(row);
+  const { quantity, held } = stockAt(item);
+  const atDefault = quantity + held;
+  const elsewhere = ownQuantity(item) + (item.held ?? 0) - atDefault;
+  if (row.stocks === undefined && elsewhere > 0) {
+    if (mayHaveTotals && row.quantity !== atDefault)
+      return `${quoted(item.name)} has ${elsewhere} units at other locations than "default", and the file's quantity may include them. Say where its units are, as in --location default, or leave them out with ${columnFlag("quantity", "")}.`;
+    const note =
+      'The quantity replaces only the stock at "default". The item keeps its units at other locations.';
+    return { stocks, note };
+  }
+  if (row.quantity !== undefined || atDefault === 0) return { stocks };
+  if (!listsAllStores)
+    return {
+      stocks,
+      note: 'The item also keeps its units at "default", for which the file has no quantity.',
+    };
+  if (held > 0)
+    return `Of ${quoted(item.name)}, ${held} units are held at "default", and the stores' quantities would count them again. Import the file when these holds have ended, or release them first.`;
+  return {
+    stocks: [{ location: defaultLocation, quantity: 0 }, ...stocks],
+    note: `The stores' quantities replace the units that the item had at "default".`,
   };
 }
 
