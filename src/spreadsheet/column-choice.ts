@@ -71,26 +71,32 @@ export function chooseColumns(
       );
   }
   const quantity = named.has("quantity") ? undefined : columns.get("quantity");
+  const product = start.meanings.findIndex((meaning) => meaning?.column === "product");
+  if (product >= 0 && !named.has("product") && ![...columns.values()].includes(product))
+    doubts.push(
+      `${JSON.stringify(headings[product])} was not read, because the file has no options. If the items are variants of these products, say ${columnFlag("product", headings[product])}.`,
+    );
   return { columns, doubts, mayBeYesNo: quantity !== undefined && yesNo(quantity, table) === "perhaps" };
 }
 
-/** `Product` is over the names, unless `name` is, or the file has options from which names follow. */
+/** `Product` groups variants only beside their options or its terms. In other files it has the names. */
 function withProducts(table: TableStart, named: NamedColumns): TableStart {
-  const isBeside = table.meanings.some(
+  const hasVariants = table.meanings.some(
     (meaning, i) =>
-      (meaning?.column === "name" && meaning.match === "own name") ||
-      (meaning?.column === "options" && !isProse(i, table)),
+      meaning?.column === "productTerms" || (meaning?.column === "options" && !isProse(i, table)),
   );
-  if (isBeside || named.has("options")) return table;
+  if (hasVariants || named.has("options") || isExport(table)) return table;
   const name = { column: "name", match: "other name" } as const;
   return { ...table, meanings: table.meanings.map((one) => (one?.column === "product" ? name : one)) };
 }
 
+const isExport = ({ meanings }: TableStart): boolean => meanings.some((one) => one?.column === "exported");
+
 /** Whether a column that should have pairs has other texts, such as what a thing is good for. */
-function isProse(place: number, { meanings, rows }: TableStart): boolean {
-  if (meanings.some((meaning) => meaning?.column === "exported")) return false;
-  const cells = filledCells(place, rows);
-  return cells.length > 0 && !cells.some((cell) => cell.includes("="));
+function isProse(place: number, table: TableStart): boolean {
+  const pair = table.meanings[place]?.column === "uses" ? /=\s*\d+\s*(?:;|$)/ : /=/;
+  const cells = filledCells(place, table.rows);
+  return !isExport(table) && cells.length > 0 && !cells.some((cell) => pair.test(cell));
 }
 
 const filledCells = (place: number, rows: TableStart["rows"]): readonly string[] =>

@@ -6,6 +6,7 @@ import { describeExported } from "./exported-item.ts";
 import { neutralizeFormulas, restoreFormulas } from "./formula-text.ts";
 import { type FileRow, type ItemFileOptions, openItemFile } from "./item-file.ts";
 import { readPairs, writePairs } from "./pair-list.ts";
+import { readFile } from "./read-file.test-support.ts";
 
 type Row = FileRow;
 
@@ -123,6 +124,7 @@ const refusals: readonly (readonly [file: string | Uint8Array, cause: RegExp])[]
   ["name,quantity,quantity @ Default\nA,1,2\n", /^2: The row has two quantities for "Default"/],
   ["name,location,quantity\nA,x,1\nA,X,2\n", /^3: Line 2 .* at the same location/],
   ["name,location,price\nA,x,1\nA,y,2\n", /^3: Line 2 .* differs in the price/],
+  ["name,sku,location\nA,1,x\nA,1,y\nB,1,z\n", /^4: Line 2 .* differs in the name/],
   ["name,price\n", /There are no rows/],
   ["name,quantity\nA,2.5\n", /is not a whole number/],
   ["name,quantity\nA,-5\n", /is negative/],
@@ -234,17 +236,24 @@ test("long descriptions and line breaks are made to fit, and reported", async ()
   assert.match(await problemIn(`name\n"${"a".repeat(5_000_000)}"\n`), /^2: A quotation mark/);
 });
 
-test("`product` is the name, unless the file has names or options", async () => {
+test("`product` is the name, unless the file has options or the user says otherwise", async () => {
   const first = async (file: string): Promise<unknown> => withoutLines(await read(file))[0];
   const options = [{ name: "size", value: "42" }];
   assert.deepEqual(await first("Product\nAir\n"), { name: "Air" });
-  assert.deepEqual(await first("product,name\nAir,Big\n"), { name: "Big", product: "Air" });
+  assert.deepEqual(await first("product,name,options\nAir,Big,\n"), { name: "Big", product: "Air" });
+  const { rows, warnings } = await readFile("product,name\nAir,Big\n");
+  assert.deepEqual(rows, ["Big"]);
+  assert.match(warnings.join(), /"product" was not read.* --column product="product"/);
+  const namedColumns = new Map([["product", "product"]] as const);
+  assert.deepEqual((await readFile("product,name\nAir,Big\n", { namedColumns })).rows, ["Big of Air ()"]);
   assert.deepEqual(await first("product,options\nAir,size=42\n"), {
     name: "Air - 42",
     product: "Air",
     options,
   });
-  assert.deepEqual(await first("Product,Options,Uses\nSoap,red or blue,washing\n"), { name: "Soap" });
+  assert.deepEqual(await first("Product,Options,Uses\nSoap,red or blue,washing at pH=7 or more\n"), {
+    name: "Soap",
+  });
 });
 
 test("the rows of an item at several locations are joined, but shelves are no locations", async () => {

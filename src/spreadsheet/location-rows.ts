@@ -31,7 +31,8 @@ export class LocationRows {
 
 /** Otherwise why they disagree. */
 function join(first: ItemFileRow, row: ItemFileRow): ItemFileRow | string {
-  const { line: _, name: __, quantity, stocks = [], ...values } = row;
+  const { line: _, name, quantity, stocks = [], ...values } = row;
+  if (name !== undefined && foldName(name) !== foldName(first.name ?? name)) return "differs in the name";
   for (const [field, value] of Object.entries(values)) {
     const known = first[field as keyof typeof values];
     if (known !== undefined && JSON.stringify(known) !== JSON.stringify(value))

@@ -29,8 +29,8 @@ const recordsSearched = 50;
 const rowsExamined = 500;
 
 /**
- * The header is the first row that names the most columns, or is that of a shop's format. `start`: the beginning of the file's text, with at least its
- * header. `currency`: the market's. `known`: the separator, if it is certain.
+ * The header is the first row that has the headings of a shop's format, or else names the most columns. `start`: the
+ * beginning of the file's text, with at least its header. `currency`: the market's. `known`: the separator, if it is certain.
  */
 export function findHeader(
   start: string,
@@ -63,13 +63,22 @@ export function findHeader(
   const rows: (readonly string[])[] = [];
   for (const row of readRecords([start], separator))
     if (row.line > line && rows.push(row.cells) === rowsExamined) break;
-  const shop = recognizeShop(headings);
-  // Who names the column of quantities wants no other.
+  const shop = shopOf(headings, named);
+  // A named column of quantities replaces those of the stores.
   const stores = named.has("quantity") ? [] : storeColumns(headings, shop);
   const meanings = headings.map(meaningOf);
   for (const { place } of stores) meanings[place] = undefined;
   const choice = chooseColumns({ headings, meanings, rows }, named, shop && knownPlaces(shop, named));
   return typeof choice === "string" ? { line, problem: choice } : { ...best, ...choice, stores, shop };
+}
+
+/** A shop's variants are named after its own column of names. With another, the file is read as a plain table. */
+function shopOf(headings: readonly string[], named: NamedColumns): ShopHeader | undefined {
+  const shop = recognizeShop(headings);
+  const [place] = placesOf(named.get("name") ?? "", headings);
+  return place === undefined || shop?.format.columns.name?.some((own) => shop.placeOf(own) === place)
+    ? shop
+    : undefined;
 }
 
 function storeColumns(headings: readonly string[], shop: ShopHeader | undefined): TableHeader["stores"] {

@@ -209,3 +209,14 @@ test("between prices with and without tax, the user is asked", async () => {
   const { rows } = await readFile(prestaShopList.join("\n"));
   assert.match(rows.join(), /^1: Both "Price \(tax excl.\)" .* --column price="Price \(tax incl.\)"/);
 });
+
+test("a file is a plain table if it only resembles a shop's, or if the user chooses other names", async () => {
+  const books = await readFile("Name,Type,Regular price,Published\nEmma,novel,9,1815\n");
+  assert.deepEqual([books.format, books.rows], [undefined, ["Emma 900"]]);
+  const drill = await readFile("SKU,Name,Type,Regular price,Parent\nD,Drill,variable speed,9,Tools\n");
+  assert.deepEqual(drill.rows, ["Drill [D] 900"]);
+  const tees = "Handle,Title,Option1 Value,Variant SKU\nt,Tee,S,T-S\nt,,M,T-M\n";
+  const namedBy = (heading: string) => readFile(tees, { namedColumns: new Map([["name", heading]]) });
+  assert.deepEqual((await namedBy("Variant SKU")).rows, ['T-S "Tee"', "T-M"]);
+  assert.equal((await namedBy("title")).format, "shopify-products");
+});

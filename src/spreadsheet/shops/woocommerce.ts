@@ -15,7 +15,12 @@ import {
 /** WooCommerce has no limit. */
 const attributesRead = 20;
 
-const is = (type: string, row: ShopRow): boolean => row("Type").toLowerCase().includes(type);
+/** A row may have several types: `variation, virtual`. */
+const is = (type: string, row: ShopRow): boolean =>
+  row("Type")
+    .toLowerCase()
+    .split(",")
+    .some((one) => one.trim() === type);
 const idOf = (row: ShopRow): string => (row("ID") === "" ? row("SKU") : `id:${row("ID")}`);
 const inheritsStock = ({ quantity = "" }: ColumnCells): boolean => /^(?:parent)?$/i.test(quantity);
 
@@ -71,7 +76,7 @@ function open(): ShopReader {
 
 export const wooCommerce: ShopFormat = {
   name: "woocommerce",
-  signs: ["Type", "Regular price", "Parent|Published"],
+  signs: ["ID|SKU", "Type", "Regular price", "Parent|Published"],
   columns: {
     name: ["Name"],
     sku: ["SKU"],
