@@ -3,15 +3,26 @@ import type { TableHeader } from "./table-header.ts";
 import { readRecords, type TableRecord } from "./table-records.ts";
 import { decodeText, type TextEncoding } from "./text-encoding.ts";
 
-/** Records that are read at once. */
-const recordsPerTurn = 500;
+/** The process does other work after so many characters, because a row may be empty, or have millions. */
+const charactersPerTurn = 32 * 1024;
+
+/** Stands between records or rows where their reader should pause. */
+export const endOfTurn = Symbol("end of turn");
+
+export type InTurns<Element> = Iterable<Element | typeof endOfTurn>;
 
 export function* dataRecords(
   bytes: Uint8Array,
   encoding: TextEncoding,
   { separator, line, headings }: TableHeader,
-): Generator<TableRecord, void> {
+): InTurns<TableRecord> {
+  let characters = 0;
   for (const record of readRecords(decodeText(bytes, encoding), separator)) {
+    for (const cell of record.cells) characters += cell.length + 1;
+    if (characters >= charactersPerTurn) {
+      characters = 0;
+      yield endOfTurn;
+    }
     if (record.line <= line) continue;
     const cells = record.cells.map((cell) => cell.trim());
     // Pages that were pasted together repeat the column names.
@@ -28,14 +39,17 @@ function isBlank(cells: readonly string[]): boolean {
 
 /** Pauses between parts of a large file. Returns the number of records. */
 export async function visitRecords<Record>(
-  records: Iterable<Record>,
+  records: InTurns<Record>,
   pause: () => Promise<void>,
   visit: (record: Record) => void,
 ): Promise<number> {
   let count = 0;
   for (const record of records) {
-    visit(record);
-    if (++count % recordsPerTurn === 0) await pause();
+    if (record === endOfTurn) await pause();
+    else {
+      visit(record);
+      count++;
+    }
   }
   return count;
 }

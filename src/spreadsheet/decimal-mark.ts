@@ -1,5 +1,5 @@
 /** Finds out whether a comma or a point separates the decimals of a file's numbers. */
-import { visitRecords } from "./data-records.ts";
+import { type InTurns, visitRecords } from "./data-records.ts";
 import { parseExported } from "./exported-item.ts";
 import type { FileProblem } from "./file-problem.ts";
 import { numberColumns } from "./item-columns.ts";
@@ -12,7 +12,7 @@ import type { TableRecord } from "./table-records.ts";
  * what the item had.
  */
 export async function findDecimalMark(
-  records: Iterable<TableRecord>,
+  records: InTurns<TableRecord>,
   { columns, stores }: TableHeader,
   { currency, decimals }: { readonly currency: string; readonly decimals: number },
   pause: () => Promise<void>,

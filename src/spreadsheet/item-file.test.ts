@@ -2,11 +2,12 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { itemId, position } from "../base/units.ts";
+import { endOfTurn } from "./data-records.ts";
 import { describeExported } from "./exported-item.ts";
 import { neutralizeFormulas, restoreFormulas } from "./formula-text.ts";
 import { type FileRow, type ItemFileOptions, openItemFile } from "./item-file.ts";
 import { readPairs, writePairs } from "./pair-list.ts";
-import { readFile } from "./read-file.test-support.ts";
+import { readFile, rowsOf } from "./read-file.test-support.ts";
 
 type Row = FileRow;
 
@@ -18,7 +19,7 @@ async function read(
 ): Promise<readonly Row[]> {
   const bytes = typeof file === "string" ? Buffer.from(file) : file;
   const opened = await openItemFile(bytes, { ...dollars, ...options }, async () => {});
-  return "problem" in opened ? [opened] : [...opened.rows()];
+  return "problem" in opened ? [opened] : rowsOf(opened);
 }
 
 async function problemIn(file: string | Uint8Array, options: Partial<ItemFileOptions> = {}): Promise<string> {
@@ -223,7 +224,7 @@ test("long descriptions and line breaks are made to fit, and reported", async ()
   const file = `name,description\n"Tea\r\npot","${'a ""b"" '.repeat(100_000)}"\nCup,"two\nlines"\nMug,${"😀".repeat(129)}\n`;
   const opened = await openItemFile(Buffer.from(file), dollars, async () => {});
   assert.ok(!("problem" in opened));
-  assert.deepEqual(withoutLines([...opened.rows()]), [
+  assert.deepEqual(withoutLines(rowsOf(opened)), [
     { name: "Tea pot", title: `${'a "b" '.repeat(21)}a…` },
     { name: "Cup", title: "two lines" },
     { name: "Mug", title: `${"😀".repeat(127)}…` },
@@ -282,4 +283,13 @@ test("pairs come back as they were written, whatever is in them", () => {
       assert.deepEqual(readPairs(writePairs(pairs)), pairs);
     }),
   );
+});
+
+test("the reader pauses between long rows, and among many empty ones", async () => {
+  for (const filler of [`B,${"x".repeat(40_000)}\n`, "\n".repeat(40_000)]) {
+    const file = Buffer.from(`name,description\n${filler.repeat(4)}A,a\n`);
+    const opened = await openItemFile(file, dollars, async () => {});
+    assert.ok(!("problem" in opened));
+    assert.equal([...opened.rows()].filter((row) => row === endOfTurn).length, 4);
+  }
 });

@@ -9,7 +9,7 @@ import { defaultLocation } from "../market/item-stock.ts";
 import { foldName } from "../market/names.ts";
 import { requestLimits } from "../market/request-limits.ts";
 import { listHeadings } from "./column-choice.ts";
-import { dataRecords, visitRecords } from "./data-records.ts";
+import { dataRecords, endOfTurn, type InTurns, visitRecords } from "./data-records.ts";
 import { findDecimalMark } from "./decimal-mark.ts";
 import { FileNotes } from "./file-notes.ts";
 import type { FileProblem } from "./file-problem.ts";
@@ -71,7 +71,7 @@ export interface ItemFile {
   /** It is a shop's file of products, and nobody has said at which location its units are. */
   readonly mayHaveTotals: boolean;
   /** They can be read once. */
-  rows(): Iterable<FileRow>;
+  rows(): InTurns<FileRow>;
 }
 
 /** `pause` is awaited between parts of the file, so that a large one does not keep the process from other work. */
@@ -84,7 +84,7 @@ export async function openItemFile(
   if ("problem" in table) return table;
   const { bytes, encoding, sheet } = table;
   const { currency, decimals, namedColumns = new Map(), hasLocations = false } = options;
-  const records = (): Iterable<TableRecord> => dataRecords(bytes, encoding, table.header);
+  const records = (): InTurns<TableRecord> => dataRecords(bytes, encoding, table.header);
   const isLocationMeant =
     table.header.shop?.format.columns.location !== undefined || namedColumns.has("location");
   const mayBeShelves = table.header.columns.has("location") && !isLocationMeant && !hasLocations;
@@ -134,7 +134,7 @@ export async function openItemFile(
 }
 
 async function repeatsItems(
-  records: Iterable<TableRecord>,
+  records: InTurns<TableRecord>,
   { columns }: TableHeader,
   pause: () => Promise<void>,
 ): Promise<boolean> {
@@ -192,9 +192,13 @@ interface Reading {
 
 const totalNames = /^(?:grand )?(?:total|totals|sum|summe|gesamt|gesamtsumme|somme|suma|totale|totaal)s?:?$/i;
 
-function* readRows(records: Iterable<TableRecord>, reading: Reading): Generator<FileRow, void> {
+function* readRows(records: InTurns<TableRecord>, reading: Reading): InTurns<FileRow> {
   const sums = { priceMinor: 0, quantity: 0 };
   for (const record of records) {
+    if (record === endOfTurn) {
+      yield record;
+      continue;
+    }
     const { line } = record;
     const row = readRecord(record, reading);
     if (row === undefined) continue;
@@ -239,7 +243,7 @@ function readRecord(
 }
 
 async function joinLocations(
-  rows: Iterable<FileRow>,
+  rows: InTurns<FileRow>,
   pause: () => Promise<void>,
 ): Promise<readonly FileRow[]> {
   const items = new LocationRows();

@@ -1,5 +1,6 @@
 /** Reads a file of items into a form that tests can compare at a glance. */
-import { type FileRow, type ItemFileOptions, openItemFile } from "./item-file.ts";
+import { endOfTurn } from "./data-records.ts";
+import { type FileRow, type ItemFile, type ItemFileOptions, openItemFile } from "./item-file.ts";
 import { writePairs } from "./pair-list.ts";
 
 export interface ReadFile {
@@ -9,6 +10,8 @@ export interface ReadFile {
   readonly rows: readonly string[];
   readonly warnings: readonly string[];
 }
+
+export const rowsOf = (file: ItemFile): FileRow[] => [...file.rows()].filter((row) => row !== endOfTurn);
 
 function shown(row: FileRow): readonly string[] {
   if ("isSkipped" in row) return [];
@@ -44,7 +47,7 @@ export async function readFile(
   const bytes = typeof file === "string" ? Buffer.from(file) : file;
   const opened = await openItemFile(bytes, { currency: "USD", decimals: 2, ...options }, async () => {});
   if ("problem" in opened) return { rows: shown(opened), warnings: [] };
-  const rows = [...opened.rows()].flatMap(shown);
+  const rows = rowsOf(opened).flatMap(shown);
   const notes = opened.notes.warnings().map(({ line, warning }) => `${line}: ${warning}`);
   return { format: opened.shop?.name, sheet: opened.sheet, rows, warnings: [...opened.doubts, ...notes] };
 }

@@ -6,6 +6,7 @@ import type { ItemId } from "../../../base/units.ts";
 import { stockAt } from "../../../market/item-stock.ts";
 import { foldName } from "../../../market/names.ts";
 import type { ItemRow } from "../../../market/rows.ts";
+import { endOfTurn } from "../../../spreadsheet/data-records.ts";
 import type { FileWarning } from "../../../spreadsheet/file-notes.ts";
 import type { FileProblem } from "../../../spreadsheet/file-problem.ts";
 import type { ItemFile } from "../../../spreadsheet/item-file.ts";
@@ -90,7 +91,8 @@ export class ImportPlan {
     let read = 0;
     for (const row of this.#file.rows()) {
       // A file may have nothing but problems.
-      if (++read % importLimits.rowsPerComparison === 0) await setImmediate();
+      if (++read % importLimits.rowsPerComparison === 0 || row === endOfTurn) await setImmediate();
+      if (row === endOfTurn) continue;
       if ("problem" in row) this.#report(row);
       else if ("isSkipped" in row) this.skipped++;
       else rows.push(row);
