@@ -51,17 +51,25 @@ function paddedWidths(styles: string): readonly (number | undefined)[] {
 /** The start of a row or cell, and the cell's whole number. */
 const rowOrCell = /(<(?:\w+:)?(c|row)\s[^<>]*>)(?:(<(?:\w+:)?v>)(\d+)(?=<))?/g;
 
-/** `cells`: how many the library allocates. */
+/** The start of a cell with a formula, and what follows the formula if no value was saved. */
+const unsavedFormula = /(<c\s[^<>]*)><f\b[^<>]*>(?:[^<]*<\/f>)?(?:<v\s*\/>|<v><\/v>)?(?=<\/c>)/g;
+
+/** Programs that write formulas often do not compute them. Such a cell must not pass for an empty one. */
+const markUnsavedFormulas = (xml: string): string =>
+  xml.replace(unsavedFormula, (all, start: string) =>
+    (typeOf(start) ?? "n") === "n" ? `${start.replace(/\st="n"/, "")} t="e"><v>#N/A</v>` : all,
+  );
+
+/** Makes errors and padded codes readable for the library. `cells`: how many it will allocate. */
 function prepareSheet(xml: string, widths: readonly (number | undefined)[]): { xml: string; cells: number } {
   let [rows, filledRows, columns] = [0, 0, 1];
-  const prepared = xml.replace(
+  const prepared = markUnsavedFormulas(xml).replace(
     rowOrCell,
     (all, tag: string, name: string, open?: string, digits?: string) => {
-      // Empty cells cost nothing, and formatted ones may reach to the end of the sheet.
-      if (name === "c" && tag.endsWith("/>")) return all;
       const [, letters = "", row = ""] = /^([A-Z]*)(.*)$/s.exec(referenceOf(tag) ?? "") ?? [];
       rows = Math.max(rows + (name === "row" ? 1 : 0), Number(row));
-      if (name === "row") return all;
+      // Formatted cells without a value may reach to the last column. The library allocates only their rows.
+      if (name === "row" || tag.endsWith("/>")) return all;
       filledRows = rows;
       let column = 0;
       for (const letter of letters) column = column * 26 + letter.charCodeAt(0) - 64;
@@ -75,7 +83,7 @@ function prepareSheet(xml: string, widths: readonly (number | undefined)[]): { x
   return { xml: prepared, cells: rows + filledRows * columns };
 }
 
-/** Otherwise what is wrong, as a sentence. */
+/** Returns the archive for the library, or what is wrong, as a sentence. */
 export async function checkedWorkbook(bytes: Uint8Array): Promise<Uint8Array | string> {
   const parts = await unpack(bytes);
   if (typeof parts === "string") return parts;

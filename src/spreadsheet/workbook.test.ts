@@ -5,6 +5,7 @@ import { readFile } from "./read-file.test-support.ts";
 import { number, sheetXml, workbook } from "./workbook.test-support.ts";
 import { checkedWorkbook } from "./workbook-archive.ts";
 import { workbookLimits } from "./workbook-limits.ts";
+import { readSheetTexts } from "./workbook-sheets.ts";
 
 test("a workbook's codes stay texts, its numbers have 15 digits, and problems name its rows", async () => {
   const items = sheetXml([
@@ -57,5 +58,29 @@ test("a value far from the table, and another kind of archive, are refused befor
   const far =
     '<worksheet><sheetData><row r="900000"><c r="XFD900000"><v>1</v></c></row></sheetData></worksheet>';
   assert.match(String(await checkedWorkbook(workbook({ Items: far }))), /span more than 20000000 cells/);
+  const farRow = '<worksheet><sheetData><row><c r="A900000000"/></row></sheetData></worksheet>';
+  assert.match(String(await checkedWorkbook(workbook({ Items: farRow }))), /span more than/);
   assert.match(String(await checkedWorkbook(zipSync({ "content.xml": Buffer.from("<a/>") }))), /not \.xlsx/);
+});
+
+async function textOf(sheet: string): Promise<string> {
+  const sheets = await readSheetTexts(workbook({ Items: sheet }));
+  return "problem" in sheets ? sheets.problem : new TextDecoder().decode(sheets[0]?.bytes);
+}
+
+test("a sheet is read to its end, however slow the machine is", async (t) => {
+  let nowMs = Date.now();
+  t.mock.method(Date, "now", () => (nowMs += 100));
+  const rows = Array.from({ length: 200 }, () => ["x".repeat(1_000)]);
+  assert.equal(await textOf(sheetXml(rows)), `${rows.join("\n")}\n`);
+  assert.notEqual(Date.now(), 0);
+});
+
+test("a formula without a saved value is an error, but one whose value is an empty text is not", async () => {
+  const cells = [
+    '<c r="A1"><f>2+3</f><v>5</v></c><c r="B1"><f>2+3</f><v></v></c><c r="C1" t="str"><f>""</f><v/></c>',
+    '<c r="D1" t="n"><f t="shared" si="0"/></c>',
+  ];
+  const sheet = `<worksheet><sheetData><row r="1">${cells.join("")}</row></sheetData></worksheet>`;
+  assert.equal(await textOf(sheet), "5,#N/A,,#N/A\n");
 });

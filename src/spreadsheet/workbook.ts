@@ -3,7 +3,7 @@ import { moduleUrl } from "../base/module-url.ts";
 import { startThread } from "../threads/start-thread.ts";
 import { type FileProblem, saveAsCsv } from "./file-problem.ts";
 import { workbookLimits } from "./workbook-limits.ts";
-import type { SheetText } from "./workbook-thread.ts";
+import type { SheetText } from "./workbook-sheets.ts";
 
 /** Workbooks are zip archives. */
 export const isWorkbook = (bytes: Uint8Array): boolean =>
