@@ -6,6 +6,7 @@
 import { setImmediate } from "node:timers/promises";
 import type { Position } from "../../../base/units.ts";
 import { tryReadRows } from "../../../frontend/backends/decoding.ts";
+import type { ReadResult } from "../../../frontend/backends/read-dispatcher.ts";
 import type { ErrorKind } from "../../../frontend/common/problem.ts";
 import { type Problem, problem, readTimedOut, unsupported } from "../../../frontend/common/problem.ts";
 import {
@@ -198,15 +199,26 @@ export class ItemImports {
   }
 
   /** The items in that state or a newer one. If they change once more, the market notices it. */
-  #find(names: ItemNames, at: Position): Promise<readonly ItemRow[] | undefined> {
+  async #find(names: ItemNames, at: Position): Promise<readonly ItemRow[] | undefined> {
     const { replicas, now } = this.#host;
     const deadlineMs = now() + orderTimes.readDeadlineMs;
-    return new Promise((resolve) => {
-      replicas.ask({ kind: "matching", ...names }, freshnessAt(at), "catalog", deadlineMs, (found) =>
-        resolve(found.kind === "rows" && !found.more ? tryReadRows(found.rows, itemsTable.row) : undefined),
-      );
+    const found = await new Promise<ReadResult>((resolve) => {
+      replicas.ask({ kind: "matching", ...names }, freshnessAt(at), "catalog", deadlineMs, resolve);
     });
+    if (found.kind !== "rows") return undefined;
+    if (!found.more) return tryReadRows(found.rows, itemsTable.row);
+    // Items at many locations are large, and one reply has no room for all of them.
+    const [first, second] = await Promise.all(halvesOf(names).map((half) => this.#find(half, at)));
+    return first && second && [...first, ...second];
   }
+}
+
+function halvesOf({ ids, names, skus }: ItemNames): readonly ItemNames[] {
+  return [0, 1].map((half) => ({
+    ids: ids.filter((_, i) => i % 2 === half),
+    names: names.filter((_, i) => (ids.length + i) % 2 === half),
+    skus: skus.filter((_, i) => (ids.length + names.length + i) % 2 === half),
+  }));
 }
 
 function refusedFile(problems: readonly FileProblem[], problemCount: number): Problem {

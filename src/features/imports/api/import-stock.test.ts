@@ -196,3 +196,10 @@ test("under older rules plain files are imported, and others wait", async (t) =>
   assert.deepEqual(fateOf(await send(world, shop)), [503, "unavailable"]);
   assert.match(await exportOf(world), /\r\nA,,,,1,0,/);
 });
+
+test("items are compared even if one reply has no room for them all", async (t) => {
+  const world = await worldFor(t);
+  await imported(world, "name,sku,price\nA,a,1\nB,b,1\nC,c,1\n");
+  world.market.rowsMax = 1;
+  assert.equal((await imported(world, "name,sku,price\nA,a,2\nB,,2\n,c,2\n", "?dryRun=true")).changed, 3);
+});
