@@ -12,7 +12,17 @@ import { type Pair, readPairs } from "./pair-list.ts";
 import { type TermColumn, termColumns } from "./term-columns.ts";
 import { withoutNumberSign } from "./workbook-cells.ts";
 
+/**
+ * What a shop's item is called if an earlier row has its name: `Mug (mug-2)`. If the market has an item of that name, the
+ * row is about it, also in a file that lacks the earlier row.
+ */
+export interface CodedNames {
+  readonly name: string;
+  readonly product?: string;
+}
+
 export interface RowCells {
+  readonly coded?: CodedNames;
   readonly cells: Readonly<ColumnCells>;
   /** The cells of the columns that have the quantities of one location. */
   readonly stores: readonly { readonly location: string; readonly cell: string }[];
@@ -27,6 +37,7 @@ export interface FileStock {
 export interface ItemFileRow {
   readonly line: number;
   readonly name?: string;
+  readonly coded?: CodedNames;
   readonly sku?: string;
   readonly title?: string;
   readonly topic?: string;
@@ -157,6 +168,7 @@ export function readItemRow(
   return {
     line,
     ...texts,
+    ...(row.coded && { coded: row.coded }),
     ...(priceMinor !== undefined && { priceMinor }),
     ...stocks,
     ...(isVariant && { product }),

@@ -1,13 +1,20 @@
 /**
  * Turns the records of a shop's file into the cells of items. Shops allow what a market does not: long names, names of
- * digits, and two items with the same name or sku. Such texts are changed, alike in each file of the same shop.
+ * digits, and two items with the same name or sku. Such texts are changed, and the change is reported.
  */
 import { cleanName, foldName } from "../../market/names.ts";
 import { requestLimits } from "../../market/request-limits.ts";
 import type { Note } from "../file-notes.ts";
 import { oneLine, shortened, textOfHtml, withoutInvisibles } from "../fitted-text.ts";
 import type { ColumnCells } from "../item-columns.ts";
-import { fitted, optionsLabel, type RowCells, spoiledText, variantName } from "../item-row.ts";
+import {
+  type CodedNames,
+  fitted,
+  optionsLabel,
+  type RowCells,
+  spoiledText,
+  variantName,
+} from "../item-row.ts";
 import type { NamedColumns } from "../named-columns.ts";
 import { writePairs } from "../pair-list.ts";
 import type { TableHeader } from "../table-header.ts";
@@ -34,7 +41,12 @@ function withEnding(start: string, ending: string, note: Note): string {
   return shortened(start, nameCodePoints - [...end].length) + end;
 }
 
-/** Gives each name to the first who asks for it. */
+const withCode = (name: string, code: string, note: Note): string =>
+  withEnding(name, ` (${tidy(code)})`, note);
+
+const ignore: Note = () => {};
+
+/** The first owner of a name keeps it as it is. For later ones, and if it has only digits, a code is added. */
 class UniqueNames {
   readonly #owners = new Map<string, string>();
 
@@ -46,7 +58,7 @@ class UniqueNames {
     note(
       `The name ${isDigits ? "has only digits" : "is also that of an earlier row"}, so a code is added to it.`,
     );
-    return withEnding(name, ` (${tidy(hint)})`, note);
+    return withCode(name, hint, note);
   }
 }
 
@@ -74,13 +86,10 @@ export class ShopRows {
   /** Must be called for all records before the first is read. */
   survey(record: readonly string[], cells: ColumnCells): void {
     const row = this.#row(record);
-    this.#reader.survey?.(
-      row,
-      this.#translate(row, cells, () => {}),
-    );
+    this.#reader.survey?.(row, this.#translate(row, cells, ignore));
   }
 
-  /** Otherwise why the record is skipped. */
+  /** Returns the item's cells, or why the record is skipped. */
   read(record: readonly string[], given: RowCells, note: Note): RowCells | string {
     const { format } = this.#shop;
     const row = this.#row(record);
@@ -88,14 +97,14 @@ export class ShopRows {
     const item = this.#reader.item(row, own, note);
     if (typeof item === "string") return item;
     const cells = { ...own, ...item.cells };
-    this.#name(cells, item, note);
+    const coded = this.#name(cells, item, note);
     if (cells.title) cells.title = this.#title(cells.title, note);
     if (cells.topic) cells.topic = tidy(cells.topic);
     const stores = given.stores.map(({ location, cell }) => ({
       location,
       cell: format.storeValue?.(cell, location, row, note) ?? cell,
     }));
-    return { cells, stores };
+    return { cells, stores, ...(coded && { coded }) };
   }
 
   #row(record: readonly string[]): ShopRow {
@@ -117,35 +126,51 @@ export class ShopRows {
     return cells;
   }
 
-  #name(cells: ColumnCells, { id: given, hint = given, variant, pool }: ShopItem, note: Note): void {
+  /** Gives the cells their final name, sku and links. Returns what they would be if an earlier row had the name. */
+  #name(cells: ColumnCells, item: ShopItem, note: Note): CodedNames | undefined {
+    const { id: given, hint = given, variant, pool } = item;
     const id = given || cells.sku || "";
     if (cells.sku && (this.#skuOwners.get(cells.sku) ?? id) !== id) {
       note("The sku is also that of an earlier row, so this item gets none.");
       cells.sku = "";
     }
     if (cells.sku) this.#skuOwners.set(cells.sku, id);
-    let name = fitted(tidy(cells.name ?? ""), "name", note);
-    if (variant !== undefined) {
-      const { productId } = variant;
-      const product = this.#products.claim(
-        fitted(tidy(variant.product), "name", note),
-        productId,
-        productId,
-        note,
-      );
-      if (variant.options.length > optionsPerItem) note(`Only the first ${optionsPerItem} options are kept.`);
-      const options = variant.options.slice(0, optionsPerItem).map(({ name, value }) => ({
-        name: fitted(tidy(name), "option", note),
-        value: fitted(tidy(value), "option", note),
-      }));
-      name ||= withEnding(product, variantName("", tidy(variant.label ?? optionsLabel(options))), note);
-      if (!this.#shop.format.isInventory) Object.assign(cells, { product, options: writePairs(options) });
-    }
+    const own = fitted(tidy(cells.name ?? ""), "name", note);
+    const asVariant = variant && this.#variant(cells, variant, note);
     if (pool !== undefined) {
-      const used = this.#items.claim(shortened(tidy(pool.name)), pool.id, pool.hint, () => {});
+      const used = this.#items.claim(shortened(tidy(pool.name)), pool.id, pool.hint, ignore);
       cells.uses = writePairs([{ name: used, value: "1" }]);
     }
-    cells.name = name && this.#items.claim(name, id, cells.sku || hint, note);
+    const name = own || asVariant?.name || "";
+    const code = cells.sku || hint;
+    cells.name = name && this.#items.claim(name, id, code, note);
+    if (own === "" && asVariant?.coded !== undefined) return asVariant.coded;
+    return name === "" || code === "" ? undefined : { name: withCode(name, code, ignore) };
+  }
+
+  /** Gives the cells their product and options. Returns the name that follows from them. */
+  #variant(
+    cells: ColumnCells,
+    { productId, product: given, options: all, label }: NonNullable<ShopItem["variant"]>,
+    note: Note,
+  ): { readonly name: string; readonly coded?: CodedNames } {
+    const plain = fitted(tidy(given), "name", note);
+    const product = this.#products.claim(plain, productId, productId, note);
+    if (all.length > optionsPerItem) note(`Only the first ${optionsPerItem} options are kept.`);
+    const options = all.slice(0, optionsPerItem).map(({ name, value }) => ({
+      name: fitted(tidy(name), "option", note),
+      value: fitted(tidy(value), "option", note),
+    }));
+    const { isInventory } = this.#shop.format;
+    if (!isInventory) Object.assign(cells, { product, options: writePairs(options) });
+    const ending = variantName("", tidy(label ?? optionsLabel(options)));
+    const name = withEnding(product, ending, cells.name ? ignore : note);
+    if (productId === given) return { name };
+    const coded = withCode(plain, productId, ignore);
+    return {
+      name,
+      coded: { name: withEnding(coded, ending, ignore), ...(!isInventory && { product: coded }) },
+    };
   }
 
   #title(html: string, note: Note): string {

@@ -123,7 +123,7 @@ export class ImportPlan {
     if (rows.length === 0) return true;
     const items = await find({
       ids: rows.flatMap(({ exported }) => exported?.id ?? []),
-      names: rows.flatMap(({ name }) => name ?? []),
+      names: rows.flatMap(({ name, coded }) => [name ?? [], coded?.name ?? []].flat()),
       skus: rows.flatMap(({ sku }) => sku ?? []),
     });
     if (items === undefined) return false;
@@ -177,7 +177,8 @@ export class ImportPlan {
     const { line } = row;
     const hasQuantity = quantitiesOf(row).length > 0;
     this.hasQuantities ||= hasQuantity;
-    const compared = compareRow(row, found, this.#options);
+    const isCoded = row.coded !== undefined && found.named(row.coded.name) !== undefined;
+    const compared = compareRow(isCoded ? { ...row, ...row.coded } : row, found, this.#options);
     if (compared.kind === "impossible") return void this.#report({ line, problem: compared.problem });
     if ("note" in compared) this.#file.notes.add(line, compared.note);
     if (compared.kind === "skipped") return void this.skipped++;

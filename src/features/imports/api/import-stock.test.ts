@@ -203,3 +203,15 @@ test("items are compared even if one reply has no room for them all", async (t) 
   world.market.rowsMax = 1;
   assert.equal((await imported(world, "name,sku,price\nA,a,2\nB,,2\n,c,2\n", "?dryRun=true")).changed, 3);
 });
+
+test("of two products with the same name, the second is also found in a file without the first", async (t) => {
+  const world = await worldFor(t);
+  const headings = "Handle,Title,Option1 Name,Option1 Value,Variant Price\n";
+  const second = (price: number): string => `mug-2,Mug,,,${price}\ntee-2,Tee,Size,S,${price}\n`;
+  await imported(world, `${headings}mug,Mug,,,1\ntee,Tee,Size,S,1\n${second(2)}`);
+  await imported(world, headings + second(3));
+  const items = await itemsOf(world);
+  const prices = ["Mug", "Tee - S", "Mug (mug-2)", "Tee (tee-2) - S"].map((name) => items[name]?.price);
+  assert.deepEqual(prices, ["1", "1", "3", "3"]);
+  assert.equal(items["Tee (tee-2) - S"]?.product, "Tee (tee-2)");
+});
