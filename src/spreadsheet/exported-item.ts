@@ -5,7 +5,7 @@
  */
 import { hash128 } from "../base/hash128.ts";
 import { defaultLocation, stockAt } from "../market/item-stock.ts";
-import { cleanName } from "../market/names.ts";
+import { cleanName, foldName } from "../market/names.ts";
 import type { ItemRow } from "../market/rows.ts";
 import { linkCell, linkColumns } from "./link-columns.ts";
 import { termCell, termColumns } from "./term-columns.ts";
@@ -33,6 +33,9 @@ const encoder = new TextEncoder();
 export function comparableText(text: string): string {
   return cleanName(text).normalize("NFC");
 }
+
+/** Equal for all spellings by which an import finds the same item or location. */
+export const nameKey = (name: string): string => foldName(comparableText(name));
 
 function fingerprint(text: string | undefined): string {
   return text === undefined ? "0" : hash128(encoder.encode(comparableText(text)))[0].toString(36);

@@ -49,7 +49,10 @@ function tableIn(
 
 const utf8 = { label: "utf-8", skipped: 0, isAssumed: false } as const;
 
-/** A shop's table is certainly meant. Lists of categories and instructions name fewer columns than items have. */
+/**
+ * How likely a sheet has the items: 3 for a shop's table, 2 for one with several known columns or with a question about
+ * them, and less for lists of categories and for instructions.
+ */
 function likelihood(table: FoundTable | FileProblem): number {
   if ("problem" in table) return table.line === undefined ? 0 : 2;
   const { shop, columns, stores } = table.header;

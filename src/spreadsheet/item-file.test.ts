@@ -4,19 +4,18 @@ import fc from "fast-check";
 import { itemId, position } from "../base/units.ts";
 import { endOfTurn } from "./data-records.ts";
 import { describeExported } from "./exported-item.ts";
+import type { FileRow } from "./file-rows.ts";
 import { neutralizeFormulas, restoreFormulas } from "./formula-text.ts";
-import { type FileRow, type ItemFileOptions, openItemFile } from "./item-file.ts";
+import { type ItemFileOptions, openItemFile } from "./item-file.ts";
 import { readPairs, writePairs } from "./pair-list.ts";
 import { readFile, rowsOf } from "./read-file.test-support.ts";
-
-type Row = FileRow;
 
 const dollars = { currency: "USD", decimals: 2 } as const;
 
 async function read(
   file: string | Uint8Array,
   options: Partial<ItemFileOptions> = {},
-): Promise<readonly Row[]> {
+): Promise<readonly FileRow[]> {
   const bytes = typeof file === "string" ? Buffer.from(file) : file;
   const opened = await openItemFile(bytes, { ...dollars, ...options }, async () => {});
   return "problem" in opened ? [opened] : rowsOf(opened);
@@ -27,7 +26,7 @@ async function problemIn(file: string | Uint8Array, options: Partial<ItemFileOpt
   return found === undefined ? "none" : `${found.line ?? "file"}: ${found.problem}`;
 }
 
-const withoutLines = (rows: readonly Row[]): readonly object[] => rows.map(({ line: _, ...row }) => row);
+const withoutLines = (rows: readonly FileRow[]): readonly object[] => rows.map(({ line: _, ...row }) => row);
 
 const plain = 'name,sku,price,quantity\r\nKäse,A-1,17.99,120\r\n"Crème, brûlée",A-2,1234.50,1500\r\n';
 const expected = [

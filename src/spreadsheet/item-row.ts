@@ -82,7 +82,7 @@ const pairColumns = ["options", "productTerms", "uses"] as const;
 const textColumns = ["name", "sku", "title", "topic", "product", "location", ...pairColumns] as const;
 type Texts = Partial<Record<(typeof textColumns)[number], string>>;
 
-/** Otherwise what is wrong, as sentences. */
+/** Returns the texts as items can have them, or what is wrong, as sentences. */
 function readTexts(cells: ColumnCells, note: Note): Texts | string {
   const texts: Texts = {};
   for (const column of textColumns) {

@@ -29,7 +29,7 @@ export class LocationRows {
   }
 }
 
-/** Otherwise why they disagree. */
+/** Returns one row for both, or how they disagree, as the end of a sentence. */
 function join(first: ItemFileRow, row: ItemFileRow): ItemFileRow | string {
   const { line: _, name, quantity, stocks = [], ...values } = row;
   if (name !== undefined && foldName(name) !== foldName(first.name ?? name)) return "differs in the name";

@@ -1,6 +1,7 @@
 /** Reads a file of items into a form that tests can compare at a glance. */
 import { endOfTurn } from "./data-records.ts";
-import { type FileRow, type ItemFile, type ItemFileOptions, openItemFile } from "./item-file.ts";
+import type { FileRow } from "./file-rows.ts";
+import { type ItemFile, type ItemFileOptions, openItemFile } from "./item-file.ts";
 import { writePairs } from "./pair-list.ts";
 
 export interface ReadFile {

@@ -3,7 +3,7 @@
  * keeps its point, whatever mark the texts around it have.
  */
 
-/** Follows a number with decimals. No text has it, because XML forbids it. */
+/** Marks a cell as a number whose decimal mark is certainly a point. No text ends with it, because XML forbids it. */
 const numberSign = "\uffff";
 
 /** Spreadsheets show so many digits. The others are noise: 0.1 + 0.2 is stored as 0.30000000000000004. */

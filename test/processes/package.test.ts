@@ -10,6 +10,7 @@ import { join, relative } from "node:path";
 import { after, before, test } from "node:test";
 import { isAlive } from "../../lab/harness/processes.ts";
 import { BazaarClient } from "../../src/client/client.ts";
+import { number, sheetXml, workbook } from "../../src/spreadsheet/workbook.test-support.ts";
 import { isFullDepth } from "./market.test-support.ts";
 import { root, signalGroup, Terminal } from "./terminal.test-support.ts";
 
@@ -71,6 +72,13 @@ test("npx starts a market, every example of the client's guide does there what i
   for (const page of ["openapi.html", "docs/client.md"]) {
     assert.equal((await fetch(`${up.url}/${page}`, { headers })).status, 200, page);
   }
+
+  const sheet = sheetXml([
+    ["name", "price"],
+    ["Pen", number("2")],
+  ]);
+  writeFileSync(join(terminal.directory, "items.xlsx"), workbook({ Items: sheet }));
+  assert.match(await terminal.run("npx bazaar import items.xlsx --dry-run"), /^1 added/m);
 
   const strictly = `'${tsc}' --ignoreConfig --strict --target es2024 --types node example-*.mts`;
   const files = examples(up.url);

@@ -32,7 +32,7 @@ export interface ShopItem {
 export interface ShopReader {
   /** Sees every row before any is read, because a row may depend on later ones. */
   survey?(row: ShopRow, cells: ColumnCells): void;
-  /** Otherwise why the row is skipped, as the end of a sentence. */
+  /** Returns the row's item, or why the row is skipped, as the end of a sentence. */
   item(row: ShopRow, cells: ColumnCells, note: Note): ShopItem | string;
 }
 

@@ -5,11 +5,9 @@ import type { ProductRequest, UsesRequest } from "../../../market/item-links.ts"
 import { foldName } from "../../../market/names.ts";
 import { requestLimits } from "../../../market/request-limits.ts";
 import type { ItemRow } from "../../../market/rows.ts";
-import { comparableText } from "../../../spreadsheet/exported-item.ts";
+import { nameKey } from "../../../spreadsheet/exported-item.ts";
 import type { NamedUse } from "./link-comparison.ts";
 import { quoted } from "./quoted.ts";
-
-const keyOf = (name: string): string => foldName(comparableText(name));
 
 /** An item that may be used. One that the import adds has no id yet. */
 interface Pool {
@@ -30,20 +28,20 @@ export class ImportLinks {
 
   /** Those of the names for which the market has not been asked. */
   unknown(names: readonly string[]): readonly string[] {
-    const open = names.filter((name) => !this.#stored.has(keyOf(name)) && !this.#given.has(keyOf(name)));
+    const open = names.filter((name) => !this.#stored.has(nameKey(name)) && !this.#given.has(nameKey(name)));
     return [...new Set(open)];
   }
 
   /** `items`: what the market has under these names. */
   learn(names: readonly string[], items: readonly ItemRow[]): void {
-    for (const name of names) this.#stored.set(keyOf(name), undefined);
+    for (const name of names) this.#stored.set(nameKey(name), undefined);
     for (const { id, name, links } of items)
-      this.#stored.set(keyOf(name), { id, name, hasUses: links?.uses !== undefined });
+      this.#stored.set(nameKey(name), { id, name, hasUses: links?.uses !== undefined });
   }
 
   /** The file adds this item, or gives it this name. */
   name(pool: Pool): void {
-    this.#given.set(keyOf(pool.name), pool);
+    this.#given.set(nameKey(pool.name), pool);
   }
 
   /** Whether all of the used items are known by now. */
@@ -51,7 +49,7 @@ export class ImportLinks {
     return uses.every(({ name }) => this.#pool(name) !== undefined);
   }
 
-  /** `user`: absent for a new item. Otherwise returns what is wrong, as sentences. */
+  /** Finds the used items, or says what is wrong. `user`: the id of the item that uses them, absent for a new one. */
   resolve(uses: readonly NamedUse[], user: ItemId | undefined): UsesRequest | string {
     if (user !== undefined && uses.length > 0) this.#users.add(user);
     const resolved: UsesRequest[number][] = [];
@@ -73,7 +71,7 @@ export class ImportLinks {
     return resolved;
   }
 
-  /** Any variant may be the first that the market gets, so each has the terms of the first row. Otherwise a sentence. */
+  /** Gives a variant the terms of its product's first row, because the market may get it first. Or says what is wrong. */
   join(request: ProductRequest): ProductRequest | string {
     const key = foldName(request.name);
     const product = this.#products.get(key) ?? { variants: 0, first: request };
@@ -87,6 +85,6 @@ export class ImportLinks {
   }
 
   #pool(name: string): Pool | undefined {
-    return this.#given.get(keyOf(name)) ?? this.#stored.get(keyOf(name));
+    return this.#given.get(nameKey(name)) ?? this.#stored.get(nameKey(name));
   }
 }

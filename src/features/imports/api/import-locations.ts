@@ -2,14 +2,12 @@
 
 import type { LocationDefinition } from "../../../market/definition.ts";
 import { defaultLocation } from "../../../market/item-stock.ts";
-import { foldName, newTextProblem, textProblem } from "../../../market/names.ts";
+import { newTextProblem, textProblem } from "../../../market/names.ts";
 import { requestLimits } from "../../../market/request-limits.ts";
 import { listHeadings } from "../../../spreadsheet/column-choice.ts";
-import { comparableText } from "../../../spreadsheet/exported-item.ts";
+import { comparableText, nameKey } from "../../../spreadsheet/exported-item.ts";
 import type { FileLocation } from "../../../spreadsheet/store-columns.ts";
 import { quoted } from "./quoted.ts";
-
-const keyOf = (name: string): string => foldName(comparableText(name));
 
 export class ImportLocations {
   readonly added: LocationDefinition[] = [];
@@ -26,7 +24,7 @@ export class ImportLocations {
   }
 
   find(name: string): LocationDefinition | undefined {
-    return this.#all.get(keyOf(name));
+    return this.#all.get(nameKey(name));
   }
 
   /** Sentences for a name that `find` does not know. */
@@ -35,7 +33,7 @@ export class ImportLocations {
     return `There is no location ${quoted(name)}. Choose one of ${listHeadings(names)}, or add it with POST /locations.`;
   }
 
-  /** Otherwise what is wrong, as sentences. */
+  /** Returns the location, or what is wrong, as sentences. */
   findOrAdd({ name: given, sells = true }: FileLocation): LocationDefinition | string {
     const known = this.find(given);
     if (known?.sells && !sells)
@@ -51,7 +49,7 @@ export class ImportLocations {
   }
 
   #keep(location: LocationDefinition): LocationDefinition {
-    this.#all.set(keyOf(location.name), location);
+    this.#all.set(nameKey(location.name), location);
     if (!location.sells) this.aside.add(location.name);
     return location;
   }

@@ -2,9 +2,9 @@
 
 import { hasRepeatedName, type ItemLinks, type ProductRequest } from "../../../market/item-links.ts";
 import type { ItemTerms } from "../../../market/item-terms.ts";
-import { foldName, newNameProblem, newTextProblem, textProblem } from "../../../market/names.ts";
+import { newNameProblem, newTextProblem, textProblem } from "../../../market/names.ts";
 import { requestLimits } from "../../../market/request-limits.ts";
-import { comparableText } from "../../../spreadsheet/exported-item.ts";
+import { comparableText, nameKey } from "../../../spreadsheet/exported-item.ts";
 import { columnCalled } from "../../../spreadsheet/heading-meaning.ts";
 import type { ItemFileRow } from "../../../spreadsheet/item-row.ts";
 import { type LinkColumn, linkCell, pairsCell } from "../../../spreadsheet/link-columns.ts";
@@ -41,8 +41,7 @@ export function changedLinks(
     if (exported?.had(column, cell)) return false;
     const before = linkCell(column, current);
     if (cell === undefined || before === undefined) return cell !== before;
-    const form = (text: string): string =>
-      column === "options" ? comparableText(text) : foldName(comparableText(text));
+    const form = column === "options" ? comparableText : nameKey;
     return form(cell) !== form(before) && !mayComeFrom(cell, before);
   };
   const uses = isEdited("uses", pairsCell(row.uses)) ? readUses(row.uses ?? []) : undefined;

@@ -57,7 +57,7 @@ export function newStockProblem(row: ItemFileRow, { maxStock, aside }: StockOpti
   return sum > maxStock ? tooMany(sum, maxStock) : undefined;
 }
 
-/** Otherwise what is wrong, as sentences. The row's locations must be spelt as in the market. */
+/** Returns the changes, or what is wrong, as sentences. The row's locations must be spelt as in the market. */
 export function compareStocks(
   row: ItemFileRow,
   item: ItemRow,
