@@ -157,7 +157,8 @@ export class FakeMarket {
     if (isItemQuery(query)) {
       const found = queryItems(() => this.#market, itemRow, query);
       const page = present(typeof found === "function" ? found(() => false) : found, "a page");
-      return write(readItemRows(page.rows), itemsTable.row.write);
+      const cut = write(readItemRows(page.rows), itemsTable.row.write);
+      return { ...cut, more: cut.more || page.more };
     }
     switch (query.kind) {
       case "order":
