@@ -9,16 +9,15 @@ import { defaultLocation } from "../market/item-stock.ts";
 import { foldName } from "../market/names.ts";
 import { requestLimits } from "../market/request-limits.ts";
 import { listHeadings } from "./column-choice.ts";
-import { dataRecords, visitRecords } from "./data-records.ts";
+import { dataRecords, type InTurns, visitRecords } from "./data-records.ts";
 import { findDecimalMark } from "./decimal-mark.ts";
 import { FileNotes } from "./file-notes.ts";
 import type { FileProblem } from "./file-problem.ts";
+import { cellsOf, type FileRow, joinLocations, readRows } from "./file-rows.ts";
 import { findTable, type TableOptions } from "./found-table.ts";
 import { headerProblem } from "./header-problem.ts";
 import { foldHeading } from "./heading-meaning.ts";
-import type { ColumnCells, ItemColumn } from "./item-columns.ts";
-import { type ItemFileRow, type RowCells, type RowFormat, readItemRow } from "./item-row.ts";
-import { LocationRows } from "./location-rows.ts";
+import type { ItemColumn } from "./item-columns.ts";
 import { columnFlag } from "./named-columns.ts";
 import type { DecimalMark } from "./numbers.ts";
 import type { ShopFormat } from "./shops/shop-format.ts";
@@ -36,14 +35,6 @@ export interface ItemFileOptions extends TableOptions {
   readonly decimalMark?: DecimalMark;
   readonly location?: string;
 }
-
-/** A row that is no item. The file's notes say why. */
-export interface SkippedRow {
-  readonly line: number;
-  readonly isSkipped: true;
-}
-
-export type FileRow = ItemFileRow | SkippedRow | FileProblem;
 
 export interface ItemFile {
   /** The system whose file it is. */
@@ -68,8 +59,10 @@ export interface ItemFile {
   readonly notes: FileNotes;
   /** The skus are under a heading such as `Product ID`. Another system may have given the same ids to other items. */
   readonly hasMereIds: boolean;
+  /** It is a shop's file of products, and nobody has said at which location its units are. */
+  readonly mayHaveTotals: boolean;
   /** They can be read once. */
-  rows(): Iterable<FileRow>;
+  rows(): InTurns<FileRow>;
 }
 
 /** `pause` is awaited between parts of the file, so that a large one does not keep the process from other work. */
@@ -82,7 +75,7 @@ export async function openItemFile(
   if ("problem" in table) return table;
   const { bytes, encoding, sheet } = table;
   const { currency, decimals, namedColumns = new Map(), hasLocations = false } = options;
-  const records = (): Iterable<TableRecord> => dataRecords(bytes, encoding, table.header);
+  const records = (): InTurns<TableRecord> => dataRecords(bytes, encoding, table.header);
   const isLocationMeant =
     table.header.shop?.format.columns.location !== undefined || namedColumns.has("location");
   const mayBeShelves = table.header.columns.has("location") && !isLocationMeant && !hasLocations;
@@ -122,12 +115,18 @@ export async function openItemFile(
     doubts: [...unread, ...header.doubts],
     notes,
     hasMereIds: !namedColumns.has("sku") && /product ?id/.test(foldHeading(columns.get("sku") ?? "")),
+    mayHaveTotals:
+      shop !== undefined &&
+      !shop.format.isInventory &&
+      !columns.has("location") &&
+      options.location === undefined,
     rows: () => rows,
   };
 }
 
+/** Whether an item has several rows, which suggests that there is one for each location. */
 async function repeatsItems(
-  records: Iterable<TableRecord>,
+  records: InTurns<TableRecord>,
   { columns }: TableHeader,
   pause: () => Promise<void>,
 ): Promise<boolean> {
@@ -168,82 +167,4 @@ function locationProblem(
     line,
     problem: `The file has a column for each location. Leave out --location, or choose one column with ${columnFlag("quantity")}.`,
   };
-}
-
-function cellsOf(record: readonly string[], { columns, stores }: TableHeader): RowCells {
-  const cells: ColumnCells = {};
-  for (const [column, place] of columns) cells[column] = record[place] ?? "";
-  return { cells, stores: stores.map(({ name, place }) => ({ location: name, cell: record[place] ?? "" })) };
-}
-
-interface Reading {
-  readonly header: TableHeader;
-  readonly format: RowFormat;
-  readonly shopRows: ShopRows | undefined;
-  readonly notes: FileNotes;
-}
-
-const totalNames = /^(?:grand )?(?:total|totals|sum|summe|gesamt|gesamtsumme|somme|suma|totale|totaal)s?:?$/i;
-
-function* readRows(records: Iterable<TableRecord>, reading: Reading): Generator<FileRow, void> {
-  const sums = { priceMinor: 0, quantity: 0 };
-  for (const record of records) {
-    const { line } = record;
-    const row = readRecord(record, reading);
-    if (row === undefined) continue;
-    if (typeof row === "string" || "isSkipped" in row) {
-      yield typeof row === "string" ? { line, problem: row } : row;
-      continue;
-    }
-    const { name = "", sku = "", priceMinor, quantity = row.stocks?.[0]?.quantity } = row;
-    const isSum = quantity === sums.quantity || priceMinor === sums.priceMinor;
-    if (totalNames.test(name + sku) && isSum) {
-      yield {
-        line,
-        problem: `${JSON.stringify(name + sku)} is the sum of the rows above, not an item. Delete this row.`,
-      };
-      continue;
-    }
-    sums.priceMinor += priceMinor ?? 0;
-    sums.quantity += quantity ?? 0;
-    yield row;
-  }
-}
-
-/** Returns what is wrong, as sentences; `undefined` for a row that says nothing. */
-function readRecord(
-  { line, cells, isUnclosed }: TableRecord,
-  { header, format, shopRows, notes }: Reading,
-): ItemFileRow | SkippedRow | string | undefined {
-  if (isUnclosed)
-    return "A quotation mark that begins here has no end. Close it, or double it if it is part of a text.";
-  if (cells.some((cell, i) => i >= header.headings.length && cell !== ""))
-    return "The row has more cells than there are column names. Put quotation marks around values that contain the separator, such as decimal commas.";
-  const note = (sentence: string): void => notes.add(line, sentence);
-  const given = cellsOf(cells, header);
-  const own = shopRows?.read(cells, given, note) ?? given;
-  if (typeof own === "string") {
-    note(`The row is skipped, because ${own}.`);
-    return { line, isSkipped: true };
-  }
-  const row = readItemRow(line, own, format, note);
-  if (row !== undefined || !cells.some((cell) => /\d/.test(cell))) return row;
-  return "The row has neither a name nor a sku. Add one, or delete the row.";
-}
-
-async function joinLocations(
-  rows: Iterable<FileRow>,
-  pause: () => Promise<void>,
-): Promise<readonly FileRow[]> {
-  const items = new LocationRows();
-  const others: FileRow[] = [];
-  const { itemsMax } = requestLimits;
-  const isFull = (): boolean => items.rows.length + others.length > itemsMax;
-  await visitRecords(rows, pause, (row) => {
-    if (isFull()) return;
-    const other = "problem" in row || "isSkipped" in row ? row : items.add(row);
-    if (other !== undefined) others.push(other);
-  });
-  if (isFull()) return [{ problem: `The file has more than ${itemsMax} items or problems. Split it.` }];
-  return [...others, ...items.rows];
 }

@@ -32,7 +32,7 @@ export interface ShopItem {
 export interface ShopReader {
   /** Sees every row before any is read, because a row may depend on later ones. */
   survey?(row: ShopRow, cells: ColumnCells): void;
-  /** Otherwise why the row is skipped, as the end of a sentence. */
+  /** Returns the row's item, or why the row is skipped, as the end of a sentence. */
   item(row: ShopRow, cells: ColumnCells, note: Note): ShopItem | string;
 }
 
@@ -50,7 +50,7 @@ export interface ShopFormat {
   readonly values?: Readonly<Partial<Record<ItemColumn, (cell: string, row: ShopRow, note: Note) => string>>>;
   /** The file has only stocks, of items that exist. */
   readonly isInventory?: true;
-  /** The shop has no units but at the file's stores, whereas its file of products puts them at `default`. */
+  /** The file's stores have all units of the shop, also those that another file has put at `default`. */
   readonly listsAllStores?: true;
   /** Prices have more decimals than the shop shows. */
   readonly roundsPrices?: true;
