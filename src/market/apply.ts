@@ -118,7 +118,7 @@ function decide(schema: Schema, entry: Entry, command: AnyCommand): AnyReply {
   entry.actor = command.by;
   const result = (kind.decide(entry, command) ?? { kind: "done" }) as object;
   if (entry.actor !== undefined && (hasRows(entry) || entry.cancellations.size > cancellations))
-    recordActor(entry, entry.actor, kind.loads(command).orders?.[0]);
+    recordActor(entry, entry.actor, command, kind.loads(command).orders?.[0]);
   const reply = ("kind" in result ? result : { kind: "refused", refusal: result }) as Mutable<AnyReply>;
   reply.position = entry.market.position;
   return reply;
@@ -129,17 +129,19 @@ function hasRows({ market: { position }, orders, journal }: Entry): boolean {
   return orders.at(-1)?.position === position || journal.at(-1)?.position === position;
 }
 
-/** `order`: the one that the command is about. */
+/** A note is erased with the customer of `order`, which the command is about, or with the one that the command names. */
 function recordActor(
   entry: Entry,
   { key, buyer, note: reference }: Actor,
+  command: AnyCommand & { readonly customer?: string },
   order: OrderNumber | undefined,
 ): void {
   if (key !== undefined && buyer === undefined && reference === undefined && repeatActor(entry, key)) return;
   const change: Mutable<Omit<ValueOf<typeof acted>, "kind">> = { isBuyer: buyer !== undefined };
   if (key !== undefined) change.key = key;
   if (reference !== undefined) {
-    const customer = order === undefined ? undefined : orderState(entry, order)?.order.customer;
+    const named = entry.market.rules.erasesNotesOfCommands ? command.customer : undefined;
+    const customer = order === undefined ? named : orderState(entry, order)?.order.customer;
     change.note = { position: entry.market.position, reference, ...(customer !== undefined && { customer }) };
   }
   recordChange(entry, acted, change);

@@ -58,13 +58,15 @@ export const kernelRules = ruleSet(
     clockStepMsMax: Number.POSITIVE_INFINITY,
     /** Whether an order that is refused for lack of units learns how many are held. */
     reportsHeldUnits: false,
+    /** Whether a note is erased with the customer that its command names. */
+    erasesNotesOfCommands: false,
   },
   {
     2: { cleansReferencedNames: true, keysCoverBatches: true },
     3: { itemsMax: 1_000_000 },
     4: { keepsJournal: true },
     5: { clockStepMsMax: 30_000 },
-    7: { reportsHeldUnits: true },
+    7: { reportsHeldUnits: true, erasesNotesOfCommands: true },
   },
 );
 

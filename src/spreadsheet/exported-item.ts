@@ -23,6 +23,8 @@ export interface ExportedItem {
   readonly priceMinor: number;
   /** `supplied`: units added by then other than by trades. It differs today if somebody else has changed the stock. */
   stockAt(location: string): { readonly quantity: number; readonly supplied: number };
+  /** Whether it had free units at a location other than these and `default`. */
+  hadUnitsBesides(locations: readonly string[]): boolean;
   /** Whether the field had this text. */
   had(field: Field, text: string | undefined): boolean;
 }
@@ -89,6 +91,10 @@ export function parseExported(cell: string): ExportedItem | undefined {
       location === defaultLocation
         ? { quantity: Number(quantity), supplied: Number(supplied) }
         : (places.get(fingerprint(location)) ?? { quantity: 0, supplied: 0 }),
+    hadUnitsBesides(locations) {
+      const known = new Set(locations.map(fingerprint));
+      return [...places].some(([location, stock]) => stock.quantity > 0 && !known.has(location));
+    },
     had: (field, text) =>
       fingerprint(text) === (fingerprints[fields.indexOf(field)] ?? fingerprint(undefined)),
   };

@@ -4,9 +4,9 @@ import { optional, signed, varint } from "../../base/codec.ts";
 import type { ShownChange } from "../../market/change.ts";
 import { change } from "../../market/change.ts";
 import { existingItemId, itemName, text } from "../../market/field-codecs.ts";
-import { defaultLocation, stockAt } from "../../market/item-stock.ts";
+import { defaultLocation, locationName, stockAt } from "../../market/item-stock.ts";
 import type { Renderer } from "../../market/renderer.ts";
-import { refusal, reply } from "../../market/reply.ts";
+import { laterRefusal, refusal, reply } from "../../market/reply.ts";
 import type { ItemRow } from "../../market/rows.ts";
 import { itemsTable } from "../../market/rows.ts";
 import { ofItem, unknownLocation } from "../../market/stock-refusals.ts";
@@ -80,9 +80,14 @@ export const additionRefusals = [
 export const editRefusals = [...additionRefusals, ...stockChangeRefusals] as const;
 
 /** A stocktake or an import expected another stock. */
-export const stockChanged = refusal(
-  "stock-changed",
-  21,
-  { ...ofItem, onHand: varint() },
-  ({ onHand, name }) => `${onHand} ${name} on hand`,
+export const stockChanged = laterRefusal(
+  refusal(
+    "stock-changed",
+    21,
+    { ...ofItem, onHand: varint() },
+    ({ onHand, name }) => `${onHand} ${name} on hand`,
+  ),
+  61,
+  /** Where it was counted, if the item is at several locations. */
+  { location: optional(1, locationName) },
 );

@@ -89,7 +89,13 @@ function decideEdit(entry: Entry, request: EditRequest) {
   const { quantity, held } = stockAt(item, location);
   const onHand = quantity + held;
   if (count !== undefined && count.expected !== onHand)
-    return { reason: "stock-changed", id: item.id, name: item.name, onHand } as const;
+    return {
+      reason: "stock-changed",
+      id: item.id,
+      name: item.name,
+      onHand,
+      ...(item.places && { location }),
+    } as const;
   const delta = count === undefined ? (given ?? 0) : count.onHand - onHand;
   const edit = {
     ...others,

@@ -11,6 +11,7 @@ import type { OneOf } from "../../market/reply.ts";
 import { requestLimits } from "../../market/request-limits.ts";
 import type { Sourcing } from "./order-request.ts";
 import type { allocationRefusals } from "./replies.ts";
+import type { Basket } from "./terms-refusal.ts";
 
 type Refusal = OneOf<typeof allocationRefusals>;
 
@@ -41,13 +42,13 @@ function freeAt(demand: Demand, location: string): number {
 
 /**
  * The lines with what they take: everything from the first location that has everything, otherwise from one location after
- * another. The units of `givenBack` count as free.
+ * another. The units that a basket drops count as free.
  */
 export function allocate(
   market: Market,
   lines: readonly OrderLine[],
   { from, isWhole }: Sourcing = { isWhole: false },
-  givenBack: readonly OrderLine[] = [],
+  basket: Pick<Basket, "kept" | "dropped"> = { kept: [], dropped: [] },
 ): readonly OrderLine[] | Refusal {
   const locations =
     from === undefined ? indexOf(market, locationsTable).selling : sellingLocations(market, from);
@@ -55,7 +56,7 @@ export function allocate(
   const least = lines.reduce((sum, { id }) => sum + 1 + (itemWithId(market, id).links?.uses?.length ?? 0), 0);
   if (least > requestLimits.partsPerOrder) return tooManyParts;
   const demands = sumDemands(market, lines);
-  for (const { id, quantity, location = defaultLocation, isUnstocked } of partsOf(givenBack)) {
+  for (const { id, quantity, location = defaultLocation, isUnstocked } of partsOf(basket.dropped)) {
     const demand = isUnstocked ? undefined : demands.get(id);
     demand?.free.set(location, freeAt(demand, location) + quantity);
   }
@@ -66,7 +67,7 @@ export function allocate(
     const short = all.find((demand) => demand.units > freeIn(demand, counted));
     if (short !== undefined)
       return {
-        ...shortage(short, counted, lines, givenBack),
+        ...shortage(short, counted, lines, basket),
         ...((from !== undefined || isWhole) && { locations: counted }),
         ...(isWhole && { isWhole }),
       };
@@ -132,19 +133,20 @@ function closestLocation(demands: readonly Demand[], locations: readonly string[
   return locations[missing.indexOf(Math.min(...missing))] as string;
 }
 
-/** Only these locations count, and only units that others hold. */
+/** Only these locations count. The units that the basket keeps are part of the request, and not held for others. */
 function shortage(
   demand: Demand,
   locations: readonly string[],
   lines: readonly OrderLine[],
-  givenBack: readonly OrderLine[],
+  basket: Pick<Basket, "kept" | "dropped">,
 ) {
-  const { item, line, units: requested } = demand;
+  const { item, line, units } = demand;
   const { id, name } = item;
   let held = 0;
   for (const place of stocksOf(item)) if (locations.includes(place.location)) held += place.held;
-  for (const part of partsOf(givenBack))
+  for (const part of partsOf([...basket.kept, ...basket.dropped]))
     if (part.id === id && locations.includes(part.location ?? defaultLocation)) held -= part.quantity;
+  const kept = partsOf(basket.kept).reduce((sum, part) => (part.id === id ? sum + part.quantity : sum), 0);
   const asked = lines[line] as OrderLine;
   return {
     ...({
@@ -152,8 +154,8 @@ function shortage(
       line,
       id,
       name,
-      requested,
-      available: freeIn(demand, locations),
+      requested: kept + units,
+      available: kept + freeIn(demand, locations),
     } as const),
     ...(held > 0 && { held }),
     ...(asked.id !== id && { usedBy: asked.name }),

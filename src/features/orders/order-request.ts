@@ -64,10 +64,15 @@ export function stockWork(market: Market, { lines }: Pick<LinesRequest, "lines">
   return work;
 }
 
-export const describeLines = ({ lines }: Pick<LinesRequest, "lines">): string =>
+export const describeLines = ({
+  lines,
+  sourcing: chosen,
+}: Pick<LinesRequest, "lines" | "sourcing">): string =>
   lines
     .map(({ item, quantity }) => `${quantity} ${item.kind === "name" ? "" : "of "}${describeReference(item)}`)
-    .join(", ");
+    .join(", ") +
+  (chosen?.from ? ` from ${chosen.from.join(" or ")}` : "") +
+  (chosen?.isWhole ? ", not split" : "");
 
 export const orderRules = ruleSet(
   {

@@ -40,7 +40,8 @@ export const returnedReply = reply({
   code: 12,
   fields: { order: orderRow, returns: returnRows, cancelledAt: optional(1, varint()) },
   remembered: "cancellation",
-  describe: ({ order, returns }) => `order ${order.number} has ${returns.length} returns`,
+  describe: ({ order, returns, cancelledAt }) =>
+    `order ${order.number} has ${returns.length} returns${cancelledAt === undefined ? "" : ", and is cancelled"}`,
 });
 
 const ofLine = { line: lineIndex, ...ofItem };

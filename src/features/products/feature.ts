@@ -82,7 +82,10 @@ const edit = command({
     recordChange(entry, productChanged, { product });
     return { kind: "product", product } as const;
   },
-  describe: ({ product, terms }) => `change product ${product}: ${Object.keys(terms).join(", ")}`,
+  describe: ({ product, terms }) =>
+    `change product ${product}: ${Object.entries(terms)
+      .map(([name, value]) => `${name} ${value ?? "removed"}`)
+      .join(", ")}`,
 });
 
 const productQuery = query({

@@ -24,7 +24,6 @@ import { data, integer, named, page, reply } from "../../../frontend/schemas/rep
 import { freshness } from "../../../frontend/schemas/url.ts";
 import { explainRefusal } from "../../../frontend/writes/change-result.ts";
 import { stockSince } from "../../../market/item-links.ts";
-import { decimal } from "../../../market/money.ts";
 import { requestLimits } from "../../../market/request-limits.ts";
 import { ofUnits } from "../../items/api/refusals.ts";
 import { orderCounter } from "../../orders/api/api.ts";
@@ -250,8 +249,8 @@ export const api = featureApi({
     "hold-changed": {
       status: 409,
       facts: { version: integer, totalMinor: integer },
-      message: ({ version, totalMinor }, { renderer: { digits, currency } }) =>
-        `This hold is not as you expected: it has version ${version} and a total of ${decimal(totalMinor, digits)} ${currency}. Nothing happened. Look at its lines, and have that total paid before you confirm that version.`,
+      message: ({ version, totalMinor }) =>
+        `This hold has version ${version} and totalMinor ${totalMinor}. The request expects another, or lacks version although the lines were changed. Nothing happened. Look at the hold, and name its version only if it is what was agreed and paid.`,
     },
     "hold-too-long": {
       status: 409,

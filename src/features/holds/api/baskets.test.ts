@@ -25,6 +25,12 @@ describe("a basket", { concurrency: true }, () => {
       linesOf({ Tea: 1, FishCo: 1_000_000 }),
     );
     assert.deepEqual([short.line, await ok(`GET /holds/${id}`)], [1, more]);
+    const { requested, available, held } = await refused(
+      "insufficient-stock",
+      `PATCH /holds/${id}`,
+      linesOf({ Tea: 6 }),
+    );
+    assert.deepEqual([requested, available, held], [6, 5, undefined]);
     assert.equal((await ok(`PATCH /holds/${id}`, linesOf({ Tea: 4 }))).version, 3);
     await ok("PATCH /stocks/Tea", { retired: true });
     await refused("item-retired", `PATCH /holds/${id}`, linesOf({ Tea: 5 }));
@@ -105,11 +111,15 @@ describe("a basket", { concurrency: true }, () => {
     assert.deepEqual(await listed(`after=${(await send("GET /holds?limit=2")).next}`), [2]);
     await refused("malformed", "POST /holds/release", {});
     await refused("item-not-found", "POST /holds/release", { name: "None" });
-    assert.deepEqual(await ok("POST /holds/release", { customer: "ann@x.org" }), {
+    assert.deepEqual(await ok("POST /holds/release", { customer: "ann@x.org", note: "ann phoned" }), {
       released: 2,
       remaining: 0,
     });
     assert.deepEqual(await listed("limit=9"), [1]);
+    const isNamed = async () => /ann/i.test(JSON.stringify(await ok("GET /changes")));
+    assert.ok(await isNamed());
+    await ok("POST /customers/forget", { customer: "ann@x.org" });
+    assert.ok(!(await isNamed()), "an erasure also removes the note");
   });
 
   test("of a buyer is theirs alone, and stays within their limits", async (t) => {

@@ -19,6 +19,7 @@ import { ImportLocations } from "./import-locations.ts";
 import { type Change, type ComparisonOptions, compareRow, FoundItems } from "./item-comparison.ts";
 import { importLimits } from "./limits.ts";
 import { type ListedChange, listedChange } from "./listed-change.ts";
+import { quoted } from "./quoted.ts";
 import { quantitiesOf } from "./stock-comparison.ts";
 
 /** Which items a part of the file may be about. */
@@ -44,6 +45,8 @@ export class ImportPlan {
   addedWithoutQuantity = 0;
   /** Whether any row has a quantity. */
   hasQuantities = false;
+  /** Whether a row was exported from another market, so that it does not tell what was edited. */
+  hasForeignRows = false;
   /** Whether it has products, uses or locations, which older rules lack. */
   hasLinks = false;
   problemCount = 0;
@@ -177,6 +180,17 @@ export class ImportPlan {
     const { line } = row;
     const hasQuantity = quantitiesOf(row).length > 0;
     this.hasQuantities ||= hasQuantity;
+    const isOwn = row.exported?.isFrom(this.#options.market);
+    this.hasForeignRows ||= isOwn === false;
+    const [added] = this.#locations.added;
+    if (
+      isOwn &&
+      added !== undefined &&
+      row.exported?.hadUnitsBesides(quantitiesOf(row).map(({ location }) => location))
+    ) {
+      const problem = `The file adds the location ${quoted(added.name)}, and lacks a quantity that was exported, so units may count twice. Locations cannot be renamed: restore the heading, and move units by editing both columns.`;
+      return void this.#report({ line, problem });
+    }
     const isCoded = row.coded !== undefined && found.named(row.coded.name) !== undefined;
     const compared = compareRow(isCoded ? { ...row, ...row.coded } : row, found, this.#options);
     if (compared.kind === "impossible") return void this.#report({ line, problem: compared.problem });

@@ -118,7 +118,7 @@ function readUses(pairs: readonly Pair[]): readonly NamedUse[] | string {
   }));
   const wrong = uses.find(({ name, units }) => name === "" || units < 1 || units > quantityMax);
   if (wrong !== undefined)
-    return `The use of ${quoted(wrong.name)} needs an item's name and from 1 to ${quantityMax} units, as in "Hall=4; Ribbon=1".`;
+    return `The use of ${quoted(wrong.name)} needs an item's name and from 1 to ${quantityMax} units. Separate uses by semicolons, as in "Hall=4; Ribbon=1".`;
   return hasRepeatedName(uses.map(({ name }) => comparableText(name)))
     ? "The row uses an item twice. Add up the units."
     : uses;

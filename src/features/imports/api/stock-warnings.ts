@@ -25,6 +25,10 @@ export function setStockProblem(file: ItemFile): FileProblem | undefined {
 export function stockWarnings(file: ItemFile, plan: ImportPlan, setStock: boolean): readonly string[] {
   const warnings = [...file.doubts, ...(file.mayBeYesNo ? [yesNoDoubt(file)] : [])];
   if (setStock && !plan.hasQuantities) warnings.push("No stock is replaced, because no row has a quantity.");
+  if (plan.hasForeignRows && plan.changed > 0)
+    warnings.push(
+      "The file was exported from another market, or from this one before a restore. So it does not tell what you edited: all of its values replace those of the items with the same sku or name.",
+    );
   const count = plan.addedWithoutQuantity;
   if (count === 0) return warnings;
   const items = count === 1 ? "1 new item starts" : `${count} new items start`;

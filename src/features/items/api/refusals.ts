@@ -25,7 +25,7 @@ function shortageMessage(refusal: Extract<Refusal, { reason: "insufficient-stock
       : ` at ${locations.slice(0, 5).map(quote).join(", ")}${locations.length > 5 ? ", …" : ""}`;
   // Without a line, an operator is lowering the stock or has counted it.
   if (line === undefined)
-    return `The stock of ${quote(name)}${where} cannot fall by ${requested}: only ${available} units are free. If the others are in holds, release these or let them expire first.`;
+    return `The stock of ${quote(name)}${where} cannot fall by ${requested}: only ${available} units are free. If the others are in holds, release these or let them expire first.${where && " If they are elsewhere, name their location."}`;
   const item = usedBy === undefined ? quote(name) : `${quote(name)}, which ${quote(usedBy)} uses,`;
   const holds =
     held === undefined
@@ -57,7 +57,7 @@ export const itemRefusals: Views["refusals"] = {
     status: 409,
     facts: ofItem,
     message: ({ name }) =>
-      `${quote(name)} has no stock of its own. Change the stock of the items that it uses, or remove its uses in an earlier request.`,
+      `${quote(name)} has no stock of its own. Change the stock of the items that it uses.`,
   },
   "uses-nested": {
     status: 409,
@@ -78,9 +78,11 @@ export const itemRefusals: Views["refusals"] = {
   },
   "stock-changed": {
     status: 409,
-    facts: { name: string, onHand: integer },
-    message: ({ name, onHand }) =>
-      `The market has ${onHand} of ${quote(name)} now, other than expected: something was bought, sold or held since. Count again, or correct your count by the difference.`,
+    facts: { name: string, onHand: integer, location: optional(string) },
+    message: ({ name, onHand, location }) =>
+      location !== undefined
+        ? `The location ${quote(location)} has ${onHand} of ${quote(name)}, other than expected. A stocktake counts one location: name it with location. If this is the one, something was bought, sold or held since; count again.`
+        : `The market has ${onHand} of ${quote(name)} now, other than expected: something was bought, sold or held since. Count again, or correct your count by the difference.`,
   },
   "out-of-range": { status: 422, message: ({ what }) => rangeMessage(what) },
   "name-taken": {

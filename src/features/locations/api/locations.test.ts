@@ -107,10 +107,34 @@ describe("locations", { concurrency: true }, () => {
     );
   });
 
+  test("are not renamed by a heading of an export, and an export of another market is not taken for an edit", async (t) => {
+    const [{ world }, other] = [await warehouses(t), await shopFor(t)];
+    const exported = await (await fetch(`${world.url}/stocks?format=csv`)).text();
+    const load = (body: string) =>
+      world.get("/stocks/import?dryRun=true", {
+        method: "POST",
+        headers: { "content-type": "text/csv" },
+        body,
+      });
+    assert.match(
+      JSON.stringify((await load(exported.replace("@ north", "@ nord"))).body),
+      /adds the location .{2}nord.*count twice/,
+    );
+    await other.ok("PATCH /stocks/FishCo", { priceMinor: 7 });
+    const foreign = (await (await fetch(`${other.world.url}/stocks?format=csv`)).text()).replaceAll(
+      /v1:\w+/g,
+      "v1:other",
+    );
+    assert.match(JSON.stringify((await load(foreign)).body), /exported from another market/);
+  });
+
   test("are restocked and counted one by one, and a call without a location means default", async (t) => {
     const { ok, refused, where } = await warehouses(t);
     await refused("insufficient-stock", "PATCH /stocks/Shoe", { delta: -1 });
-    await refused("stock-changed", "PATCH /stocks/Shoe", { onHand: 1, expected: 8 });
+    assert.equal(
+      (await refused("stock-changed", "PATCH /stocks/Shoe", { onHand: 1, expected: 8 })).location,
+      "default",
+    );
     await ok("PATCH /stocks/Shoe", { onHand: 1, expected: 3, location: "north" });
     const sale = await ok("POST /orders", { name: "Shoe", quantity: 2, type: "sell" });
     assert.equal(await where(), "8, default 2+0, north 1+0, south 5+0");
