@@ -25,7 +25,7 @@ export type MutantTable = Readonly<Record<string, Omit<Mutant, "name">>>;
 /** The product's own last defences. */
 export const assertions = {
   /** The ledger asserts that no stock goes below zero. */
-  stock: { file: "market/ledger.ts", from: "item.quantity >= 0 && item.held >= 0", to: "true" },
+  stock: { file: "market/ledger.ts", from: "left.quantity >= 0 && left.held >= 0", to: "true" },
   /** The leader asserts that an entry changed only items in its scope. */
   scope: { file: "order/leader-term.ts", from: "scope.all ? [] : changed", to: "[]" },
 } as const satisfies Readonly<Record<string, Edit>>;

@@ -45,14 +45,14 @@ export const readMutants: MutantTable = {
     this.#slots.clear();
     this.#slotsByUrl.clear();
     this.#lru.clear();
-    this.#pagesWith.clear();`,
+    this.#dependents.clear();`,
     to: "    this.#session++;",
   },
   "older-fill-kept": {
     rule: "a fill that began before an invalidation does not overwrite it",
     file: "frontend/cache/reply-cache.ts",
-    from: 'if (typeof key === "number") return at >= this.#minItemPosition(key);',
-    to: 'if (typeof key === "number") return true;',
+    from: '"number" ? this.#minItemPosition(key) : this.#minListPosition',
+    to: '"number" ? positionZero : this.#minListPosition',
   },
   "miss-without-a-floor": {
     rule: "a miss asks for what is at least as new as the item's last invalidation",
@@ -69,8 +69,8 @@ export const readMutants: MutantTable = {
   "pages-survive-invalidation": {
     rule: "a page is dropped with any item on it",
     file: "frontend/cache/reply-cache.ts",
-    from: "if (pages !== undefined) for (const page of [...pages]) this.#empty(page);",
-    to: "",
+    from: "this.#empty(dependent);",
+    to: 'if (typeof dependent.key === "number") this.#empty(dependent);',
   },
   "barrier-of-a-read-ignored": {
     rule: "without a lease a read shows at least the state of the leader's barrier",

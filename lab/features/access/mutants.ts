@@ -71,8 +71,8 @@ export const mutants: MutantTable = {
   "buyer-releases-for-others": {
     rule: "a buyer releases only their own holds",
     file: "features/access/buyer-rules.ts",
-    from: "currentHold(market, command.hold)?.customer !== buyer",
-    to: "false",
+    from: "currentHold(market, command.hold)?.customer !== buyer) return notFound;\n    const hold = limitsOf",
+    to: "false) return notFound;\n    const hold = limitsOf",
   },
   "buyers-share-idempotency-keys": {
     rule: "each buyer has their own idempotency keys",

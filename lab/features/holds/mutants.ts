@@ -11,8 +11,8 @@ export const mutants: MutantTable = {
   "released-units-returned-twice": {
     rule: "a hold returns its units once",
     file: "features/holds/rules.ts",
-    from: 'moveUnits(entry, item, "held", "free", quantity);',
-    to: 'moveUnits(entry, item, "held", "free", quantity);\n    moveUnits(entry, item, "customers", "free", quantity);',
+    from: 'moveLine(entry, line, "held", "free");',
+    to: 'for (const from of ["held", "customers"]) moveLine(entry, line, from, "free");',
   },
   "expired-hold-confirmed": {
     rule: "a hold cannot be confirmed after it has expired",
@@ -24,15 +24,15 @@ export const mutants: MutantTable = {
     rule: "a confirmed hold becomes an order at the price of the hold",
     file: "features/holds/rules.ts",
     from: 'const placed = addOrder(entry, "buy", texts, hold.lines, hold.totalMinor);',
-    to: `const lines = hold.lines.map((line) => ({ ...line, priceMinor: itemWithId(market, line.id).priceMinor }));
+    to: `const lines = hold.lines.map((line) => ({ ...line, priceMinor: market.items[line.id - 1].priceMinor }));
   const totalMinor = lines.reduce((sum, line) => sum + line.quantity * line.priceMinor, 0);
   const placed = addOrder(entry, "buy", texts, lines, totalMinor);`,
   },
   "held-units-for-sale": {
     rule: "held units cannot be bought",
     file: "features/holds/rules.ts",
-    from: 'moveUnits(entry, item, "free", "held", quantity);',
-    to: 'moveUnits(entry, item, "customers", "held", quantity);',
+    from: 'moveLine(entry, line, "free", "held");',
+    to: 'moveLine(entry, line, "customers", "held");',
   },
   "hold-confirmed-twice": {
     rule: "a hold becomes one order",

@@ -11,7 +11,7 @@ export const mutants: MutantTable = {
   "new-item-unsearched": {
     rule: "a search finds what was added since the last one",
     file: "market/item-table.ts",
-    from: "if (item.sku !== undefined) table.itemsBySku.set(item.sku, item);\n  invalidateTextBlock(table, item.id);",
-    to: "if (item.sku !== undefined) table.itemsBySku.set(item.sku, item);",
+    from: "indexLinks(table, item, undefined);\n  invalidateTextBlock(table, item.id);",
+    to: "indexLinks(table, item, undefined);",
   },
 };

@@ -11,10 +11,10 @@ export const mutants: MutantTable = {
   "lines-checked-alone": {
     rule: "the stock must suffice for all lines of an item together",
     file: "features/orders/place-order.ts",
-    from: "(items[i] as Item).requested += (lines[i] as LineRequest).quantity;",
+    from: "(items[i] as Item).requested += (requests[i] as LineRequest).quantity;",
     to: `{
     const item = items[i] as Item;
-    item.requested = Math.max(item.requested, (lines[i] as LineRequest).quantity);
+    item.requested = Math.max(item.requested, (requests[i] as LineRequest).quantity);
   }`,
   },
   "limit-of-the-first-line-only": {
@@ -38,20 +38,20 @@ export const mutants: MutantTable = {
   "cancellation-returns-the-last-line": {
     rule: "a cancelled order returns all lines of an item",
     file: "features/orders/cancel-order.ts",
-    from: "const units = remaining[i] ?? 0;",
-    to: "const units = items.lastIndexOf(item) === i ? (remaining[i] ?? 0) : 0;",
+    from: "for (const line of remaining)",
+    to: "for (const line of remaining.filter((_, i) => items.lastIndexOf(items[i]) === i))",
   },
   "cancellation-returns-the-first-line": {
     rule: "a cancelled order returns all lines of an item",
     file: "features/orders/cancel-order.ts",
-    from: "const units = remaining[i] ?? 0;",
-    to: "const units = items.indexOf(item) === i ? (remaining[i] ?? 0) : 0;",
+    from: "for (const line of remaining)",
+    to: "for (const line of remaining.filter((_, i) => items.indexOf(items[i]) === i))",
   },
   "cancellation-returns-the-first-item": {
     rule: "a cancelled order returns all its items",
     file: "features/orders/cancel-order.ts",
-    from: "const units = remaining[i] ?? 0;",
-    to: "const units = item === items[0] ? (remaining[i] ?? 0) : 0;",
+    from: "for (const line of remaining)",
+    to: "for (const line of remaining.filter((_, i) => items[i] === items[0]))",
   },
   "cancellation-needs-room": {
     rule: "a cancellation is carried out even if the stock exceeds its maximum",

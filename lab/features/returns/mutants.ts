@@ -5,8 +5,8 @@ export const mutants: MutantTable = {
   "returned-units-doubled": {
     rule: "returned units come back once",
     file: "features/returns/feature.ts",
-    from: 'restock ? "free" : "supply", units);',
-    to: 'restock ? "free" : "supply", 2 * units);',
+    from: 'moveLine(entry, line, "customers", restock',
+    to: 'for (const twice of [line, line]) moveLine(entry, twice, "customers", restock',
   },
   "return-not-announced": {
     rule: "caches drop an item before units of it are returned",
