@@ -30,16 +30,17 @@ export async function run(flags: FlagsOf<"export">, operands: readonly string[])
     );
   const database = await databaseThrough(data, await replicaNamed(data, given), flags.through);
   try {
-    const { definition, skus, hasReturns } = database;
+    const { definition, skus, hasReturns, hasLocations } = database;
     const through = flags.through === undefined ? database.position : position(flags.through);
     const rows = csvRows(definition.currency, {
       raw,
       skus,
       hasReturns,
+      hasLocations,
       decimals: marketDecimals(definition),
     });
     let orders = 0;
-    let chunk = `${bom ? "\ufeff" : ""}${csvHeader({ hasSkus: skus.size > 0, hasReturns })}`;
+    let chunk = `${bom ? "\ufeff" : ""}${csvHeader({ hasSkus: skus.size > 0, hasReturns, hasLocations })}`;
     for (const order of database.orders(through)) {
       chunk += rows(order);
       orders++;

@@ -5,7 +5,7 @@ import { readFileSync } from "node:fs";
 import { before, describe, test } from "node:test";
 import { runInNewContext } from "node:vm";
 import { Ajv2020, type ValidateFunction } from "ajv/dist/2020.js";
-import { addKey, local } from "../../features/access/api/access.test-support.ts";
+import { addKey, local, sending } from "../../features/access/api/access.test-support.ts";
 import { isTime } from "../schemas/reader.test-support.ts";
 import { shareWorld } from "../testing/fake-world.test-support.ts";
 
@@ -78,6 +78,7 @@ describe("the API's description", () => {
       item: string,
     ) => unknown;
     let sent = 0;
+    await world.get("/stocks/FishCo", sending("PATCH", local, { product: "FishCo" }));
     for (const [path, calls] of Object.entries(api.paths)) {
       for (const [method, { requestBody }] of Object.entries(calls)) {
         // A webhook's example names a host that is not here.
@@ -87,7 +88,7 @@ describe("the API's description", () => {
         );
         const given = example(schema, "", "FishCo");
         const body = typeof given === "string" ? given : JSON.stringify(given);
-        const hold = path.startsWith("/holds/") ? (await world.post("/holds", fish)).body.data.id : "";
+        const hold = path.startsWith("/holds/{") ? (await world.post("/holds", fish)).body.data.id : "";
         const order = path.startsWith("/orders/") ? (await world.post("/orders", fish)).body.data.number : 0;
         const id = path.startsWith("/keys/") ? `${(await addKey(world, "read")).id}` : hold;
         const url = path.replace("{number}", `${order}`).replace("{id}", id).replace(/{\w+}/, "FishCo");

@@ -3,11 +3,10 @@ import type { ExportTable } from "../../../frontend/exports/exports.ts";
 import type { Period } from "../../../frontend/exports/table-reads.ts";
 import { csvHeader, csvRows } from "./orders-csv.ts";
 
-const allColumns = { hasSkus: true, hasReturns: true } as const;
-
 export async function* exportOrders(
   ...[reads, renderer, { format, ...period }]: Parameters<ExportTable<Period>>
 ): AsyncGenerator<string, void> {
+  const allColumns = { hasSkus: true, hasReturns: true, hasLocations: await reads.hasLocations() };
   if (format === "csv") yield csvHeader(allColumns);
   for await (const orders of reads.orders(period)) {
     if (format === "jsonl") {
