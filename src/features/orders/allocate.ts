@@ -11,6 +11,7 @@ import type { OneOf } from "../../market/reply.ts";
 import { requestLimits } from "../../market/request-limits.ts";
 import type { Sourcing } from "./order-request.ts";
 import type { allocationRefusals } from "./replies.ts";
+import type { Basket } from "./terms-refusal.ts";
 
 type Refusal = OneOf<typeof allocationRefusals>;
 
@@ -28,19 +29,19 @@ const freeAt = ({ free }: Demand, location: string): number => free.get(location
 
 /**
  * The lines with what they take: everything from the first location that has everything, otherwise from one location after
- * another. The units of `givenBack` count as free.
+ * another. The units that `basket` drops count as free.
  */
 export function allocate(
   market: Market,
   lines: readonly OrderLine[],
   { from, isWhole }: Sourcing = { isWhole: false },
-  givenBack: readonly OrderLine[] = [],
+  basket?: Basket,
 ): readonly OrderLine[] | Refusal {
   const locations =
     from === undefined ? indexOf(market, locationsTable).selling : sellingLocations(market, from);
   if ("reason" in locations) return locations;
   const demands = sumDemands(market, lines);
-  for (const { id, quantity, location = defaultLocation, isUnstocked } of partsOf(givenBack)) {
+  for (const { id, quantity, location = defaultLocation, isUnstocked } of partsOf(basket?.dropped ?? [])) {
     const demand = isUnstocked ? undefined : demands.get(id);
     demand?.free.set(location, freeAt(demand, location) + quantity);
   }
@@ -57,7 +58,7 @@ export function allocate(
       available,
     } = short;
     const asked = lines[line] as OrderLine;
-    const heldByOthers = partsOf(givenBack).reduce(
+    const heldByOthers = partsOf(basket === undefined ? [] : [...basket.kept, ...basket.dropped]).reduce(
       (rest, part) => rest - (part.id === id ? part.quantity : 0),
       held,
     );

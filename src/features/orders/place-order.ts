@@ -67,7 +67,7 @@ export function selectLines(
   const priced = pricedLines(market, items, requests);
   // What is sold to the market goes to the item's own stock at `default`.
   const isAllocated = side === "buy" && !isPlain;
-  const lines = isAllocated ? allocate(market, priced, sourcing, basket?.dropped) : priced;
+  const lines = isAllocated ? allocate(market, priced, sourcing, basket) : priced;
   if ("reason" in lines) return lines;
   // Several lines may name the same item, so it is checked against their sum.
   for (let i = 0; i < items.length; i++)

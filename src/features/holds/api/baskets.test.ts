@@ -32,6 +32,14 @@ describe("a basket", { concurrency: true }, () => {
     assert.deepEqual(await quantities("Tea"), [4]);
   });
 
+  test("is not told that its own units are held for others", async (t) => {
+    const { ok, refused, add } = await shopFor(t);
+    await add("Tea", { quantity: 3 });
+    await ok("POST /holds", { name: "Tea", quantity: 1 });
+    const { id } = await ok("POST /holds", { name: "Tea", quantity: 2 });
+    assert.equal((await refused("insufficient-stock", `PATCH /holds/${id}`, linesOf({ Tea: 3 }))).held, 1);
+  });
+
   test("swaps a variant although the quota is sold out and the customer is at the limit", async (t) => {
     const { ok, refused, add } = await shopFor(t);
     await add("Hall", { quantity: 1 });

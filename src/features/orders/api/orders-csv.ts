@@ -6,9 +6,9 @@
 import type { ItemId } from "../../../base/units.ts";
 import { currencyDecimals } from "../../../market/currency.ts";
 import { defaultLocation } from "../../../market/item-stock.ts";
-import type { OrderLine } from "../../../market/order-line.ts";
 import { decimal } from "../../../market/money.ts";
 import { remainingUnits } from "../../../market/order-changes.ts";
+import type { OrderLine } from "../../../market/order-line.ts";
 import type { OrderState } from "../../../market/rows.ts";
 
 const columns = [
@@ -45,7 +45,11 @@ export interface UsedColumns {
   readonly hasLocations?: boolean;
 }
 
-export function csvHeader({ hasSkus = false, hasReturns = false, hasLocations = false }: UsedColumns = {}): string {
+export function csvHeader({
+  hasSkus = false,
+  hasReturns = false,
+  hasLocations = false,
+}: UsedColumns = {}): string {
   return `${[...columns, ...(hasSkus ? ["sku"] : []), ...(hasReturns ? ["returned"] : []), ...(hasLocations ? ["from"] : [])].join(",")}\r\n`;
 }
 
@@ -69,7 +73,10 @@ function neutralized(text: string): string {
 }
 
 /** As in `north: 2, south: 1`. */
-function sourcesOf({ quantity: all, from = [{ location: defaultLocation, quantity: all }] }: OrderLine): string {
+function sourcesOf({
+  quantity: all,
+  from = [{ location: defaultLocation, quantity: all }],
+}: OrderLine): string {
   return from.map(({ location, quantity }) => `${location}: ${quantity}`).join(", ");
 }
 
