@@ -54,7 +54,8 @@ function checkTrade(operation: Operation, { maxPerOrder }: MarketRules, findings
     }
     const other = prices.get(item) ?? priceMinor;
     prices.set(item, other);
-    if (other === priceMinor) continue;
+    // A hold whose lines were changed may have an item at two prices, and so may its order.
+    if (other === priceMinor || (op !== "order" && op !== "hold")) continue;
     findings.add("value", `${which} has two prices of ${item}: ${other} and ${priceMinor}`, [operation]);
   }
   if ((op !== "order" && op !== "hold") || maxPerOrder === undefined) return;

@@ -10,6 +10,7 @@ import { checkAnswer } from "./answers.ts";
 import { inferByFeatures } from "./feature-models.ts";
 import type { Recording } from "./history.ts";
 import { checkNumbers } from "./numbers.ts";
+import { replayObject } from "./object-replay.ts";
 import { checkRealTime } from "./real-time.ts";
 import { readRequests } from "./requests.ts";
 import { checkValues } from "./values.ts";
@@ -20,7 +21,7 @@ export function checkByPosition(history: Recording): Verdict {
   const requests = readRequests(history);
   for (const { rule, message, operations } of requests.contradictions)
     findings.add(rule, message, operations);
-  const { unrequested, contradictions } = inferByFeatures(history, requests);
+  const { unrequested, contradictions, objects } = inferByFeatures(history, requests);
   for (const { rule, message, operations } of contradictions) findings.add(rule, message, operations);
   for (const operation of history.operations) checkAnswer(operation, history.header.rules ?? {}, findings);
   checkNumbers(history, requests, findings);
@@ -28,6 +29,7 @@ export function checkByPosition(history: Recording): Verdict {
   const allWrites = { ...requests, writes };
   const floors = checkRealTime(history, allWrites, findings);
   checkValues(history, allWrites, floors, findings);
+  for (const object of objects) replayObject(object, history.operations, requests, findings);
   const counts = countOf(history);
   if (findings.total === 0) return { kind: "ok", ...counts };
   return { kind: "illegal", violations: findings.violations, violationsTotal: findings.total, ...counts };

@@ -1,6 +1,7 @@
 /** What a feature's `model.ts` adds to both checkers. Like them, it imports nothing of the product but src/base. */
 import type { Recording } from "./history.ts";
 import type { Contradiction, Requests, Write } from "./requests.ts";
+import type { SequentialObject } from "./sequential-object.ts";
 
 export interface Inferences {
   /**
@@ -10,6 +11,8 @@ export interface Inferences {
   readonly unrequested: readonly Write[];
   /** Answers that contradict each other, whatever the order of events. */
   readonly contradictions: readonly Contradiction[];
+  /** Parts of the market that the feature models as a whole. */
+  readonly objects: readonly SequentialObject[];
 }
 
-export type FeatureModel = (history: Recording, requests: Requests) => Inferences;
+export type FeatureModel = (history: Recording, requests: Requests) => Partial<Inferences>;

@@ -9,7 +9,8 @@ const models = await loadParts<FeatureModel>("model.ts");
 export function inferByFeatures(history: Recording, requests: Requests): Inferences {
   const all = models.map((model) => model(history, requests));
   return {
-    unrequested: all.flatMap((each) => each.unrequested),
-    contradictions: all.flatMap((each) => each.contradictions),
+    unrequested: all.flatMap((each) => each.unrequested ?? []),
+    contradictions: all.flatMap((each) => each.contradictions ?? []),
+    objects: all.flatMap((each) => each.objects ?? []),
   };
 }

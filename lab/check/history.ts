@@ -10,7 +10,7 @@
  *   op        "order" places an order; "read" looks one item up; "query" asks for an order by number; "list" lists items;
  *             "cancel" cancels an order; "return" brings units of an order back; "change" reprices an item, or adjusts its stock, or adds it to the market; "hold"
  *             reserves units for a buyer; "extend-hold", "confirm-hold" (which orders them) and "release-hold" change a hold;
- *             "query-hold" asks for one
+ *             "query-hold" asks for one; "change-linked" and "read-linked" are described by "linked" alone
  *   start     nanoseconds (whole) of one monotonic clock, taken before the request was first sent
  *   end       the same clock, taken after the answer was received; null if none was (also: the outcome is unknown)
  *   status    the HTTP status of the final answer, null if there was none. An order, cancellation or change (also of a hold)
@@ -42,6 +42,7 @@
  *   reason    of a refusal
  *   rows      of a list: what it shows, [{"item","quantity","volume","priceMinor"},…], with the list's "position", that
  *             of the state which it shows. A list without them is only counted
+ *   linked    of an operation on items that use others, share limits or have locations: see linked-history.ts
  *
  * The first line may be a header, `{"complete":false}` or
  *
@@ -57,6 +58,7 @@
  * A header with `"positions":false` says that the service has none (lab/course). Then no operation needs one, and only the
  * search for a linearization runs.
  */
+import type { LinkedCall, LinkedStart } from "./linked-history.ts";
 
 export type OperationKind =
   | "order"
@@ -71,6 +73,8 @@ export type OperationKind =
   | "confirm-hold"
   | "release-hold"
   | "query-hold"
+  | "change-linked"
+  | "read-linked"
   /** No history contains it: the checkers add the moment at which a hold expires. */
   | "expire-hold";
 
@@ -99,6 +103,7 @@ export interface Operation {
   readonly hold?: string;
   readonly expiresIn?: number;
   readonly state?: HoldState;
+  readonly linked?: LinkedCall;
 }
 
 /** One line of an order. */
@@ -147,6 +152,7 @@ export interface HistoryHeader {
   readonly initial?: readonly InitialItem[];
   readonly positions?: false;
   readonly rules?: MarketRules;
+  readonly linked?: LinkedStart;
 }
 
 /** What a client recorded, with what the header claims. */
@@ -176,6 +182,7 @@ const writes: ReadonlySet<OperationKind> = new Set<OperationKind>([
   "extend-hold",
   "confirm-hold",
   "release-hold",
+  "change-linked",
 ]);
 
 /** Whether the operation changes something; then its key identifies it. */

@@ -6,7 +6,7 @@
  *
  * Linearizability is local (Herlihy and Wing, 1990): a history is linearizable if the history of each object is. So
  * each item is searched separately (Horn and Kroening, "Faster linearizability checking via P-compositionality",
- * 2015).
+ * 2015). Linked items are searched together (object-search.ts).
  *
  * Checked for each item: orders, cancellations and changes, carried out or refused because of its stock or price;
  * reads; each row of a list, as a read; queries for its orders, as far as they show whether the order had been
@@ -30,6 +30,7 @@ import { Cursor } from "./cursor.ts";
 import { inferByFeatures } from "./feature-models.ts";
 import { alreadyCancelled, endOf, type Operation, type Recording } from "./history.ts";
 import { tasksByItem } from "./item-tasks.ts";
+import { searchObject } from "./object-search.ts";
 import { type Requests, readRequests } from "./requests.ts";
 import { type DeadEnd, type SearchResult, search } from "./search.ts";
 import type { Violation } from "./verdict.ts";
@@ -67,7 +68,7 @@ export function checkLinearizable(
   bounds: { readonly configurationsMax?: number } = {},
 ): LinearizableVerdict {
   const requests = readRequests(history);
-  const { unrequested, contradictions: ofFeatures } = inferByFeatures(history, requests);
+  const { unrequested, contradictions: ofFeatures, objects } = inferByFeatures(history, requests);
   const contradictions: Contradiction[] = [
     ...requests.contradictions.filter(({ ofPositions }) => !ofPositions),
     ...ofFeatures,
@@ -85,6 +86,20 @@ export function checkLinearizable(
     const message = `${name}: no order of its operations explains all answers; the longest valid one has ${deadEnd.placed} operations`;
     const operations = [...new Set([...deadEnd.last.map(({ operation }) => operation), deadEnd.stuck])];
     contradictions.push({ violation: { rule: "linearizable", message, operations }, deadEnd });
+  }
+  for (const object of objects) {
+    const result = searchObject(
+      object,
+      history.operations,
+      requests,
+      bounds.configurationsMax ?? configurationsMax,
+    );
+    const { kind, operations, configurations } = result;
+    items.push({ item: object.name, kind, exact: true, operations, configurations });
+    if (kind === "illegal")
+      contradictions.push({
+        violation: { rule: "linearizable", message: result.message, operations: result.culprits },
+      });
   }
   const undecided = items.some(({ kind }) => kind === "undecided");
   return {

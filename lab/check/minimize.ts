@@ -7,7 +7,7 @@
  * Observations can always be removed. Writes (orders, cancellations and changes) can be removed if other clients may
  * have written too, so a complete history is first tried as an open one. If it is illegal only because it is
  * complete, a write is removed only with its whole item, or if it ended before everything left of its item began
- * (then `initial` is adjusted), or if it began after that ended.
+ * (then `initial` is adjusted), or if it began after that ended. Writes of linked items stay.
  */
 import { checkByPosition } from "./by-position.ts";
 import {
@@ -142,6 +142,7 @@ function withFewerItems({ header, operations }: Recording, judge: Judge): Record
   const only = (kept: readonly InitialItem[]): Recording => {
     const names = new Set(kept.map(({ item }) => item));
     const some = operations.flatMap((operation) => {
+      if (operation.linked !== undefined) return [operation];
       if (operation.rows !== undefined) {
         return [{ ...operation, rows: operation.rows.filter(({ item }) => names.has(item)) }];
       }
@@ -185,6 +186,7 @@ function leftOut(
   const initial = new Map((header.initial ?? []).map((item) => [item.item, item]));
   for (const unit of dropped) {
     const [write] = unit.lines as [Operation];
+    if (write.linked !== undefined) return undefined;
     if (unit.lines.some(({ number }) => number !== undefined && numbers.has(number))) return undefined;
     for (const share of sharesOf(write)) {
       const span = spans.get(share.item);

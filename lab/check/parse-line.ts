@@ -7,6 +7,7 @@ import {
   priceChanged,
   quantityExceeded,
 } from "./history.ts";
+import { linkedFault } from "./linked-history.ts";
 
 export type Line =
   | { readonly kind: "operation"; readonly operation: Operation }
@@ -133,6 +134,8 @@ const subjects = new Map<unknown, string>([
   ["confirm-hold", "a confirmation"],
   ["release-hold", "a release"],
   ["query-hold", "a query of a hold"],
+  ["change-linked", "a change of linked items"],
+  ["read-linked", "a read of linked items"],
 ] satisfies [Operation["op"], string][]);
 
 /** Reasons that concern one item of the order. */
@@ -153,6 +156,8 @@ function kindFault(line: Fields, positions: boolean): string | undefined {
     if (item === undefined && ofOneItem.includes(reason))
       return `an order refused for ${reason} needs its "item"`;
     if (item !== undefined && !items.includes(item)) return `"item" must be one of the items of "lines"`;
+  } else if (String(op).endsWith("linked")) {
+    if (line.linked === undefined) return `${subject} needs "linked"`;
   } else if (item === undefined && !["query", "query-hold", "list"].includes(String(op)))
     return `${subject} needs its "item"`;
   if (isOfOrder && line.side === undefined) return `${subject} needs its "side"`;
@@ -189,14 +194,16 @@ function headerOf(line: Fields): Line {
       ["maxPerOrder", whole],
       ["cancellationsNeedRoom", flag],
     ]) ??
-    listFault(line, "initial");
+    listFault(line, "initial") ??
+    linkedFault("header", line.linked);
   if (fault !== undefined) return { kind: "bad", reason: fault };
-  const { complete, positions, rules, initial } = line;
+  const { complete, positions, rules, initial, linked } = line;
   const header = {
     complete,
     ...(positions === false && { positions }),
     ...(rules !== undefined && { rules }),
     ...(initial !== undefined && { initial }),
+    ...(linked !== undefined && { linked }),
   };
   return { kind: "header", header: header as HistoryHeader };
 }
@@ -228,6 +235,7 @@ export function parseLine(written: string, positions = true): Line {
     objectFault(fields, "value", value) ??
     listFault(fields, "rows") ??
     listFault(fields, "lines") ??
+    linkedFault("operation", fields.linked) ??
     kindFault(fields, positions);
   if (fault !== undefined) return { kind: "bad", reason: fault };
   return { kind: "operation", operation: fields as unknown as Operation };

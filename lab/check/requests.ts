@@ -2,6 +2,7 @@
  * Merges the lines of a history that are about the same order, cancellation or change, and finds answers that
  * contradict each other, whatever the order of events. Both checkers start from this.
  */
+import { isDeepStrictEqual } from "node:util";
 import { differ, endOf, isWrite, type Operation, placesOrder, type Recording, sharesOf } from "./history.ts";
 import type { Rule, Violation } from "./verdict.ts";
 
@@ -147,7 +148,10 @@ function compareOutcomes(write: Write, line: Operation, report: Report): void {
   } else if (placesOrder(line) && differ(operation.number, line.number)) {
     report("key-two-numbers", `one key, orders ${operation.number} and ${line.number}`, [operation, line]);
   } else {
-    const isOther = operation.op !== line.op || differ(operation.reason, line.reason);
+    const isOther =
+      operation.op !== line.op ||
+      differ(operation.reason, line.reason) ||
+      !isDeepStrictEqual(operation.linked, line.linked);
     const fact = isOther ? "outcome" : differentFact(operation, line);
     if (fact === undefined && !differ(operation.position, line.position)) return;
     const message = `one key, answered again with another ${fact ?? "position"}`;

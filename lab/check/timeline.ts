@@ -107,6 +107,10 @@ export function describeOperation(operation: Operation): string {
     operation;
   const { hold, expiresIn, state } = operation;
   if (op === "expire-hold") return `hold ${hold?.slice(0, holdCharacters)} expires`;
+  if (operation.linked !== undefined) {
+    const { request, answer = "no answer" } = operation.linked;
+    return `${JSON.stringify(request)} → position ${position ?? "none"}, ${JSON.stringify(answer)}`;
+  }
   const isOfOrder = op === "query" || op === "cancel";
   const asked = [
     op,

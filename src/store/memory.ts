@@ -91,11 +91,12 @@ export class MemoryStore implements Store {
    */
   get mutableRows(): {
     readonly orders: OrderRow[];
+    readonly cancellations: ReadonlyMap<number, CancellationRow>;
     readonly journal: readonly JournalRow[];
     readonly counters: Counters | undefined;
   } {
     const { orders, journal } = this.#rows;
-    return { orders, journal, counters: this.#counters };
+    return { orders, cancellations: this.#cancelled, journal, counters: this.#counters };
   }
 
   /** The same for a described table. */

@@ -4,26 +4,26 @@
  */
 
 import { isDeepStrictEqual } from "node:util";
-import type { ItemId } from "../../../src/base/units.ts";
 import type { HoldRow } from "../../../src/features/holds/tables.ts";
 import { holdsTable } from "../../../src/features/holds/tables.ts";
 import type { Change } from "../../../src/features/schema.ts";
 import type { OrderRow } from "../../../src/market/rows.ts";
 import { itemsTable } from "../../../src/market/rows.ts";
 import type { ReplicaRows } from "../../sim/market/replica-rows.ts";
+import { placesOf, Tally, takenBy } from "../../sim/market/stock-rows.ts";
 
-/** Each item has as many held units as its active holds, and no hold outlives its time. `undefined`: all is well. */
+/** Each item has as many held units at each location as its active holds, and no hold outlives its time. `undefined`: all is well. */
 export function holdProblem(rows: ReplicaRows): string | undefined {
   const { counters } = rows;
-  const held = new Map<ItemId, number>();
+  const held = new Tally();
   for (const { position, expires, end, lines } of rows.of(holdsTable)) {
     if (end !== undefined) continue;
     if (expires <= (counters?.ticks ?? 0))
       return `the hold of position ${position} was to expire at tick ${expires}, and still has its units at ${counters?.ticks}`;
-    for (const { id, quantity } of lines) held.set(id, (held.get(id) ?? 0) + quantity);
+    held.add(lines.flatMap((line) => takenBy(line)));
   }
-  for (const { id, name, held: told = 0 } of rows.of(itemsTable)) {
-    const units = held.get(id) ?? 0;
+  for (const { id, location, name, held: told } of [...rows.of(itemsTable)].flatMap(placesOf)) {
+    const units = held.at(id, location);
     if (told !== units) return `${name} has ${told} held units, and its active holds have ${units}`;
   }
   return undefined;

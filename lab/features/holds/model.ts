@@ -12,7 +12,7 @@ import { type Contradiction, differentFact, type Write } from "../../check/reque
 import type { Rule } from "../../check/verdict.ts";
 
 /** A second of the market may be this short, because the rates of clocks differ by up to a tenth. */
-const secondNs = 900_000_000;
+export const secondNs = 900_000_000;
 /**
  * The market returns the units of an expired hold at once, unless more order lines expire together. With so many lines
  * in holds, an answer that a hold has expired says nothing about the stock.

@@ -67,6 +67,30 @@ export const mutants: MutantTable = {
     to: "affects: noItems,",
     without: assertions.scope,
   },
+  "confirmed-whatever-the-version": {
+    rule: "a hold is confirmed only in the version that its client knows",
+    file: "features/holds/rules.ts",
+    from: "version === versionOf(hold) && ",
+    to: "",
+  },
+  "confirmed-whatever-the-total": {
+    rule: "a hold is confirmed only at the total that was paid",
+    file: "features/holds/rules.ts",
+    from: " && totalMinor === hold.totalMinor",
+    to: "",
+  },
+  "added-units-at-the-old-price": {
+    rule: "units that are added to a hold cost the present price",
+    file: "market/order-line.ts",
+    from: "[id, priceMinor, form(from),",
+    to: "[id, form(from),",
+  },
+  "new-lines-not-foreseen": {
+    rule: "an entry's scope allows for a change of the hold that is appended and not yet applied",
+    file: "features/holds/feature.ts",
+    from: "scope.forecast.revised.push(request.hold[0]);",
+    to: "",
+  },
   "journal-lacks-the-second-change": {
     rule: "the journal has every change",
     file: "market/entry.ts",

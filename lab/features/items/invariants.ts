@@ -1,29 +1,59 @@
 /** An invariant of items, checked in the rows of one replica. It knows only what the rows mean. */
+import { holdsTable } from "../../../src/features/holds/tables.ts";
+import type { Change } from "../../../src/features/schema.ts";
 import type { MarketDefinition } from "../../../src/market/definition.ts";
 import { itemsTable } from "../../../src/market/rows.ts";
 import type { ReplicaRows } from "../../sim/market/replica-rows.ts";
+import { placesOf, Tally, takenBy, tradedUnits, type Units } from "../../sim/market/stock-rows.ts";
 
-/** The journal is in order, and explains the units that came into the market other than by trades. */
+const atDefault = (id: number, quantity: number): Units => ({ id, location: "default", quantity });
+
+function suppliedBy(change: Change): readonly Units[] {
+  switch (change.kind) {
+    case "item-added":
+      return placesOf(change.item);
+    case "item-changed": {
+      const { item, delta, stocks = [] } = change;
+      const elsewhere = stocks.map(({ location, delta: quantity }) => ({ id: item.id, location, quantity }));
+      return [atDefault(item.id, delta), ...elsewhere];
+    }
+    case "item-restocked":
+      return [atDefault(change.item, change.units)];
+    case "units-transferred":
+      return change.transfer.lines.flatMap(({ id, quantity }) => [
+        { id, location: change.transfer.from.name, quantity: -quantity },
+        { id, location: change.transfer.to.name, quantity },
+      ]);
+    default:
+      return [];
+  }
+}
+
+/** The journal is in order, and explains the units that came to each location other than by trades. */
 export function supplyProblem(
   rows: ReplicaRows,
   definition: Pick<MarketDefinition, "items">,
 ): string | undefined {
-  const supplied = new Map(definition.items.map(({ quantity }, i) => [i + 1, quantity] as const));
+  const supplied = new Tally();
+  for (const [i, { quantity, stocks = [] }] of definition.items.entries())
+    supplied.add([atDefault(i + 1, quantity), ...stocks.map((stock) => ({ ...stock, id: i + 1 }))]);
   let last = 0;
   for (const { position, entries } of rows.journal) {
     if (position <= last) return `the journal has position ${position} after ${last}`;
     last = position;
-    for (const entry of entries) {
-      if (entry.kind === "item-added") supplied.set(entry.item.id, entry.item.quantity);
-      else if (entry.kind === "item-changed")
-        supplied.set(entry.item.id, (supplied.get(entry.item.id) ?? 0) + entry.delta);
-      else if (entry.kind === "item-restocked")
-        supplied.set(entry.item, (supplied.get(entry.item) ?? 0) + entry.units);
-    }
+    supplied.add(entries.flatMap(suppliedBy));
   }
-  for (const { id, name, supplied: told } of rows.of(itemsTable)) {
-    if (supplied.get(id) !== told)
-      return `${name} was supplied with ${told} units, and with ${supplied.get(id)} by the journal`;
+  const { kept, returned } = tradedUnits(rows);
+  for (const { units, to } of returned.filter((each) => !each.units.isUnstocked)) {
+    supplied.add([units], -1);
+    if (to !== undefined) supplied.add([{ ...units, location: to }]);
+  }
+  // An item without a stock of its own is supplied with what is held or sold.
+  const held = [...rows.of(holdsTable)].flatMap(({ end, lines }) => (end === undefined ? lines : []));
+  supplied.add([...kept, ...held.flatMap((line) => takenBy(line))].filter(({ isUnstocked }) => isUnstocked));
+  for (const { id, location, name, supplied: told } of [...rows.of(itemsTable)].flatMap(placesOf)) {
+    const units = supplied.at(id, location);
+    if (units !== told) return `${name} was supplied with ${told} units, and with ${units} by the journal`;
   }
   return undefined;
 }

@@ -8,7 +8,7 @@ import { OperatingFailure } from "../../../src/base/failure.ts";
 import { startCatalog } from "../../../src/catalog/main.ts";
 import { startFrontend } from "../../../src/frontend/main.ts";
 import { foundLog } from "../../../src/log/engine/found-log.ts";
-import type { ItemDefinition, MarketDefinition } from "../../../src/market/definition.ts";
+import type { ItemDefinition, LocationDefinition, MarketDefinition } from "../../../src/market/definition.ts";
 import { formatReplica } from "../../../src/order/format-replica.ts";
 import { startOrder } from "../../../src/order/main.ts";
 import type { ServiceAddress } from "../../../src/wire/address.ts";
@@ -39,6 +39,7 @@ interface ClusterKind {
   readonly hasEngine: boolean;
   /** Items for other clients than the shoppers. */
   readonly otherItems: readonly ItemDefinition[];
+  readonly locations: readonly LocationDefinition[];
   /** Added to the configuration of every front-end. */
   readonly frontendSettings: object;
 }
@@ -108,7 +109,7 @@ export class SimCluster implements SimulatedSystem {
   constructor(
     network: Network,
     coverage: Coverage,
-    { hasEngine, otherItems, frontendSettings }: ClusterKind,
+    { hasEngine, otherItems, locations, frontendSettings }: ClusterKind,
     events: ClusterEvents,
   ) {
     const { schedule } = network;
@@ -119,7 +120,8 @@ export class SimCluster implements SimulatedSystem {
     this.#events = events;
     this.#invariants = new Invariants(events.broken, events.rowProblem);
     this.definition = definitionOf(schedule);
-    const market = { ...this.definition, items: [...this.definition.items, ...otherItems] };
+    const items = [...this.definition.items, ...otherItems];
+    const market = { ...this.definition, items, ...(locations.length > 0 && { locations }) };
     this.wholeDefinition = market;
     this.hasSmallEntries = schedule.chance(0.5);
     const founders = numbered("order", schedule.pick([3, 3, 3, 5]));

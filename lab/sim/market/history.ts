@@ -10,7 +10,7 @@ import { seededRandom } from "../../../src/base/random.ts";
 import { features } from "../../../src/features/index.ts";
 import { IncarnationOutdated } from "../../../src/log/embedded/incarnation.ts";
 import type { Digest } from "../../../src/store/port.ts";
-import { type InitialItem, type Operation, placesOrder } from "../../check/history.ts";
+import { type HistoryHeader, type InitialItem, type Operation, placesOrder } from "../../check/history.ts";
 import { loadParts } from "../../features/parts.ts";
 import type { Coverage } from "../coverage.ts";
 import { hangMinority } from "../faults/common-faults.ts";
@@ -84,8 +84,9 @@ export class MarketHistory implements History {
     this.#coverage = coverage;
     const { seed, faults } = options;
     const otherItems = simulations.flatMap((simulation) => simulation.items?.(seed) ?? []);
+    const locations = simulations.flatMap((simulation) => simulation.locations?.(seed) ?? []);
     const frontendSettings = Object.assign({}, ...simulations.map((each) => each.frontendSettings?.(seed)));
-    const kind = { hasEngine: options.hasEngine === true, otherItems, frontendSettings };
+    const kind = { hasEngine: options.hasEngine === true, otherItems, locations, frontendSettings };
     this.#cluster = new SimCluster(world.network, coverage, kind, {
       broken: (error) => this.#schedule.fail(error),
       rowProblem: (rows) => this.#participants.map((each) => each.problem?.(rows)).find(Boolean),
@@ -311,7 +312,12 @@ export class MarketHistory implements History {
 
   #judge(): void {
     const { maxQuantity, maxPerOrder, items } = this.#cluster.wholeDefinition;
-    const initial = items.map(({ name, quantity, priceMinor }): InitialItem => {
+    const ofFeatures: Partial<HistoryHeader> = Object.assign(
+      {},
+      ...this.#participants.map(({ header }) => header),
+    );
+    const separate = items.filter(({ name }) => !ofFeatures.linked?.items.some(({ item }) => item === name));
+    const initial = separate.map(({ name, quantity, priceMinor }): InitialItem => {
       return { item: name, quantity, volume: 0, priceMinor };
     });
     for (const item of this.clients.added) initial.push({ item, quantity: 0, volume: 0 });
@@ -319,7 +325,10 @@ export class MarketHistory implements History {
       ...(maxQuantity !== undefined && { maxQuantity }),
       ...(maxPerOrder !== undefined && { maxPerOrder }),
     };
-    const history = { header: { complete: true, initial, rules }, operations: this.clients.history };
+    const history = {
+      header: { complete: true, initial, rules, ...ofFeatures },
+      operations: this.clients.history,
+    };
     const isSearched = this.#options.seed % searchedEvery === 0;
     const wrong = judgeByPosition(history) ?? (isSearched ? judgeBySearch(history) : undefined);
     if (wrong !== undefined) throw new Error(wrong);

@@ -16,7 +16,7 @@ const bySkuChance = 0.2;
 const byPartChance = 0.5;
 
 /** `undefined`: there was no answer. Reads without an answer are not recorded. */
-async function get(clients: Clients, port: number, url: string): Promise<Reply | undefined> {
+export async function get(clients: Clients, port: number, url: string): Promise<Reply | undefined> {
   const outcome = await clients.request(port, { method: "GET", url });
   if (outcome.kind !== "reply") clients.coverage.reached("a read was not answered");
   return outcome.kind !== "reply" || outcome.status === 503 ? undefined : outcome;

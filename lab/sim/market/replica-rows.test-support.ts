@@ -19,6 +19,7 @@ export function madeUpRows(
 ): ReplicaRows {
   return {
     orders,
+    cancellations: new Map(),
     journal: changes.map((entry, i) => ({ position: position(5 + i), at: 0, entries: [entry] })),
     counters: { ticks: ticks(3) } as Counters,
     of: (table) => rowsIn(tables, table),

@@ -8,6 +8,8 @@ import type { MemoryStore } from "../../../src/store/memory.ts";
 
 export interface ReplicaRows {
   readonly orders: readonly OrderRow[];
+  /** By order number. */
+  readonly cancellations: ReadonlyMap<number, unknown>;
   readonly journal: readonly JournalRow<Change>[];
   readonly counters: Counters | undefined;
   of<Row>(table: Table<Row>): Iterable<Row>;

@@ -158,7 +158,7 @@ function recordAnswer(
   } else {
     assert(status === 409, () => `a write (${asked.op}) was answered ${status} ${body}`);
     if (asked.op === "order") coverage.reached("an order was refused by the market");
-    operation = { ...asked, ...refusalOf(parsed.error, status, asked) };
+    operation = { ...asked, ...(write.refused?.(parsed.error) ?? refusalOf(parsed.error, status, asked)) };
   }
   clients.record(operation);
   return operation;

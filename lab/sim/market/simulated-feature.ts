@@ -1,6 +1,6 @@
 /** What a feature's `simulation.ts` adds to simulated histories: items, clients and invariants. */
-import type { ItemDefinition } from "../../../src/market/definition.ts";
-import type { Operation } from "../../check/history.ts";
+import type { ItemDefinition, LocationDefinition } from "../../../src/market/definition.ts";
+import type { HistoryHeader, Operation } from "../../check/history.ts";
 import type { Nemesis } from "../faults/nemesis.ts";
 import type { Clients } from "./clients.ts";
 import type { SimCluster } from "./cluster.ts";
@@ -11,6 +11,7 @@ export interface Simulation<Situation extends string = string> {
   readonly situations: readonly Situation[];
   /** Items that the market has in this history for the feature's own clients. */
   items?(seed: number): readonly ItemDefinition[];
+  locations?(seed: number): readonly LocationDefinition[];
   /** What the operator gives to every front-end in this history: tokens, and the values of the feature's flags. */
   frontendSettings?(seed: number): object;
   /** Called for each history, before the processes start. */
@@ -39,6 +40,8 @@ export interface ShopperAction {
 
 /** A feature in one history. */
 export interface Participant {
+  /** What its model needs in the header of the history. */
+  readonly header?: Partial<HistoryHeader>;
   /** Starts its own clients. They end when `clients.isStopped`. */
   start?(): void;
   readonly actions?: readonly ShopperAction[];

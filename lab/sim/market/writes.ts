@@ -14,7 +14,9 @@ export interface Write {
   /** Different requests, for which the same key must be refused. */
   readonly others: readonly ClientRequest[];
   /** Reads the history's fields from the data of an answer with status 200. */
-  readonly told: (data: unknown) => Pick<Operation, "number" | "value" | "lines" | "hold">;
+  readonly told: (data: unknown) => Pick<Operation, "number" | "value" | "lines" | "hold" | "linked">;
+  /** The same from the error of a refusal, if its reason and its item do not say enough. */
+  readonly refused?: (error: unknown) => Pick<Operation, "linked">;
 }
 
 export function sent(method: string, url: string, body: object): Request {

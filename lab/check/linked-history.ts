@@ -1,0 +1,107 @@
+/**
+ * The part of a history's format (history.ts) that is about *linked items*: items that use others, share a product's
+ * limits, or are at several locations. One request may change any of them, so they are checked together, as one object.
+ *
+ * The header's "linked" has their initial state. It claims that only the recorded operations change them, that limits count
+ * from the beginning, and that a product with limits keeps its variants. An operation's "linked" has the request, and the
+ * answer if there was one.
+ */
+import * as v from "valibot";
+
+const optional = v.exactOptional;
+const text = v.string();
+const whole = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
+const units = v.pipe(whole, v.minValue(1), v.maxValue(1_000));
+const list = <Schema extends v.GenericSchema>(schema: Schema) => v.pipe(v.array(schema), v.readonly());
+
+/** By location, without zeros. */
+const counts = v.record(text, whole);
+/** By item. */
+const uses = v.record(text, units);
+const limits = { maxPerOrder: whole, maxPerCustomer: whole };
+const location = { location: text, sells: v.boolean() };
+const wanted = list(v.object({ item: text, quantity: units }));
+
+/** `takes`: for each item whose stock the line takes, the location of every unit, in the order in which they were taken. */
+const line = v.object({ item: text, quantity: units, priceMinor: whole, takes: v.record(text, list(text)) });
+export type Line = v.InferOutput<typeof line>;
+
+const purchase = { customer: text, lines: wanted, from: optional(list(text)), split: optional(v.boolean()) };
+const holdFilter = { customer: optional(text), item: optional(text), holds: optional(list(text)) };
+
+const kind = <const Kind extends string, const Entries extends v.ObjectEntries>(
+  name: Kind,
+  entries: Entries,
+) => v.object({ kind: v.literal(name), ...entries });
+
+const request = v.variant("kind", [
+  kind("order", purchase),
+  kind("hold", { ...purchase, expiresIn: whole }),
+  kind("change-hold", { hold: text, lines: wanted, version: optional(whole) }),
+  kind("confirm", { hold: text, version: optional(whole), totalMinor: optional(whole) }),
+  kind("release", { hold: text }),
+  kind("release-many", holdFilter),
+  /** Its lines, and that of a return, are what the customer still has of the order. */
+  kind("cancel", { customer: text, lines: list(line) }),
+  kind("return", { customer: text, line, quantity: units, restock: v.boolean(), location: optional(text) }),
+  kind("restock", { item: text, location: text, delta: v.pipe(v.number(), v.safeInteger()) }),
+  kind("transfer", { from: text, to: text, lines: wanted }),
+  kind("edit", {
+    item: text,
+    priceMinor: optional(whole),
+    uses: optional(uses),
+    product: optional(v.nullable(text)),
+  }),
+  kind("limit", { product: text, ...limits }),
+  kind("add-location", location),
+  kind("read", { item: text }),
+  kind("read-product", { product: text }),
+  kind("read-hold", { hold: text }),
+  kind("read-holds", holdFilter),
+]);
+export type LinkedRequest = v.InferOutput<typeof request>;
+export type RequestOf<Kind extends LinkedRequest["kind"]> = Extract<LinkedRequest, { kind: Kind }>;
+
+const itemFacts = { item: text, priceMinor: whole, product: optional(text), uses };
+const shownItem = v.object({ ...itemFacts, quantity: whole, unitsSold: whole, free: counts, held: counts });
+export type ShownItem = v.InferOutput<typeof shownItem>;
+
+const answer = v.partial(
+  v.object({
+    /** Of a refusal, with the item or product that it names, what was available, and what others hold. */
+    reason: text,
+    name: text,
+    available: whole,
+    held: whole,
+    /** Of a hold. */
+    hold: text,
+    state: text,
+    version: whole,
+    /** Of a hold or a new order. */
+    lines: list(line),
+    items: list(shownItem),
+    /** How many holds were released, or are listed. */
+    holds: whole,
+  }),
+);
+export type LinkedAnswer = v.InferOutput<typeof answer>;
+
+const call = v.object({ request, answer: optional(answer) });
+export type LinkedCall = v.InferOutput<typeof call>;
+
+const start = v.object({
+  /** In the order of their creation, `default` first. */
+  locations: list(v.object(location)),
+  /** One without `free` has no stock of its own. */
+  items: list(v.object({ ...itemFacts, free: optional(counts) })),
+  limits: v.record(text, v.object(limits)),
+});
+export type LinkedStart = v.InferOutput<typeof start>;
+
+/** What is wrong with the field "linked", if there is one. */
+export function linkedFault(of: "header" | "operation", linked: unknown): string | undefined {
+  if (linked === undefined) return undefined;
+  const [issue] = v.safeParse(of === "header" ? start : call, linked, { abortEarly: true }).issues ?? [];
+  const path = ["linked", ...(issue?.path ?? []).map(({ key }) => key)].join(".");
+  return issue && `"${path}" must be ${issue.expected ?? "a whole number"}, not ${issue.received}`;
+}

@@ -1,0 +1,87 @@
+/**
+ * Replays a sequential object in the order of the positions. An observation must fit at its own position, and also at the
+ * highest one that any answer had reported when it began; otherwise it is stale.
+ *
+ * Events without a request have no known position, so the replay keeps every state that they may have led to.
+ */
+import { Cursor } from "./cursor.ts";
+import { endOf, type Operation, positionOf } from "./history.ts";
+import type { Requests } from "./requests.ts";
+import { type Call, callsOf, isObservation, type SequentialObject } from "./sequential-object.ts";
+import type { Findings } from "./verdict.ts";
+
+/** With more possible states the replay ends, which keeps the checker sound. */
+const statesMax = 1_024;
+
+interface Checkpoint {
+  readonly call: Call;
+  readonly position: number;
+  /** The answer that reported the position, if it is not the call's own. */
+  readonly seen?: Operation | undefined;
+}
+
+/** The first violation ends the replay, because it would cause further ones. */
+export function replayObject(
+  object: SequentialObject,
+  operations: readonly Operation[],
+  requests: Requests,
+  findings: Findings,
+): void {
+  let states: readonly unknown[] = [object.initial];
+  let lastWrite: Operation | undefined;
+  for (const { call, position, seen } of checkpointsOf(object, operations, requests)) {
+    const possible = withUnrequested(object, states, call.end);
+    if (possible.length > statesMax) return;
+    const steps = possible.map((state) => object.step(state, call));
+    states = steps.flatMap((step) => ("state" in step ? [step.state] : []));
+    const [first] = steps;
+    if (states.length === 0 && first !== undefined && "fault" in first) {
+      const message = `${object.name} at position ${position}: ${first.fault}`;
+      findings.add(seen === undefined ? "value" : "older-state", message, [lastWrite, seen, call.operation]);
+      return;
+    }
+    if (!isObservation(call)) lastWrite = call.operation;
+  }
+}
+
+function checkpointsOf(
+  object: SequentialObject,
+  operations: readonly Operation[],
+  requests: Requests,
+): readonly Checkpoint[] {
+  const { calls, unknownFrom } = callsOf(object, operations, requests);
+  const answers = new Cursor(operations.toSorted((a, b) => endOf(a) - endOf(b)));
+  let seen: Operation | undefined;
+  const seeBefore = (time: number): number => {
+    for (const answer of answers.takeWhile((one) => endOf(one) < time))
+      if (positionOf(answer) > positionOf(seen)) seen = answer;
+    return positionOf(seen);
+  };
+  const checkpoints: Checkpoint[] = [];
+  for (const call of calls) {
+    const [position, floor] = [positionOf(call.operation), seeBefore(call.start)];
+    if (position >= 0) checkpoints.push({ call, position });
+    if (position >= 0 && floor > position && isObservation(call))
+      checkpoints.push({ call, position: floor, seen });
+  }
+  const known = seeBefore(unknownFrom);
+  const rank = ({ call }: Checkpoint): number => Number(isObservation(call));
+  return checkpoints
+    .filter(({ position }) => position <= known)
+    .sort((a, b) => a.position - b.position || rank(a) - rank(b));
+}
+
+function withUnrequested(
+  object: SequentialObject,
+  states: readonly unknown[],
+  time: number,
+): readonly unknown[] {
+  if (states.length === 1 && object.unrequested(states[0], time).length === 0) return states;
+  const found = new Map(states.map((state) => [object.keyOf(state), state]));
+  // The loop also visits what it adds.
+  for (const state of found.values()) {
+    if (found.size > statesMax) break;
+    for (const next of object.unrequested(state, time)) found.set(object.keyOf(next), next);
+  }
+  return [...found.values()];
+}

@@ -1,0 +1,73 @@
+/**
+ * Searches for a valid order of a sequential object's calls, without positions. The algorithm is that of search.ts, depth
+ * first: an observation that fits is placed at once, and a configuration is tried only once.
+ */
+import type { Operation } from "./history.ts";
+import type { Requests } from "./requests.ts";
+import { type Call, callsOf, isObservation, type SequentialObject } from "./sequential-object.ts";
+
+interface Configuration {
+  readonly state: unknown;
+  /** Calls that may come next: those that began before any of them ended. */
+  readonly open: readonly Call[];
+  /** The index of the first call behind them. */
+  readonly next: number;
+  readonly lastWrite?: Operation | undefined;
+}
+
+export type ObjectSearch = { readonly operations: number; readonly configurations: number } & (
+  | { readonly kind: "ok" | "undecided" }
+  | { readonly kind: "illegal"; readonly message: string; readonly culprits: readonly Operation[] }
+);
+
+/** A configuration has the whole object. It takes as much memory as so many of one item. */
+const configurationWeight = 20;
+
+const deadlineOf = (open: readonly Call[]): number => Math.min(...open.map(({ end }) => end));
+const placedIn = ({ next, open }: Configuration): number => next - open.length;
+
+export function searchObject(
+  object: SequentialObject,
+  operations: readonly Operation[],
+  requests: Requests,
+  configurationsMax: number,
+): ObjectSearch {
+  const { calls, unknownFrom } = callsOf(object, operations, requests);
+  const indexes = new Map(calls.map((call, index) => [call, index]));
+  const tried = new Set<string>();
+  const counts = () => ({ operations: calls.length, configurations: tried.size });
+  let furthest: Configuration = { state: object.initial, open: [], next: 0 };
+  const stack = [furthest];
+  for (let top = stack.pop(); top !== undefined; top = stack.pop()) {
+    const one = settled(object, calls, top);
+    const { state, open, next } = one;
+    if (deadlineOf(open) >= unknownFrom) return { kind: "ok", ...counts() };
+    if (tried.size * configurationWeight >= configurationsMax) return { kind: "undecided", ...counts() };
+    const key = `${next} ${open.map((call) => indexes.get(call))} ${object.keyOf(state)}`;
+    if (tried.has(key)) continue;
+    tried.add(key);
+    if (placedIn(one) > placedIn(furthest) || furthest.open.length === 0) furthest = one;
+    for (const after of object.unrequested(state, deadlineOf(open))) stack.push({ ...one, state: after });
+    // The write that was answered first is tried first.
+    for (const call of open.filter((each) => !isObservation(each)).sort((a, b) => b.end - a.end)) {
+      const step = object.step(state, call);
+      const left = open.filter((other) => other !== call);
+      if ("state" in step) stack.push({ ...step, open: left, next, lastWrite: call.operation });
+    }
+  }
+  const stuck = furthest.open.reduce((a, b) => (b.end < a.end ? b : a));
+  const step = object.step(furthest.state, stuck);
+  const message = `${object.name}: no order of their operations explains all answers; the longest valid one has ${placedIn(furthest)} operations${"fault" in step ? `, and then ${step.fault}` : ""}`;
+  const culprits = [furthest.lastWrite ?? [], stuck.operation].flat();
+  return { kind: "illegal", message, culprits, ...counts() };
+}
+
+/** Completes the open calls, and places the observations that fit the state. */
+function settled(object: SequentialObject, calls: readonly Call[], one: Configuration): Configuration {
+  const isLeft = (call: Call): boolean => !isObservation(call) || "fault" in object.step(one.state, call);
+  const open = one.open.filter(isLeft);
+  let { next } = one;
+  for (let call = calls[next]; call !== undefined && call.start <= deadlineOf(open); call = calls[++next])
+    if (isLeft(call)) open.push(call);
+  return { ...one, open, next };
+}

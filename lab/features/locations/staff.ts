@@ -1,0 +1,56 @@
+/** What the staff of a shop does to linked items while customers order and hold them. */
+import type { Change } from "./requests.ts";
+import { itemNames, type Shop } from "./shop.ts";
+
+const stocked = ["Hall", "Hall", "Wine", "Wine", "Box", "Air-41", "Air-42"];
+const users = ["Seat", "Table", "Box"];
+const uses = [{ Hall: 1 }, { Hall: 3 }, { Wine: 1 }, { Hall: 1, Wine: 2 }, { Wine: 1, Hall: 2 }];
+
+export async function openLocation(shop: Shop, client: number): Promise<void> {
+  const { http, schedule } = shop.clients;
+  await http.wait(schedule.random() * 10_000);
+  if (await shop.write(client, { kind: "add-location", location: "south", sells: true }))
+    shop.selling.push("south");
+}
+
+export function drawChange(shop: Shop): Change {
+  const { schedule } = shop.clients;
+  const restock = (): Change => {
+    const delta = schedule.pick([-2, 2, 3, 4, 6]);
+    const item = schedule.pick(schedule.chance(0.9) ? stocked : users);
+    return { kind: "restock", item, location: shop.target(Math.abs(delta)), delta };
+  };
+  const transfer = (): Change => {
+    const lines = shop.lines(stocked);
+    const to = shop.target(2 * lines.length);
+    const from = schedule.pick([...shop.selling, "damaged"].filter((location) => location !== to));
+    return { kind: "transfer", from, to, lines };
+  };
+  const reprice = (): Change => ({
+    kind: "edit",
+    item: schedule.pick(itemNames),
+    priceMinor: schedule.between(100, 9_999),
+  });
+  const relink = (): Change => {
+    // The seat never gets a stock of its own.
+    const item = schedule.pick(users);
+    return { kind: "edit", item, uses: item !== "Seat" && schedule.chance(0.2) ? {} : schedule.pick(uses) };
+  };
+  const regroup = (): Change => ({ kind: "edit", item: "Box", product: schedule.pick(["Concert", null]) });
+  const limit = (): Change => {
+    const [maxPerOrder, maxPerCustomer] = [schedule.between(2, 4), schedule.between(1, 6)];
+    return { kind: "limit", product: "Air", maxPerOrder, maxPerCustomer };
+  };
+  const releaseMany = (): Change => {
+    const [customer, item, holds] = [shop.customer(), schedule.pick(itemNames), shop.holds.slice(-4, -1)];
+    const filter = schedule.pick([
+      { customer },
+      { item },
+      { customer, item },
+      holds.length > 0 ? { holds } : { item },
+    ]);
+    return { kind: "release-many", ...filter };
+  };
+  const often = [restock, restock, transfer, reprice];
+  return schedule.pick([...often, ...often, relink, relink, regroup, limit, releaseMany])();
+}
