@@ -120,6 +120,24 @@ test("rows of a list are read, and judged by the list's position", async () => {
   );
 });
 
+test("a wrong field about linked items is named by its path", async () => {
+  const linked = {
+    request: { kind: "transfer", from: "a", to: "b", lines: [{ item: "Hall", quantity: 0 }] },
+  };
+  const transfer = { client: 1, op: "change-linked", start: 1, end: null, status: null };
+  const lines = [{ complete: true, linked: { locations: 5 } }, { ...transfer, linked }, transfer];
+  const result = await verify(...lines.map((line) => JSON.stringify(line)));
+  assert(result.kind === "unreadable");
+  assert.deepEqual(
+    result.badLines.map(({ reason }) => reason),
+    [
+      `"linked.locations" must be Array, not 5`,
+      `"linked.request.lines.0.quantity" must be >=1, not 0`,
+      `a change of linked items needs "linked"`,
+    ],
+  );
+});
+
 test("null stands for an absent field", async () => {
   const nulls = `{"client":1,"op":"order","start":0,"end":null,"item":"FishCo","side":"buy","quantity":1,"key":null,"status":null,"position":null,"number":null,"value":null,"reason":null}`;
   const result = await verify(order, nulls, read);

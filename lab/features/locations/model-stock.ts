@@ -85,8 +85,10 @@ export const takenBy = (lines: readonly Line[], target?: string): readonly Amoun
   );
 
 /** Where the line's units of an item are. Those of an item without a stock count at `default`. */
-export const unitsOf = (line: Line, item: string): readonly string[] =>
-  line.takes[item] ?? (line.item === item ? Array.from({ length: line.quantity }, () => "default") : []);
+export function unitsOf(line: Line, item: string): readonly string[] {
+  if (Object.hasOwn(line.takes, item)) return line.takes[item] ?? [];
+  return line.item === item ? Array.from({ length: line.quantity }, () => "default") : [];
+}
 
 export const heldLines = ({ holds }: Stock): readonly Line[] =>
   [...holds.values()].flatMap(({ lines }) => lines);

@@ -4,9 +4,11 @@ import { assertions, type MutantTable } from "../../sim/mutant.ts";
 export const mutants: MutantTable = {
   "demand-not-summed": {
     rule: "the demand on a used item is summed over all lines before it is checked",
-    file: "features/orders/allocate.ts",
-    from: "demand.units += units;",
-    to: "demand.units = Math.max(demand.units, units);",
+    file: "features/orders/place-order.ts",
+    from: "allocate(market, priced, sourcing, basket)",
+    to: `((alone) => alone.find((one) => "reason" in one) ?? alone.flat())(
+    priced.map((line) => allocate(market, [line], sourcing, basket)))`,
+    without: assertions.stock,
   },
   "total-checked-first-location-taken": {
     rule: "the units that were checked are those that are taken",
