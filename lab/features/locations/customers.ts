@@ -3,6 +3,7 @@ import type { Operation } from "../../check/history.ts";
 import type { Line, LinkedAnswer } from "../../check/linked-history.ts";
 import { type Purchase, slice, sum } from "./model-stock.ts";
 import { itemNames, itemReads, type Shop } from "./shop.ts";
+import { drawUses } from "./staff.ts";
 
 /** In seconds. The long one outlasts a history. */
 const holdLengths = [1, 1, 2, 600, 600] as const;
@@ -32,7 +33,18 @@ export class Customers {
     if (order !== undefined) return this.#giveBack(client, order);
     const purchase = this.#purchase();
     if (schedule.chance(0.5)) return this.#fillBasket(client, purchase);
-    return this.#remember(purchase, await this.#shop.write(client, { kind: "order", ...purchase }));
+    return schedule.chance(0.3) ? this.#orderDuringEdit(client, purchase) : this.#order(client, purchase);
+  }
+
+  async #order(client: number, purchase: Purchase): Promise<void> {
+    this.#remember(purchase, await this.#shop.write(client, { kind: "order", ...purchase }));
+  }
+
+  /** The order may be appended to the log while a change of its item's uses waits there. */
+  async #orderDuringEdit(client: number, purchase: Purchase): Promise<void> {
+    const edit = drawUses(this.#shop);
+    const lines = [{ item: edit.item, quantity: 1 }];
+    await Promise.all([this.#shop.write(client, edit), this.#order(client, { ...purchase, lines })]);
   }
 
   #purchase(): Purchase {

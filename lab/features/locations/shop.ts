@@ -18,6 +18,7 @@ export const start: LinkedStart = {
     { item: "Seat", priceMinor: 2_000, product: "Concert", uses: { Hall: 1 } },
     { item: "Table", priceMinor: 7_000, product: "Concert", uses: { Hall: 2, Wine: 1 } },
     { item: "Box", priceMinor: 3_000, uses: { Wine: 2 }, free: { default: 3, north: 3, damaged: 1 } },
+    { item: "Poster", priceMinor: 300, uses: {}, free: { default: 9 } },
     { item: "Air-41", priceMinor: 9_000, product: "Air", uses: {}, free: { default: 2, north: 5 } },
     { item: "Air-42", priceMinor: 9_500, product: "Air", uses: {}, free: { default: 6 } },
   ],
@@ -29,6 +30,13 @@ export const itemNames = start.items.map(({ item }) => item);
 export const itemReads: readonly Read[] = [
   ...itemNames.map((item): Read => ({ kind: "read", item })),
   ...["Concert", "Air"].map((product): Read => ({ kind: "read-product", product })),
+];
+
+/** Those that depend on other items than their own. */
+const derivedReads: readonly Read[] = [
+  { kind: "read", item: "Seat" },
+  { kind: "read", item: "Table" },
+  { kind: "read-product", product: "Concert" },
 ];
 
 /** The lowest maximum stock of a simulated market. A transfer beyond it is malformed, not refused. */
@@ -62,13 +70,16 @@ export class Shop {
     }
   }
 
-  /** After the answer, caches must show the change, so it reads something. `undefined`: the clients have stopped. */
+  /** Reads something before and after, so that a cache has it and must drop it. `undefined`: the clients have stopped. */
   async write(client: number, change: Change, subject?: Subject): Promise<Operation | undefined> {
     const { clients } = this;
     if (clients.isStopped) return undefined;
+    const read = clients.schedule.pick([...itemReads, ...derivedReads, ...derivedReads]);
+    void this.readEverywhere(client, read);
+    await clients.waitToRetry(clients.schedule.random() * 10);
     const operation = await writeLinked(clients, client, change, subject);
     for (const situation of situationsOf(change, operation.linked?.answer ?? {})) this.#reached(situation);
-    if (operation.status === 200) void this.readEverywhere(client, clients.schedule.pick(itemReads));
+    if (operation.status === 200) void this.readEverywhere(client, read);
     return operation;
   }
 

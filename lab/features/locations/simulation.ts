@@ -66,5 +66,5 @@ function startClients(shop: Shop): void {
     const filter = schedule.pick([{ customer: shop.customer() }, { item: schedule.pick(itemNames) }]);
     return shop.read(client, { kind: "read-holds", ...filter });
   });
-  shop.clients.repeat(80, () => void shop.read(0, schedule.pick(itemReads)));
+  shop.clients.repeat(150, () => void shop.read(0, schedule.pick(itemReads)));
 }

@@ -1,8 +1,9 @@
 /** What the staff of a shop does to linked items while customers order and hold them. */
+import type { RequestOf } from "../../check/linked-history.ts";
 import type { Change } from "./requests.ts";
 import { itemNames, type Shop } from "./shop.ts";
 
-const stocked = ["Hall", "Hall", "Wine", "Wine", "Box", "Air-41", "Air-42"];
+const stocked = ["Hall", "Hall", "Wine", "Wine", "Box", "Poster", "Air-41", "Air-42"];
 const users = ["Seat", "Table", "Box"];
 const uses = [{ Hall: 1 }, { Hall: 3 }, { Wine: 1 }, { Hall: 1, Wine: 2 }, { Wine: 1, Hall: 2 }];
 
@@ -11,6 +12,12 @@ export async function openLocation(shop: Shop, client: number): Promise<void> {
   await http.wait(schedule.random() * 10_000);
   if (await shop.write(client, { kind: "add-location", location: "south", sells: true }))
     shop.selling.push("south");
+}
+
+/** The seat never gets a stock of its own. */
+export function drawUses({ clients: { schedule } }: Shop): RequestOf<"edit"> {
+  const item = schedule.pick(users);
+  return { kind: "edit", item, uses: item !== "Seat" && schedule.chance(0.2) ? {} : schedule.pick(uses) };
 }
 
 export function drawChange(shop: Shop): Change {
@@ -31,12 +38,7 @@ export function drawChange(shop: Shop): Change {
     item: schedule.pick(itemNames),
     priceMinor: schedule.between(100, 9_999),
   });
-  const relink = (): Change => {
-    // The seat never gets a stock of its own.
-    const item = schedule.pick(users);
-    return { kind: "edit", item, uses: item !== "Seat" && schedule.chance(0.2) ? {} : schedule.pick(uses) };
-  };
-  const regroup = (): Change => ({ kind: "edit", item: "Box", product: schedule.pick(["Concert", null]) });
+  const regroup = (): Change => ({ kind: "edit", item: "Poster", product: schedule.pick(["Concert", null]) });
   const limit = (): Change => {
     const [maxPerOrder, maxPerCustomer] = [schedule.between(2, 4), schedule.between(1, 6)];
     return { kind: "limit", product: "Air", maxPerOrder, maxPerCustomer };
@@ -52,5 +54,5 @@ export function drawChange(shop: Shop): Change {
     return { kind: "release-many", ...filter };
   };
   const often = [restock, restock, transfer, reprice];
-  return schedule.pick([...often, ...often, relink, relink, regroup, limit, releaseMany])();
+  return schedule.pick([...often, ...often, regroup, regroup, limit, releaseMany])();
 }
