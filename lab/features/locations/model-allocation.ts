@@ -32,13 +32,16 @@ export function allocate(stock: Stock, purchase: Purchase, kept: readonly Line[]
   const whole = from.find((location) =>
     demand.every(([item, units]) => freeAt(stock, item, location) >= units),
   );
-  const shortages = (whole === undefined ? demand : []).flatMap(([name, units]) => {
-    const free = from.map((location) => freeAt(stock, name, location));
-    const held = heldUnits(stock, name).length;
-    return (split ? [sum(free)] : free)
-      .filter((available) => available < units)
-      .map((available) => ({ reason: "insufficient-stock", name, available, ...(held > 0 && { held }) }));
-  });
+  const choices = split ? [from] : from.map((location) => [location]);
+  const shortages = (whole === undefined ? choices : []).flatMap((counted) =>
+    demand.flatMap(([name, units]) => {
+      const available = sum(counted.map((location) => freeAt(stock, name, location)));
+      const held = heldUnits(stock, name).filter((location) => counted.includes(location)).length;
+      return available < units
+        ? [{ reason: "insufficient-stock", name, available, ...(held > 0 && { held }) }]
+        : [];
+    }),
+  );
   const refusals = [...shortages, ...limitRefusals(stock, purchase, kept)];
   if (refusals.length > 0) return { refusals };
   const shelves = new Map(

@@ -13,8 +13,8 @@ export const mutants: MutantTable = {
   "total-checked-first-location-taken": {
     rule: "the units that were checked are those that are taken",
     file: "features/orders/allocate.ts",
-    from: "Math.min(missing, freeAt(demand, location));",
-    to: "missing;",
+    from: "const quantity = Math.min(missing, freeAt(demand, location));",
+    to: "const quantity = missing;",
     without: assertions.stock,
   },
   "hold-reserves-no-used-units": {
@@ -43,8 +43,8 @@ export const mutants: MutantTable = {
   "refusal-names-the-bundle": {
     rule: "a refusal names the item that ran out",
     file: "features/orders/allocate.ts",
-    from: "line, id, name, requested, available },",
-    to: "line, id: asked.id, name: asked.name, requested, available },",
+    from: "const { id, name } = item;",
+    to: "const { id } = item;\n  const { name } = lines[line];",
   },
   "cancelled-by-the-present-uses": {
     rule: "a cancellation gives back what its line took, even if the item's uses have changed",
