@@ -156,7 +156,8 @@ function answerOf({ kind }: LinkedRequest, body: unknown): LinkedAnswer {
 }
 
 function refusalOf(error: unknown): LinkedAnswer {
-  const facts = Object.entries(error as object);
+  const { product, ...others } = error as Data;
+  const facts = Object.entries({ ...others, ...(product !== undefined && { name: product }) });
   return Object.fromEntries(
     facts.filter(([fact]) => ["reason", "name", "available", "held", "version"].includes(fact)),
   );
