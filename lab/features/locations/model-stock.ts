@@ -90,7 +90,7 @@ export function unitsOf(line: Line, item: string): readonly string[] {
   return line.item === item ? Array.from({ length: line.quantity }, () => "default") : [];
 }
 
-export const heldLines = ({ holds }: Stock): readonly Line[] =>
+const heldLines = ({ holds }: Stock): readonly Line[] =>
   [...holds.values()].flatMap(({ lines }) => lines);
 
 export const heldUnits = (stock: Stock, item: string): readonly string[] =>
