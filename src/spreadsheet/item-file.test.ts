@@ -2,22 +2,23 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { itemId, position } from "../base/units.ts";
+import { endOfTurn } from "./data-records.ts";
 import { describeExported } from "./exported-item.ts";
+import type { FileRow } from "./file-rows.ts";
 import { neutralizeFormulas, restoreFormulas } from "./formula-text.ts";
-import { type FileRow, type ItemFileOptions, openItemFile } from "./item-file.ts";
+import { type ItemFileOptions, openItemFile } from "./item-file.ts";
 import { readPairs, writePairs } from "./pair-list.ts";
-
-type Row = FileRow;
+import { readFile, rowsOf } from "./read-file.test-support.ts";
 
 const dollars = { currency: "USD", decimals: 2 } as const;
 
 async function read(
   file: string | Uint8Array,
   options: Partial<ItemFileOptions> = {},
-): Promise<readonly Row[]> {
+): Promise<readonly FileRow[]> {
   const bytes = typeof file === "string" ? Buffer.from(file) : file;
   const opened = await openItemFile(bytes, { ...dollars, ...options }, async () => {});
-  return "problem" in opened ? [opened] : [...opened.rows()];
+  return "problem" in opened ? [opened] : rowsOf(opened);
 }
 
 async function problemIn(file: string | Uint8Array, options: Partial<ItemFileOptions> = {}): Promise<string> {
@@ -25,7 +26,7 @@ async function problemIn(file: string | Uint8Array, options: Partial<ItemFileOpt
   return found === undefined ? "none" : `${found.line ?? "file"}: ${found.problem}`;
 }
 
-const withoutLines = (rows: readonly Row[]): readonly object[] => rows.map(({ line: _, ...row }) => row);
+const withoutLines = (rows: readonly FileRow[]): readonly object[] => rows.map(({ line: _, ...row }) => row);
 
 const plain = 'name,sku,price,quantity\r\nKäse,A-1,17.99,120\r\n"Crème, brûlée",A-2,1234.50,1500\r\n';
 const expected = [
@@ -123,6 +124,7 @@ const refusals: readonly (readonly [file: string | Uint8Array, cause: RegExp])[]
   ["name,quantity,quantity @ Default\nA,1,2\n", /^2: The row has two quantities for "Default"/],
   ["name,location,quantity\nA,x,1\nA,X,2\n", /^3: Line 2 .* at the same location/],
   ["name,location,price\nA,x,1\nA,y,2\n", /^3: Line 2 .* differs in the price/],
+  ["name,sku,location\nA,1,x\nA,1,y\nB,1,z\n", /^4: Line 2 .* differs in the name/],
   ["name,price\n", /There are no rows/],
   ["name,quantity\nA,2.5\n", /is not a whole number/],
   ["name,quantity\nA,-5\n", /is negative/],
@@ -221,7 +223,7 @@ test("long descriptions and line breaks are made to fit, and reported", async ()
   const file = `name,description\n"Tea\r\npot","${'a ""b"" '.repeat(100_000)}"\nCup,"two\nlines"\nMug,${"😀".repeat(129)}\n`;
   const opened = await openItemFile(Buffer.from(file), dollars, async () => {});
   assert.ok(!("problem" in opened));
-  assert.deepEqual(withoutLines([...opened.rows()]), [
+  assert.deepEqual(withoutLines(rowsOf(opened)), [
     { name: "Tea pot", title: `${'a "b" '.repeat(21)}a…` },
     { name: "Cup", title: "two lines" },
     { name: "Mug", title: `${"😀".repeat(127)}…` },
@@ -234,17 +236,24 @@ test("long descriptions and line breaks are made to fit, and reported", async ()
   assert.match(await problemIn(`name\n"${"a".repeat(5_000_000)}"\n`), /^2: A quotation mark/);
 });
 
-test("`product` is the name, unless the file has names or options", async () => {
+test("`product` is the name, unless the file has options or the user says otherwise", async () => {
   const first = async (file: string): Promise<unknown> => withoutLines(await read(file))[0];
   const options = [{ name: "size", value: "42" }];
   assert.deepEqual(await first("Product\nAir\n"), { name: "Air" });
-  assert.deepEqual(await first("product,name\nAir,Big\n"), { name: "Big", product: "Air" });
+  assert.deepEqual(await first("product,name,options\nAir,Big,\n"), { name: "Big", product: "Air" });
+  const { rows, warnings } = await readFile("product,name\nAir,Big\n");
+  assert.deepEqual(rows, ["Big"]);
+  assert.match(warnings.join(), /"product" was not read.* --column product="product"/);
+  const namedColumns = new Map([["product", "product"]] as const);
+  assert.deepEqual((await readFile("product,name\nAir,Big\n", { namedColumns })).rows, ["Big of Air ()"]);
   assert.deepEqual(await first("product,options\nAir,size=42\n"), {
     name: "Air - 42",
     product: "Air",
     options,
   });
-  assert.deepEqual(await first("Product,Options,Uses\nSoap,red or blue,washing\n"), { name: "Soap" });
+  assert.deepEqual(await first("Product,Options,Uses\nSoap,red or blue,washing at pH=7 or more\n"), {
+    name: "Soap",
+  });
 });
 
 test("the rows of an item at several locations are joined, but shelves are no locations", async () => {
@@ -273,4 +282,13 @@ test("pairs come back as they were written, whatever is in them", () => {
       assert.deepEqual(readPairs(writePairs(pairs)), pairs);
     }),
   );
+});
+
+test("the reader pauses between long rows, and among many empty ones", async () => {
+  for (const filler of [`B,${"x".repeat(40_000)}\n`, "\n".repeat(40_000)]) {
+    const file = Buffer.from(`name,description\n${filler.repeat(4)}A,a\n`);
+    const opened = await openItemFile(file, dollars, async () => {});
+    assert.ok(!("problem" in opened));
+    assert.equal([...opened.rows()].filter((row) => row === endOfTurn).length, 4);
+  }
 });

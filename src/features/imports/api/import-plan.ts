@@ -6,6 +6,7 @@ import type { ItemId } from "../../../base/units.ts";
 import { stockAt } from "../../../market/item-stock.ts";
 import { foldName } from "../../../market/names.ts";
 import type { ItemRow } from "../../../market/rows.ts";
+import { endOfTurn } from "../../../spreadsheet/data-records.ts";
 import type { FileWarning } from "../../../spreadsheet/file-notes.ts";
 import type { FileProblem } from "../../../spreadsheet/file-problem.ts";
 import type { ItemFile } from "../../../spreadsheet/item-file.ts";
@@ -66,10 +67,10 @@ export class ImportPlan {
 
   /** `itemsMax`: the most items that the market can have. */
   constructor(file: ItemFile, options: PlanOptions, itemsMax: number, locations = new ImportLocations()) {
-    const { shop, columns, hasMereIds } = file;
+    const { shop, columns, hasMereIds, mayHaveTotals } = file;
     this.#file = file;
     this.#options = {
-      ...{ ...options, columns: new Set(columns.keys()), hasMereIds, aside: locations.aside },
+      ...{ ...options, columns: new Set(columns.keys()), hasMereIds, mayHaveTotals, aside: locations.aside },
       ...(shop && {
         shopFile: shop.isInventory ? "inventory" : "catalog",
         listsAllStores: shop.listsAllStores === true,
@@ -90,7 +91,8 @@ export class ImportPlan {
     let read = 0;
     for (const row of this.#file.rows()) {
       // A file may have nothing but problems.
-      if (++read % importLimits.rowsPerComparison === 0) await setImmediate();
+      if (++read % importLimits.rowsPerComparison === 0 || row === endOfTurn) await setImmediate();
+      if (row === endOfTurn) continue;
       if ("problem" in row) this.#report(row);
       else if ("isSkipped" in row) this.skipped++;
       else rows.push(row);
@@ -121,7 +123,7 @@ export class ImportPlan {
     if (rows.length === 0) return true;
     const items = await find({
       ids: rows.flatMap(({ exported }) => exported?.id ?? []),
-      names: rows.flatMap(({ name }) => name ?? []),
+      names: rows.flatMap(({ name, coded }) => [name ?? [], coded?.name ?? []].flat()),
       skus: rows.flatMap(({ sku }) => sku ?? []),
     });
     if (items === undefined) return false;
@@ -160,7 +162,7 @@ export class ImportPlan {
       const location = addsLocations
         ? this.#locations.findOrAdd({ name })
         : (this.#locations.find(name) ??
-          `${this.#locations.missing(name)} To add all that the file names, say ${columnFlag("location", columns.get("location"))}.`);
+          `${this.#locations.missing(name)} To add all that the file names, say ${columnFlag("location", columns.get("location"))}. If they are shelves, leave them out with ${columnFlag("location", "")}.`);
       if (typeof location === "string") return void this.#report({ line: row.line, problem: location });
       stocks.push({ location: location.name, quantity });
     }
@@ -175,7 +177,8 @@ export class ImportPlan {
     const { line } = row;
     const hasQuantity = quantitiesOf(row).length > 0;
     this.hasQuantities ||= hasQuantity;
-    const compared = compareRow(row, found, this.#options);
+    const isCoded = row.coded !== undefined && found.named(row.coded.name) !== undefined;
+    const compared = compareRow(isCoded ? { ...row, ...row.coded } : row, found, this.#options);
     if (compared.kind === "impossible") return void this.#report({ line, problem: compared.problem });
     if ("note" in compared) this.#file.notes.add(line, compared.note);
     if (compared.kind === "skipped") return void this.skipped++;

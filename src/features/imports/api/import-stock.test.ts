@@ -145,6 +145,32 @@ test("a shop's inventory replaces the stock from its file of products, and count
   });
 });
 
+test("no order of a shop's files counts a unit twice", async (t) => {
+  const world = await worldFor(t);
+  const products = "Handle,Title,Variant Inventory Qty,Variant Price\nt,Tee,10,9\n";
+  const inventory = "Handle,Title,Option1 Value,SKU,HS Code,COO,Dock,Mall\nt,Tee,Default Title,,,,6,4\n";
+  const count = "?setStock=true";
+  const total = async (): Promise<unknown> => (await world.get("/stocks/Tee")).body.data.quantity;
+  await imported(world, products);
+  assert.equal((await imported(world, inventory)).keptStocks, 1);
+  await world.post("/transfers", { from: "default", to: "Dock", lines: [{ name: "Tee", quantity: 1 }] });
+  await imported(world, inventory, count);
+  assert.equal(await total(), 10, "after a transfer");
+  assert.match(await refusal(world, products, count), /10 units at other locations.* --location default/);
+  await imported(world, products, `${count}&location=default`);
+  assert.equal(await total(), 20, "as the user said");
+  const oneStore = "name,location,quantity\nTee,Dock,6\n";
+  assert.match(
+    (await imported(world, oneStore, count)).warnings[0]?.warning ?? "",
+    /keeps its units at "default"/,
+  );
+  await imported(world, "Token,Item Name,Variation Name,Current Quantity Dock\n1,Tee,,6\n", count);
+  assert.equal(await total(), 10, "from Square");
+  await imported(world, products, `${count}&location=default`);
+  await world.post("/holds", { name: "Tee", quantity: 10 });
+  assert.match(await refusal(world, inventory, count), /10 units are held at "default"/);
+});
+
 test("wrong links are refused with their line", async (t) => {
   const world = await worldFor(t);
   const cases: readonly (readonly [rows: string, cause: RegExp])[] = [
@@ -169,4 +195,23 @@ test("under older rules plain files are imported, and others wait", async (t) =>
   assert.equal((await imported(world, "name,price\nA,1\n")).added, 1);
   assert.deepEqual(fateOf(await send(world, shop)), [503, "unavailable"]);
   assert.match(await exportOf(world), /\r\nA,,,,1,0,/);
+});
+
+test("items are compared even if one reply has no room for them all", async (t) => {
+  const world = await worldFor(t);
+  await imported(world, "name,sku,price\nA,a,1\nB,b,1\nC,c,1\n");
+  world.market.rowsMax = 1;
+  assert.equal((await imported(world, "name,sku,price\nA,a,2\nB,,2\n,c,2\n", "?dryRun=true")).changed, 3);
+});
+
+test("of two products with the same name, the second is also found in a file without the first", async (t) => {
+  const world = await worldFor(t);
+  const headings = "Handle,Title,Option1 Name,Option1 Value,Variant Price\n";
+  const second = (price: number): string => `mug-2,Mug,,,${price}\ntee-2,Tee,Size,S,${price}\n`;
+  await imported(world, `${headings}mug,Mug,,,1\ntee,Tee,Size,S,1\n${second(2)}`);
+  await imported(world, headings + second(3));
+  const items = await itemsOf(world);
+  const prices = ["Mug", "Tee - S", "Mug (mug-2)", "Tee (tee-2) - S"].map((name) => items[name]?.price);
+  assert.deepEqual(prices, ["1", "1", "3", "3"]);
+  assert.equal(items["Tee (tee-2) - S"]?.product, "Tee (tee-2)");
 });
