@@ -11,8 +11,8 @@ export const mutants: MutantTable = {
   "released-units-returned-twice": {
     rule: "a hold returns its units once",
     file: "features/holds/rules.ts",
-    from: 'moveUnits(entry, item, "held", "free", quantity);',
-    to: 'moveUnits(entry, item, "held", "free", quantity);\n    moveUnits(entry, item, "customers", "free", quantity);',
+    from: 'moveLine(entry, line, "held", "free");',
+    to: 'for (const from of ["held", "customers"]) moveLine(entry, line, from, "free");',
   },
   "expired-hold-confirmed": {
     rule: "a hold cannot be confirmed after it has expired",
@@ -24,15 +24,15 @@ export const mutants: MutantTable = {
     rule: "a confirmed hold becomes an order at the price of the hold",
     file: "features/holds/rules.ts",
     from: 'const placed = addOrder(entry, "buy", texts, hold.lines, hold.totalMinor);',
-    to: `const lines = hold.lines.map((line) => ({ ...line, priceMinor: itemWithId(market, line.id).priceMinor }));
+    to: `const lines = hold.lines.map((line) => ({ ...line, priceMinor: market.items[line.id - 1].priceMinor }));
   const totalMinor = lines.reduce((sum, line) => sum + line.quantity * line.priceMinor, 0);
   const placed = addOrder(entry, "buy", texts, lines, totalMinor);`,
   },
   "held-units-for-sale": {
     rule: "held units cannot be bought",
     file: "features/holds/rules.ts",
-    from: 'moveUnits(entry, item, "free", "held", quantity);',
-    to: 'moveUnits(entry, item, "customers", "held", quantity);',
+    from: 'moveLine(entry, line, "free", "held");',
+    to: 'moveLine(entry, line, "customers", "held");',
   },
   "hold-confirmed-twice": {
     rule: "a hold becomes one order",
@@ -66,6 +66,30 @@ export const mutants: MutantTable = {
     from: "affects: affectsHeld,",
     to: "affects: noItems,",
     without: assertions.scope,
+  },
+  "confirmed-whatever-the-version": {
+    rule: "a hold is confirmed only in the version that its client knows",
+    file: "features/holds/rules.ts",
+    from: "version === versionOf(hold) && ",
+    to: "",
+  },
+  "confirmed-whatever-the-total": {
+    rule: "a hold is confirmed only at the total that was paid",
+    file: "features/holds/rules.ts",
+    from: " && totalMinor === hold.totalMinor",
+    to: "",
+  },
+  "added-units-at-the-old-price": {
+    rule: "units that are added to a hold cost the present price",
+    file: "market/order-line.ts",
+    from: "[id, priceMinor, form(from),",
+    to: "[id, form(from),",
+  },
+  "new-lines-not-foreseen": {
+    rule: "an entry's scope allows for a change of the hold that is appended and not yet applied",
+    file: "features/holds/feature.ts",
+    from: "scope.forecast.revised.push(request.hold[0]);",
+    to: "",
   },
   "journal-lacks-the-second-change": {
     rule: "the journal has every change",
