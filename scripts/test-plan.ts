@@ -62,7 +62,7 @@ export const slowStages: readonly Stage[] = [
 
 const proofs = (...names: readonly string[]): readonly string[] =>
   names.map((name) => `test/proof/run.ts ${name}`);
-const mutantParts = 3;
+const mutantParts = 4;
 
 /**
  * The programs that only `npm run prove` runs, in parts of at most 15 minutes. Each passes if its exit code is 0. They run

@@ -1,7 +1,7 @@
 /**
  * Whether the simulator finds bugs: deliberate ones, one after the other, until a history breaks a promise:
  *
- *     npm run mutants [-- --only NAME … --part 1/3 --from 1 --seeds 1000 --seconds 30 --histories 2000 --control 200 --workers 2 --json]
+ *     npm run mutants [-- --only NAME … --part 1/4 --from 1 --seeds 1000 --seconds 30 --histories 2000 --control 200 --workers 2 --json]
  *
  * Bugs of the core are looked for in the seeded cluster first (test/cluster), where thousands of histories take a minute,
  * and in the whole system if they are not found there.
