@@ -10,6 +10,7 @@ import {
   sellingLocations,
   sum,
   takenBy,
+  unitsOf,
 } from "./model-stock.ts";
 
 export type Allocation =
@@ -37,8 +38,9 @@ export function allocate(stock: Stock, purchase: Purchase, kept: readonly Line[]
     demand.flatMap(([name, units]) => {
       const available = sum(counted.map((location) => freeAt(stock, name, location)));
       const held = heldUnits(stock, name).filter((location) => counted.includes(location)).length;
+      const own = kept.flatMap((line) => unitsOf(line, name)).length;
       return available < units
-        ? [{ reason: "insufficient-stock", name, available, ...(held > 0 && { held }) }]
+        ? [{ reason: "insufficient-stock", name, available: own + available, ...(held > 0 && { held }) }]
         : [];
     }),
   );
