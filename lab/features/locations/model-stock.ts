@@ -90,8 +90,7 @@ export function unitsOf(line: Line, item: string): readonly string[] {
   return line.item === item ? Array.from({ length: line.quantity }, () => "default") : [];
 }
 
-const heldLines = ({ holds }: Stock): readonly Line[] =>
-  [...holds.values()].flatMap(({ lines }) => lines);
+const heldLines = ({ holds }: Stock): readonly Line[] => [...holds.values()].flatMap(({ lines }) => lines);
 
 export const heldUnits = (stock: Stock, item: string): readonly string[] =>
   heldLines(stock).flatMap((line) => unitsOf(line, item));
