@@ -34,6 +34,8 @@ test("the leader knows the positions of its commands before they are applied", (
     ticks: 2,
     additions: 0,
     renames: 0,
+    relinks: 0,
+    revised: [],
     orders: 0,
     shortestTimer: Number.POSITIVE_INFINITY,
   });
@@ -44,6 +46,8 @@ test("the leader knows the positions of its commands before they are applied", (
     ticks: 1,
     additions: 0,
     renames: 0,
+    relinks: 0,
+    revised: [],
     orders: 0,
     shortestTimer: Number.POSITIVE_INFINITY,
   });
@@ -52,6 +56,8 @@ test("the leader knows the positions of its commands before they are applied", (
     ticks: 0,
     additions: 0,
     renames: 0,
+    relinks: 0,
+    revised: [],
     orders: 0,
     shortestTimer: Number.POSITIVE_INFINITY,
   });
