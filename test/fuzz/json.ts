@@ -71,6 +71,13 @@ function strings(schema: Schema, texts: readonly string[]): fc.Arbitrary<unknown
 }
 
 function objects(schema: Schema, texts: readonly string[]): fc.Arbitrary<unknown> {
+  if (schema.properties === undefined) {
+    const values = fromSchema(schema.additionalProperties as Schema, texts);
+    return fc.dictionary(strings({}, texts) as fc.Arbitrary<string>, values, {
+      maxKeys: 3,
+      noNullPrototype: true,
+    });
+  }
   const required = schema.required as readonly string[];
   const properties = Object.entries(schema.properties as Readonly<Record<string, Schema>>);
   const record = fc.record(

@@ -35,6 +35,11 @@ function object(required: readonly string[], properties: object): Readonly<Recor
   return { type: "object", required, properties };
 }
 
+const listOf = (properties: object) => ({
+  type: "array",
+  items: object(["name"], { name: text, ...properties }),
+});
+
 const listed = { ...text, enum: ["things", "wares"] };
 const marketFile = object(["name", "resource", "items"], {
   name: text,
@@ -51,8 +56,14 @@ const marketFile = object(["name", "resource", "items"], {
       price: { type: "any" },
       priceMinor: whole,
       quantity: whole,
+      product: text,
+      options: { type: "object", additionalProperties: text },
+      uses: listOf({ units: whole }),
+      locations: listOf({ quantity: whole }),
     }),
   },
+  locations: listOf({ sells: { type: "boolean" } }),
+  products: listOf({ maxPerCustomer: whole }),
   restock: object(["every", "when", "to"], { every: whole, when: whole, to: whole }),
   maxQuantity: whole,
   maxPerOrder: whole,
