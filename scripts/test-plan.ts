@@ -40,6 +40,11 @@ export const groups: readonly Group[] = [
     matches: (file) => conformanceImport.test(readFileSync(resolve(root, file), "utf8")),
     limitMs: 180_000,
   },
+  group(
+    "long-unit",
+    /^(src\/store\/sqlite\/(damage|disk-full|many-items|snapshots)|lab\/sim\/(mutant-hunt|course\/search)|scripts\/layers)\.test/,
+    180_000,
+  ),
   group("cluster", /^(src\/raft|test\/cluster)\//, 180_000),
   group("unit", /^(src|lab|scripts|bench|test\/frozen)\//, 120_000),
   group("histories", /^test\/sim\/histories\./, 600_000),
@@ -57,7 +62,7 @@ export const quickStages: readonly Stage[] = [
 
 export const slowStages: readonly Stage[] = [
   { groups: ["histories", "engine-histories"], concurrency: 1 },
-  { groups: ["servers", "faults", "processes"], concurrency: 3 },
+  { groups: ["servers", "faults", "processes", "long-unit"], concurrency: 3 },
 ];
 
 const proofs = (...names: readonly string[]): readonly string[] =>
@@ -93,7 +98,6 @@ export const longest: readonly string[] = [
   "test/cluster/cluster.test.ts",
   "src/store/sqlite/sqlite.test.ts",
   "test/processes/readme.test.ts",
-  "src/store/sqlite/damage.test.ts",
   "src/log/embedded/embedded-log.test.ts",
   "test/processes/lessons.test.ts",
   "test/processes/promises.test.ts",
