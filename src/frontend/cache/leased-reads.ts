@@ -30,6 +30,7 @@ import {
   ReplyCache,
   type Slot,
   type UrlsOf,
+  usesOthers,
 } from "./reply-cache.ts";
 import { type SharedRequest, WaitingReads } from "./waiting-reads.ts";
 
@@ -67,8 +68,6 @@ export interface LeasedReadsOptions {
 function unknownItem(cacheable: CacheableRead): CacheKey {
   return `\0${cacheable.kind === "id" ? cacheable.id : cacheable.kind === "name" ? cacheable.name : ""}`;
 }
-
-const usesOthers = ({ links }: ItemRow): boolean => links?.uses !== undefined;
 
 export class LeasedReads<Reply, Reader> {
   readonly #host: LeasedReadsHost<Reader>;

@@ -78,6 +78,8 @@ export type UrlsOf = (key: CacheKey, content: Content) => readonly string[];
 
 const positionZero = position(0);
 
+export const usesOthers = ({ links }: ItemRow): boolean => links?.uses !== undefined;
+
 /** The items, besides that of the key, whose changes outdate the content. */
 function dependenciesOf(key: CacheKey, { rows }: Content): readonly ItemId[] {
   const ids = typeof key === "number" ? [] : rows.map(({ id }) => id);
@@ -305,7 +307,7 @@ export class ReplyCache<Reply> {
   #put(slot: Slot<Reply>, content: Content): void {
     this.#empty(slot);
     slot.content = content;
-    slot.usesOthers = content.rows[0]?.links?.uses !== undefined;
+    slot.usesOthers = content.rows.some(usesOthers);
     this.#entries++;
     for (const id of dependenciesOf(slot.key, content))
       this.#dependents.set(id, (this.#dependents.get(id) ?? new Set<Slot<Reply>>()).add(slot));

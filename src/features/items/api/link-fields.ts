@@ -27,7 +27,8 @@ import type { ItemEdit } from "../edit-fields.ts";
 
 const { itemsMax, optionsPerItem, usesPerItem, quantityMax, stockMax, locationsMax } = requestLimits;
 
-const itemNames = { name: text, id: whole(1, itemsMax), sku };
+/** The fields by which a request names an item. */
+export const itemNames = { name: text, id: whole(1, itemsMax), sku };
 
 /** An object with these fields, and one of `name`, `id` and `sku`, which becomes `item`. */
 export function namingItem<const E extends Entries>(

@@ -6,7 +6,8 @@ import { csvHeader, csvRows } from "./orders-csv.ts";
 export async function* exportOrders(
   ...[reads, renderer, { format, ...period }]: Parameters<ExportTable<Period>>
 ): AsyncGenerator<string, void> {
-  const allColumns = { hasSkus: true, hasReturns: true, hasLocations: await reads.hasLocations() };
+  const hasLocations = format === "csv" && (await reads.hasLocations());
+  const allColumns = { hasSkus: true, hasReturns: true, hasLocations };
   if (format === "csv") yield csvHeader(allColumns);
   for await (const orders of reads.orders(period)) {
     if (format === "jsonl") {

@@ -2,7 +2,7 @@
 
 import { itemId } from "../../../base/units.ts";
 import type { Problem } from "../../../frontend/common/problem.ts";
-import { flag, price, quantity, sku, text, whole, word } from "../../../frontend/schemas/fields.ts";
+import { flag, price, quantity, sku, text, word } from "../../../frontend/schemas/fields.ts";
 import type { Entries, Reader, ValuesOf } from "../../../frontend/schemas/reader.ts";
 import {
   convert,
@@ -20,11 +20,11 @@ import { described } from "../../../frontend/schemas/replies.ts";
 import type { Side } from "../../../market/definition.ts";
 import { requestLimits } from "../../../market/request-limits.ts";
 import type { Mutable } from "../../../market/rows.ts";
+import { itemNames } from "../../items/api/link-fields.ts";
 import type { LineRequest, OrderRequest } from "../order-request.ts";
 
-const { linesPerOrder, ordersPerBatch, itemsMax, locationsMax } = requestLimits;
+const { linesPerOrder, ordersPerBatch, locationsMax } = requestLimits;
 
-const itemNames = { name: text, sku, id: whole(1, itemsMax) };
 const limitNames = { buy: "maxPriceMinor", sell: "minPriceMinor" } as const;
 
 const itemFields = {
