@@ -30,6 +30,7 @@ import type { EmbeddedEvent, EmbeddedLogOptions, MemberChange } from "./embedded
 import { addressText, Peers, peersToDial, type ReplicaAddress } from "./peers.ts";
 import { RaftStorage } from "./raft-storage.ts";
 import { Reader } from "./reader.ts";
+import { SpareFollowers } from "./spare-followers.ts";
 import { type Started, startLog } from "./start.ts";
 import { LogDirectory } from "./wal/log-directory.ts";
 import { type WalStats, WriteAheadLog } from "./wal/write-ahead-log.ts";
@@ -39,6 +40,10 @@ export class EmbeddedLog implements ReplicatedLog {
   readonly #wal: WriteAheadLog;
   readonly #raft: Raft;
   readonly #peers: Peers;
+  readonly #spareFollowers = new SpareFollowers({
+    progress: () => this.#raft.leaderState?.progress,
+    send: (message) => this.#peers.send(message),
+  });
   #knownReplicas: readonly ReplicaAddress[];
   readonly #ticker: RestingTimer;
   readonly #clockOffset = performance.now();
@@ -355,6 +360,7 @@ export class EmbeddedLog implements ReplicatedLog {
     if (this.#closed) return;
     this.#closed = true;
     this.#ticker.close();
+    this.#spareFollowers.close();
     this.#peers.close();
     for (const barrier of this.#barriers.values()) barrier.reject(notLeading());
     this.#barriers.clear();
@@ -398,7 +404,7 @@ export class EmbeddedLog implements ReplicatedLog {
         this.#pendingAppends.forgetFrom(effect.base.index);
         return this.#storage.perform(effect);
       case "send":
-        return this.#peers.send(effect.message);
+        return this.#spareFollowers.send(effect.message);
       case "deliver":
         return this.#reader.wake();
       case "behind":
@@ -451,6 +457,7 @@ export class EmbeddedLog implements ReplicatedLog {
       this.#reserveExhausted = bytes > 0 && !this.#wal.fits(bytes);
       this.#updateDiskSpace();
     }
+    this.#spareFollowers.received(message);
     this.#step({ kind: "message", message });
   }
 
