@@ -5,13 +5,13 @@
 
 import { assert, present } from "../base/assert.ts";
 import type { Hash128 } from "../base/hash128.ts";
-import { equalHash } from "../base/hash128.ts";
 import type { OrderNumber, Position, SessionId } from "../base/units.ts";
 import { orderNumber } from "../base/units.ts";
 import type { Actor } from "./actor.ts";
 import type { AnyChange, ChangeKind, JournalRow } from "./change.ts";
 import type { MarketDefinition } from "./definition.ts";
 import type { StockMovement } from "./item-stock.ts";
+import { KeyAnswers } from "./key-answers.ts";
 import type { KeyPrefix } from "./keyed-rows.ts";
 import { ChangeSet } from "./keyed-rows.ts";
 import type { Item, Market, Session } from "./market.ts";
@@ -54,11 +54,8 @@ export interface Entry {
   /** See ledger.ts. */
   readonly movements: StockMovement[];
   readonly answers: Answer[];
-  /**
-   * Answers that this entry created, keyed by the first word of their idempotency key. The store does not have them
-   * yet.
-   */
-  keyAnswers: Map<number, Answer[]> | undefined;
+  /** Those to idempotency keys. The store does not have them yet. */
+  keyAnswers: KeyAnswers | undefined;
   readonly forgotten: { readonly session: SessionId; readonly sequence: number }[];
   /** Answers that this entry both created and forgot. They are in none of the lists. */
   readonly shortLived: Set<Answer>;
@@ -220,18 +217,13 @@ export function rememberKey(entry: Entry, answer: Answer): void {
   assert(id.kind === "key", "the answer to a client's key has one");
   entry.answers.push(answer);
   entry.market.stateHash.add(entry.market.schema.answerHash(answer));
-  entry.keyAnswers ??= new Map();
-  const chain = entry.keyAnswers.get(id.key[0]);
-  if (chain === undefined) entry.keyAnswers.set(id.key[0], [answer]);
-  else chain.push(answer);
+  entry.keyAnswers ??= new KeyAnswers();
+  entry.keyAnswers.add(answer);
 }
 
 /** The newest answer for the idempotency key: from this entry if it has one, otherwise from the store. */
 export function findKeyAnswer(entry: Entry, key: Hash128): Answer | undefined {
-  const own = entry.keyAnswers
-    ?.get(key[0])
-    ?.findLast(({ id }) => id.kind === "key" && equalHash(id.key, key));
-  return own ?? entry.stored.answer(key);
+  return entry.keyAnswers?.get(key) ?? entry.stored.answer(key);
 }
 
 /** Remove the session and all of its answers. */

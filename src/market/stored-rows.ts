@@ -4,11 +4,11 @@
  */
 
 import type { Hash128 } from "../base/hash128.ts";
-import { formatHash } from "../base/hash128.ts";
 import type { OrderNumber, Position } from "../base/units.ts";
 import type { JournalRow } from "./change.ts";
 import type { PersonalFields } from "./erased-rows.ts";
 import { erasuresIn, journalWithout, withoutCustomer } from "./erased-rows.ts";
+import { KeyAnswers } from "./key-answers.ts";
 import { returnsIn, withLaterChanges } from "./order-changes.ts";
 import type { Answer } from "./reply.ts";
 import type { OrderState } from "./rows.ts";
@@ -53,7 +53,7 @@ export class StoredRowCache implements StoredRows {
   readonly #schema: PersonalFields;
   readonly #orderNumbers: ReadonlySet<OrderNumber> | undefined;
   readonly #positions: ReadonlySet<Position> | undefined;
-  readonly #answers = new Map<string, Answer>();
+  readonly #answers = new KeyAnswers();
   readonly #orders = new Map<OrderNumber, OrderState>();
   readonly #journal = new Map<Position, JournalRow>();
 
@@ -65,7 +65,7 @@ export class StoredRowCache implements StoredRows {
   }
 
   answer(key: Hash128): Answer | undefined {
-    return this.#answers.get(formatHash(key));
+    return this.#answers.get(key);
   }
 
   order(number: OrderNumber): OrderState | undefined {
@@ -81,7 +81,7 @@ export class StoredRowCache implements StoredRows {
   }
 
   rememberAnswer(answer: Answer): void {
-    if (answer.id.kind === "key") this.#answers.set(formatHash(answer.id.key), answer);
+    this.#answers.add(answer);
   }
 
   rememberOrder(state: OrderState): void {

@@ -226,6 +226,11 @@ export class MemoryStore implements Store {
     return keys.map((key) => this.#answers.get(formatHash(key)));
   }
 
+  /** The answers to idempotency keys after a position, ascending. */
+  answersAfter(position: number): readonly Answer[] {
+    return this.#rows.answers.filter((answer) => answer.position > position);
+  }
+
   async openSnapshot(): Promise<Snapshot> {
     this.#refuseWithoutState();
     const { orders, cancellations, journal, answers } = this.#rows;

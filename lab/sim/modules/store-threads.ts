@@ -19,6 +19,7 @@ import { rowsIn } from "../../../src/market/table.ts";
 import type { MemoryStore } from "../../../src/store/memory.ts";
 import type { IncomingCopy, Snapshot } from "../../../src/store/port.ts";
 import { decodeRange } from "../../../src/store/row-ranges.ts";
+import { hashToBlob } from "../../../src/store/sqlite/columns.ts";
 import type { SealedGroup } from "../../../src/store/sqlite/entry-group.ts";
 import type { Queries, SnapshotPart } from "../../../src/store/sqlite/queries.ts";
 import type { ReaderOptions } from "../../../src/store/sqlite/reader-worker.ts";
@@ -213,6 +214,13 @@ function readerCalls(rows: MemoryStore): Asynchronous<Queries> {
     answers: async (keys) => {
       const answers = await rows.answers(hashesIn(keys));
       return answers.flatMap((answer, place) => (answer === undefined ? [] : [[place, answer] as const]));
+    },
+    keysAfter: (after) => {
+      // Few, so that reading them overlaps with orders.
+      const answers = rows.answersAfter(after).slice(0, 50);
+      const keys = Buffer.concat(answers.flatMap(({ id }) => (id.kind === "key" ? hashToBlob(id.key) : [])));
+      const last = answers.at(-1)?.position;
+      return last === undefined ? undefined : { keys, last };
     },
     digest: () => rows.digest(),
     openSnapshot: async () => {

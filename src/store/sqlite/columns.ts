@@ -27,8 +27,13 @@ export function hashToBlob(hash: Hash128): Buffer {
   return blob;
 }
 
-export function hashFromBlob(blob: Buffer): Hash128 {
-  return [blob.readUInt32BE(12), blob.readUInt32BE(8), blob.readUInt32BE(4), blob.readUInt32BE(0)];
+export function hashFromBlob(blob: Buffer, at = 0): Hash128 {
+  return [
+    blob.readUInt32BE(at + 12),
+    blob.readUInt32BE(at + 8),
+    blob.readUInt32BE(at + 4),
+    blob.readUInt32BE(at),
+  ];
 }
 
 /** Check a number that no constructor of the market's types checks. */

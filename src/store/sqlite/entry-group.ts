@@ -4,19 +4,20 @@
  * answer that is acknowledged quickly. A row of a described table is written once, in its latest state.
  *
  * Orders and answers to idempotency keys are encoded when they are added, so that sealing a group does not block
- * the event loop. Orders are kept only in encoded form. Many thousands of objects that live for some tens of
+ * the event loop. They are kept only in encoded form. Many thousands of objects that live for some tens of
  * milliseconds would grow the heap and keep the garbage collector busy, and few of them are read again so soon.
  */
 
 import { present } from "../../base/assert.ts";
 import { ByteReader, ByteWriter } from "../../base/bytes.ts";
-import { equalHash, type Hash128 } from "../../base/hash128.ts";
+import type { Hash128 } from "../../base/hash128.ts";
 import type { LogIndex, OrderNumber, SessionId, Term } from "../../base/units.ts";
 import { schema } from "../../features/schema.ts";
 import type { JournalRow } from "../../market/change.ts";
 import type { Counters } from "../../market/counters.ts";
 import type { MarketDefinition } from "../../market/definition.ts";
 import { erasuresIn } from "../../market/erased-rows.ts";
+import { firstWord, hasKey } from "../../market/key-answers.ts";
 import type { TableChanges } from "../../market/keyed-rows.ts";
 import { ChangeSet } from "../../market/keyed-rows.ts";
 import { returnsIn } from "../../market/order-changes.ts";
@@ -69,8 +70,8 @@ export class EntryGroup {
   /** The offset of each order in the encoded bytes. */
   readonly #orderOffsets: number[] = [];
   readonly #orderBytes = new ByteWriter(4_096);
-  /** Keyed by the first word of the idempotency key. Two of some ten thousand keys rarely share it. */
-  readonly #keyAnswers = new Map<number, Answer[] | Answer>();
+  /** The offsets of the answers in the encoded bytes, by the first word of their idempotency keys. */
+  readonly #keyAnswers = new Map<number, number[] | number>();
   readonly #answerBytes = new ByteWriter(1_024);
   readonly #tables = new ChangeSet();
   readonly #sessionAnswers = new Map<SessionId, Map<number, Answer>>();
@@ -139,20 +140,22 @@ export class EntryGroup {
       answers.set(id.sequence, answer);
       return;
     }
+    const [word, offset] = [firstWord(id.key), this.#answerBytes.length];
     schema.answer.write(this.#answerBytes, answer);
-    const word = id.key[0] | 0;
     const others = this.#keyAnswers.get(word);
-    if (others === undefined) this.#keyAnswers.set(word, answer);
-    else if (Array.isArray(others)) others.push(answer);
-    else this.#keyAnswers.set(word, [others, answer]);
+    if (others === undefined) this.#keyAnswers.set(word, offset);
+    else if (Array.isArray(others)) others.push(offset);
+    else this.#keyAnswers.set(word, [others, offset]);
   }
 
   /** The newest answer for the key. */
   answer(key: Hash128): Answer | undefined {
-    const found = this.#keyAnswers.get(key[0] | 0);
-    if (found === undefined) return undefined;
-    if (Array.isArray(found)) return found.findLast((answer) => hasKey(answer, key));
-    return hasKey(found, key) ? found : undefined;
+    const offsets = this.#keyAnswers.get(firstWord(key));
+    if (offsets === undefined) return undefined;
+    return [offsets]
+      .flat()
+      .map((offset) => schema.answer.read(new ByteReader(this.#answerBytes.peek(), offset)))
+      .findLast((answer) => hasKey(answer, key));
   }
 
   order(number: OrderNumber): OrderRow | undefined {
@@ -184,5 +187,3 @@ export class EntryGroup {
     };
   }
 }
-
-const hasKey = ({ id }: Answer, key: Hash128): boolean => id.kind === "key" && equalHash(id.key, key);

@@ -17,6 +17,7 @@ import {
   type KeyAnswerColumns,
   keyAnswerFromColumns,
 } from "./columns.ts";
+import type { StoredKeys } from "./known-keys.ts";
 import { loadState } from "./load-state.ts";
 import { orderQueries } from "./order-queries.ts";
 import {
@@ -70,6 +71,7 @@ export function prepareQueries(database: Database.Database) {
         return row && journalFromColumns(row);
       }),
     answers: answersQuery(database),
+    keysAfter: keysQuery(database),
     digest: () => digest(database),
 
     /**
@@ -133,6 +135,18 @@ function answersQuery(database: Database.Database) {
       if (row !== undefined) found.push([place, keyAnswerFromColumns(row)]);
     }
     return found;
+  };
+}
+
+/** The keys of the next answers after a position, as many as take some milliseconds. */
+function keysQuery(database: Database.Database) {
+  const select = database.prepare(
+    "SELECT unhex(group_concat(hex(key), '')) AS keys, max(position) AS last " +
+      "FROM (SELECT key, position FROM answers WHERE position > +? ORDER BY position LIMIT 10000)",
+  );
+  return (after: number): StoredKeys | undefined => {
+    const found = select.get(after) as StoredKeys | { readonly last: null };
+    return found.last === null ? undefined : found;
   };
 }
 

@@ -35,6 +35,7 @@ import { encodeRange } from "../row-ranges.ts";
 import { putHash } from "./columns.ts";
 import { markDamaged, StoreDamage, storeFile } from "./damage.ts";
 import type { DirectoryLock } from "./directory-lock.ts";
+import { KnownKeys } from "./known-keys.ts";
 import { ListReader } from "./list-reader.ts";
 import { readOrders, readOrdersNumbered } from "./order-reads.ts";
 import { SnapshotPool } from "./snapshots.ts";
@@ -97,6 +98,7 @@ export class SqliteStore implements Store {
   readonly #searches = new Turns();
 
   readonly #buffer = new WriteBuffer();
+  #keys = this.#knownKeys();
   #writing = false;
   #appended: LogIndex;
   #flushed: LogIndex;
@@ -157,6 +159,7 @@ export class SqliteStore implements Store {
       ),
     };
     this.#buffer.add(index, term, rows);
+    for (const { id } of rows.answers) if (id.kind === "key") this.#keys.add(id.key);
     this.#startNextTransaction();
   }
 
@@ -289,15 +292,24 @@ export class SqliteStore implements Store {
   }
 
   async answers(keys: readonly Hash128[]): Promise<readonly (Answer | undefined)[]> {
-    const answers = keys.map((key) => this.#buffer.answer(key));
-    /** Indexes of the keys that are not in the buffer. */
-    const missing = [...keys.keys()].filter((place) => answers[place] === undefined);
+    /** Indexes of the keys that may be in the file. */
+    const missing: number[] = [];
+    const answers = keys.map((key, place) => {
+      if (!this.#copying && !this.#keys.mayHave(key)) return undefined;
+      const answer = this.#buffer.answer(key);
+      if (answer === undefined) missing.push(place);
+      return answer;
+    });
     if (missing.length === 0) return answers;
     const bytes = new Uint8Array(missing.length * 16);
     for (const [at, place] of missing.entries()) putHash(bytes, at * 16, present(keys[place], "a key"));
     const found = await this.#applyingReader().call("answers", bytes);
     for (const [at, answer] of found) answers[present(missing[at], "the place of a key")] = answer;
     return answers;
+  }
+
+  #knownKeys(): KnownKeys {
+    return new KnownKeys((after) => this.#reader.call("keysAfter", after));
   }
 
   #applyingReader(): ReadThread {
@@ -352,6 +364,7 @@ export class SqliteStore implements Store {
         );
         const otherRows = schema.featureTables.reduce((sum, table) => sum + rowsIn(whole, table).length, 0);
         this.#size = { items: items.length, otherRows };
+        this.#keys = this.#knownKeys();
         this.#copying = false;
         this.#appended = index;
         this.#flushed = index;
