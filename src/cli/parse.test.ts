@@ -43,7 +43,7 @@ test("flags are parsed by their kinds, and missing ones have their defaults", ()
     log: { engine: "embedded" },
     frontends: 1,
     catalogs: 2,
-    cache: 64,
+    cache: undefined,
     "host-name": undefined,
     "host-address": undefined,
     join: undefined,
@@ -68,7 +68,7 @@ test("a cache may be off, and sizes of the log may be fractions of a mebibyte", 
   assert.ok(parsed.kind === "run");
   const { cache, "log-keep": kept, "log-segment": segment } = parsed.flags;
   assert.deepEqual([cache, kept, segment], [0, 0.5, 0.0625]);
-  assert.match(helpText("up"), /--cache N\|off .* \(default 64\)/);
+  assert.match(helpText("up"), /--cache N\|off .* \(default: as many as fit into 64 MiB\)/);
 });
 
 test("the default of --log-segment is the default of the log", () => {

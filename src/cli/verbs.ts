@@ -89,7 +89,11 @@ const ownVerbs = {
       ),
       frontends: integer("N", [1, 8], "number of front-ends", 1),
       catalogs: integer("N", [0, 8], "number of catalogs", 2),
-      cache: integer("N|off", [0, 100_000], "number of replies that each front-end caches", 64),
+      cache: integer(
+        "N|off",
+        [0, 100_000],
+        "number of replies that each front-end caches (default: as many as fit into 64 MiB)",
+      ),
       console: integer(
         "N|off",
         [0, portMax],

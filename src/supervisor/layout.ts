@@ -51,8 +51,8 @@ const entry = fileURLToPath(new URL("bin/bazaar.mjs", programFolder));
 export interface RunShape {
   readonly frontends: number;
   readonly catalogs: number;
-  /** Number of replies that each front-end caches; 0: none. */
-  readonly cache: number;
+  /** Number of replies that each front-end caches; 0: none; undefined: the front-end's default. */
+  readonly cache: number | undefined;
   readonly dialect: DialectName | undefined;
   /** See `FrontendConfig`. */
   readonly guardsSells: boolean;
@@ -271,7 +271,7 @@ export function configsOf(
 
 /** The published protocol (lab/course) has one front-end, one catalog, and the replicas. */
 function courseConfigsOf(
-  { directory, shape: { cache } }: LayoutOptions,
+  { directory, shape: { cache = 64 } }: LayoutOptions,
   { orders, catalogs: [first], frontends }: Layout,
   { file: { cluster, market } }: ConfiguredCluster,
 ): readonly CourseConfig[] {

@@ -88,8 +88,8 @@ export interface FrontendConfig {
   readonly tls?: { readonly plainPort: number };
   /** For how long a client's idle connection stays open. */
   readonly keepAliveMs?: number;
-  /** Number of replies that it caches; 0: it has no cache and requests no lease. */
-  readonly cache: number;
+  /** Number of replies that it caches; 0: it has no cache and requests no lease; unset: its memory is the bound. */
+  readonly cache?: number | undefined;
   /** The market's definition, without its items. */
   readonly market: unknown;
   /** The published system whose API it serves besides Bazaar's own. */

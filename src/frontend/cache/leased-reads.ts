@@ -59,8 +59,11 @@ export interface LeasedReadsHost<Reader> {
 }
 
 export interface LeasedReadsOptions {
-  /** The maximum number of cached replies. 0: nothing is cached, and no lease is requested. */
-  readonly entries: number;
+  /**
+   * The maximum number of cached replies. 0: nothing is cached, and no lease is requested. Undefined: as many as fit
+   * into `cacheLimits.defaultBytes`.
+   */
+  readonly entries: number | undefined;
   readonly urlsOf: UrlsOf;
 }
 
@@ -84,8 +87,10 @@ export class LeasedReads<Reply, Reader> {
 
   constructor({ entries, urlsOf }: LeasedReadsOptions, host: LeasedReadsHost<Reader>) {
     this.#host = host;
-    this.#enabled = entries > 0;
-    this.cache = new ReplyCache(entries, urlsOf);
+    this.#enabled = entries !== 0;
+    const any = Number.POSITIVE_INFINITY;
+    const bytes = entries === undefined ? cacheLimits.defaultBytes : any;
+    this.cache = new ReplyCache({ entries: entries ?? any, bytes }, urlsOf);
   }
 
   get waiting(): number {

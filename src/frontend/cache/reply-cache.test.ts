@@ -23,8 +23,8 @@ function content(at: number, ...rows: readonly ItemRow[]): Content {
   return { position: position(at), rows, more: false };
 }
 
-function opened(entries = 10, start = 10): ReplyCache<string> {
-  const cache = new ReplyCache<string>(entries, (key) => [`/${key}`, `/api/${key}`]);
+function opened(entries = 10, start = 10, bytes = Number.POSITIVE_INFINITY): ReplyCache<string> {
+  const cache = new ReplyCache<string>({ entries, bytes }, (key) => [`/${key}`, `/api/${key}`]);
   cache.begin(position(start));
   return cache;
 }
@@ -171,6 +171,18 @@ describe("the cache", () => {
     fill(cache, 4, content(11, rowOf(4, 3)));
     assert.equal(cache.entries, 2);
     assert.equal(cache.evictions, 2);
+  });
+
+  test("drops as many slots as it takes to stay within its bytes, also when a pushed row is larger", () => {
+    const cache = opened(100, 10, 10_000);
+    for (let id = 1; id <= 20; id++) fill(cache, id, content(10, rowOf(id, 3)));
+    const before = cache.entries;
+    assert.ok(before > 3 && before < 20 && cache.bytes <= 10_000);
+    cache.invalidate(position(11), items(20));
+    cache.changed(position(11), [rowOf(20, 11, "t".repeat(1_000))]);
+    assert.ok(cache.find(20) && cache.entries < before - 1 && cache.bytes <= 10_000);
+    for (let id = 1; id <= 20; id++) cache.forget({ kind: "id", id });
+    assert.equal(cache.bytes, 0);
   });
 
   test("drops an item on request under every URL, and keeps it again when it is read", () => {

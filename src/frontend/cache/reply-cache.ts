@@ -12,16 +12,18 @@
  * cached, nor is an empty page, because an item that does not exist yet has no invalidations. Once an item is
  * seen, its minimum is not below the position at which it was seen to exist.
  *
- * A *slot* holds one item or page that somebody asked for and that is among the `entries` used last. An
- * invalidation empties the slot but keeps it, so that the values that the leader pushes refill exactly the
- * items that are being read. Pages are not pushed.
+ * A *slot* holds one item or page that somebody asked for. Beyond the capacity, the least recently used slots are
+ * dropped. An invalidation empties the slot but keeps it, so that the values that the leader pushes refill exactly the
+ * items that are being read. Pages are not pushed. An invalidation visits only the slots that it empties.
  */
+import { present } from "../../base/assert.ts";
 import type { ItemId, Position } from "../../base/units.ts";
 import { position } from "../../base/units.ts";
 import { foldName } from "../../market/names.ts";
 import type { ItemRow } from "../../market/rows.ts";
 import type { InvalidationScope } from "../../wire/lease.ts";
 import { LruList, type LruNode, unlinked } from "./lru-list.ts";
+import { contentBytes, slotBytes } from "./reply-size.ts";
 
 /**
  * What can be cached: an item, by its id or by any spelling of its name (in NFC), or the first page of a
@@ -71,6 +73,14 @@ export interface Slot<Reply> extends LruNode<Slot<Reply>> {
   reply: Reply | undefined;
   /** The URLs under which `byUrl` finds it. */
   urls: readonly string[];
+  /** The estimated size of `content` and `reply`. */
+  contentBytes: number;
+}
+
+/** The most slots, and the most memory that they may take by estimate. Either may be infinite. */
+export interface Capacity {
+  readonly entries: number;
+  readonly bytes: number;
 }
 
 /** All URLs that are answered with the slot's reply. */
@@ -88,11 +98,13 @@ function dependenciesOf(key: CacheKey, { rows }: Content): readonly ItemId[] {
 }
 
 export class ReplyCache<Reply> {
-  readonly #entriesMax: number;
+  readonly #capacity: Capacity;
   readonly #urlsOf: UrlsOf;
   readonly #slots = new Map<CacheKey, Slot<Reply>>();
   readonly #slotsByUrl = new Map<string, Slot<Reply>>();
   readonly #lru = new LruList<Slot<Reply>>();
+  readonly #filledItems = new Set<Slot<Reply>>();
+  readonly #filledPages = new Set<Slot<Reply>>();
   /** The filled slots that depend on an item: pages that contain it, and whatever uses it. */
   readonly #dependents = new Map<ItemId, Set<Slot<Reply>>>();
   /**
@@ -110,18 +122,22 @@ export class ReplyCache<Reply> {
   #acknowledged = positionZero;
   #changedThrough = positionZero;
   #session = 0;
-  #entries = 0;
+  #bytes = 0;
   #evictions = 0;
 
-  /** `entries`: the maximum number of slots. */
-  constructor(entries: number, urlsOf: UrlsOf) {
-    this.#entriesMax = entries;
+  constructor(capacity: Capacity, urlsOf: UrlsOf) {
+    this.#capacity = capacity;
     this.#urlsOf = urlsOf;
   }
 
   /** The number of cached replies. */
   get entries(): number {
-    return this.#entries;
+    return this.#filledItems.size + this.#filledPages.size;
+  }
+
+  /** The estimated memory of all slots. */
+  get bytes(): number {
+    return this.#bytes;
   }
 
   /** The number of replies that were dropped to make room. */
@@ -156,7 +172,9 @@ export class ReplyCache<Reply> {
     this.#lru.clear();
     this.#dependents.clear();
     this.#invalidated.clear();
-    this.#entries = 0;
+    this.#filledItems.clear();
+    this.#filledPages.clear();
+    this.#bytes = 0;
   }
 
   /** The caller acknowledges the invalidation only after this has returned. */
@@ -166,7 +184,7 @@ export class ReplyCache<Reply> {
       this.#minPosition = at;
       this.#minListPosition = at;
       this.#invalidated.clear();
-      for (const slot of this.#slots.values()) this.#empty(slot);
+      for (const slot of [...this.#filledItems, ...this.#filledPages]) this.#empty(slot);
       return;
     }
     for (const item of scope.items) {
@@ -178,7 +196,7 @@ export class ReplyCache<Reply> {
     }
     if (scope.kind === "items") return;
     this.#minListPosition = at;
-    for (const slot of this.#slots.values()) if (typeof slot.key === "string") this.#empty(slot);
+    for (const slot of this.#filledPages) this.#empty(slot);
   }
 
   /** The slot for this exact URL, whether it is filled or not. */
@@ -285,6 +303,7 @@ export class ReplyCache<Reply> {
       if (slot.content === undefined || slot.content.position < at)
         this.#put(slot, { position: at, rows: [row], more: false });
     }
+    this.#evict();
   }
 
   #open(key: CacheKey, content: Content): Slot<Reply> {
@@ -295,9 +314,11 @@ export class ReplyCache<Reply> {
       content: undefined,
       reply: undefined,
       urls: [],
+      contentBytes: 0,
       ...unlinked,
     };
     this.#slots.set(key, slot);
+    this.#bytes += slotBytes(slot.urls);
     this.#setUrls(slot, content);
     return slot;
   }
@@ -305,7 +326,9 @@ export class ReplyCache<Reply> {
   #setUrls(slot: Slot<Reply>, content: Content): void {
     for (const url of slot.urls) if (this.#slotsByUrl.get(url) === slot) this.#slotsByUrl.delete(url);
     slot.name = content.rows[0]?.name ?? "";
+    this.#bytes -= slotBytes(slot.urls);
     slot.urls = this.#urlsOf(slot.key, content);
+    this.#bytes += slotBytes(slot.urls);
     for (const url of slot.urls) this.#slotsByUrl.set(url, slot);
   }
 
@@ -313,8 +336,11 @@ export class ReplyCache<Reply> {
     this.#empty(slot);
     slot.content = content;
     slot.usesOthers = content.rows.some(usesOthers);
-    this.#entries++;
-    for (const id of dependenciesOf(slot.key, content))
+    this.#filledLike(slot).add(slot);
+    const dependencies = dependenciesOf(slot.key, content);
+    slot.contentBytes = contentBytes(content.rows, dependencies.length);
+    this.#bytes += slot.contentBytes;
+    for (const id of dependencies)
       this.#dependents.set(id, (this.#dependents.get(id) ?? new Set<Slot<Reply>>()).add(slot));
     const [row] = content.rows;
     if (typeof slot.key !== "number" || row === undefined || row.name === slot.name) return;
@@ -328,12 +354,17 @@ export class ReplyCache<Reply> {
     if (content === undefined) return;
     slot.content = undefined;
     slot.reply = undefined;
-    this.#entries--;
+    this.#filledLike(slot).delete(slot);
+    this.#bytes -= slot.contentBytes;
     for (const id of dependenciesOf(slot.key, content)) {
       const dependents = this.#dependents.get(id);
       dependents?.delete(slot);
       if (dependents?.size === 0) this.#dependents.delete(id);
     }
+  }
+
+  #filledLike({ key }: Slot<Reply>): Set<Slot<Reply>> {
+    return typeof key === "number" ? this.#filledItems : this.#filledPages;
   }
 
   /**
@@ -350,17 +381,19 @@ export class ReplyCache<Reply> {
   }
 
   #evict(): void {
-    if (this.#slots.size <= this.#entriesMax) return;
-    const slot = this.#lru.oldest;
-    if (slot === undefined) return;
-    if (slot.content !== undefined) this.#evictions++;
-    this.#remove(slot);
+    const { entries, bytes } = this.#capacity;
+    while (this.#slots.size > entries || this.#bytes > bytes) {
+      const slot = present(this.#lru.oldest, "a slot of a cache that is too full");
+      if (slot.content !== undefined) this.#evictions++;
+      this.#remove(slot);
+    }
   }
 
   #remove(slot: Slot<Reply>): void {
     this.#empty(slot);
     this.#lru.remove(slot);
     this.#slots.delete(slot.key);
+    this.#bytes -= slotBytes(slot.urls);
     for (const url of slot.urls) if (this.#slotsByUrl.get(url) === slot) this.#slotsByUrl.delete(url);
   }
 }

@@ -126,6 +126,8 @@ export const exportLimits = {
 } as const;
 
 export const cacheLimits = {
+  /** The memory for cached replies, unless `--cache` gives their number. */
+  defaultBytes: 64 * 1024 * 1024,
   /** Lease requests whose grants are still accepted. Grants for older requests have expired. */
   requestsRemembered: 8,
   /**

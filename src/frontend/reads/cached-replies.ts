@@ -28,10 +28,9 @@ export interface PreparedReply {
 
 const timingAt = 5;
 
-function headerLines(headers: readonly string[]): string {
-  let lines = "";
-  for (let i = 0; i < headers.length; i += 2) lines += `${headers[i]}: ${headers[i + 1]}\r\n`;
-  return lines;
+/** `join` makes one flat string. A concatenation would stay a tree of its parts, which each reply would have to walk. */
+function headerLines(before: string, headers: readonly string[]): string {
+  return [before, ...headers.map((text, i) => text + (i % 2 === 0 ? ": " : "\r\n"))].join("");
 }
 
 /**
@@ -76,7 +75,7 @@ export function cachedUrls(resource: string): UrlsOf {
         ? [`/${encodeURIComponent(rows[0]?.name ?? key)}`, `/${key}`]
         : [pageQuery(key)];
     return [`/${resource}`, `/api/${resource}`, "/api/-/items"].flatMap((path) =>
-      endings.map((ending) => path + ending),
+      endings.map((ending) => [path, ending].join("")),
     );
   };
 }
@@ -89,7 +88,7 @@ export interface CacheContext {
   now(): number;
 }
 
-function prepare(renderer: Renderer, slot: Slot<PreparedReply>, content: Content): PreparedReply {
+export function prepareReply(renderer: Renderer, slot: Slot<PreparedReply>, content: Content): PreparedReply {
   const single = typeof slot.key === "number";
   const row = single ? present(content.rows[0], "the row of an item that is kept") : undefined;
   const text = row === undefined ? renderPage(renderer, content) : `{"data":${renderer.item(row)}}`;
@@ -110,8 +109,8 @@ function prepare(renderer: Renderer, slot: Slot<PreparedReply>, content: Content
   ];
   slot.reply = {
     headers,
-    beforeTiming: `HTTP/1.1 200 OK\r\n${headerLines(headers.slice(0, timingAt - 1))}server-timing: `,
-    afterTiming: `\r\n${headerLines(headers.slice(timingAt + 1))}`,
+    beforeTiming: headerLines("HTTP/1.1 200 OK\r\n", headers.slice(0, timingAt)),
+    afterTiming: headerLines("\r\n", headers.slice(timingAt + 1)),
     body,
   };
   return slot.reply;
@@ -136,7 +135,7 @@ export function createReplyFinder({ leased, renderer, metrics, gate, now }: Cach
     const { content } = slot;
     if (content === undefined || !leased.holds(startedMs)) return undefined;
     if (gate.pass(request, peer, visitors) === undefined) return undefined;
-    const reply = slot.reply ?? prepare(renderer, slot, content);
+    const reply = slot.reply ?? prepareReply(renderer, slot, content);
     leased.cache.touch(slot);
     metrics.cache.hits++;
     metrics.reads.answered++;

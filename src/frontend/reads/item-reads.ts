@@ -22,7 +22,13 @@ import type { Acknowledgement, LeaseRequest } from "../../wire/lease.ts";
 import { serviceFrames } from "../../wire/service.ts";
 import { readItemRows } from "../backends/decoding.ts";
 import type { OnAnswer, ReadResult, Recipient } from "../backends/read-dispatcher.ts";
-import { type CacheFill, LeasedReads, type LeasedReadsHost, type Source } from "../cache/leased-reads.ts";
+import {
+  type CacheFill,
+  LeasedReads,
+  type LeasedReadsHost,
+  type LeasedReadsOptions,
+  type Source,
+} from "../cache/leased-reads.ts";
 import type { CacheableRead, Content } from "../cache/reply-cache.ts";
 import { listLimits } from "../common/limits.ts";
 import { type HttpExchange, readDeadlineMs, serverTiming, type TierTimes } from "../http/http-exchange.ts";
@@ -44,9 +50,7 @@ export interface ItemRead {
   readonly show: (content: Content, headers: string[]) => void;
 }
 
-interface CacheOptions {
-  /** The maximum number of cached replies. 0: nothing is cached, and no lease is requested. */
-  readonly entries: number;
+interface CacheOptions extends Pick<LeasedReadsOptions, "entries"> {
   readonly resource: string;
   sessionEnded(session: number): void;
 }
