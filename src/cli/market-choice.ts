@@ -50,10 +50,14 @@ function isFileOf(
   json: JsonFile,
 ): boolean {
   const saved = json.decodeTextFile(bytes);
-  const parsed = json.parseJsonText(saved.ok ? saved.text : new TextDecoder().decode(bytes));
-  return (
-    parsed.ok && isDefinitionOf(market, parsed.value, whole === undefined ? undefined : parseHash(whole))
-  );
+  let value: unknown;
+  try {
+    value = JSON.parse(saved.ok ? saved.text : new TextDecoder().decode(bytes));
+  } catch {
+    // `parseFile` says where the error is.
+    return false;
+  }
+  return isDefinitionOf(market, value, whole === undefined ? undefined : parseHash(whole));
 }
 
 function parseFile(choice: string, bytes: Uint8Array, json: JsonFile): MarketDefinition {
