@@ -89,7 +89,7 @@ export function addToItemTable<I extends NamedItem>(table: ItemTable<I>, item: I
   assert(!table.itemsByName.has(item.foldedName), () => `the name of item ${item.id} is taken`);
   table.items.push(item);
   table.itemsByName.set(item.foldedName, item);
-  table.itemsByName.set(item.name, item);
+  if (item.name !== item.foldedName) table.itemsByName.set(item.name, item);
   if (item.sku !== undefined) table.itemsBySku.set(item.sku, item);
   if (item.links !== undefined) indexLinks(table, item, undefined);
   invalidateTextBlock(table, item.id);

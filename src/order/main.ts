@@ -13,7 +13,7 @@ import { emptyMarket, latestRules, restoreMarket } from "../features/schema.ts";
 import { LostLog } from "../log/lost-log.ts";
 import type { MarketDefinition } from "../market/definition.ts";
 import { foundingCommand } from "../market/founding.ts";
-import type { Digest } from "../store/port.ts";
+import type { Digest, LoadedState } from "../store/port.ts";
 import { markDamaged, StoreDamage } from "../store/sqlite/damage.ts";
 import { endRefilling, openSqliteStore } from "../store/sqlite/open-sqlite-store.ts";
 import type { SqliteStore } from "../store/sqlite/sqlite-store.ts";
@@ -51,8 +51,7 @@ export async function startOrder(config: OrderConfig, host: ProcessHost): Promis
   const random = seededRandom(randomBytes(6).readUIntLE(0, 6));
   const reportSpace = diskSpaceEvents(host);
   let noteStoreSpace = (room: boolean): void => reportSpace("store", room);
-  const { store, begunAnew } = await openStore(config, host, (full) => noteStoreSpace(!full));
-  const stored = await store.load();
+  const { store, stored, begunAnew } = await openStore(config, host, (full) => noteStoreSpace(!full));
   const market = stored.state === undefined ? emptyMarket() : restoreMarket(stored.state);
   /** Other replicas must not lead on a log that lacks what this one has. */
   const lostLog = ({ message }: LostLog): OperatingFailure => {
@@ -198,9 +197,9 @@ async function openStore(
   config: OrderConfig,
   host: ProcessHost,
   onFull: (full: boolean) => void,
-): Promise<{ readonly store: SqliteStore; readonly begunAnew: boolean }> {
+): Promise<{ readonly store: SqliteStore; readonly stored: LoadedState; readonly begunAnew: boolean }> {
   const { least, most, bytes } = checkpointPages;
-  const { store, setAside } = await openSqliteStore({
+  const { store, stored, setAside } = await openSqliteStore({
     dir: config.directory,
     identity: { cluster: config.cluster, replica: config.id },
     create: false,
@@ -213,7 +212,7 @@ async function openStore(
     const reason = `${found}. It was set aside as ${file}.`;
     host.emit({ kind: "recovery-started", what: "store", reason });
   }
-  return { store, begunAnew: setAside !== undefined };
+  return { store, stored, begunAnew: setAside !== undefined };
 }
 
 /** The store has applied every entry in memory: wait until they are on disk. False if that fails. */

@@ -205,7 +205,6 @@ function readerCalls(rows: MemoryStore): Asynchronous<Queries> {
   let unsent: SnapshotPart[] = [];
   return {
     load: () => rows.load(),
-    verify: () => {},
     ordersNumbered: async (numbers) => [...(await rows.ordersNumbered(numbers as readonly OrderNumber[]))],
     orders: (filter) => rows.orders(filter),
     changes: (filter) => rows.changes(filter),

@@ -106,7 +106,7 @@ describe("a damaged SQLite store", () => {
         try {
           openForWriting({ file, identity, create: false, checkpointPages: 100 }).close();
           reading = openForReading(file);
-          prepareQueries(reading).verify();
+          prepareQueries(reading).load();
         } catch (error) {
           throw readFailure(file, error, true);
         } finally {

@@ -208,8 +208,9 @@ export function* readTable<Row>(database: Database.Database, table: Table<Row>):
   const all = [...columns, ...later];
   for (const values of database.prepare(select).raw().iterate() as Iterable<readonly SqlValue[]>) {
     const row: Record<string, unknown> = {};
-    for (const [i, { path, format }] of all.entries()) {
+    for (let i = 0; i < all.length; i++) {
       if (values[i] === null) continue;
+      const { path, format } = all[i] as Column;
       let parent = row;
       for (let depth = 0; depth < path.length - 1; depth++) {
         const field = path[depth] as string;

@@ -2,6 +2,7 @@
  * Opens the SQLite store: locks the replica's directory, sets a damaged file aside, and opens and checks the file.
  */
 import type { OperatingFailure } from "../../base/failure.ts";
+import type { LoadedState } from "../port.ts";
 import {
   damageFoundEarlier,
   readRefillNote,
@@ -33,8 +34,16 @@ export interface SqliteStoreOptions extends StoreOptions, Pick<WriterOptions, "p
   readonly retryMs?: number;
 }
 
-export interface OpenedStore {
+/** A state with more items is read by a thread that ends afterwards, because an idle thread keeps its heap. */
+const itemsOfLastingReaderMax = 50_000;
+
+interface LoadedStore {
   readonly store: SqliteStore;
+  /** The state at the opening, which was read to check the file. */
+  readonly stored: LoadedState;
+}
+
+export interface OpenedStore extends LoadedStore {
   /**
    * The damaged file that was set aside, by this process or an earlier one. The store is then being refilled. Set
    * on every start until `endRefilling` is called.
@@ -53,10 +62,10 @@ export async function openSqliteStore(options: SqliteStoreOptions): Promise<Open
   try {
     const left = damageFoundEarlier(dir);
     const opened = left === undefined ? await openUnlessDamaged(options, lock) : new StoreDamage(left);
-    if (opened instanceof SqliteStore) return { store: opened, setAside: readRefillNote(dir) };
+    if (!(opened instanceof StoreDamage)) return { ...opened, setAside: readRefillNote(dir) };
     if (create) throw opened;
     const setAside = renameAside(dir, opened);
-    return { store: await openFile(options, lock), setAside: setAside ?? readRefillNote(dir) };
+    return { ...(await openFile(options, lock)), setAside: setAside ?? readRefillNote(dir) };
   } catch (error) {
     lock.release();
     throw error;
@@ -66,7 +75,7 @@ export async function openSqliteStore(options: SqliteStoreOptions): Promise<Open
 async function openUnlessDamaged(
   options: SqliteStoreOptions,
   lock: DirectoryLock,
-): Promise<SqliteStore | StoreDamage> {
+): Promise<LoadedStore | StoreDamage> {
   try {
     return await openFile(options, lock);
   } catch (error) {
@@ -75,7 +84,7 @@ async function openUnlessDamaged(
   }
 }
 
-async function openFile(options: SqliteStoreOptions, lock: DirectoryLock): Promise<SqliteStore> {
+async function openFile(options: SqliteStoreOptions, lock: DirectoryLock): Promise<LoadedStore> {
   const { dir, identity, create, onFull, checkpointPages = 4_096, retryMs = 250, pagesMax } = options;
   const file = storeFile(dir);
   let store: SqliteStore | undefined;
@@ -92,11 +101,15 @@ async function openFile(options: SqliteStoreOptions, lock: DirectoryLock): Promi
   try {
     const extent = await writer.call("open");
     reader = startReader({ file }, { failed }, extent.size);
-    await reader.call("verify");
+    const stored = await reader.call("load");
+    if (extent.size.items > itemsOfLastingReaderMax) {
+      await reader.close();
+      reader = startReader({ file }, { failed }, extent.size);
+    }
     // The writer's thread may have failed meanwhile.
     if (failures[0] !== undefined) throw failures[0];
     store = new SqliteStore(options, { lock, writer, reader, extent });
-    return store;
+    return { store, stored };
   } catch (error) {
     await reader?.close();
     await writer.close();

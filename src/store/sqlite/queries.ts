@@ -55,12 +55,6 @@ export function prepareQueries(database: Database.Database) {
   let unsent: Generator<SnapshotPart, undefined> | undefined;
   return {
     load,
-
-    /** Load the state without returning it. Fails if the state is damaged. */
-    verify(): void {
-      load();
-    },
-
     orders: orders.byFilter,
     changes: changeQueries(database, orders.byNumber),
     ordersNumbered: (numbers: readonly number[]) => numbers.map(orders.byNumber),
