@@ -29,6 +29,8 @@ export class EngineLeader {
   readonly #formerLeasesExpireAt: number;
   readonly #heartbeat: NodeJS.Timeout;
   #nextExpiry: NodeJS.Timeout | undefined;
+  /** Runs while `released` waits for a write with entries to carry it. */
+  #publishing: NodeJS.Timeout | undefined;
   /** Appended and not yet written. */
   #queue: Uint8Array[] = [];
   #last: LogIndex;
@@ -99,9 +101,7 @@ export class EngineLeader {
   async trim(point: TrimPoint): Promise<boolean> {
     // Not in a function of its own: another write could begin before that has returned.
     while (this.#writing !== undefined) await this.#writing;
-    const isTrimmed = !this.#ended && (await this.#write(undefined, point));
-    this.#schedule();
-    return isTrimmed;
+    return !this.#ended && (await this.#write(undefined, point));
   }
 
   /** Ends the leadership. Entries that are not written yet never will be. */
@@ -109,6 +109,7 @@ export class EngineLeader {
     this.#ended = true;
     clearInterval(this.#heartbeat);
     clearTimeout(this.#nextExpiry);
+    clearTimeout(this.#publishing);
   }
 
   /** Tells the others that they need not wait for this leader. Its own leases may still be alive. */
@@ -132,28 +133,27 @@ export class EngineLeader {
   }
 
   #tick(): void {
-    if (this.unconfirmedMs >= engineTimes.heartbeatMs) this.#schedule();
+    if (this.unconfirmedMs >= engineTimes.heartbeatMs) this.#writeNext();
   }
 
-  /** Runs after the current turn, so that everything appended in it goes into one write. */
+  /**
+   * Decides after the current turn of the event loop. By then the entries that the last write released have made room for
+   * the commands that waited, and these go into the next write instead of the one after it.
+   */
   #schedule(): void {
-    if (this.#scheduled || this.#writing !== undefined || this.#ended || !this.#hasWork()) return;
+    if (this.#scheduled || this.#writing !== undefined || this.#ended) return;
     this.#scheduled = true;
-    queueMicrotask(() => {
+    setImmediate(() => {
       this.#scheduled = false;
-      void this.#writeAll();
+      if (this.#writing !== undefined || this.#ended) return;
+      if (this.#queue.length > 0 || this.unconfirmedMs >= engineTimes.heartbeatMs) this.#writeNext();
+      else if (this.#released > this.#host.writer.newest.released)
+        this.#publishing ??= setTimeout(() => this.#writeNext(), engineTimes.publishMs);
     });
   }
 
-  async #writeAll(): Promise<void> {
-    while (!this.#ended && this.#writing === undefined && this.#hasWork())
-      await this.#write(this.#nextChunk(), {});
-  }
-
-  #hasWork(): boolean {
-    const { newest } = this.#host.writer;
-    const isPublished = this.#released <= newest.released;
-    return this.#queue.length > 0 || !isPublished || this.unconfirmedMs >= engineTimes.heartbeatMs;
+  #writeNext(): void {
+    if (this.#writing === undefined && !this.#ended) void this.#write(this.#nextChunk(), {});
   }
 
   #nextChunk(): Chunk | undefined {
@@ -174,6 +174,8 @@ export class EngineLeader {
   async #write(chunk: Chunk | undefined, changes: Partial<LogRecord>): Promise<boolean> {
     const { writer } = this.#host;
     assert(this.#writing === undefined, "the leader writes one record at a time");
+    clearTimeout(this.#publishing);
+    this.#publishing = undefined;
     const sentAt = performance.now();
     const size = chunk?.payloads.reduce((sum, { length }) => sum + length, 0) ?? 0;
     const last = logIndex(this.#durable + (chunk?.payloads.length ?? 0));
@@ -188,6 +190,7 @@ export class EngineLeader {
       this.#confirmedAt = sentAt;
       this.#durable = last;
       this.#release();
+      this.#schedule();
     } else if (!this.#ended) {
       this.end();
       this.#host.onDeposed();

@@ -71,7 +71,7 @@ export class EngineLog implements OperatedLog {
   readonly #pendingAppends = new PendingAppends();
   readonly #reader: EngineReader;
   readonly #ticker: NodeJS.Timeout;
-  readonly #endWatch: () => void;
+  #endWatch: () => void;
   #leader: EngineLeader | undefined;
   #leadership: Leadership;
   #listener: (leadership: Leadership) => void = () => {};
@@ -104,7 +104,7 @@ export class EngineLog implements OperatedLog {
     this.#patienceMs = this.#randomPatience();
     this.#leadership = { term: term(0), leader: undefined, leading: false };
     this.#news(newest);
-    this.#endWatch = engine.watch((record) => this.#writer.see(record));
+    this.#endWatch = this.#watch();
     this.#ticker = setInterval(() => this.#tick(), tickMs);
   }
 
@@ -303,6 +303,11 @@ export class EngineLog implements OperatedLog {
     return true;
   }
 
+  /** Only followers watch. A leader would get its own records back, and its next write tells if it still leads. */
+  #watch(): () => void {
+    return this.#options.engine.watch((record) => this.#writer.see(record));
+  }
+
   /** Somebody else has written the record. */
   #news(record: LogRecord): void {
     // Another member may have led on an older log before this one noticed.
@@ -394,6 +399,7 @@ export class EngineLog implements OperatedLog {
       before.leasesEnded,
     );
     this.#leader = own;
+    this.#endWatch();
     this.#announce();
   }
 
@@ -401,6 +407,7 @@ export class EngineLog implements OperatedLog {
     if (this.#leader !== leader) return;
     leader.end();
     this.#leader = undefined;
+    if (!this.#closed) this.#endWatch = this.#watch();
     this.#reader.forgetOwn();
     this.#announce();
   }

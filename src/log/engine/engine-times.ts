@@ -2,6 +2,8 @@
 export const engineTimes = {
   /** The leader writes its record at least this often, so that others see that it lives, and to extend leases. */
   heartbeatMs: 150,
+  /** For this long the leader waits for entries, before it writes the record only to publish what it has released. */
+  publishMs: 3,
   /** Without a new record for this long, another member takes over. */
   silenceMs: 1_000,
   /** Each member waits for a random part of this in addition. */

@@ -16,8 +16,8 @@ export interface EtcdEngineOptions extends EtcdOptions {
   readonly compactedExternally?: boolean;
 }
 
-/** The gateway of etcd 3.4 cannot answer with more than 4 MiB. */
-const chunksPerRead = 2;
+/** The gateway of etcd 3.4 cannot answer with more than 4 MiB, which `min` chunks never reach. */
+const chunksPerRead = { min: 2, max: 16 } as const;
 /** A compaction that the user is not permitted is not requested again within this time. */
 const compactAgainMs = 60_000;
 const compactionAdvice =
@@ -40,6 +40,8 @@ export class EtcdEngine implements Engine {
   readonly #prefix: string;
   readonly #compacts: boolean;
   readonly #closing = new AbortController();
+  /** The size of the largest chunk of the last read. */
+  #chunkBytes = Number.POSITIVE_INFINITY;
   #refusedCompaction: { readonly error: EtcdError; readonly at: number } | undefined;
 
   /** `prefix`: begins all keys of this market, and ends with a slash. */
@@ -73,15 +75,21 @@ export class EtcdEngine implements Engine {
     return succeeded === true;
   }
 
-  async chunks(after: LogIndex): Promise<readonly Chunk[]> {
-    const found = await this.#range({
-      key: this.#chunkKey(after + 1),
-      range_end: this.#chunkKey(2 ** 53),
-      limit: chunksPerRead,
-      // Released entries never change, so any machine may answer.
-      serializable: true,
+  /** etcd limits a range by its number of keys, so this expects chunks like the last ones. */
+  async chunks(after: LogIndex, maxBytes: number): Promise<readonly Chunk[]> {
+    const { min, max } = chunksPerRead;
+    const limit = Math.max(min, Math.min(max, Math.floor(maxBytes / this.#chunkBytes)));
+    // If this read fails, perhaps for its size, the next one asks for little.
+    this.#chunkBytes = Number.POSITIVE_INFINITY;
+    // Released entries never change, so any machine may answer.
+    const range = { key: this.#chunkKey(after + 1), range_end: this.#chunkKey(2 ** 53), serializable: true };
+    const found = await this.#range({ ...range, limit }).catch((error: unknown) => {
+      if (!isEtcdError(error, "too-large")) throw error;
+      return this.#range({ ...range, limit: min });
     });
-    return found.map(({ value }) => decodeChunk(Buffer.from(value, "base64")));
+    const encoded = found.map(({ value }) => Buffer.from(value, "base64"));
+    if (encoded.length > 0) this.#chunkBytes = Math.max(...encoded.map(({ length }) => length));
+    return encoded.map(decodeChunk);
   }
 
   /** If only the compaction fails, this rejects although the chunks are removed. */
