@@ -15,12 +15,14 @@ export interface Load {
   readonly url: string;
   readonly connections: number;
   readonly seconds: number;
-  /** Lua for `wrk`: sets `request`. */
+  /** Lua for `wrk`: sets `request`, and may count in the global `operations`. */
   readonly script: string;
 }
 
 export interface Measured {
   readonly requestsPerSecond: number;
+  /** Of what the script has counted, if it counts. */
+  readonly operationsPerSecond: number | null;
   readonly p50Ms: number;
   readonly p99Ms: number;
   /** Answers that were not 2xx, and lost connections. */
@@ -55,11 +57,13 @@ export async function measure({ url, connections, seconds, script }: Load): Prom
 }
 
 const report = `
+local loadThread
+setup = function(thread) loadThread = thread end
 done = function(summary, latency, requests)
-  local errors = summary.errors
+  local errors, seconds, counted = summary.errors, summary.duration / 1000000, loadThread:get("operations")
   io.write(string.format(
-    'measured {"requestsPerSecond":%.1f,"p50Ms":%.3f,"p99Ms":%.3f,"errors":%d}\\n',
-    summary.requests / (summary.duration / 1000000),
+    'measured {"requestsPerSecond":%.1f,"operationsPerSecond":%s,"p50Ms":%.3f,"p99Ms":%.3f,"errors":%d}\\n',
+    summary.requests / seconds, counted and counted / seconds or "null",
     latency:percentile(50) / 1000, latency:percentile(99) / 1000,
     errors.connect + errors.read + errors.write + errors.status + errors.timeout))
 end`;

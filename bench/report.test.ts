@@ -101,6 +101,6 @@ test("a page's table is replaced below its heading, and all other text stays", (
 });
 
 test("a table is added below a heading without one, and to a page without its heading", () => {
-  assert.equal(withTable("### Orders\n", table), withTable("", table));
+  assert.equal(withTable("## Orders\n", table), withTable("", table));
   assert.equal(withTable("# Page\n", table), `# Page\n\n${markdown(table)}`);
 });

@@ -1,4 +1,4 @@
-/** Results as tables: plain ones for a terminal, and Markdown for docs/measurements.md. */
+/** Results as tables: plain ones for a terminal, and Markdown for the documents. */
 import type { Result, Sample } from "./measurement.ts";
 import { figure, median } from "./numbers.ts";
 
@@ -35,19 +35,20 @@ export function spread(values: readonly number[], unit = ""): string {
   return low === high ? middle : `${middle} (${low}–${high})`;
 }
 
-const rateOf = ({ operations, seconds }: Sample): number => operations / seconds;
+export const rateOf = ({ operations, seconds }: Sample): number => operations / seconds;
 
-function processorUs({ parts }: Sample): number {
+export function processorUs({ parts }: Sample): number {
   return parts.reduce((sum, { userUs, systemUs }) => sum + userUs + systemUs, 0);
 }
 
-const memoryOf = ({ parts }: Sample): number => parts.reduce((sum, { memoryMiB }) => sum + memoryMiB, 0);
+export const memoryOf = ({ parts }: Sample): number =>
+  parts.reduce((sum, { memoryMiB }) => sum + memoryMiB, 0);
 
-/** How many times as many as the first system did in the same round. The machine's speed varies less within one. */
-function ratios(samples: readonly Sample[], first: readonly Sample[]): readonly number[] {
+/** The multiples of what the first system had in the same round. The machine's speed varies less within one. */
+export function ratios(samples: readonly Sample[], first: readonly Sample[], of = rateOf): readonly number[] {
   return samples.flatMap((sample) => {
     const same = first.find(({ round }) => round === sample.round);
-    return same === undefined ? [] : rateOf(sample) / rateOf(same);
+    return same === undefined ? [] : of(sample) / of(same);
   });
 }
 
@@ -56,12 +57,18 @@ const column = (samples: readonly Sample[], pick: (sample: Sample) => number | u
   return values.length === 0 ? "" : spread(values);
 };
 
-function caption(results: readonly Result[], { date, commit, rounds, seconds }: RunFacts): string {
+export function caption(results: readonly Result[], { date, commit, seconds }: RunFacts): string {
+  const rounds = Math.max(0, ...results.map(({ samples }) => samples.length));
   const others = median(results.flatMap(({ samples }) => samples.map(({ othersShare }) => othersShare)));
   return (
     `Measured on ${date} at commit ${commit}: medians of ${rounds} rounds with their range; a load lasts ${seconds} s or more. ` +
     `Other programs used ${(100 * others).toFixed(0)} % of the processors.`
   );
+}
+
+export function withErrors(result: string, samples: readonly Sample[]): string {
+  const errors = samples.reduce((sum, sample) => sum + sample.errors, 0);
+  return errors === 0 ? result : `${result}, ${errors} requests failed`;
 }
 
 function resultCell({ samples }: Result, isDuration: boolean): string {
@@ -71,8 +78,7 @@ function resultCell({ samples }: Result, isDuration: boolean): string {
         " s",
       )
     : spread(samples.map(rateOf), "/s");
-  const errors = samples.reduce((sum, sample) => sum + sample.errors, 0);
-  return errors === 0 ? result : `${result}, ${errors} requests failed`;
+  return withErrors(result, samples);
 }
 
 /** All results of a group: a row for each system at each work. */
@@ -146,7 +152,7 @@ const markdownTable = ({ head, rows, caption: text }: Table): string => {
   return [line(head), `|${"---|".repeat(head.length)}`, ...rows.map(line), "", text].join("\n");
 };
 
-export const markdown = (table: Table): string => `### ${table.title}\n\n${markdownTable(table)}\n`;
+export const markdown = (table: Table): string => `## ${table.title}\n\n${markdownTable(table)}\n`;
 
 /** Where the text below the heading with this title begins and ends, or `undefined` without one. */
 function sectionOf(page: string, title: string): { readonly from: number; readonly to: number } | undefined {
@@ -156,6 +162,8 @@ function sectionOf(page: string, title: string): { readonly from: number; readon
   if (heading === undefined) return undefined;
   return { from: heading.index + heading[0].length, to: headings[index + 1]?.index ?? page.length };
 }
+
+export const hasHeading = (page: string, title: string): boolean => sectionOf(page, title) !== undefined;
 
 /**
  * Replace the table and its caption below the heading with the same title, and keep all other text. A table without a

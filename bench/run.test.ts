@@ -7,14 +7,31 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
-import { databaseTools } from "./peers/programs.ts";
+import { headline } from "./headline.ts";
+import { hasWrk } from "./peers/programs.ts";
+import { groups } from "./scenarios.ts";
+import { selected } from "./selection.ts";
 import { startForked } from "./servers.ts";
 import { oneItemOrders } from "./workload.ts";
 import { closedLoop, openLoop } from "./works.ts";
 
-const hasWrk = databaseTools.every(({ debianPackage, isThere }) => debianPackage !== "wrk" || isThere());
+test("each row of the headline selects one work, for just the systems that it compares", () => {
+  for (const { name, work, system, peer } of headline) {
+    const measured = selected(groups, headline, [name]).flatMap(({ systems, works }) =>
+      works
+        .filter(({ isWarmUp }) => !isWarmUp)
+        .flatMap((one) =>
+          systems
+            .filter((some) => one.systems?.includes(some.name))
+            .map((some) => `${one.name}: ${some.name}`),
+        ),
+    );
+    const compared = peer === undefined ? [system] : [system, peer];
+    assert.deepEqual(measured.sort(), compared.map((some) => `${work}: ${some}`).sort());
+  }
+});
 
-test("both kinds of load reach a server", { skip: !hasWrk }, async () => {
+test("both kinds of load reach a server", { skip: !hasWrk() }, async () => {
   const server = await startForked("./bare-server.ts");
   try {
     const closed = await closedLoop({ requests: oneItemOrders, connections: 2 })(server, 1);
@@ -29,7 +46,7 @@ test("both kinds of load reach a server", { skip: !hasWrk }, async () => {
   }
 });
 
-test("a run writes its results as JSON, and into a page, also without git", { skip: !hasWrk }, async () => {
+test("a run writes its results as JSON, and into a page, also without git", { skip: !hasWrk() }, async () => {
   const directory = mkdtempSync(join(tmpdir(), "bazaar-bench-test-"));
   try {
     const [page, json] = [join(directory, "page.md"), join(directory, "results.json")];

@@ -1,30 +1,37 @@
 /**
  * Measures Bazaar, its limits, and what people would use instead, all on this machine and in turn.
  *
- *     npm run bench                                     everything but the largest sizes
+ *     npm run bench                                     the headline: the work that shops send
  *     npm run bench -- --list                           the names for --only
- *     npm run bench -- --only orders --rounds 1         a group, or one kind of work
- *     npm run bench -- --large                          also markets of 1,000,000 items and 10,000,000 orders
- *     npm run bench -- --json FILE --markdown docs/measurements.md      keep the results; update the page's tables
+ *     npm run bench -- --only vs-sqlite --rounds 1      a row of the headline, a group, or one kind of work
+ *     npm run bench -- --all                            everything but the largest sizes
+ *     npm run bench -- --large                          everything
+ *     npm run bench -- --json FILE --markdown docs/measurements.md      keep the results; update the documents
  *
  * Machines differ and are noisy: only ratios within one run are meaningful.
  */
 import { spawnSync } from "node:child_process";
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { availableParallelism, cpus, totalmem } from "node:os";
 import { parseArgs } from "node:util";
 import { installMissing } from "../scripts/debian-tools.ts";
+import { headline } from "./headline.ts";
+import { compare, headlineTable } from "./headline-table.ts";
 import { requireWrk } from "./load.ts";
+import { writePages } from "./pages.ts";
 import { databaseTools } from "./peers/programs.ts";
-import { groupTable, plainText, processorTable, type RunFacts, withTable } from "./report.ts";
+import { ratioPlot } from "./ratio-plot.ts";
+import { groupTable, plainText, processorTable, type RunFacts } from "./report.ts";
 import { run } from "./runner.ts";
-import { type Group, groups, orderWork } from "./scenarios.ts";
+import { groups, orderWork } from "./scenarios.ts";
+import { knownNames, selected } from "./selection.ts";
 
 const { values } = parseArgs({
   options: {
     only: { type: "string", multiple: true },
     rounds: { type: "string", default: "5" },
     seconds: { type: "string", default: "2" },
+    all: { type: "boolean", default: false },
     large: { type: "boolean", default: false },
     list: { type: "boolean", default: false },
     json: { type: "string" },
@@ -44,19 +51,11 @@ function positive(name: "rounds" | "seconds"): number {
   return number;
 }
 
-/** The groups with these names, and groups with only the works of these names. */
-function selected(only: readonly string[]): readonly Group[] {
-  const known = groups.flatMap(({ name, works }) => [name, ...works.map((work) => work.name)]);
-  const unknown = only.filter((name) => !known.includes(name));
-  if (unknown.length > 0) fail(`no benchmark ${unknown.join(", ")}; --list shows their names`);
-  return groups.flatMap((group) => {
-    if (only.includes(group.name)) return group;
-    const works = group.works.filter(({ name, isWarmUp }) => isWarmUp || only.includes(name));
-    return works.every(({ isWarmUp }) => isWarmUp) || group.isLarge ? [] : { ...group, works };
-  });
-}
-
 if (values.list) {
+  console.log("The headline");
+  for (const { name, title, peer } of headline) {
+    console.log(`  ${name.padEnd(18)} ${title}${peer === undefined ? "" : `; peer: ${peer}`}`);
+  }
   for (const { name, title, works } of groups) {
     console.log(`${name.padEnd(20)} ${title}`);
     for (const work of works) if (!work.isWarmUp) console.log(`  ${work.name.padEnd(18)} ${work.title}`);
@@ -65,7 +64,11 @@ if (values.list) {
 }
 
 const options = { rounds: positive("rounds"), seconds: positive("seconds") };
-const chosen = values.only ? selected(values.only) : groups.filter(({ isLarge }) => !isLarge || values.large);
+const unknown = values.only?.filter((name) => !knownNames(groups, headline).includes(name)) ?? [];
+if (unknown.length > 0) fail(`no benchmark ${unknown.join(", ")}; --list shows their names`);
+const isHeadlineOnly = values.only === undefined && !values.all && !values.large;
+const wanted = isHeadlineOnly ? headline : groups.filter(({ isLarge }) => !isLarge || values.large);
+const chosen = selected(groups, headline, values.only ?? wanted.map(({ name }) => name));
 const installed = installMissing(databaseTools);
 if (installed.length > 0) console.error(`installed ${installed.join(", ")}`);
 await requireWrk().catch((error: Error) => fail(error.message));
@@ -87,10 +90,17 @@ const { results, failures } = await run(chosen, {
 
 const facts: RunFacts = { ...options, date: new Date().toISOString().slice(0, 10), commit };
 const tables = chosen.map((group) => groupTable(group, results, facts));
-const orders = results.filter(({ group, work }) => group === "orders" && work === orderWork.name);
-if (orders.length > 0) {
-  tables.push(processorTable("Where the processor time of an order goes", orders, facts));
+const processorTables = [
+  { title: "Where the processor time of an order goes", name: orderWork.name },
+  { title: "Where the processor time of an order with key and customer goes", name: "shop-orders" },
+];
+for (const { title, name } of processorTables) {
+  const orders = results.filter(({ work }) => work === name);
+  if (orders.length > 0) tables.push(processorTable(title, orders, facts));
 }
+const comparisons = compare(headline, results);
+const summary = headlineTable(comparisons, facts);
+const shown = [...(isHeadlineOnly ? [] : tables), ...(comparisons.length > 0 ? [summary] : [])];
 const machine = {
   processor: cpus()[0]?.model ?? "unknown",
   processors: availableParallelism(),
@@ -101,13 +111,16 @@ const machine = {
 console.log(
   `${machine.processors} × ${machine.processor}, ${machine.memoryGiB} GiB, Node.js ${machine.node}; took ${minutes()} minutes\n`,
 );
-console.log([...tables.map(plainText), ...failures].join("\n\n"));
+console.log([...shown.map(plainText), ...failures].join("\n\n"));
 if (values.json !== undefined) {
   const report = { ...facts, machine, failures, results };
   writeFileSync(values.json, `${JSON.stringify(report, undefined, 1)}\n`);
 }
 if (values.markdown !== undefined) {
-  const page = existsSync(values.markdown) ? readFileSync(values.markdown, "utf8") : "";
-  writeFileSync(values.markdown, tables.reduce(withTable, page));
+  // The headline has one caption, so all its rows are from one run.
+  const isWhole = comparisons.length === headline.length;
+  if (!isWhole && comparisons.length > 0)
+    console.error("The page keeps its headline: this run has only some of the rows.");
+  writePages(values.markdown, isWhole ? { table: summary, plot: ratioPlot(comparisons) } : undefined, tables);
 }
 if (failures.length > 0) process.exitCode = 1;

@@ -64,6 +64,8 @@ export async function run(groups: readonly Group[], options: RunOptions): Promis
   const worksOf = (group: Group, system: System): readonly Work[] =>
     group.works.filter(({ systems }) => systems?.includes(system.name) !== false);
 
+  const roundsOf = ({ roundsMax = options.rounds }: Group): number => Math.min(options.rounds, roundsMax);
+
   const runSystem = async (group: Group, system: System, round: number): Promise<void> => {
     const server = await system.start();
     try {
@@ -77,7 +79,7 @@ export async function run(groups: readonly Group[], options: RunOptions): Promis
           : `${figure(measured.operations / measured.seconds)}/s`;
         const errors = measured.errors > 0 ? `, ${measured.errors} errors` : "";
         options.log(
-          `${group.name} ${round}/${options.rounds}  ${system.name}  ${work.title}  ${value}${errors}`,
+          `${group.name} ${round}/${roundsOf(group)}  ${system.name}  ${work.title}  ${value}${errors}`,
         );
       }
     } finally {
@@ -105,7 +107,7 @@ export async function run(groups: readonly Group[], options: RunOptions): Promis
     };
     try {
       for (const system of systems) await attempt(system, () => system.prepare?.());
-      for (let round = 1; round <= options.rounds; round++) {
+      for (let round = 1; round <= roundsOf(group); round++) {
         for (const system of rotated(systems, round)) {
           await attempt(system, () => runSystem(group, system, round));
         }

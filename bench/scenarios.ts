@@ -1,12 +1,14 @@
-/** The table of everything that `npm run bench` measures. */
+/** The table of everything that `npm run bench` can measure. */
 import { startEtcd, startPostgres } from "../test/proof/engine-log.ts";
-import { bazaar, bazaarOn, filledBazaar, forked, type System } from "./servers.ts";
+import { bazaar, bazaarOn, closedBazaar, closedPeer, filledBazaar, forked, type System } from "./servers.ts";
+import { hotItemHolds, shopOrders, shopReads } from "./shop-load.ts";
 import {
   batches,
   itemQueries,
   oneItemOrders,
   oneItemQueries,
   orderQueries,
+  shopItemCount,
   skewedOrders,
   spreadOrders,
 } from "./workload.ts";
@@ -17,6 +19,7 @@ import {
   holds,
   keyedOrders,
   openLoop,
+  overNetwork,
   preferredLeader,
   rest,
   startTime,
@@ -35,6 +38,8 @@ export interface Group {
   readonly works: readonly Work[];
   /** Takes long: only with `--large`. */
   readonly isLarge?: true;
+  /** For long rounds whose results vary little. */
+  readonly roundsMax?: number;
 }
 
 const orders = spreadOrders();
@@ -110,14 +115,98 @@ const sizeWorks: readonly Work[] = [
   { name: "sizes-orders", title: orderWork.title, measure: ordersOfAll },
 ];
 
+const shopWords = ["--items", `${shopItemCount}`];
+const standbyWords = [...shopWords, "--standby"];
+
+/** The systems of the headline. */
+export const shop = {
+  ours: bazaar(ours.name, {}, shopItemCount),
+  oneCopy: bazaar("Bazaar, 1 copy, no catalog", { orders: 1, catalogs: 0 }, shopItemCount),
+  noCache: bazaar("Bazaar, no cache", { cache: "off" }, shopItemCount),
+  onEtcd: bazaarOn("Bazaar, log on 3 etcd members", startEtcd, shopItemCount),
+  closed: closedBazaar(ours.name, shopItemCount),
+  sqlite: forked("SQLite, 1 copy", "./peers/sqlite.ts", shopWords),
+  postgres: forked("PostgreSQL, 2 copies", "./peers/postgres.ts", standbyWords),
+  closedPostgres: closedPeer("PostgreSQL, 2 copies", "./peers/postgres.ts", standbyWords),
+  million: filled(1_000_000, 100_000),
+  bare,
+} as const;
+
+const settled: Work = { ...warmUp(1, preferredLeader), systems: [ours.name] };
+
+const bothCaches = [shop.ours.name, shop.noCache.name];
+const readers = [shop.ours.name, bare.name];
+
 export const groups: readonly Group[] = [
+  {
+    name: "shop",
+    title: "Orders with key and customer",
+    systems: [shop.ours, shop.sqlite, shop.oneCopy, shop.postgres, shop.onEtcd],
+    works: [
+      warmUp(2, shopOrders(64)),
+      settled,
+      { name: "shop-orders", title: "64 connections", times: 2, measure: shopOrders(64) },
+      {
+        name: "shop-alone",
+        title: "1 connection",
+        systems: [shop.ours.name, shop.sqlite.name],
+        measure: shopOrders(1),
+      },
+    ],
+  },
+  {
+    name: "hot-item",
+    title: "Holds on one item",
+    systems: [shop.closed, shop.closedPostgres],
+    works: [
+      warmUp(2, hotItemHolds(64)),
+      settled,
+      {
+        name: "hot-holds",
+        title: "a buyer's hold and its confirmation, 64 connections",
+        measure: hotItemHolds(64),
+      },
+    ],
+  },
+  {
+    name: "cache",
+    title: "What the cache gains and costs",
+    systems: [shop.ours, shop.noCache, bare],
+    works: [
+      { ...warmUp(1, shopOrders(64)), systems: bothCaches },
+      { ...warmUp(1, shopReads(64)), systems: readers },
+      { name: "shop-reads", title: "GET of any of 10,000 items", systems: readers, measure: shopReads(64) },
+      {
+        name: "shop-distant",
+        title: "orders with key and customer, 1 connection, 20 ms of network",
+        systems: bothCaches,
+        measure: overNetwork(20, shopOrders(1)),
+      },
+    ],
+  },
+  {
+    name: "bulk",
+    title: "Batches",
+    systems: [ours, ...peers.slice(2)],
+    works: [
+      { ...batchWork("warm-up", 1_000, ""), isWarmUp: true, times: 2 },
+      batchWork("bulk-batches", 1_000, "all of the same items"),
+    ],
+  },
+  {
+    name: "million",
+    title: "A million items",
+    systems: [shop.million],
+    works: [{ ...start, name: "million-start" }],
+    roundsMax: 3,
+  },
   {
     name: "orders",
     title: "Orders",
     systems: [ours, ...peers, bare],
     works: [
       { ...orderWork, name: "cold", title: "POST /orders in the first seconds after the start", times: 1 },
-      { ...warmUp(1, preferredLeader), systems: [ours.name] },
+      settled,
       warmUp(2),
       orderWork,
       ordersOver(1),
@@ -266,8 +355,9 @@ export const groups: readonly Group[] = [
     systems: [ours],
     works: [
       warmUp(2, rest),
-      { name: "idle", title: "no requests", isDuration: true, times: 2, measure: rest },
+      { name: "idle", title: "no requests", isDuration: true, times: 4, measure: rest },
     ],
+    roundsMax: 3,
   },
   {
     name: "catch-up",

@@ -1,11 +1,12 @@
 /** What is measured: Bazaar in several forms, the peers, and the limits, each as processes of its own. */
+import { randomUUID } from "node:crypto";
 import { Market, type MarketOptions } from "../lab/harness/market.ts";
 import type { EngineServers } from "../test/proof/engine-log.ts";
 import { ordersOf } from "../test/proof/large-market.ts";
 import { measure, wrkScript } from "./load.ts";
 import { processTree } from "./processes.ts";
 import { startProgram } from "./program.ts";
-import { batches, itemCount, unitsOfEach } from "./workload.ts";
+import { batches, itemCount, shopOrigin, unitsOfEach } from "./workload.ts";
 
 export interface Server {
   readonly url: string;
@@ -16,6 +17,8 @@ export interface Server {
   readonly startSeconds?: number;
   /** How many items it has, if that is not `itemCount`. */
   readonly items?: number;
+  /** Of the key that confirms holds and signs the tokens of buyers. */
+  readonly secret?: string;
   /** Of a limit without a network: send it a message, and resolve to its reply. */
   readonly ask?: (message: object) => Promise<unknown>;
   close(): Promise<void>;
@@ -39,8 +42,17 @@ export interface Started {
 }
 
 /** A program that sends `Started` and ends when this process disconnects. */
-export function forked(name: string, program: string): System {
-  return { name, start: () => startForked(program) };
+export function forked(name: string, program: string, words: readonly string[] = []): System {
+  return { name, start: () => startForked(program, words) };
+}
+
+/** A peer that takes holds only from buyers with a token. */
+export function closedPeer(name: string, program: string, words: readonly string[]): System {
+  const secret = `bzk_1_${randomUUID()}`;
+  return {
+    name,
+    start: async () => ({ ...(await startForked(program, [...words, "--secret", secret])), secret }),
+  };
 }
 
 export async function startForked(file: string, words: readonly string[] = []): Promise<Server> {
@@ -82,19 +94,45 @@ function definition(items: number): object {
 }
 
 /** A new market for each round. */
-export function bazaar(name: string, options: MarketOptions = {}): System {
+export function bazaar(name: string, options: MarketOptions = {}, items = itemCount): System {
   return {
     name,
     start: async () => {
       const began = performance.now();
-      const market = await Market.start({ definition: definition(itemCount), ...options });
+      const market = await Market.start({ definition: definition(items), ...options });
       return serverOf(market, (performance.now() - began) / 1_000, () => market.close());
     },
   };
 }
 
+/** A new market for each round, closed to strangers and open to the shop's pages, with the default limits for buyers. */
+export function closedBazaar(name: string, items: number): System {
+  const token = randomUUID();
+  const words = ["--access", "shop", "--allow-origin", shopOrigin];
+  const { start } = bazaar(name, { words, environment: { BAZAAR_TOKEN: token } }, items);
+  return {
+    name,
+    start: async () => {
+      const server = await start();
+      try {
+        const reply = await fetch(`${server.url}/keys`, {
+          method: "POST",
+          headers: { authorization: `Bearer ${token}`, "content-type": "application/json" },
+          body: JSON.stringify({ name: "web", scopes: ["checkout"] }),
+        });
+        if (!reply.ok) throw new Error(`adding a key was answered with ${reply.status}`);
+        const { data } = (await reply.json()) as { readonly data: { readonly secret: string } };
+        return { ...server, secret: data.secret };
+      } catch (error) {
+        await server.close();
+        throw error;
+      }
+    },
+  };
+}
+
 /** A new market for each round, with its log on engine servers of its own. */
-export function bazaarOn(name: string, startEngine: () => Promise<EngineServers>): System {
+export function bazaarOn(name: string, startEngine: () => Promise<EngineServers>, items = itemCount): System {
   return {
     name,
     start: async () => {
@@ -102,7 +140,7 @@ export function bazaarOn(name: string, startEngine: () => Promise<EngineServers>
       const engine = await startEngine();
       const words = ["--log", engine.url];
       try {
-        const market = await Market.start({ definition: definition(itemCount), words });
+        const market = await Market.start({ definition: definition(items), words });
         return serverOf(market, (performance.now() - began) / 1_000, async () => {
           await market.close();
           await engine.close();

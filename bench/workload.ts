@@ -10,6 +10,13 @@ export interface Request {
 /** Items of a market or a peer, with ids from 1. Enough that orders of 64 clients rarely meet at one item. */
 export const itemCount = 1_000;
 
+/** The items and the customers of a shop, in the headline. */
+export const shopItemCount = 10_000;
+export const customerCount = 100_000;
+
+/** Where the pages of the buyers come from. */
+export const shopOrigin = "https://shop.example";
+
 /** So many units of each item that none runs out. PostgreSQL's `integer` must hold it. */
 export const unitsOfEach = 1_000_000_000;
 
@@ -58,7 +65,7 @@ export function batches(orders: number, itemsMax = itemCount): readonly Request[
   });
 }
 
-/** A front-end caches 64 replies by default, so ten items stay in its cache, and all of them do not. */
+/** So many items, in turn. */
 export function itemQueries(items: number): readonly Request[] {
   return scattered(items).map((i) => ({ method: "GET", path: `/stocks/${i + 1}` }));
 }

@@ -41,12 +41,15 @@ export function closedLoop({
   return scripted(wrkScript(requests), connections, operationsPerRequest);
 }
 
-function scripted(script: string, connections: number, operationsPerRequest: number): Work["measure"] {
+/** A closed loop with this Lua for `wrk`. */
+export function scripted(script: string, connections: number, operationsPerRequest: number): Work["measure"] {
   return async ({ url }, seconds) => {
     const measured = await measure({ url, connections, seconds, script });
-    const { requestsPerSecond, p50Ms, p99Ms, errors } = measured;
+    const { requestsPerSecond, operationsPerSecond, p50Ms, p99Ms, errors } = measured;
     const succeeded = Math.max(0, requestsPerSecond * seconds - errors);
-    return { operations: succeeded * operationsPerRequest, seconds, p50Ms, p99Ms, errors };
+    const operations =
+      operationsPerSecond === null ? succeeded * operationsPerRequest : operationsPerSecond * seconds;
+    return { operations, seconds, p50Ms, p99Ms, errors };
   };
 }
 
@@ -75,6 +78,22 @@ export function whileOrdering(
     const ordering = sendOpenLoop({ url: server.url, requests, perSecond, connections: 8, seconds });
     const [measured, ordered] = await Promise.all([measureWork(server, seconds), ordering]);
     return { ...measured, errors: measured.errors + ordered.errors };
+  };
+}
+
+/** `measure`, while a round trip between a front-end and any other process takes so long. */
+export function overNetwork(roundTripMs: number, measureWork: Work["measure"]): Work["measure"] {
+  return async (server, seconds) => {
+    const { market } = server;
+    if (market === undefined) throw new Error("this system has no front-end");
+    const delay = (delayMs: number): Promise<unknown> =>
+      market.ask({ verb: "slow", name: "frontends", delayMs, loss: 0 });
+    await delay(roundTripMs / 2);
+    try {
+      return await measureWork(server, seconds);
+    } finally {
+      await delay(0);
+    }
   };
 }
 

@@ -20,7 +20,7 @@ const order = (id: number, quantity = 1): object => ({ lines: [{ id, quantity }]
 
 for (const { name, isInstalled } of peers) {
   test(`${name} sells what it has and no more, alone and in batches`, { skip: !isInstalled }, async () => {
-    const server = await startForked(`./peers/${name}.ts`, ["20"]);
+    const server = await startForked(`./peers/${name}.ts`, ["--units", "20"]);
     const post = (path: string, body: object): Promise<Response> =>
       fetch(server.url + path, { method: "POST", body: JSON.stringify(body) });
     const quantityOf = async (id: number): Promise<number> => {

@@ -10,7 +10,7 @@ export type Row = readonly (string | null)[];
 export interface Execution {
   /** The name of a prepared statement. */
   readonly statement: string;
-  readonly values: readonly (string | number)[];
+  readonly values: readonly (string | number | null)[];
 }
 
 const int16 = (n: number): Buffer => Buffer.from([n >> 8, n & 255]);
@@ -26,8 +26,8 @@ const sync = message("S");
 
 /** Bind and Execute, written by hand into one buffer, because every order needs them. */
 function execution({ statement, values }: Execution): Buffer {
-  const texts = values.map(String);
-  const valuesLength = texts.reduce((sum, text) => sum + 4 + Buffer.byteLength(text), 0);
+  const texts = values.map((value) => (value === null ? null : String(value)));
+  const valuesLength = texts.reduce((sum, text) => sum + 4 + Buffer.byteLength(text ?? ""), 0);
   const bindLength = 4 + 1 + statement.length + 1 + 2 + 2 + valuesLength + 2;
   const buffer = Buffer.alloc(1 + bindLength + 10);
   let at = buffer.write("B", 0, "latin1");
@@ -36,8 +36,8 @@ function execution({ statement, values }: Execution): Buffer {
   at += 1 + buffer.write(statement, at + 1, "latin1") + 1 + 2;
   at = buffer.writeInt16BE(texts.length, at);
   for (const text of texts) {
-    const length = buffer.write(text, at + 4);
-    buffer.writeInt32BE(length, at);
+    const length = buffer.write(text ?? "", at + 4);
+    buffer.writeInt32BE(text === null ? -1 : length, at);
     at += 4 + length;
   }
   // No result formats: all are text.

@@ -1,66 +1,32 @@
-/**
- * PostgreSQL with its default settings, which sync every commit: one statement for each order, and a pool of 16
- * connections.
- */
-import { spawnSync } from "node:child_process";
-import { chownSync } from "node:fs";
-import { join } from "node:path";
-import {
-  findPostgresPrograms,
-  userForPostgres,
-} from "../../src/log/engine/postgres/postgres-programs.test-support.ts";
-import { TemporaryDirectory } from "../temporary-directory.ts";
+/** PostgreSQL, alone or with a synchronous standby: one prepared statement for each request, and a pool of connections. */
+import { randomUUID } from "node:crypto";
+import { options } from "./options.ts";
 import { type Execution, PostgresConnection, PostgresPool, type Row } from "./postgres-client.ts";
-import { connected, freePort, startServer } from "./programs.ts";
-import { type Line, orderJson, serve, stocks } from "./shop.ts";
+import { statements, tables } from "./postgres-schema.ts";
+import { startPostgresServers } from "./postgres-servers.ts";
+import {
+  isSameRequest,
+  type KeyedRequest,
+  type Line,
+  type Outcome,
+  orderJson,
+  serve,
+  stocks,
+} from "./shop.ts";
 
 const poolSize = 16;
+const expireEveryMs = 1_000;
 
-/** An update of a hot row needs free space on its page; otherwise it also has to update the index. */
-const tables = `
-  CREATE TABLE items (id integer PRIMARY KEY, name text, price_minor integer, quantity integer CHECK (quantity >= 0))
-    WITH (fillfactor = 50);
-  CREATE TABLE orders (number bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY, item integer, name text,
-    quantity integer, price_minor integer, at timestamptz)`;
-
-const statements = {
-  place: `
-    WITH item AS (
-      UPDATE items SET quantity = quantity - $2::integer WHERE id = $1::integer AND quantity >= $2::integer
-      RETURNING id, name, price_minor)
-    INSERT INTO orders (item, name, quantity, price_minor, at)
-    SELECT id, name, $2::integer, price_minor, $3::timestamptz FROM item
-    RETURNING number, name, price_minor`,
-  item: "SELECT name, price_minor, quantity FROM items WHERE id = $1::integer",
-  order: "SELECT item, quantity, name, price_minor, at FROM orders WHERE number = $1::bigint",
-};
-
-const directory = new TemporaryDirectory("postgres");
-const user = userForPostgres();
-if (user !== undefined) chownSync(directory.path, user.uid, user.gid);
-const programs = findPostgresPrograms();
-if (programs === undefined) throw new Error("PostgreSQL is not installed: apt-get install postgresql");
-const data = join(directory.path, "data");
-const words = ["-D", data, "-U", "postgres", "-A", "trust", "--locale=C", "--encoding=UTF8"];
-// It opens the directory in which it starts.
-const options = { ...user, cwd: directory.path, encoding: "utf8" } as const;
-const created = spawnSync(join(programs, "initdb"), words, options);
-if (created.status !== 0) throw new Error(`initdb failed: ${created.error?.message ?? created.stderr}`);
-const port = await freePort();
-const server = startServer(
-  directory,
-  join(programs, "postgres"),
-  ["-D", data, "-h", "127.0.0.1", "-p", `${port}`, "-k", directory.path],
-  user ?? {},
-);
-
-const first = await connected(() => PostgresConnection.connect(port, {}));
+const servers = await startPostgresServers(options.standby);
+const { port } = servers;
+const first = await PostgresConnection.connect(port, {});
 await first.script(tables);
 const rows = stocks().map(
   ({ id, name, priceMinor, quantity }) => `(${id}, '${name}', ${priceMinor}, ${quantity})`,
 );
 await first.script(`INSERT INTO items VALUES ${rows.join(", ")}`);
-await first.script("VACUUM ANALYZE");
+// Statistics of the empty tables would make the prepared statements scan them.
+await first.script("VACUUM ANALYZE items");
 first.close();
 const pool = new PostgresPool(
   await Promise.all(Array.from({ length: poolSize }, () => PostgresConnection.connect(port, statements))),
@@ -73,6 +39,53 @@ const execution = ({ id, quantity }: Line, at: string): Execution => {
 function placed(line: Line, [row]: readonly Row[] = [], at: string): string | undefined {
   return row && orderJson(Number(row[0]), line, row[1] ?? "", Number(row[2]), at);
 }
+
+const lineOf = (row: Row): Line => ({ id: Number(row[1]), quantity: Number(row[2]) });
+
+function orderOf(row: Row): string | undefined {
+  const [number, , , name, price, at, customer] = row;
+  return name ? orderJson(Number(number), lineOf(row), name, Number(price), at ?? "", customer) : undefined;
+}
+
+function holdOf(row: Row): string | undefined {
+  const [id, , quantity, name, price, expiresAt, customer] = row;
+  if (!name) return undefined;
+  const lines = [{ ...lineOf(row), name, priceMinor: Number(price) }];
+  return JSON.stringify({ id, lines, totalMinor: Number(quantity) * Number(price), expiresAt, customer });
+}
+
+const isRowOf =
+  (request: KeyedRequest) =>
+  (row: Row): boolean =>
+    isSameRequest({ ...lineOf(row), customer: row[6] ?? null }, request);
+
+const uniqueViolation = "C23505";
+
+/**
+ * Of two simultaneous requests with one key, neither sees the other. The second then breaks the unique index, or finds
+ * its hold ended. It has had no effect, and sees the first when it runs again.
+ */
+async function once(
+  keyed: Execution,
+  isSame: (row: Row) => boolean,
+  jsonOf: (row: Row) => string | undefined,
+): Promise<Outcome> {
+  const attempt = async (): Promise<Row | undefined> => (await pool.run([keyed]))[0]?.[0];
+  const found = await attempt().catch((error: Error) => {
+    if (!error.message.includes(uniqueViolation)) throw error;
+  });
+  const row = found ?? (await attempt());
+  if (row?.at(-1) !== "t") return { kind: "new", json: row && jsonOf(row) };
+  return isSame(row) ? { kind: "replayed", json: jsonOf(row) } : { kind: "reused" };
+}
+
+const expiring =
+  options.secret === undefined
+    ? undefined
+    : setInterval(
+        () => void pool.run([{ statement: "expire", values: [] }]).catch(console.error),
+        expireEveryMs,
+      );
 
 serve(
   {
@@ -90,6 +103,29 @@ serve(
       for (const [i, [index, line]] of sorted.entries()) replies[index] = placed(line, results[i], at);
       return replies;
     },
+    keyed: {
+      order: (request) => {
+        const { id, quantity, customer, key } = request;
+        return once(
+          { statement: "placeOnce", values: [id, quantity, customer, key] },
+          isRowOf(request),
+          orderOf,
+        );
+      },
+      ofCustomer: async (customer) => {
+        const [found = []] = await pool.run([{ statement: "ofCustomer", values: [customer] }]);
+        return found.flatMap((row) => orderOf(row) ?? []);
+      },
+    },
+    holds: {
+      hold: (request, seconds) => {
+        const { id, quantity, customer, key } = request;
+        const values = [id, quantity, customer, key, randomUUID().replaceAll("-", ""), seconds];
+        return once({ statement: "hold", values }, isRowOf(request), holdOf);
+      },
+      confirm: (id, key) =>
+        once({ statement: "confirm", values: [id, key] }, (row) => row[7] === id, orderOf),
+    },
     item: async (id) => {
       const [[row] = []] = await pool.run([{ statement: "item", values: [id] }]);
       return (
@@ -98,22 +134,13 @@ serve(
     },
     orderNumber: async (number) => {
       const [[row] = []] = await pool.run([{ statement: "order", values: [number] }]);
-      if (row === undefined) return undefined;
-      const [item, quantity, name, price, at] = row;
-      return orderJson(
-        number,
-        { id: Number(item), quantity: Number(quantity) },
-        name ?? "",
-        Number(price),
-        at ?? "",
-      );
+      return row && orderOf(row);
     },
     close: async () => {
+      clearInterval(expiring);
       pool.close();
-      // A fast shutdown: open connections are closed.
-      await server.stop("SIGINT");
-      directory.remove();
+      await servers.close();
     },
   },
-  { postgres: server.pid },
+  servers.pids,
 );

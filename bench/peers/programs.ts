@@ -29,11 +29,13 @@ function find(names: readonly string[]): string | undefined {
  */
 export const findRedis = (): string | undefined => find(["redis-server", "redis-check-rdb"]);
 
+export const hasWrk = (): boolean => find(["wrk"]) !== undefined;
+
 export const databaseTools: readonly Tool[] = [
   { debianPackage: "postgresql", isThere: () => findPostgresPrograms() !== undefined },
   { debianPackage: "redis-tools", isThere: () => findRedis() !== undefined },
   { debianPackage: "etcd-server", isThere: () => find(["etcd"]) !== undefined },
-  { debianPackage: "wrk", isThere: () => find(["wrk"]) !== undefined },
+  { debianPackage: "wrk", isThere: hasWrk },
 ];
 
 /** A port that is free now. */

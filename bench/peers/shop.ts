@@ -2,14 +2,42 @@
  * The HTTP side that the three peers share: `node:http` without a framework, which is the fastest that a Node service
  * can be. It is started by `fork`, tells its parent its address, and ends when the parent disconnects.
  */
+import { randomUUID } from "node:crypto";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
+import { buyerOf, isSameSecret } from "../buyer-token.ts";
 import type { Started } from "../servers.ts";
-import { itemCount, unitsOfEach } from "../workload.ts";
+import { shopOrigin } from "../workload.ts";
+import { options } from "./options.ts";
 
 /** One unit or more of one item. The peers need no more to run the benchmark. */
 export interface Line {
   readonly id: number;
   readonly quantity: number;
+}
+
+/** An order or a hold that is safe to repeat. */
+export interface KeyedRequest extends Line {
+  readonly key: string;
+  readonly customer: string | null;
+}
+
+/** The first answer under a key: JSON, or `undefined` for a refusal. `reused`: the key belongs to another request. */
+export type Outcome =
+  | { readonly kind: "new" | "replayed"; readonly json: string | undefined }
+  | { readonly kind: "reused" };
+
+export interface KeyedOrders {
+  /** Resolves when the order or its refusal is on disk, with the key. */
+  order(request: KeyedRequest): Promise<Outcome>;
+  /** The customer's newest orders, from an index. */
+  ofCustomer(customer: string): Promise<readonly string[]>;
+}
+
+export interface Holds {
+  /** Each customer has keys of their own. The units return to the stock after `seconds`. */
+  hold(request: KeyedRequest, seconds: number): Promise<Outcome>;
+  /** Makes an active hold an order. */
+  confirm(id: string, key: string): Promise<Outcome>;
 }
 
 /** Answers are JSON texts. `undefined`: too few units, or no such item or order. */
@@ -20,6 +48,8 @@ export interface Shop {
   orders(lines: readonly Line[]): Promise<readonly (string | undefined)[]>;
   item(id: number): Promise<string | undefined>;
   orderNumber(number: number): Promise<string | undefined>;
+  readonly keyed?: KeyedOrders;
+  readonly holds?: Holds;
   close(): Promise<void>;
 }
 
@@ -30,19 +60,36 @@ export interface Stock {
   readonly quantity: number;
 }
 
-/** What a peer sells. A test starts it with fewer units (first argument). */
+/** What a peer sells. */
 export function stocks(): readonly Stock[] {
-  const quantity = Number(process.argv[2] ?? unitsOfEach);
-  return Array.from({ length: itemCount }, (_, i) => {
+  const quantity = Number(options.units);
+  return Array.from({ length: Number(options.items) }, (_, i) => {
     return { id: i + 1, name: `item ${i + 1}`, priceMinor: 100 + i, quantity };
   });
 }
 
 /** What a peer answers about an order. */
-export function orderJson(number: number, line: Line, name: string, priceMinor: number, at: string): string {
+export function orderJson(
+  number: number,
+  line: Line,
+  name: string,
+  priceMinor: number,
+  at: string,
+  customer?: string | null,
+): string {
   const lines = [{ id: line.id, name, quantity: line.quantity, priceMinor }];
-  return JSON.stringify({ number, type: "buy", lines, totalMinor: line.quantity * priceMinor, at });
+  return JSON.stringify({
+    number,
+    type: "buy",
+    lines,
+    totalMinor: line.quantity * priceMinor,
+    at,
+    customer: customer ?? undefined,
+  });
 }
+
+export const isSameRequest = (a: Omit<KeyedRequest, "key">, b: KeyedRequest): boolean =>
+  a.id === b.id && a.quantity === b.quantity && a.customer === b.customer;
 
 class BadRequest extends Error {}
 
@@ -74,6 +121,15 @@ function answer(response: ServerResponse, status: number, body: string): void {
 
 const refusal = '{"error":{"reason":"insufficient-stock"}}';
 
+function answerOutcome(response: ServerResponse, outcome: Outcome, refused = refusal): void {
+  if (outcome.kind === "reused")
+    return answer(response, 422, '{"error":{"reason":"idempotency-key-reused"}}');
+  if (outcome.kind === "replayed") response.setHeader("idempotent-replayed", "true");
+  return answer(response, outcome.json ? 200 : 409, outcome.json ? `{"data":${outcome.json}}` : refused);
+}
+
+const keyOf = ({ headers }: IncomingMessage): string => String(headers["idempotency-key"] ?? randomUUID());
+
 async function bodyOf(request: IncomingMessage): Promise<unknown> {
   const { promise, resolve, reject } = Promise.withResolvers<unknown>();
   const chunks: Buffer[] = [];
@@ -89,17 +145,63 @@ async function bodyOf(request: IncomingMessage): Promise<unknown> {
   return await promise;
 }
 
+async function handleOrder(shop: Shop, request: IncomingMessage, response: ServerResponse): Promise<void> {
+  const body = await bodyOf(request);
+  const { id, quantity } = lineOf(body);
+  const { customer = null } = body as { readonly customer?: unknown };
+  if (customer === null && request.headers["idempotency-key"] === undefined) {
+    return answerOutcome(response, { kind: "new", json: await shop.order({ id, quantity }) });
+  }
+  if (shop.keyed === undefined) throw new BadRequest("this peer stores neither keys nor customers");
+  if (customer !== null && typeof customer !== "string") throw new BadRequest("a customer is a text");
+  return answerOutcome(response, await shop.keyed.order({ id, quantity, customer, key: keyOf(request) }));
+}
+
+const holdSecondsMax = 900;
+
+/** A buyer holds with a token, and only the shop's key confirms. */
+async function handleHold(
+  { holds }: Shop,
+  request: IncomingMessage,
+  response: ServerResponse,
+): Promise<void> {
+  const { secret } = options;
+  if (holds === undefined || secret === undefined) throw new BadRequest("this peer has no holds");
+  const { origin, authorization = "" } = request.headers;
+  if (origin === shopOrigin) response.setHeader("access-control-allow-origin", origin);
+  const credentials = authorization.slice("Bearer ".length);
+  const body = await bodyOf(request);
+  const [, confirmed] = /^\/holds\/(\w+)\/confirm$/.exec(request.url ?? "") ?? [];
+  if (confirmed !== undefined && isSameSecret(credentials, secret)) {
+    const outcome = await holds.confirm(confirmed, keyOf(request));
+    return answerOutcome(response, outcome, '{"error":{"reason":"hold-not-active"}}');
+  }
+  const customer = request.url === "/holds" ? buyerOf(credentials, secret, Date.now()) : undefined;
+  if (customer === undefined) return answer(response, 401, '{"error":{"reason":"invalid-token"}}');
+  const { id, quantity } = lineOf(body);
+  const { expiresIn } = body as { readonly expiresIn?: unknown };
+  if (typeof expiresIn !== "number" || expiresIn < 1 || expiresIn > holdSecondsMax) {
+    throw new BadRequest(`expiresIn is from 1 to ${holdSecondsMax} seconds`);
+  }
+  return answerOutcome(
+    response,
+    await holds.hold({ id, quantity, customer, key: keyOf(request) }, expiresIn),
+  );
+}
+
 async function handle(shop: Shop, request: IncomingMessage, response: ServerResponse): Promise<void> {
   const { method, url = "" } = request;
-  if (method === "POST" && url === "/orders") {
-    const order = await shop.order(lineOf(await bodyOf(request)));
-    return answer(response, order === undefined ? 409 : 200, order ? `{"data":${order}}` : refusal);
-  }
+  if (method === "POST" && url === "/orders") return await handleOrder(shop, request, response);
+  if (method === "POST" && url.startsWith("/holds")) return await handleHold(shop, request, response);
   if (method === "POST" && url === "/orders/batch") {
     const { orders } = (await bodyOf(request)) as { readonly orders: readonly unknown[] };
     const placed = await shop.orders(orders.map(lineOf));
     const replies = placed.map((order) => (order ? `{"data":${order}}` : refusal));
     return answer(response, 200, `{"data":[${replies.join(",")}]}`);
+  }
+  if (url.startsWith("/orders?") && shop.keyed !== undefined) {
+    const customer = new URLSearchParams(url.slice("/orders".length)).get("customer") ?? "";
+    return answer(response, 200, `{"data":[${(await shop.keyed.ofCustomer(customer)).join(",")}]}`);
   }
   const [, kind, id] = url.split("/");
   const found = kind === "stocks" ? await shop.item(Number(id)) : await shop.orderNumber(Number(id));

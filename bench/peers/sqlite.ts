@@ -1,18 +1,28 @@
 /**
  * SQLite in the process of the HTTP server. All orders that arrive in one turn of the event loop share a transaction,
- * and so one `fsync`: the fastest way to keep one copy.
+ * and so one `fsync`: the fastest way to keep one copy. A refusal that a key has to remember is a row of `orders`
+ * without a name, so one look-up finds either answer.
  */
 import { join } from "node:path";
 import Database from "better-sqlite3";
 import { TemporaryDirectory } from "../temporary-directory.ts";
-import { type Line, orderJson, type Stock, serve, stocks } from "./shop.ts";
+import {
+  isSameRequest,
+  type KeyedRequest,
+  type Line,
+  type Outcome,
+  orderJson,
+  type Stock,
+  serve,
+  stocks,
+} from "./shop.ts";
 
-interface OrderRow {
-  readonly item: number;
-  readonly name: string;
-  readonly quantity: number;
+interface OrderRow extends Line {
+  readonly number: number;
+  readonly name: string | null;
   readonly price: number;
   readonly at: string;
+  readonly customer: string | null;
 }
 
 const directory = new TemporaryDirectory("sqlite");
@@ -22,7 +32,10 @@ database.pragma("journal_mode = WAL");
 database.pragma("synchronous = FULL");
 database.exec(`
   CREATE TABLE items (id INTEGER PRIMARY KEY, name TEXT, priceMinor INTEGER, quantity INTEGER CHECK (quantity >= 0));
-  CREATE TABLE orders (number INTEGER PRIMARY KEY, item INTEGER, name TEXT, quantity INTEGER, price INTEGER, at TEXT)`);
+  CREATE TABLE orders (number INTEGER PRIMARY KEY, item INTEGER, name TEXT, quantity INTEGER, price INTEGER, at TEXT,
+    customer TEXT, key TEXT);
+  CREATE UNIQUE INDEX orders_by_key ON orders (key) WHERE key IS NOT NULL;
+  CREATE INDEX orders_by_customer ON orders (customer) WHERE customer IS NOT NULL`);
 const insertItem = database.prepare("INSERT INTO items VALUES (:id, :name, :priceMinor, :quantity)");
 database.transaction(() => {
   for (const stock of stocks()) insertItem.run(stock);
@@ -34,8 +47,19 @@ const take = database.prepare<[number, number, number], Pick<Stock, "name" | "pr
 const insertOrder = database.prepare<[number, string, number, number, string]>(
   "INSERT INTO orders (item, name, quantity, price, at) VALUES (?, ?, ?, ?, ?)",
 );
+const insertKeyed = database.prepare<[number, string | null, number, number, string, string | null, string]>(
+  "INSERT INTO orders (item, name, quantity, price, at, customer, key) VALUES (?, ?, ?, ?, ?, ?, ?)",
+);
 const findItem = database.prepare<[number], Stock>("SELECT * FROM items WHERE id = ?");
-const findOrder = database.prepare<[number], OrderRow>("SELECT * FROM orders WHERE number = ?");
+const selectOrders = "SELECT number, item AS id, name, quantity, price, at, customer FROM orders";
+const findOrder = database.prepare<[number], OrderRow>(`${selectOrders} WHERE number = ?`);
+const findKey = database.prepare<[string], OrderRow>(`${selectOrders} WHERE key = ?`);
+const findCustomer = database.prepare<[string], OrderRow>(
+  `${selectOrders} INDEXED BY orders_by_customer WHERE customer = ? AND name IS NOT NULL ORDER BY number DESC LIMIT 100`,
+);
+
+const jsonOf = (row: OrderRow): string | undefined =>
+  row.name === null ? undefined : orderJson(row.number, row, row.name, row.price, row.at, row.customer);
 
 function place(line: Line, at: string): string | undefined {
   const item = take.get(line.quantity, line.id, line.quantity);
@@ -44,34 +68,55 @@ function place(line: Line, at: string): string | undefined {
   return orderJson(Number(lastInsertRowid), line, item.name, item.priceMinor, at);
 }
 
-const placeAll = database.transaction((lines: readonly Line[]) => {
-  const at = new Date().toISOString();
-  return lines.map((line) => place(line, at));
-});
-
-interface Waiting {
-  readonly line: Line;
-  readonly resolve: (order: string | undefined) => void;
-  readonly reject: (error: unknown) => void;
-}
-let waiting: Waiting[] = [];
-
-function commit(): void {
-  const group = waiting;
-  waiting = [];
-  try {
-    const placed = placeAll(group.map(({ line }) => line));
-    for (const [i, { resolve }] of group.entries()) resolve(placed[i]);
-  } catch (error) {
-    for (const { reject } of group) reject(error);
+function placeOnce(request: KeyedRequest, at: string): Outcome {
+  const { id, quantity, customer, key } = request;
+  const first = findKey.get(key);
+  if (first !== undefined) {
+    return isSameRequest(first, request) ? { kind: "replayed", json: jsonOf(first) } : { kind: "reused" };
   }
+  const { name = null, priceMinor: price = 0 } = take.get(quantity, id, quantity) ?? {};
+  const number = Number(insertKeyed.run(id, name, quantity, price, at, customer, key).lastInsertRowid);
+  return { kind: "new", json: jsonOf({ number, id, name, quantity, price, at, customer }) };
 }
+
+type Decide<Request, Reply> = (request: Request, at: string) => Reply;
+
+/** Decides all requests in one transaction. */
+function together<Request, Reply>(decide: Decide<Request, Reply>): (requests: readonly Request[]) => Reply[] {
+  return database.transaction((requests: readonly Request[]) => {
+    const at = new Date().toISOString();
+    return requests.map((request) => decide(request, at));
+  });
+}
+
+/** Decides the requests of one turn of the event loop together. */
+function grouped<Request, Reply>(decide: Decide<Request, Reply>): (request: Request) => Promise<Reply> {
+  const decideAll = together(decide);
+  const waiting: { request: Request; resolve: (reply: Reply) => void; reject: (error: unknown) => void }[] =
+    [];
+  const commit = (): void => {
+    const group = waiting.splice(0);
+    try {
+      const replies = decideAll(group.map(({ request }) => request));
+      for (const [i, reply] of replies.entries()) group[i]?.resolve(reply);
+    } catch (error) {
+      for (const { reject } of group) reject(error);
+    }
+  };
+  return (request) =>
+    new Promise((resolve, reject) => {
+      if (waiting.push({ request, resolve, reject }) === 1) setImmediate(commit);
+    });
+}
+
+const placeAll = together(place);
 
 serve({
-  order: (line) =>
-    new Promise((resolve, reject) => {
-      if (waiting.push({ line, resolve, reject }) === 1) setImmediate(commit);
-    }),
+  order: grouped(place),
+  keyed: {
+    order: grouped(placeOnce),
+    ofCustomer: async (customer) => findCustomer.all(customer).flatMap((row) => jsonOf(row) ?? []),
+  },
   orders: async (lines) => placeAll(lines),
   item: async (id) => {
     const item = findItem.get(id);
@@ -79,7 +124,7 @@ serve({
   },
   orderNumber: async (number) => {
     const row = findOrder.get(number);
-    return row && orderJson(number, { id: row.item, quantity: row.quantity }, row.name, row.price, row.at);
+    return row && jsonOf(row);
   },
   close: async () => {
     database.close();

@@ -1,0 +1,35 @@
+/**
+ * Buyers' tokens (docs/access.md), signed for the load and verified by a peer. Both use `node:crypto` directly, which
+ * is several times as fast as a library on Web Crypto.
+ */
+import { createHmac, timingSafeEqual } from "node:crypto";
+
+const encoded = (part: object): string => Buffer.from(JSON.stringify(part)).toString("base64url");
+
+const decoded = (part: string): Readonly<Record<string, unknown>> =>
+  JSON.parse(Buffer.from(part, "base64url").toString()) as Record<string, unknown>;
+
+const signature = (signed: string, secret: string): string =>
+  createHmac("sha256", secret).update(signed).digest("base64url");
+
+/** Compares in a time that does not depend on where the texts differ. */
+export function isSameSecret(given: string, expected: string): boolean {
+  const [a, b] = [Buffer.from(given), Buffer.from(expected)];
+  return a.length === b.length && timingSafeEqual(a, b);
+}
+
+/** `secret` is that of a key: `bzk_<id>_…`. */
+export function buyerToken(secret: string, customer: string, expiresAtMs: number): string {
+  const header = encoded({ alg: "HS256", kid: secret.split("_")[1] });
+  const signed = `${header}.${encoded({ sub: customer, exp: Math.floor(expiresAtMs / 1_000) })}`;
+  return `${signed}.${signature(signed, secret)}`;
+}
+
+/** The customer, or `undefined` if the token is not signed with this secret or has expired. */
+export function buyerOf(token: string, secret: string, nowMs: number): string | undefined {
+  const [header = "", claims = "", given = ""] = token.split(".");
+  if (!isSameSecret(given, signature(`${header}.${claims}`, secret))) return undefined;
+  const { sub, exp } = decoded(claims);
+  const isValid = decoded(header).alg === "HS256" && typeof exp === "number" && exp * 1_000 > nowMs;
+  return isValid && typeof sub === "string" ? sub : undefined;
+}

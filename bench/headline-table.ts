@@ -1,0 +1,83 @@
+/** The headline's results as one table. Each row compares one system with one peer. */
+import type { Result, Sample } from "./measurement.ts";
+import { figure, median } from "./numbers.ts";
+import {
+  caption,
+  memoryOf,
+  processorUs,
+  type RunFacts,
+  rateOf,
+  ratios,
+  spread,
+  type Table,
+  withErrors,
+} from "./report.ts";
+
+export interface HeadlineRow {
+  /** For `--only`. */
+  readonly name: string;
+  readonly title: string;
+  /** The name of a work that only one group has, and of systems in that group. */
+  readonly work: string;
+  readonly system: string;
+  readonly peer?: string;
+  readonly shows: keyof typeof quantities;
+}
+
+/** A row that was measured. Without a peer it has no ratios. */
+export interface Comparison {
+  readonly row: HeadlineRow;
+  readonly own: Result;
+  readonly peer: Result | undefined;
+  /** For each round, the system's result divided by the peer's. */
+  readonly ratios: readonly number[];
+}
+
+const quantities = {
+  rate: { of: rateOf, unit: "/s" },
+  latency: { of: ({ p50Ms = Number.NaN }: Sample): number => p50Ms, unit: " ms" },
+  start: { of: ({ seconds }: Sample): number => seconds, unit: " s" },
+  processor: {
+    of: (sample: Sample): number => (processorUs(sample) * rateOf(sample)) / 1e4,
+    unit: " % of a core",
+  },
+} as const;
+
+export function compare(rows: readonly HeadlineRow[], results: readonly Result[]): readonly Comparison[] {
+  return rows.flatMap((row) => {
+    const [own, peer] = [row.system, row.peer].map((name) =>
+      results.find(({ work, system }) => work === row.work && system === name),
+    );
+    if (own === undefined || peer?.system !== row.peer) return [];
+    return { row, own, peer, ratios: ratios(own.samples, peer?.samples ?? [], quantities[row.shows].of) };
+  });
+}
+
+function resultCell({ shows }: HeadlineRow, { samples }: Result): string {
+  const { of, unit } = quantities[shows];
+  const memory = shows === "start" ? `${figure(median(samples.map(memoryOf)) / 1_024)} GiB, ` : "";
+  return withErrors(`${memory}${figure(median(samples.map(of)))}${unit}`, samples);
+}
+
+export function headlineTable(comparisons: readonly Comparison[], facts: RunFacts): Table {
+  const rows = comparisons.map(({ row, own, peer, ratios: ofRounds }) => {
+    const latency = (name: "p50Ms" | "p99Ms"): string =>
+      [own, peer]
+        .map((result) => result?.samples.flatMap((sample) => sample[name] ?? []) ?? [])
+        .filter((values) => values.length > 0)
+        .map((values) => figure(median(values)))
+        .join(" / ");
+    return [
+      row.title,
+      resultCell(row, own),
+      row.peer ?? "",
+      peer === undefined ? "" : resultCell(row, peer),
+      ofRounds.length === 0 ? "" : `${spread(ofRounds)}${row.shows === "latency" ? " of the time" : ""}`,
+      latency("p50Ms"),
+      latency("p99Ms"),
+    ];
+  });
+  const head = ["work", "Bazaar", "peer", "peer's result", "ratio", "p50, ms", "p99, ms"];
+  const results = comparisons.flatMap(({ own, peer }) => (peer === undefined ? [own] : [own, peer]));
+  return { title: "Results", head, rows, caption: caption(results, facts) };
+}

@@ -1,0 +1,67 @@
+import assert from "node:assert/strict";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { test } from "node:test";
+import { compare, type HeadlineRow, headlineTable } from "./headline-table.ts";
+import type { Result } from "./measurement.ts";
+import { writePages } from "./pages.ts";
+import { ratioPlot } from "./ratio-plot.ts";
+
+/** Rounds of two seconds. An operation takes 100 µs of processor time. */
+const result = (system: string, p50Ms: number, ...operationsOfRounds: readonly number[]): Result => {
+  const parts = [{ part: "node", userUs: 60, systemUs: 40, memoryMiB: 2_560 }];
+  const samples = operationsOfRounds.map((operations, round) => {
+    return { round, operations, seconds: 2, p50Ms, p99Ms: 90, errors: 0, parts, clientUs: 0, othersShare: 0 };
+  });
+  return { group: "shop", work: "orders", system, samples };
+};
+const results = [result("ours", 40, 800, 1_200, 2_000), result("theirs", 10, 400, 200, 500)];
+const row = (shows: HeadlineRow["shows"], peer?: string): HeadlineRow => {
+  return { name: shows, title: shows, work: "orders", system: "ours", shows, ...(peer && { peer }) };
+};
+const rows = [
+  row("rate", "theirs"),
+  row("latency", "theirs"),
+  row("start"),
+  row("processor"),
+  row("rate", "failed"),
+];
+const comparisons = compare(rows, results);
+const table = headlineTable(comparisons, { date: "2026-12-23", commit: "abc", rounds: 3, seconds: 2 });
+
+test("a row has both results and the median of the rounds' ratios, and is left out without its peer", () => {
+  assert.deepEqual(table.rows, [
+    ["rate", "600/s", "theirs", "200/s", "4.00 (2.00–6.00)", "40.0 / 10.0", "90.0 / 90.0"],
+    ["latency", "40.0 ms", "theirs", "10.0 ms", "4.00 of the time", "40.0 / 10.0", "90.0 / 90.0"],
+    ["start", "2.50 GiB, 2.00 s", "", "", "", "40.0", "90.0"],
+    ["processor", "6.00 % of a core", "", "", "", "40.0", "90.0"],
+  ]);
+});
+
+test("the plot shows a higher rate as faster, and a longer time as slower by as much", () => {
+  const plot = ratioPlot(comparisons);
+  assert.match(plot, /<desc>rate \/ theirs: 4.00; latency \/ theirs: 0.250</);
+  const bars = plot.matchAll(/class="(faster|slower)" x="(\d+)" y="\d+" width="(\d+)"/g);
+  const [faster, slower] = Array.from(bars, ([, kind, x, width]) => ({
+    kind,
+    x: Number(x),
+    width: Number(width),
+  }));
+  assert(faster?.kind === "faster" && slower?.kind === "slower");
+  assert.deepEqual([slower.x + slower.width, slower.width], [faster.x, faster.width]);
+});
+
+test("the headline goes into the page, and its plot and other tables beside it", (t) => {
+  const directory = mkdtempSync(join(tmpdir(), "bazaar-bench-test-"));
+  t.after(() => rmSync(directory, { recursive: true }));
+  const read = (name: string): string => readFileSync(join(directory, name), "utf8");
+  const page = join(directory, "page.md");
+  writeFileSync(page, "# Figures\n");
+  writePages(page, { table, plot: "old" }, [{ ...table, title: "First" }]);
+  const written = read("page.md");
+  assert.match(written, /^# Figures\n\n## Results\n\n\| work [^#]*\n!\[.+\]\(plots\/ratios.svg\)\n$/);
+  writePages(page, { table, plot: "new" }, [{ ...table, title: "Second" }]);
+  assert.deepEqual([read("page.md"), read("plots/ratios.svg")], [written, "new"]);
+  assert.deepEqual(read("benchmark-tables.md").match(/^## .*/gm), ["## First", "## Second"]);
+});

@@ -1,0 +1,14 @@
+/** The flags with which a peer is started. */
+import { parseArgs } from "node:util";
+import { itemCount, unitsOfEach } from "../workload.ts";
+
+export const { values: options } = parseArgs({
+  options: {
+    items: { type: "string", default: `${itemCount}` },
+    units: { type: "string", default: `${unitsOfEach}` },
+    /** Of the shop's key, which confirms holds and signs the buyers' tokens. Without it there are no holds. */
+    secret: { type: "string" },
+    /** PostgreSQL only: every commit waits until a second server has it on disk. */
+    standby: { type: "boolean", default: false },
+  },
+});

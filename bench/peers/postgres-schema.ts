@@ -1,0 +1,75 @@
+/**
+ * The tables and statements of the PostgreSQL peer. Every request is one statement, so no lock waits for a round trip.
+ * A refusal that a key has to remember is a row without a name, so one look-up finds either answer.
+ */
+
+/** An update of a hot row needs free space on its page; otherwise it also has to update the index. */
+export const tables = `
+  CREATE TABLE items (id integer PRIMARY KEY, name text, price_minor integer, quantity integer CHECK (quantity >= 0))
+    WITH (fillfactor = 50);
+  CREATE TABLE orders (number bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY, item integer, name text,
+    quantity integer, price_minor integer, at timestamptz, customer text, key text, hold text);
+  CREATE UNIQUE INDEX ON orders (key) WHERE key IS NOT NULL;
+  CREATE INDEX ON orders (customer) WHERE customer IS NOT NULL;
+  CREATE TABLE holds (id text PRIMARY KEY, item integer, name text, quantity integer, price_minor integer,
+    expires_at timestamptz, customer text, key text, is_active boolean, UNIQUE (customer, key));
+  CREATE INDEX ON holds (expires_at) WHERE is_active`;
+
+const iso = (column: string): string =>
+  `to_char(${column} AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.MS"Z"')`;
+
+/** Orders and holds are returned with the same first seven columns. */
+const order = `number, item, quantity, name, price_minor, ${iso("at")}, customer, hold`;
+const hold = `id, item, quantity, name, price_minor, ${iso("expires_at")}, customer`;
+
+/** Takes $2 units of item $1, unless the key has an earlier answer. */
+const take = `
+  UPDATE items SET quantity = quantity - $2::integer
+  WHERE id = $1::integer AND quantity >= $2::integer AND NOT EXISTS (SELECT FROM earlier)
+  RETURNING name, price_minor`;
+
+const unlessEarlier = "FROM (SELECT) one LEFT JOIN item ON true WHERE NOT EXISTS (SELECT FROM earlier)";
+
+/** The last column says whether the row is the earlier answer. */
+const either = "SELECT *, false FROM made UNION ALL SELECT *, true FROM earlier";
+
+export const statements = {
+  place: `
+    WITH item AS (
+      UPDATE items SET quantity = quantity - $2::integer WHERE id = $1::integer AND quantity >= $2::integer
+      RETURNING id, name, price_minor)
+    INSERT INTO orders (item, name, quantity, price_minor, at)
+    SELECT id, name, $2::integer, price_minor, $3::timestamptz FROM item
+    RETURNING number, name, price_minor`,
+  placeOnce: `
+    WITH earlier AS (SELECT ${order} FROM orders WHERE key = $4::text), item AS (${take}), made AS (
+      INSERT INTO orders (item, name, quantity, price_minor, at, customer, key)
+      SELECT $1::integer, name, $2::integer, price_minor, now(), $3::text, $4::text ${unlessEarlier}
+      RETURNING ${order})
+    ${either}`,
+  hold: `
+    WITH earlier AS (SELECT ${hold} FROM holds WHERE customer = $3::text AND key = $4::text), item AS (${take}), made AS (
+      INSERT INTO holds
+      SELECT $5::text, $1::integer, name, $2::integer, price_minor, now() + make_interval(secs => $6::float8),
+        $3::text, $4::text, name IS NOT NULL ${unlessEarlier}
+      RETURNING ${hold})
+    ${either}`,
+  // The hold has the units already, so a confirmation does not wait for the item's row. `IS TRUE` keeps the
+  // planner from searching the index of active holds instead of the primary key.
+  confirm: `
+    WITH earlier AS (SELECT ${order} FROM orders WHERE key = $2::text), ended AS (
+      UPDATE holds SET is_active = false
+      WHERE id = $1::text AND (is_active AND expires_at > now()) IS TRUE AND NOT EXISTS (SELECT FROM earlier)
+      RETURNING *), made AS (
+      INSERT INTO orders (item, name, quantity, price_minor, at, customer, key, hold)
+      SELECT item, name, quantity, price_minor, now(), customer, $2::text, id FROM ended
+      RETURNING ${order})
+    ${either}`,
+  expire: `
+    WITH ended AS (UPDATE holds SET is_active = false WHERE is_active AND expires_at <= now() RETURNING item, quantity)
+    UPDATE items SET quantity = quantity + units
+    FROM (SELECT item, sum(quantity) AS units FROM ended GROUP BY item) freed WHERE id = item`,
+  item: "SELECT name, price_minor, quantity FROM items WHERE id = $1::integer",
+  order: `SELECT ${order} FROM orders WHERE number = $1::bigint`,
+  ofCustomer: `SELECT ${order} FROM orders WHERE customer = $1::text AND name IS NOT NULL ORDER BY number DESC LIMIT 100`,
+};

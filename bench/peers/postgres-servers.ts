@@ -1,0 +1,73 @@
+/** The servers of the PostgreSQL peer. They have the default settings, which sync every commit. */
+import { spawnSync } from "node:child_process";
+import { chownSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import {
+  findPostgresPrograms,
+  userForPostgres,
+} from "../../src/log/engine/postgres/postgres-programs.test-support.ts";
+import type { Started } from "../servers.ts";
+import { TemporaryDirectory } from "../temporary-directory.ts";
+import { PostgresConnection } from "./postgres-client.ts";
+import { connected, type DatabaseServer, freePort, startServer } from "./programs.ts";
+
+export interface PostgresServers {
+  /** Of the primary, which accepts connections. */
+  readonly port: number;
+  readonly pids: Started["pids"];
+  close(): Promise<void>;
+}
+
+/** `hasStandby`: every commit also waits until a second server has synced it. */
+export async function startPostgresServers(hasStandby: boolean): Promise<PostgresServers> {
+  const programs = findPostgresPrograms();
+  if (programs === undefined) throw new Error("PostgreSQL is not installed: apt-get install postgresql");
+  const directory = new TemporaryDirectory("postgres");
+  const user = userForPostgres();
+  if (user !== undefined) chownSync(directory.path, user.uid, user.gid);
+  const execute = (command: string, ...words: readonly string[]): void => {
+    // initdb opens the directory in which it starts.
+    const { status, error, stderr } = spawnSync(command, words, {
+      ...user,
+      cwd: directory.path,
+      encoding: "utf8",
+    });
+    if (status !== 0) throw new Error(`${command} failed: ${error?.message ?? stderr}`);
+  };
+  const servers = new Map<string, DatabaseServer>();
+  const start = async (name: string, ...words: readonly string[]): Promise<number> => {
+    const port = await freePort();
+    const place = ["-D", name, "-h", "127.0.0.1", "-p", `${port}`, "-k", directory.path];
+    servers.set(name, startServer(directory, join(programs, "postgres"), [...place, ...words], user ?? {}));
+    (await connected(() => PostgresConnection.connect(port, {}))).close();
+    return port;
+  };
+
+  execute(
+    join(programs, "initdb"),
+    "-D",
+    "postgres",
+    "-U",
+    "postgres",
+    "-A",
+    "trust",
+    "--locale=C",
+    "--encoding=UTF8",
+  );
+  if (hasStandby) {
+    // A copy of a server that has never run can follow it.
+    execute("cp", "-R", "postgres", "standby");
+    writeFileSync(join(directory.path, "standby", "standby.signal"), "");
+  }
+  const port = await start("postgres", "-c", `synchronous_standby_names=${hasStandby ? "*" : ""}`);
+  if (hasStandby) await start("standby", "-c", `primary_conninfo=host=127.0.0.1 port=${port} user=postgres`);
+  return {
+    port,
+    pids: Object.fromEntries([...servers].map(([name, { pid }]) => [name, pid])),
+    close: async () => {
+      // A fast shutdown: open connections are closed.
+      for (const server of servers.values()) await server.stop("SIGINT");
+      directory.remove();
+    },
+  };
+}

@@ -1,0 +1,158 @@
+/** The peers of the headline keep Bazaar's promises about keys, customers, holds and copies. */
+import assert from "node:assert/strict";
+import { randomUUID } from "node:crypto";
+import { after, before, describe, test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
+import { eventually } from "../../lab/harness/wait.ts";
+import { signBuyerToken } from "../../src/client/sign-buyer-token.ts";
+import { findPostgresPrograms } from "../../src/log/engine/postgres/postgres-programs.test-support.ts";
+import { buyerToken } from "../buyer-token.ts";
+import { type Server, startForked } from "../servers.ts";
+import { hotItemHolds, shopOrders } from "../shop-load.ts";
+import { shopItemCount, unitsOfEach } from "../workload.ts";
+import { hasWrk } from "./programs.ts";
+
+const hasPostgres = findPostgresPrograms() !== undefined;
+const secret = "bzk_1_of-the-test";
+
+interface Answer {
+  readonly status: number;
+  readonly text: string;
+  readonly isReplayed: boolean;
+}
+
+/** Starts the peer for the tests of a `describe`. */
+function peer(name: string, words: readonly string[]) {
+  let server: Server;
+  before(async () => {
+    server = await startForked(`./peers/${name}.ts`, ["--items", `${shopItemCount}`, ...words]);
+  });
+  after(() => server.close());
+  const post = async (path: string, key: string, body: object, token = ""): Promise<Answer> => {
+    const headers = { "idempotency-key": key, authorization: `Bearer ${token}` };
+    const reply = await fetch(server.url + path, { method: "POST", headers, body: JSON.stringify(body) });
+    return {
+      status: reply.status,
+      text: await reply.text(),
+      isReplayed: reply.headers.has("idempotent-replayed"),
+    };
+  };
+  const get = async <Data>(path: string): Promise<Data> =>
+    ((await (await fetch(server.url + path)).json()) as { data: Data }).data;
+  const taken = async (id: number): Promise<number> =>
+    unitsOfEach - (await get<{ quantity: number }>(`/stocks/${id}`)).quantity;
+  return { server: (): Server => server, post, get, taken };
+}
+
+const dataOf = ({ text }: Answer): Readonly<Record<string, unknown>> =>
+  (JSON.parse(text) as { data: Record<string, unknown> }).data;
+
+/** Sends a request ten times at once and once more. Exactly one may be executed, and all get its answer. */
+async function repeated(send: () => Promise<Answer>): Promise<Answer> {
+  const answers = [...(await Promise.all(Array.from({ length: 10 }, send))), await send()];
+  const [first, ...others] = answers.filter(({ isReplayed }) => !isReplayed);
+  assert(first !== undefined);
+  assert.deepEqual(others, []);
+  for (const answer of answers) assert.deepEqual({ ...answer, isReplayed: false }, first);
+  return first;
+}
+
+const order = (id: number, customer = "ann", quantity = 1): object => ({
+  lines: [{ id, quantity }],
+  customer,
+});
+
+function testKeyedOrders({ server, post, get, taken }: ReturnType<typeof peer>): void {
+  test("a key orders once and repeats its first answer, also a refusal", async () => {
+    assert.equal((await repeated(() => post("/orders", "a", order(2)))).status, 200);
+    assert.equal((await repeated(() => post("/orders", "b", order(2, "ann", unitsOfEach)))).status, 409);
+    for (const other of [order(3), order(2, "bob"), order(2, "ann", 2)]) {
+      assert.equal((await post("/orders", "a", other)).status, 422);
+    }
+    assert.deepEqual([await taken(2), await taken(3)], [1, 0]);
+  });
+
+  test("a customer's orders are found, newest first", async () => {
+    const older = await post("/orders", "c", order(4, "cy"));
+    await post("/orders", "d", order(4, "di"));
+    await post("/orders", "e", order(4, "cy", unitsOfEach));
+    const newer = await post("/orders", "f", order(shopItemCount, "cy"));
+    assert.deepEqual(await get("/orders?customer=cy"), [dataOf(newer), dataOf(older)]);
+  });
+
+  test("every request of two loads is a new order", { skip: !hasWrk() }, async () => {
+    const newest = async (): Promise<number> =>
+      Number(dataOf(await post("/orders", randomUUID(), order(5))).number);
+    const first = await newest();
+    const loads = await Promise.all([1, 2].map(() => shopOrders(2)(server(), 1)));
+    assert.deepEqual(
+      loads.map(({ errors }) => errors),
+      [0, 0],
+    );
+    const answered = loads.reduce((sum, { operations }) => sum + Math.floor(operations), 0);
+    assert(answered > 0 && (await newest()) - first >= answered);
+  });
+}
+
+describe("SQLite", () => testKeyedOrders(peer("sqlite", [])));
+
+describe("PostgreSQL with a standby", { skip: !hasPostgres }, () => {
+  const postgres = peer("postgres", ["--standby", "--secret", secret]);
+  const { server, post, taken } = postgres;
+  const hold = (id: number, expiresIn = 600, quantity = 1): object => ({
+    lines: [{ id, quantity }],
+    expiresIn,
+  });
+  const tokenOf = (customer: string): Promise<string> => signBuyerToken({ secret, customer });
+
+  test("a buyer holds once for each key, and only the shop confirms, once", async () => {
+    const [ann, bob] = [await tokenOf("ann"), await tokenOf("bob")];
+    const held = dataOf(await repeated(() => post("/holds", "g", hold(6), ann)));
+    assert.equal(held.customer, "ann");
+    assert.equal((await post("/holds", "g", hold(7), ann)).status, 422);
+    assert.equal(dataOf(await post("/holds", "g", hold(6), bob)).customer, "bob");
+    assert.equal((await repeated(() => post("/holds", "h", hold(6, 600, unitsOfEach), ann))).status, 409);
+    const confirm = `/holds/${String(held.id)}/confirm`;
+    assert.equal((await post(confirm, "i", {}, ann)).status, 401);
+    assert.equal(dataOf(await repeated(() => post(confirm, "i", {}, secret))).customer, "ann");
+    assert.equal((await post(confirm, "j", {}, secret)).status, 409);
+    assert.equal(await taken(6), 2);
+  });
+
+  test("a token that is missing, expired or signed with another secret holds nothing", async () => {
+    const tokens = [
+      "",
+      buyerToken(secret, "ann", Date.now()),
+      buyerToken("bzk_1_other", "ann", Date.now() + 60_000),
+    ];
+    for (const token of tokens) assert.equal((await post("/holds", "k", hold(8), token)).status, 401);
+    assert.equal(await taken(8), 0);
+  });
+
+  test("an expired hold returns its units, and cannot be confirmed", async () => {
+    const { id } = dataOf(await post("/holds", "l", hold(9, 1), await tokenOf("ann")));
+    await eventually("the hold to expire", async () => (await taken(9)) === 0);
+    assert.equal((await post(`/holds/${String(id)}/confirm`, "m", {}, secret)).status, 409);
+  });
+
+  test("an order is not answered while the standby is paused", async () => {
+    const standby = (await server().parts()).get("standby") ?? [];
+    for (const pid of standby) process.kill(pid, "SIGSTOP");
+    const answer = post("/orders", "n", order(10));
+    try {
+      assert.equal(await Promise.race([answer, sleep(300, "waiting")]), "waiting");
+    } finally {
+      for (const pid of standby) process.kill(pid, "SIGCONT");
+    }
+    assert.equal((await answer).status, 200);
+  });
+
+  test("the load of holds counts confirmations", { skip: !hasWrk() }, async () => {
+    const { operations, errors } = await hotItemHolds(2)({ ...server(), secret }, 1);
+    assert.equal(errors, 0);
+    assert(operations > 0 && operations <= (await taken(1)));
+  });
+
+  // Last, because their load takes units of every item.
+  testKeyedOrders(postgres);
+});

@@ -1,0 +1,72 @@
+/**
+ * The headline's ratios as an SVG: bars on a logarithmic axis, which begin at the peer's speed. The picture has its own
+ * background, because a page's theme need not be the system's.
+ */
+import type { Comparison } from "./headline-table.ts";
+import { figure, median } from "./numbers.ts";
+
+const width = 760;
+const rowHeight = 24;
+const top = 34;
+const axis = { left: 400, right: 690 } as const;
+
+const style = `
+text { font: 12px system-ui, sans-serif; fill: #1f2328 }
+line { stroke: #1f2328 } .grid { stroke: #d0d7de } .page { fill: #fff } .faster { fill: #54aeff } .slower { fill: #f0883e }
+@media (prefers-color-scheme: dark) {
+  text { fill: #e6edf3 }
+  line { stroke: #e6edf3 } .grid { stroke: #3d444d } .page { fill: #0d1117 } .faster { fill: #1f6feb } .slower { fill: #bd561d }
+}`;
+
+const escaped = (text: string): string => text.replaceAll("&", "&amp;").replaceAll("<", "&lt;");
+
+const text = (x: number, y: number, anchor: string, content: string): string =>
+  `<text x="${x}" y="${y}" text-anchor="${anchor}">${escaped(content)}</text>`;
+
+export function ratioPlot(comparisons: readonly Comparison[]): string {
+  const bars = comparisons.flatMap(({ row, ratios }) => {
+    // A longer time is a lower speed. A round without any success has no place on the axis.
+    const speeds = ratios
+      .map((ratio) => (row.shows === "latency" ? 1 / ratio : ratio))
+      .filter((speed) => speed > 0 && Number.isFinite(speed));
+    if (speeds.length === 0) return [];
+    return {
+      label: `${row.title} / ${row.peer}`,
+      middle: median(speeds),
+      low: Math.min(...speeds),
+      high: Math.max(...speeds),
+    };
+  });
+  const lowest = Math.floor(Math.log2(Math.min(0.5, ...bars.map(({ low }) => low))));
+  const highest = Math.ceil(Math.log2(Math.max(2, ...bars.map(({ high }) => high))));
+  const xOf = (speed: number): number =>
+    Math.round(axis.left + ((Math.log2(speed) - lowest) / (highest - lowest)) * (axis.right - axis.left));
+  const bottom = top + bars.length * rowHeight;
+  const grid = Array.from({ length: highest - lowest + 1 }, (_, i) => 2 ** (lowest + i)).flatMap((speed) => [
+    `<line${speed === 1 ? "" : ' class="grid"'} x1="${xOf(speed)}" x2="${xOf(speed)}" y1="${top}" y2="${bottom}"/>`,
+    text(xOf(speed), bottom + 16, "middle", speed < 1 ? `1/${1 / speed}` : `${speed}`),
+  ]);
+  const rows = bars.flatMap(({ label, middle, low, high }, i) => {
+    const y = top + (i + 0.5) * rowHeight;
+    const [from, to] = [xOf(Math.min(1, middle)), xOf(Math.max(1, middle))];
+    return [
+      text(axis.left - 14, y + 4, "end", label),
+      `<rect class="${middle < 1 ? "slower" : "faster"}" x="${from}" y="${y - 7}" width="${to - from}" height="14"/>`,
+      `<line x1="${xOf(low)}" x2="${xOf(high)}" y1="${y}" y2="${y}"/>`,
+      text(width - 12, y + 4, "end", `${figure(middle)} ×`),
+    ];
+  });
+  const title = "Bazaar's speed as a multiple of the peer's: the median, and the range of the rounds";
+  const height = bottom + 26;
+  return [
+    `<svg xmlns="http://www.w3.org/2000/svg" width="${width}" height="${height}" viewBox="0 0 ${width} ${height}" role="img">`,
+    `<title>${title}</title>`,
+    `<desc>${escaped(bars.map(({ label, middle }) => `${label}: ${figure(middle)}`).join("; "))}</desc>`,
+    `<style>${style}\n</style>`,
+    `<rect class="page" width="${width}" height="${height}" rx="6"/>`,
+    text(width / 2, 20, "middle", title),
+    ...grid,
+    ...rows,
+    "</svg>\n",
+  ].join("\n");
+}

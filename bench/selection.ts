@@ -1,0 +1,29 @@
+/** Which systems have to do which work for the names that a run was given. */
+import type { HeadlineRow } from "./headline-table.ts";
+import type { Group } from "./scenarios.ts";
+import type { Work } from "./works.ts";
+
+/** Everything that `--only` accepts. */
+export function knownNames(groups: readonly Group[], rows: readonly HeadlineRow[]): readonly string[] {
+  return [...rows, ...groups, ...groups.flatMap(({ works }) => works)].map(({ name }) => name);
+}
+
+/** Whole groups, single works, and for rows of the headline only the systems that they compare. Warm-ups stay. */
+export function selected(
+  groups: readonly Group[],
+  rows: readonly HeadlineRow[],
+  names: readonly string[],
+): readonly Group[] {
+  const narrowed = (work: Work): Work | readonly Work[] => {
+    if (work.isWarmUp || names.includes(work.name)) return work;
+    const systems = rows
+      .filter((row) => names.includes(row.name) && row.work === work.name)
+      .flatMap(({ system, peer }) => (peer === undefined ? [system] : [system, peer]));
+    return systems.length === 0 ? [] : { ...work, systems };
+  };
+  return groups.flatMap((group) => {
+    if (names.includes(group.name)) return group;
+    const works = group.works.flatMap(narrowed);
+    return works.every(({ isWarmUp }) => isWarmUp) || group.isLarge ? [] : { ...group, works };
+  });
+}

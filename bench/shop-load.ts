@@ -1,0 +1,79 @@
+/**
+ * The requests that shops send: each has a new random UUID as its `Idempotency-Key`, and is for any of many customers.
+ * `wrk` has to build each one, and does so with one `string.format`, because it shares the processors with the server.
+ */
+import { randomInt } from "node:crypto";
+import { buyerToken } from "./buyer-token.ts";
+import { customerCount, shopItemCount, shopOrigin } from "./workload.ts";
+import { scripted, type Work } from "./works.ts";
+
+/** Lua. Every load has another seed, so that it repeats no key of the one before. */
+const preamble = (): string => `
+local random = math.random
+math.randomseed(${randomInt(2 ** 47)})
+local function post(path, headers, body)
+  return string.format(
+    "POST %s HTTP/1.1\\r\\nHost: %s\\r\\nContent-Type: application/json\\r\\n%s" ..
+      "Idempotency-Key: %04x%04x-%04x-4%03x-%04x-%06x%06x\\r\\nContent-Length: %d\\r\\n\\r\\n%s",
+    path, wrk.headers["Host"], headers,
+    random(0, 0xffff), random(0, 0xffff), random(0, 0xffff), random(0, 0xfff), random(0x8000, 0xbfff),
+    random(0, 0xffffff), random(0, 0xffffff), #body, body)
+end`;
+
+/** One unit of any item, for any customer. */
+export function shopOrders(connections: number): Work["measure"] {
+  return (server, seconds) => {
+    const script = `${preamble()}
+request = function()
+  local order = '{"lines":[{"id":%d,"quantity":1}],"customer":"customer-%d"}'
+  return post("/orders", "", string.format(order, random(${shopItemCount}), random(${customerCount})))
+end`;
+    return scripted(script, connections, 1)(server, seconds);
+  };
+}
+
+const tokenLifeMs = 3_600_000;
+
+/**
+ * A buyer's browser holds a unit of the first item, with its token. The shop's server then confirms the hold, with its
+ * key. An operation is a confirmed hold, and so two requests.
+ */
+export function hotItemHolds(connections: number): Work["measure"] {
+  return (server, seconds) => {
+    const { secret } = server;
+    if (secret === undefined) throw new Error("this system has no key");
+    const expiresAtMs = Date.now() + tokenLifeMs;
+    const tokens = Array.from({ length: customerCount }, (_, i) =>
+      buyerToken(secret, `customer-${i + 1}`, expiresAtMs),
+    );
+    const script = `${preamble()}
+local buyers, ids = {}, {}
+operations = 0
+init = function(args)
+  for token in string.gmatch("${tokens.join(" ")}", "%S+") do
+    buyers[#buyers + 1] = "Origin: ${shopOrigin}\\r\\nAuthorization: Bearer " .. token .. "\\r\\n"
+  end
+end
+request = function()
+  local id = table.remove(ids)
+  if id then return post("/holds/" .. id .. "/confirm", "Authorization: Bearer ${secret}\\r\\n", "{}") end
+  return post("/holds", buyers[random(#buyers)], '{"lines":[{"id":1,"quantity":1}],"expiresIn":60}')
+end
+response = function(status, headers, body)
+  local id = string.match(body, '^{"data":{"id":"(%x+)"')
+  if id then ids[#ids + 1] = id elseif status == 200 then operations = operations + 1 end
+end`;
+    return scripted(script, connections, 1)(server, seconds);
+  };
+}
+
+/** Any item, at random. In turn, a cache that is a little too small would never have the next one. */
+export function shopReads(connections: number): Work["measure"] {
+  const script = `
+local random, requests = math.random, {}
+init = function(args)
+  for id = 1, ${shopItemCount} do requests[id] = wrk.format("GET", "/stocks/" .. id) end
+end
+request = function() return requests[random(#requests)] end`;
+  return scripted(script, connections, 1);
+}
