@@ -52,7 +52,7 @@ test("a row has medians with their range, and the ratio within a round", () => {
       "54.0",
     ],
   ]);
-  assert.match(table.caption, /3 rounds.*Other programs used 10 %/);
+  assert.match(table.caption, /2 or 3 rounds.*Other programs used 10 %/);
 });
 
 test("a duration is shown in seconds", () => {

@@ -58,7 +58,8 @@ const column = (samples: readonly Sample[], pick: (sample: Sample) => number | u
 };
 
 export function caption(results: readonly Result[], { date, commit, seconds }: RunFacts): string {
-  const rounds = Math.max(0, ...results.map(({ samples }) => samples.length));
+  const counts = new Set(results.map(({ samples }) => samples.length));
+  const rounds = [...counts].sort((a, b) => a - b).join(" or ") || 0;
   const others = median(results.flatMap(({ samples }) => samples.map(({ othersShare }) => othersShare)));
   return (
     `Measured on ${date} at commit ${commit}: medians of ${rounds} rounds with their range; a load lasts ${seconds} s or more. ` +

@@ -22,14 +22,14 @@ import { writePages } from "./pages.ts";
 import { databaseTools } from "./peers/programs.ts";
 import { ratioPlot } from "./ratio-plot.ts";
 import { groupTable, plainText, processorTable, type RunFacts } from "./report.ts";
-import { run } from "./runner.ts";
+import { defaultRounds, run } from "./runner.ts";
 import { groups, orderWork } from "./scenarios.ts";
 import { knownNames, selected } from "./selection.ts";
 
 const { values } = parseArgs({
   options: {
     only: { type: "string", multiple: true },
-    rounds: { type: "string", default: "5" },
+    rounds: { type: "string" },
     seconds: { type: "string", default: "2" },
     all: { type: "boolean", default: false },
     large: { type: "boolean", default: false },
@@ -63,7 +63,10 @@ if (values.list) {
   process.exit();
 }
 
-const options = { rounds: positive("rounds"), seconds: positive("seconds") };
+const options = {
+  rounds: values.rounds === undefined ? undefined : positive("rounds"),
+  seconds: positive("seconds"),
+};
 const unknown = values.only?.filter((name) => !knownNames(groups, headline).includes(name)) ?? [];
 if (unknown.length > 0) fail(`no benchmark ${unknown.join(", ")}; --list shows their names`);
 const isHeadlineOnly = values.only === undefined && !values.all && !values.large;
@@ -88,7 +91,12 @@ const { results, failures } = await run(chosen, {
   log: (line) => console.error(`${minutes().padStart(5)} min  ${line}`),
 });
 
-const facts: RunFacts = { ...options, date: new Date().toISOString().slice(0, 10), commit };
+const facts: RunFacts = {
+  ...options,
+  rounds: options.rounds ?? defaultRounds,
+  date: new Date().toISOString().slice(0, 10),
+  commit,
+};
 const tables = chosen.map((group) => groupTable(group, results, facts));
 const processorTables = [
   { title: "Where the processor time of an order goes", name: orderWork.name },

@@ -7,8 +7,11 @@ import type { Group } from "./scenarios.ts";
 import type { Server, System } from "./servers.ts";
 import type { Work } from "./works.ts";
 
+export const defaultRounds = 5;
+
 export interface RunOptions {
-  readonly rounds: number;
+  /** `undefined`: as many as each group asks for. */
+  readonly rounds: number | undefined;
   /** Of most works. Some take a multiple. */
   readonly seconds: number;
   /** Called with each line of progress. */
@@ -64,7 +67,7 @@ export async function run(groups: readonly Group[], options: RunOptions): Promis
   const worksOf = (group: Group, system: System): readonly Work[] =>
     group.works.filter(({ systems }) => systems?.includes(system.name) !== false);
 
-  const roundsOf = ({ roundsMax = options.rounds }: Group): number => Math.min(options.rounds, roundsMax);
+  const roundsOf = (group: Group): number => options.rounds ?? group.rounds ?? defaultRounds;
 
   const runSystem = async (group: Group, system: System, round: number): Promise<void> => {
     const server = await system.start();

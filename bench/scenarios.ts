@@ -38,8 +38,8 @@ export interface Group {
   readonly works: readonly Work[];
   /** Takes long: only with `--large`. */
   readonly isLarge?: true;
-  /** For long rounds whose results vary little. */
-  readonly roundsMax?: number;
+  /** Unless `--rounds` is given. Fewer than the default keep the headline within a quarter of an hour. */
+  readonly rounds?: number;
 }
 
 const orders = spreadOrders();
@@ -125,7 +125,8 @@ export const shop = {
   noCache: bazaar("Bazaar, no cache", { cache: "off" }, shopItemCount),
   onEtcd: bazaarOn("Bazaar, log on 3 etcd members", startEtcd, shopItemCount),
   closed: closedBazaar(ours.name, shopItemCount),
-  sqlite: forked("SQLite, 1 copy", "./peers/sqlite.ts", shopWords),
+  sqlite: forked("SQLite, 1 copy", "./peers/sqlite.ts", [...shopWords, "--tuned"]),
+  untuned: forked("SQLite, default cache and checkpoints", "./peers/sqlite.ts", shopWords),
   postgres: forked("PostgreSQL, 2 copies", "./peers/postgres.ts", standbyWords),
   closedPostgres: closedPeer("PostgreSQL, 2 copies", "./peers/postgres.ts", standbyWords),
   million: filled(1_000_000, 100_000),
@@ -141,15 +142,15 @@ export const groups: readonly Group[] = [
   {
     name: "shop",
     title: "Orders with key and customer",
-    systems: [shop.ours, shop.sqlite, shop.oneCopy, shop.postgres, shop.onEtcd],
+    systems: [shop.ours, shop.sqlite, shop.oneCopy, shop.postgres, shop.onEtcd, shop.untuned],
     works: [
-      warmUp(2, shopOrders(64)),
+      warmUp(3, shopOrders(64)),
       settled,
       { name: "shop-orders", title: "64 connections", times: 2, measure: shopOrders(64) },
       {
         name: "shop-alone",
         title: "1 connection",
-        systems: [shop.ours.name, shop.sqlite.name],
+        systems: [shop.ours.name, shop.sqlite.name, shop.untuned.name],
         measure: shopOrders(1),
       },
     ],
@@ -157,9 +158,10 @@ export const groups: readonly Group[] = [
   {
     name: "hot-item",
     title: "Holds on one item",
+    rounds: 3,
     systems: [shop.closed, shop.closedPostgres],
     works: [
-      warmUp(2, hotItemHolds(64)),
+      warmUp(3, hotItemHolds(64)),
       settled,
       {
         name: "hot-holds",
@@ -171,10 +173,11 @@ export const groups: readonly Group[] = [
   {
     name: "cache",
     title: "What the cache gains and costs",
+    rounds: 3,
     systems: [shop.ours, shop.noCache, bare],
     works: [
       { ...warmUp(1, shopOrders(64)), systems: bothCaches },
-      { ...warmUp(1, shopReads(64)), systems: readers },
+      { ...warmUp(2, shopReads(64)), systems: readers },
       { name: "shop-reads", title: "GET of any of 10,000 items", systems: readers, measure: shopReads(64) },
       {
         name: "shop-distant",
@@ -187,9 +190,10 @@ export const groups: readonly Group[] = [
   {
     name: "bulk",
     title: "Batches",
+    rounds: 3,
     systems: [ours, ...peers.slice(2)],
     works: [
-      { ...batchWork("warm-up", 1_000, ""), isWarmUp: true, times: 2 },
+      { ...batchWork("warm-up", 1_000, ""), isWarmUp: true, times: 3 },
       batchWork("bulk-batches", 1_000, "all of the same items"),
     ],
   },
@@ -198,7 +202,7 @@ export const groups: readonly Group[] = [
     title: "A million items",
     systems: [shop.million],
     works: [{ ...start, name: "million-start" }],
-    roundsMax: 3,
+    rounds: 3,
   },
   {
     name: "orders",
@@ -357,7 +361,7 @@ export const groups: readonly Group[] = [
       warmUp(2, rest),
       { name: "idle", title: "no requests", isDuration: true, times: 4, measure: rest },
     ],
-    roundsMax: 3,
+    rounds: 3,
   },
   {
     name: "catch-up",

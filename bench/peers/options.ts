@@ -8,6 +8,8 @@ export const { values: options } = parseArgs({
     units: { type: "string", default: `${unitsOfEach}` },
     /** Of the shop's key, which confirms holds and signs the buyers' tokens. Without it there are no holds. */
     secret: { type: "string" },
+    /** SQLite only: a larger cache and fewer checkpoints than by default. */
+    tuned: { type: "boolean", default: false },
     /** PostgreSQL only: every commit waits until a second server has it on disk. */
     standby: { type: "boolean", default: false },
   },

@@ -94,7 +94,7 @@ function testKeyedOrders({ server, post, get, taken }: ReturnType<typeof peer>):
   });
 }
 
-describe("SQLite", () => testKeyedOrders(peer("sqlite", [])));
+describe("SQLite", () => testKeyedOrders(peer("sqlite", ["--tuned"])));
 
 describe("PostgreSQL with a standby", { skip: !hasPostgres }, () => {
   const postgres = peer("postgres", ["--standby", "--secret", secret]);

@@ -6,6 +6,7 @@
 import { join } from "node:path";
 import Database from "better-sqlite3";
 import { TemporaryDirectory } from "../temporary-directory.ts";
+import { options } from "./options.ts";
 import {
   isSameRequest,
   type KeyedRequest,
@@ -30,6 +31,11 @@ const database = new Database(join(directory.path, "shop.db"));
 database.pragma("journal_mode = WAL");
 // In WAL mode only FULL syncs every commit.
 database.pragma("synchronous = FULL");
+if (options.tuned) {
+  // Random keys and customers change pages all over the indexes. A checkpoint writes each page once, however often it changed.
+  database.pragma("wal_autocheckpoint = 10000");
+  database.pragma("cache_size = -262144");
+}
 database.exec(`
   CREATE TABLE items (id INTEGER PRIMARY KEY, name TEXT, priceMinor INTEGER, quantity INTEGER CHECK (quantity >= 0));
   CREATE TABLE orders (number INTEGER PRIMARY KEY, item INTEGER, name TEXT, quantity INTEGER, price INTEGER, at TEXT,
