@@ -52,7 +52,7 @@ test("a row has medians with their range, and the ratio within a round", () => {
       "54.0",
     ],
   ]);
-  assert.match(table.caption, /3 rounds.*Other programs used 10 %/);
+  assert.match(table.caption, /2 or 3 rounds.*Other programs used 10 %/);
 });
 
 test("a duration is shown in seconds", () => {
@@ -101,6 +101,6 @@ test("a page's table is replaced below its heading, and all other text stays", (
 });
 
 test("a table is added below a heading without one, and to a page without its heading", () => {
-  assert.equal(withTable("### Orders\n", table), withTable("", table));
+  assert.equal(withTable("## Orders\n", table), withTable("", table));
   assert.equal(withTable("# Page\n", table), `# Page\n\n${markdown(table)}`);
 });
