@@ -1,6 +1,6 @@
 /**
  * The items of a catalog: the fields that queries search, and the others as plain numbers. An item with ordinary
- * texts takes about 400 bytes. Keeping its encoded row as well would double that.
+ * texts takes about 300 bytes. Keeping its encoded row as well would double that.
  */
 
 import { DecodeError } from "../base/bytes.ts";
@@ -40,17 +40,22 @@ export function upsertRows(table: CatalogItems, rows: readonly ItemRow[]): void 
     const { links, places } = row;
     const known = table.items[id - 1];
     if (known === undefined) {
-      const numbers = { priceMinor, quantity, held, volume, supplied, changed, places };
+      // Without a spread, so that V8 keeps all fields within the object.
       addToItemTable(table, {
         id,
         name,
-        foldedName: foldName(name),
         title,
         topic,
         sku,
         terms,
         links,
-        ...numbers,
+        priceMinor,
+        quantity,
+        held,
+        volume,
+        supplied,
+        changed,
+        places,
       });
       continue;
     }

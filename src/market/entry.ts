@@ -94,6 +94,7 @@ export function beginEntry(market: Market, at: number, stored: StoredRows): Entr
 /** Record that the current command changed `item`. */
 export function recordItemChange(entry: Entry, item: Item): void {
   item.changed = entry.market.position;
+  item.hash ??= itemsTable.hash(present(item.row, "the row of an unchanged item"));
   item.row = undefined;
   if (!item.hashStale) {
     item.hashStale = true;
@@ -242,7 +243,7 @@ function updateStateHash(entry: Entry): void {
   for (; entry.journalHashed < entry.journal.length; entry.journalHashed++)
     stateHash.add(schema.journalHash(entry.journal[entry.journalHashed] as JournalRow));
   for (const item of entry.unhashed) {
-    if (item.hash !== undefined) stateHash.subtract(item.hash);
+    stateHash.subtract(present(item.hash, "the hash of a changed item"));
     item.hash = itemsTable.hash(itemRow(item));
     stateHash.add(item.hash);
     item.hashStale = false;

@@ -11,7 +11,6 @@ import {
   type NamedItem,
   setTexts,
 } from "./item-table.ts";
-import { foldName } from "./names.ts";
 import { searchForm } from "./search-text.ts";
 import { blockItems } from "./text-block.ts";
 
@@ -22,7 +21,6 @@ function add(table: ItemTable<NamedItem>, name: string, { title, topic }: Texts 
   addToItemTable(table, {
     id,
     name,
-    foldedName: foldName(name),
     title,
     topic,
     sku: undefined,

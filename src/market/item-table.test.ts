@@ -8,7 +8,6 @@ import {
   lookUpItem,
   type NamedItem,
 } from "./item-table.ts";
-import { foldName } from "./names.ts";
 
 function tableOf(...names: readonly string[]) {
   const table = emptyItemTable<NamedItem>();
@@ -16,7 +15,6 @@ function tableOf(...names: readonly string[]) {
     addToItemTable(table, {
       id: itemId(i + 1),
       name,
-      foldedName: foldName(name),
       title: undefined,
       topic: undefined,
       sku: undefined,

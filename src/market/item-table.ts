@@ -6,6 +6,7 @@ import type { ItemId } from "../base/units.ts";
 import type { ItemLinks } from "./item-links.ts";
 import type { ItemReference } from "./item-reference.ts";
 import { type StoredTerms, stricterTerms } from "./item-terms.ts";
+import { NameIndex } from "./name-index.ts";
 import { cleanName, foldName } from "./names.ts";
 import { blockItems, type TextBlock } from "./text-block.ts";
 
@@ -14,8 +15,6 @@ export interface NamedItem {
   readonly id: ItemId;
   /** The canonical spelling. Only `setName` may change it, only `setTexts` the title and the topic, only `setSku` the sku. */
   name: string;
-  /** The name in the form that is compared (`foldName`). */
-  foldedName: string;
   title: string | undefined;
   topic: string | undefined;
   sku: string | undefined;
@@ -38,12 +37,7 @@ export function isOnSale({ terms, links }: NamedItem, time: number): boolean {
 export interface ItemTable<I extends NamedItem> {
   /** The item with id `i` is at index `i - 1`. */
   readonly items: I[];
-  /**
-   * Keyed by canonical name and by folded name. One map serves both: a name that differs from its folded form has
-   * an upper-case letter, and a folded name has none. Most callers use the canonical name, which then needs no
-   * folding.
-   */
-  readonly itemsByName: Map<string, I>;
+  readonly itemsByName: NameIndex<I>;
   readonly itemsBySku: Map<string, I>;
   /** By the folded name of their product, ascending by id. A product exists while it has variants. */
   readonly variants: Map<string, I[]>;
@@ -57,9 +51,10 @@ export interface ItemTable<I extends NamedItem> {
 }
 
 export function emptyItemTable<I extends NamedItem>(): ItemTable<I> {
+  const items: I[] = [];
   return {
-    items: [],
-    itemsByName: new Map(),
+    items,
+    itemsByName: new NameIndex(items),
     itemsBySku: new Map(),
     variants: new Map(),
     users: new Map(),
@@ -86,10 +81,9 @@ export function addToItemTable<I extends NamedItem>(table: ItemTable<I>, item: I
     item.id === table.items.length + 1,
     () => `item ${item.id} does not follow the last of ${table.items.length} items`,
   );
-  assert(!table.itemsByName.has(item.foldedName), () => `the name of item ${item.id} is taken`);
+  assert(!table.itemsByName.has(item.name), () => `the name of item ${item.id} is taken`);
   table.items.push(item);
-  table.itemsByName.set(item.foldedName, item);
-  if (item.name !== item.foldedName) table.itemsByName.set(item.name, item);
+  table.itemsByName.add(item);
   if (item.sku !== undefined) table.itemsBySku.set(item.sku, item);
   if (item.links !== undefined) indexLinks(table, item, undefined);
   invalidateTextBlock(table, item.id);
@@ -136,13 +130,9 @@ function indexLinks<I extends NamedItem>(
 /** Rename the item. The caller must ensure that no other item keeps this name. */
 export function setName<I extends NamedItem>(table: ItemTable<I>, item: I, name: string): void {
   if (item.name === name) return;
-  // When several changes are applied in a row, another item may already have the old name.
-  for (const old of [item.foldedName, item.name])
-    if (table.itemsByName.get(old) === item) table.itemsByName.delete(old);
+  table.itemsByName.delete(item);
   item.name = name;
-  item.foldedName = foldName(name);
-  table.itemsByName.set(item.foldedName, item);
-  table.itemsByName.set(name, item);
+  table.itemsByName.add(item);
   invalidateTextBlock(table, item.id);
 }
 
@@ -177,7 +167,7 @@ export function lookUpItem<I extends NamedItem>(
 ): I | undefined {
   if (reference.kind === "id") return table.items[reference.id - 1];
   if (reference.kind === "sku") return table.itemsBySku.get(reference.sku);
-  return table.itemsByName.get(reference.name) ?? table.itemsByName.get(foldName(reference.name));
+  return table.itemsByName.get(reference.name);
 }
 
 /**

@@ -117,6 +117,8 @@ export function createItem(entry: Entry, definition: ItemDefinition): Item {
   const terms = given && changedTerms(undefined, given, position);
   const empty = { id: itemId(items.length + 1), quantity: 0, volume: 0, supplied: 0, changed: position };
   const item = insertItem(market, { ...texts, ...empty, ...(terms && { terms }) });
+  // The state hash has nothing of it yet.
+  item.hash = [0, 0, 0, 0];
   if (product !== undefined) joinProduct(market, item, product);
   if (uses !== undefined) setUses(market, item, uses);
   if (hasNoStock) changeLinks(market, item, { hasNoStock });

@@ -28,10 +28,8 @@ import {
 } from "./item-table.ts";
 import type { ReadableRows } from "./memory-table.ts";
 import { MemoryTable } from "./memory-table.ts";
-import { foldName } from "./names.ts";
 import type { Answer } from "./reply.ts";
 import type { ItemRow, Mutable, SessionRow } from "./rows.ts";
-import { itemsTable } from "./rows.ts";
 import type { Rules } from "./rules.ts";
 import type { SessionAnswers } from "./session-answers.ts";
 import { addAnswer, allAnswers, emptyAnswers } from "./session-answers.ts";
@@ -59,7 +57,7 @@ export interface Item extends NamedItem {
   changed: Position;
   /** The cached row, if it has been requested since the last change. */
   row: ItemRow | undefined;
-  /** The item's hash as included in the state hash; `undefined` if it has never been included. */
+  /** The item's hash as included in the state hash. `undefined` stands for that of `row`: most items never change. */
   hash: Hash128 | undefined;
   /** Whether the item has changed since `hash` was computed. */
   hashStale: boolean;
@@ -165,13 +163,12 @@ export function isFounded({ definition, items }: FoundingProgress): boolean {
 
 /**
  * Add an item with the next id. The caller must ensure that its name is free and that the limit on items is not
- * reached.
+ * reached. Unless the caller sets `hash`, the state hash must include the row.
  */
 export function insertItem(market: Market, row: ItemRow): Item {
   const item: Item = {
     id: row.id,
     name: row.name,
-    foldedName: foldName(row.name),
     title: row.title,
     topic: row.topic,
     sku: row.sku,
@@ -275,9 +272,7 @@ export function replaceMarket(market: Market, state: MarketState): Market {
   market.nextOrder = state.counters.nextOrder;
   market.hashes = state.counters.hashes;
   market.stateHash.add(state.counters.hash);
-  for (const row of [...state.items].sort((a, b) => a.id - b.id)) {
-    insertItem(market, row).hash = itemsTable.hash(row);
-  }
+  for (const row of state.items.toSorted((a, b) => a.id - b.id)) insertItem(market, row);
   assert(market.items.length + 1 === state.counters.nextItem, "a restored market has all of its items");
   for (const row of [...state.sessions].sort((a, b) => a.session - b.session)) {
     const { session: id, below, open, tick } = row;

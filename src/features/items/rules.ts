@@ -12,7 +12,6 @@ import { changeLinks, joinProduct, setUses } from "../../market/link-items.ts";
 import { findLocation } from "../../market/locations.ts";
 import type { Item, Market } from "../../market/market.ts";
 import { shownItem } from "../../market/market.ts";
-import { foldName } from "../../market/names.ts";
 import type { OneOf } from "../../market/reply.ts";
 import type { ItemRow } from "../../market/rows.ts";
 import { forgetEndedProduct } from "../customers/purchases.ts";
@@ -34,8 +33,7 @@ export function additionRefusal(
   others = 0,
   find: FindLocation = (name) => findLocation(market, name),
 ): OneOf<typeof additionRefusals> | undefined {
-  if (market.itemsByName.has(foldName(definition.name)))
-    return { reason: "name-taken", name: definition.name };
+  if (market.itemsByName.has(definition.name)) return { reason: "name-taken", name: definition.name };
   if (definition.sku !== undefined && market.itemsBySku.has(definition.sku))
     return { reason: "sku-taken", sku: definition.sku };
   if (market.items.length + others >= market.rules.itemsMax) return { reason: "out-of-range", what: "items" };
@@ -65,7 +63,7 @@ export function editRefusal(
 ): OneOf<typeof editRefusals> | undefined {
   const refusal = stockChangeRefusal(market, item, [{ location: defaultLocation, delta }, ...stocks], find);
   if (refusal !== undefined) return refusal;
-  if (name !== undefined && (market.itemsByName.get(foldName(name)) ?? item) !== item)
+  if (name !== undefined && (market.itemsByName.get(name) ?? item) !== item)
     return { reason: "name-taken", name };
   if (sku !== undefined && (market.itemsBySku.get(sku) ?? item) !== item) return { reason: "sku-taken", sku };
   return (
