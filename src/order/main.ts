@@ -9,13 +9,13 @@ import { present } from "../base/assert.ts";
 import { OperatingFailure } from "../base/failure.ts";
 import { formatHash } from "../base/hash128.ts";
 import { seededRandom } from "../base/random.ts";
-import { emptyMarket, latestRules, restoreMarket } from "../features/schema.ts";
+import { latestRules } from "../features/schema.ts";
 import { LostLog } from "../log/lost-log.ts";
 import type { MarketDefinition } from "../market/definition.ts";
 import { foundingCommand } from "../market/founding.ts";
-import type { Digest, LoadedState } from "../store/port.ts";
+import type { Digest } from "../store/port.ts";
 import { markDamaged, StoreDamage } from "../store/sqlite/damage.ts";
-import { endRefilling, openSqliteStore } from "../store/sqlite/open-sqlite-store.ts";
+import { endRefilling, type LoadedStore, openSqliteStore } from "../store/sqlite/open-sqlite-store.ts";
 import type { SqliteStore } from "../store/sqlite/sqlite-store.ts";
 import type { Connection } from "../wire/connection.ts";
 import type { Hello } from "../wire/hello.ts";
@@ -51,8 +51,7 @@ export async function startOrder(config: OrderConfig, host: ProcessHost): Promis
   const random = seededRandom(randomBytes(6).readUIntLE(0, 6));
   const reportSpace = diskSpaceEvents(host);
   let noteStoreSpace = (room: boolean): void => reportSpace("store", room);
-  const { store, stored, begunAnew } = await openStore(config, host, (full) => noteStoreSpace(!full));
-  const market = stored.state === undefined ? emptyMarket() : restoreMarket(stored.state);
+  const { store, stored, market, begunAnew } = await openStore(config, host, (full) => noteStoreSpace(!full));
   /** Other replicas must not lead on a log that lacks what this one has. */
   const lostLog = ({ message }: LostLog): OperatingFailure => {
     host.reached?.(market.position, true);
@@ -197,9 +196,9 @@ async function openStore(
   config: OrderConfig,
   host: ProcessHost,
   onFull: (full: boolean) => void,
-): Promise<{ readonly store: SqliteStore; readonly stored: LoadedState; readonly begunAnew: boolean }> {
+): Promise<LoadedStore & { readonly begunAnew: boolean }> {
   const { least, most, bytes } = checkpointPages;
-  const { store, stored, setAside } = await openSqliteStore({
+  const { setAside, ...loaded } = await openSqliteStore({
     dir: config.directory,
     identity: { cluster: config.cluster, replica: config.id },
     create: false,
@@ -212,7 +211,7 @@ async function openStore(
     const reason = `${found}. It was set aside as ${file}.`;
     host.emit({ kind: "recovery-started", what: "store", reason });
   }
-  return { store, stored, begunAnew: setAside !== undefined };
+  return { ...loaded, begunAnew: setAside !== undefined };
 }
 
 /** The store has applied every entry in memory: wait until they are on disk. False if that fails. */

@@ -12,13 +12,13 @@ import { OperatingFailure } from "../../../src/base/failure.ts";
 import type { Hash128 } from "../../../src/base/hash128.ts";
 import type { OrderNumber, Position } from "../../../src/base/units.ts";
 import { schema } from "../../../src/features/schema.ts";
-import { orderRow } from "../../../src/market/rows.ts";
+import { itemsTable, orderRow } from "../../../src/market/rows.ts";
 import type { RowChanges } from "../../../src/market/state.ts";
 import { allTablesWith } from "../../../src/market/state.ts";
 import { rowsIn } from "../../../src/market/table.ts";
 import type { MemoryStore } from "../../../src/store/memory.ts";
 import type { IncomingCopy, Snapshot } from "../../../src/store/port.ts";
-import { decodeRange } from "../../../src/store/row-ranges.ts";
+import { decodeRange, encodeRange } from "../../../src/store/row-ranges.ts";
 import { hashToBlob } from "../../../src/store/sqlite/columns.ts";
 import type { SealedGroup } from "../../../src/store/sqlite/entry-group.ts";
 import type { Queries, SnapshotPart } from "../../../src/store/sqlite/queries.ts";
@@ -206,6 +206,11 @@ function readerCalls(rows: MemoryStore): Asynchronous<Queries> {
   let unsent: SnapshotPart[] = [];
   return {
     load: () => rows.load(),
+    loadEncoded: async () => {
+      const { state, ...stored } = await rows.load();
+      const itemRanges = [encodeRange(state?.items ?? [], itemsTable.row.write, Infinity)];
+      return { ...stored, state: state && { ...state, items: [] }, itemRanges };
+    },
     ordersNumbered: async (numbers) => [...(await rows.ordersNumbered(numbers as readonly OrderNumber[]))],
     orders: (filter) => rows.orders(filter),
     changes: (filter) => rows.changes(filter),

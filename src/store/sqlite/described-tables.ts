@@ -194,7 +194,14 @@ export function tableWriter(database: Database.Database, table: Table): TableWri
 
 /** All rows, ascending by key. An invalid one throws some error. */
 export function* readTable<Row>(database: Database.Database, table: Table<Row>): Iterable<Row> {
-  const { columns, later, key } = layoutOf(table);
+  const { columns, later: described, key } = layoutOf(table);
+  // Most markets use few of the later fields, and joining their empty tables takes a third of the time.
+  const later = described.filter(
+    (each) =>
+      database
+        .prepare(`SELECT ${quoted(each.key)}, ${quoted(each.name)} FROM ${quoted(each.table)} LIMIT 1`)
+        .get() !== undefined,
+  );
   const own = (name: string): string => `own.${quoted(name)}`;
   const selected = [
     ...columns.map(({ name }) => own(name)),

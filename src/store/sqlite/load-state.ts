@@ -9,8 +9,12 @@ import { assert } from "../../base/assert.ts";
 import { logIndex, term } from "../../base/units.ts";
 import { restoreMarket } from "../../features/schema.ts";
 import type { MarketDefinition } from "../../market/definition.ts";
+import { type ItemRow, itemsTable } from "../../market/rows.ts";
 import type { MarketState } from "../../market/state.ts";
+import type { Table } from "../../market/table.ts";
 import type { LoadedState } from "../port.ts";
+import { encodeRange } from "../row-ranges.ts";
+import { readTable } from "./described-tables.ts";
 import {
   countersFromColumns,
   lastPosition,
@@ -24,6 +28,32 @@ import {
 
 /** Call it in a transaction. Throws any kind of error if the tables are inconsistent. */
 export function loadState(database: Database.Database): LoadedState {
+  const loaded = readLoaded(database);
+  // Asserts everything that a market relies on, such as names, ids, counts and the sessions of answers.
+  if (loaded.state !== undefined) restoreMarket(loaded.state);
+  return loaded;
+}
+
+/** A state whose `items` are left empty. They are in `itemRanges`, which pass between threads much faster than objects. */
+export interface EncodedState extends LoadedState {
+  readonly itemRanges: readonly Uint8Array[];
+}
+
+const itemsPerRange = 1_000;
+
+/** Like `loadState`, but the caller must check that a market can be restored. */
+export function loadEncodedState(database: Database.Database): EncodedState {
+  const loaded = readLoaded(database, itemsTable);
+  const itemRanges: Uint8Array[] = [];
+  const rows: ItemRow[] = [];
+  const endRange = () => itemRanges.push(encodeRange(rows.splice(0), itemsTable.row.write, Infinity));
+  if (loaded.state !== undefined)
+    for (const row of readTable(database, itemsTable)) if (rows.push(row) === itemsPerRange) endRange();
+  endRange();
+  return { ...loaded, itemRanges };
+}
+
+function readLoaded(database: Database.Database, leftEmpty?: Table): LoadedState {
   const copying = readCopyMark(database) !== undefined;
   const row = readState(database);
   const definition = database.prepare("SELECT definition FROM market").pluck().get() as string | null;
@@ -32,7 +62,7 @@ export function loadState(database: Database.Database): LoadedState {
     if (!copying) assertTotals(database, { nextOrder: 0, position: 0 }, false);
     return { index: logIndex(0), term: term(0), state: undefined, copying };
   }
-  const state = definition === null ? undefined : readMarket(database, row, definition, copying);
+  const state = definition === null ? undefined : readMarket(database, row, definition, copying, leftEmpty);
   return { index: logIndex(row.log_index), term: term(row.log_term), state, copying };
 }
 
@@ -41,15 +71,14 @@ function readMarket(
   row: StateColumns,
   definition: string,
   copying: boolean,
+  leftEmpty: Table | undefined,
 ): MarketState {
   const state: MarketState = {
     definition: JSON.parse(definition) as MarketDefinition,
-    ...readStateRows(database),
+    ...readStateRows(database, leftEmpty),
     counters: countersFromColumns(row),
   };
   assertTotals(database, state.counters, copying);
-  // Asserts everything that a market relies on, such as names, ids, counts and the sessions of answers.
-  restoreMarket(state);
   return state;
 }
 

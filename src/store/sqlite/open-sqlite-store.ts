@@ -2,7 +2,11 @@
  * Opens the SQLite store: locks the replica's directory, sets a damaged file aside, and opens and checks the file.
  */
 import type { OperatingFailure } from "../../base/failure.ts";
+import { emptyMarket, restoreMarket } from "../../features/schema.ts";
+import type { Market } from "../../market/market.ts";
+import { type ItemRow, itemsTable } from "../../market/rows.ts";
 import type { LoadedState } from "../port.ts";
+import { decodeRange } from "../row-ranges.ts";
 import {
   damageFoundEarlier,
   readRefillNote,
@@ -13,6 +17,7 @@ import {
 } from "./damage.ts";
 import type { Identity } from "./database.ts";
 import { type DirectoryLock, lockDirectory } from "./directory-lock.ts";
+import type { EncodedState } from "./load-state.ts";
 import { SqliteStore, type SqliteStoreOptions as StoreOptions } from "./sqlite-store.ts";
 import { type ReadThread, startReader, startWriter } from "./store-thread.ts";
 import type { WriterOptions } from "./writer-worker.ts";
@@ -37,10 +42,11 @@ export interface SqliteStoreOptions extends StoreOptions, Pick<WriterOptions, "p
 /** A state with more items is read by a thread that ends afterwards, because an idle thread keeps its heap. */
 const itemsOfLastingReaderMax = 50_000;
 
-interface LoadedStore {
+export interface LoadedStore {
   readonly store: SqliteStore;
-  /** The state at the opening, which was read to check the file. */
-  readonly stored: LoadedState;
+  readonly stored: Omit<LoadedState, "state">;
+  /** The state at the opening, which was restored to check the file. */
+  readonly market: Market;
 }
 
 export interface OpenedStore extends LoadedStore {
@@ -101,18 +107,34 @@ async function openFile(options: SqliteStoreOptions, lock: DirectoryLock): Promi
   try {
     const extent = await writer.call("open");
     reader = startReader({ file }, { failed }, extent.size);
-    const stored = await reader.call("load");
+    const { state, itemRanges, ...stored } = await reader.call("loadEncoded");
     if (extent.size.items > itemsOfLastingReaderMax) {
       await reader.close();
       reader = startReader({ file }, { failed }, extent.size);
     }
+    const market = checkedMarket(file, { state, itemRanges });
     // The writer's thread may have failed meanwhile.
     if (failures[0] !== undefined) throw failures[0];
     store = new SqliteStore(options, { lock, writer, reader, extent });
-    return { store, stored };
+    return { store, stored, market };
   } catch (error) {
     await reader?.close();
     await writer.close();
     throw error;
+  }
+}
+
+/** Restoring asserts everything that a market relies on, so any error means that the file is damaged. */
+function checkedMarket(
+  file: string,
+  { state, itemRanges }: Pick<EncodedState, "state" | "itemRanges">,
+): Market {
+  if (state === undefined) return emptyMarket();
+  try {
+    const items: ItemRow[] = [];
+    for (const range of itemRanges) items.push(...decodeRange(range, itemsTable.row.read));
+    return restoreMarket({ ...state, items });
+  } catch (error) {
+    throw new StoreDamage(`${file} is damaged: its rows cannot be read (${String(error)})`, error);
   }
 }

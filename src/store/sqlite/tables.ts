@@ -23,6 +23,7 @@ import type { Answer } from "../../market/reply.ts";
 import type { OrderState } from "../../market/rows.ts";
 import type { MarketState } from "../../market/state.ts";
 import { allTablesWith } from "../../market/state.ts";
+import type { Table } from "../../market/table.ts";
 import type { AppendOnlyRows, AppendOnlyTable } from "../row-ranges.ts";
 import {
   type AnswerColumns,
@@ -114,8 +115,11 @@ export function countersFromColumns(row: StateColumns): Counters {
 }
 
 /** The rows of a state that are neither append-only nor counters. */
-export function readStateRows(database: Database.Database): Omit<MarketState, "definition" | "counters"> {
-  const tables = allTablesWith(schema, (table) => readTable(database, table));
+export function readStateRows(
+  database: Database.Database,
+  leftEmpty?: Table,
+): Omit<MarketState, "definition" | "counters"> {
+  const tables = allTablesWith(schema, (table) => (table === leftEmpty ? [] : readTable(database, table)));
   return { ...tables, sessionAnswers: [...sessionAnswers(database)] };
 }
 
