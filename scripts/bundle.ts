@@ -14,7 +14,7 @@ import { root } from "./check.ts";
 
 /** Each with the modules of its threads. */
 const programs: Readonly<Record<string, readonly string[]>> = {
-  "src/cli/main.ts": [],
+  "src/cli/main.ts": ["src/cli/market-comparison-thread.ts"],
   "src/cli/programs/order.ts": ["src/store/sqlite/reader-worker.ts", "src/store/sqlite/writer-worker.ts"],
   "src/cli/programs/catalog.ts": [],
   "src/cli/programs/frontend.ts": [

@@ -102,6 +102,22 @@ describe("--market", () => {
     assert.match((await refusal(file)).message, /is not UTF-8/);
   });
 
+  test("tells the large file of an existing market from an edited one", async () => {
+    const item = { name: "Rose", priceMinor: 450, quantity: 1 };
+    // A new market would refuse this currency.
+    const market = { ...garden, currency: "EUE", sides: ["buy"], items: [item] } as const;
+    const cluster = { format: 1, cluster: "0".repeat(32), engine: "embedded", orders: 3 };
+    writeFileSync(
+      join(directory, "cluster.json"),
+      JSON.stringify({ ...cluster, market, marketHash: marketHash(market) }),
+    );
+    const write = (value: object): void => writeFileSync(file, JSON.stringify(value).padEnd(2 ** 21));
+    write(market);
+    assert.deepEqual(await chooseMarket(file, directory), market);
+    write({ ...market, currency: "EUR" });
+    assert.equal((await chooseMarket(file, directory)).currency, "EUR");
+  });
+
   test("refuses a device without an end", async () => {
     assert.match((await refusal("/dev/zero")).message, /^\/dev\/zero has more than 256 MiB/);
   });

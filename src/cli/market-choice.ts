@@ -1,17 +1,19 @@
 /** `--market`: the name of a built-in market, or a market file. */
 
+import { once } from "node:events";
 import { createReadStream } from "node:fs";
+import { stat } from "node:fs/promises";
 import { buffer } from "node:stream/consumers";
 import { usageFailure } from "../base/command-failure.ts";
-import { parseHash } from "../base/hash128.ts";
+import { moduleUrl } from "../base/module-url.ts";
 import { nearest } from "../base/nearest.ts";
 import { builtinMarkets } from "../market/builtin-markets.ts";
 import type { MarketDefinition } from "../market/definition.ts";
-import { isDefinitionOf, parseDefinition } from "../market/definition-file.ts";
+import { parseDefinition } from "../market/definition-file.ts";
 import { problemsMax } from "../market/definition-validation.ts";
-import type { ClusterFile } from "../supervisor/cluster-file.ts";
 import { readClusterFile } from "../supervisor/data-directory.ts";
 import type * as jsonFile from "./json-file.ts";
+import type { StoredMarket } from "./market-comparison.ts";
 
 /** Loaded only for a market file, so that other starts do not load the JSON parser. */
 type JsonFile = typeof jsonFile;
@@ -21,6 +23,8 @@ const problemsShown = 50;
 /** The largest market file: enough for a million items with long titles. */
 const fileBytesMax = 256 * 1024 * 1024;
 const chunkBytes = 1024 * 1024;
+/** A smaller file is compared in less time than a thread takes to start. */
+const threadBytesMin = 1024 * 1024;
 
 async function readBytes(path: string): Promise<Uint8Array> {
   try {
@@ -43,21 +47,23 @@ async function readBytes(path: string): Promise<Uint8Array> {
   );
 }
 
-/** Whether the market was created with this file, perhaps by an earlier version that parsed it less strictly. */
-function isFileOf(
-  { market, definitionHash: whole }: ClusterFile,
-  bytes: Uint8Array,
-  json: JsonFile,
-): boolean {
-  const saved = json.decodeTextFile(bytes);
-  let value: unknown;
-  try {
-    value = JSON.parse(saved.ok ? saved.text : new TextDecoder().decode(bytes));
-  } catch {
-    // `parseFile` says where the error is.
-    return false;
-  }
-  return isDefinitionOf(market, value, whole === undefined ? undefined : parseHash(whole));
+/** Whether this is a regular file that is large, but within the limit. `readBytes` reports any error. */
+async function isLarge(path: string): Promise<boolean> {
+  const found = await stat(path).catch(() => undefined);
+  return found?.isFile() === true && found.size >= threadBytesMin && found.size <= fileBytesMax;
+}
+
+/** Comparing takes ten times the file's size in memory, which the supervisor would keep. A thread frees it when it ends. */
+async function matchesInThread(stored: StoredMarket, path: string): Promise<boolean> {
+  const { startThread } = await import("../threads/start-thread.ts");
+  const thread = startThread(
+    moduleUrl("./market-comparison-thread.ts", import.meta.url),
+    { stored, path },
+    {},
+  );
+  const [matches] = await once(thread, "message");
+  await thread.terminate();
+  return matches === true;
 }
 
 function parseFile(choice: string, bytes: Uint8Array, json: JsonFile): MarketDefinition {
@@ -87,11 +93,13 @@ function parseFile(choice: string, bytes: Uint8Array, json: JsonFile): MarketDef
 export async function chooseMarket(choice: string, directory?: string): Promise<MarketDefinition> {
   const builtin = builtinMarkets.get(choice);
   if (builtin !== undefined) return builtin;
-  const bytes = await readBytes(choice);
-  const json = await import("./json-file.ts");
   // If cluster.json is damaged, the start reports that later.
   const existing = directory === undefined ? undefined : readClusterFile(directory);
-  return existing?.kind === "valid" && isFileOf(existing.file, bytes, json)
-    ? existing.file.market
-    : parseFile(choice, bytes, json);
+  const stored = existing?.kind === "valid" ? existing.file : undefined;
+  const usesThread = stored !== undefined && (await isLarge(choice));
+  if (usesThread && (await matchesInThread(stored, choice))) return stored.market;
+  const bytes = await readBytes(choice);
+  if (stored !== undefined && !usesThread && (await import("./market-comparison.ts")).isFileOf(stored, bytes))
+    return stored.market;
+  return parseFile(choice, bytes, await import("./json-file.ts"));
 }

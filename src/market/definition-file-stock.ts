@@ -25,6 +25,8 @@ export class StockReader {
   >();
   /** The items so far, and whether each uses others. */
   readonly #items = new Map<string, boolean>();
+  /** The names of items that use none. They enter `#items` when it is next needed, which in most files is never. */
+  readonly #plainItems: string[] = [];
 
   constructor(market: Fields) {
     this.#market = market;
@@ -42,6 +44,11 @@ export class StockReader {
 
   read(item: Fields, name: string): StockPart {
     const product = this.#product(item);
+    if (!item.has("uses")) {
+      this.#plainItems.push(name);
+      return product === undefined ? this.#stocks(item) : { ...this.#stocks(item), product };
+    }
+    for (const plain of this.#plainItems.splice(0)) this.#items.set(foldName(plain), false);
     const uses = this.#uses(item);
     this.#items.set(foldName(name), uses.length > 0);
     const hasNoStock = uses.length > 0 && !item.has("quantity") && !item.has("locations");
