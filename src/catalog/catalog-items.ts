@@ -29,6 +29,36 @@ export type CatalogItems = ItemTable<CatalogItem>;
 /** Encodings treat an undefined field like an absent one. */
 export const catalogRow = (item: CatalogItem): ItemRow => item as ItemRow;
 
+function addRow(table: CatalogItems, row: ItemRow): void {
+  // Without a spread, so that V8 keeps all fields within the object.
+  addToItemTable(table, {
+    id: row.id,
+    name: row.name,
+    title: row.title,
+    topic: row.topic,
+    sku: row.sku,
+    terms: row.terms,
+    links: row.links,
+    priceMinor: row.priceMinor,
+    quantity: row.quantity,
+    held: row.held,
+    volume: row.volume,
+    supplied: row.supplied,
+    changed: row.changed,
+    places: row.places,
+  });
+}
+
+/** Adds the next new items, faster than `upsertRows`. If it throws `DecodeError`, the table has some of them. */
+export function appendRows(table: CatalogItems, rows: readonly ItemRow[]): void {
+  for (const row of rows) {
+    const last = table.items.length;
+    if (row.id !== last + 1) throw new DecodeError(`item ${row.id} does not follow item ${last}`);
+    if (table.itemsByName.has(row.name)) throw new DecodeError(`two items are named ${row.name}`);
+    addRow(table, row);
+  }
+}
+
 /**
  * Adds or updates items. Each row must be of an existing item or of the next new one. Otherwise throws `DecodeError`
  * and leaves the table unchanged.
@@ -40,23 +70,7 @@ export function upsertRows(table: CatalogItems, rows: readonly ItemRow[]): void 
     const { links, places } = row;
     const known = table.items[id - 1];
     if (known === undefined) {
-      // Without a spread, so that V8 keeps all fields within the object.
-      addToItemTable(table, {
-        id,
-        name,
-        title,
-        topic,
-        sku,
-        terms,
-        links,
-        priceMinor,
-        quantity,
-        held,
-        volume,
-        supplied,
-        changed,
-        places,
-      });
+      addRow(table, row);
       continue;
     }
     setName(table, known, name);

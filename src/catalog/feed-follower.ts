@@ -11,7 +11,7 @@ import type { LogIndex, Position } from "../base/units.ts";
 import { emptyItemTable } from "../market/item-table.ts";
 import type { ItemRow } from "../market/rows.ts";
 import type { Change, FeedItems } from "../wire/feed.ts";
-import { type CatalogItem, type CatalogItems, upsertRows } from "./catalog-items.ts";
+import { appendRows, type CatalogItem, type CatalogItems, upsertRows } from "./catalog-items.ts";
 
 /** The items after the entry at `index`, whose last command has `position`. */
 export interface FeedState {
@@ -132,7 +132,7 @@ function receiveItems(follower: FeedFollower, part: Decoded<FeedItems>): FeedDec
   } else if (received.index !== part.index || received.position !== part.position) {
     return followNext(follower);
   }
-  upsertRows(received.items, part.rows);
+  appendRows(received.items, part.rows);
   if (!part.last) return none;
   received.complete = true;
   return serveIfCurrent(follower, received);

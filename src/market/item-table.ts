@@ -62,9 +62,10 @@ export function emptyItemTable<I extends NamedItem>(): ItemTable<I> {
   };
 }
 
-export function clearItemTable<I extends NamedItem>(table: ItemTable<I>): void {
+/** `expected`: how many items will be added. */
+export function clearItemTable<I extends NamedItem>(table: ItemTable<I>, expected = 0): void {
   table.items.length = 0;
-  table.itemsByName.clear();
+  table.itemsByName.clear(expected);
   table.itemsBySku.clear();
   table.variants.clear();
   table.users.clear();

@@ -260,7 +260,7 @@ export function replaceMarket(market: Market, state: MarketState): Market {
   const { schema } = market;
   const problem = heldProblem(schema, state);
   assert(problem === undefined, () => `${problem}`);
-  clearItemTable(market);
+  clearItemTable(market, state.items.length);
   market.sessions.clear();
   market.stateHash.subtract(market.stateHash.value());
   market.definition = state.definition;
@@ -272,7 +272,9 @@ export function replaceMarket(market: Market, state: MarketState): Market {
   market.nextOrder = state.counters.nextOrder;
   market.hashes = state.counters.hashes;
   market.stateHash.add(state.counters.hash);
-  for (const row of state.items.toSorted((a, b) => a.id - b.id)) insertItem(market, row);
+  const ascend = state.items.every(({ id }, i) => id === i + 1);
+  for (const row of ascend ? state.items : state.items.toSorted((a, b) => a.id - b.id))
+    insertItem(market, row);
   assert(market.items.length + 1 === state.counters.nextItem, "a restored market has all of its items");
   for (const row of [...state.sessions].sort((a, b) => a.session - b.session)) {
     const { session: id, below, open, tick } = row;

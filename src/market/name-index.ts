@@ -80,8 +80,11 @@ export class NameIndex<I extends Named> {
     }
   }
 
-  clear(): void {
-    this.#slots.fill(0);
+  /** `expected`: how many items will be added. */
+  clear(expected = 0): void {
+    let slots = slotsAtFirst;
+    while (slots < 2 * expected) slots *= 2;
+    this.#slots = new Int32Array(2 * slots);
     this.#overflow.clear();
     this.#size = 0;
   }
