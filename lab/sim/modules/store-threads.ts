@@ -206,10 +206,14 @@ function readerCalls(rows: MemoryStore): Asynchronous<Queries> {
   let unsent: SnapshotPart[] = [];
   return {
     load: () => rows.load(),
-    loadEncoded: async () => {
+    loadWithoutItems: async () => {
       const { state, ...stored } = await rows.load();
-      const itemRanges = [encodeRange(state?.items ?? [], itemsTable.row.write, Infinity)];
-      return { ...stored, state: state && { ...state, items: [] }, itemRanges };
+      return { ...stored, state: state && { ...state, items: [] } };
+    },
+    itemsAfter: async (after) => {
+      const { state } = await rows.load();
+      const items = state?.items.filter(({ id }) => id > after).sort((a, b) => a.id - b.id) ?? [];
+      return encodeRange(items, itemsTable.row.write, Number.POSITIVE_INFINITY);
     },
     ordersNumbered: async (numbers) => [...(await rows.ordersNumbered(numbers as readonly OrderNumber[]))],
     orders: (filter) => rows.orders(filter),

@@ -192,8 +192,18 @@ export function tableWriter(database: Database.Database, table: Table): TableWri
   };
 }
 
-/** All rows, ascending by key. An invalid one throws some error. */
-export function* readTable<Row>(database: Database.Database, table: Table<Row>): Iterable<Row> {
+/** For a table whose key is one number: the first `limit` rows with a key above `after`. */
+interface RowsAfter {
+  readonly after: number;
+  readonly limit: number;
+}
+
+/** All rows or a part of them, ascending by key. An invalid one throws some error. */
+export function* readTable<Row>(
+  database: Database.Database,
+  table: Table<Row>,
+  part?: RowsAfter,
+): Iterable<Row> {
   const { columns, later: described, key } = layoutOf(table);
   // Most markets use few of the later fields, and joining their empty tables takes a third of the time.
   const later = described.filter(
@@ -211,9 +221,17 @@ export function* readTable<Row>(database: Database.Database, table: Table<Row>):
     (each) =>
       `LEFT JOIN ${quoted(each.table)} ON ${quoted(each.table)}.${quoted(each.key)} = ${own(key[0] ?? "")}`,
   );
-  const select = `SELECT ${selected.join()} FROM ${quoted(table.name)} AS own ${joins.join(" ")} ORDER BY ${key.map(own).join()}`;
+  const select = `SELECT ${selected.join()} FROM ${quoted(table.name)} AS own ${joins.join(" ")}`;
+  const keys = key.map(own).join();
+  const found =
+    part === undefined
+      ? database.prepare(`${select} ORDER BY ${keys}`).raw().iterate()
+      : database
+          .prepare(`${select} WHERE ${keys} > +? ORDER BY ${keys} LIMIT +?`)
+          .raw()
+          .all(part.after, part.limit);
   const all = [...columns, ...later];
-  for (const values of database.prepare(select).raw().iterate() as Iterable<readonly SqlValue[]>) {
+  for (const values of found as Iterable<readonly SqlValue[]>) {
     const row: Record<string, unknown> = {};
     for (let i = 0; i < all.length; i++) {
       if (values[i] === null) continue;

@@ -9,7 +9,7 @@ import { assert } from "../../base/assert.ts";
 import { logIndex, term } from "../../base/units.ts";
 import { restoreMarket } from "../../features/schema.ts";
 import type { MarketDefinition } from "../../market/definition.ts";
-import { type ItemRow, itemsTable } from "../../market/rows.ts";
+import { itemsTable } from "../../market/rows.ts";
 import type { MarketState } from "../../market/state.ts";
 import type { Table } from "../../market/table.ts";
 import type { LoadedState } from "../port.ts";
@@ -26,6 +26,9 @@ import {
   type StateColumns,
 } from "./tables.ts";
 
+/** Some milliseconds of work. */
+const itemsPerRange = 5_000;
+
 /** Call it in a transaction. Throws any kind of error if the tables are inconsistent. */
 export function loadState(database: Database.Database): LoadedState {
   const loaded = readLoaded(database);
@@ -34,23 +37,14 @@ export function loadState(database: Database.Database): LoadedState {
   return loaded;
 }
 
-/** A state whose `items` are left empty. They are in `itemRanges`, which pass between threads much faster than objects. */
-export interface EncodedState extends LoadedState {
-  readonly itemRanges: readonly Uint8Array[];
-}
+/** Like `loadState`, but `items` is empty. The caller adds them, and must check that a market can be restored. */
+export const loadWithoutItems = (database: Database.Database): LoadedState =>
+  readLoaded(database, itemsTable);
 
-const itemsPerRange = 1_000;
-
-/** Like `loadState`, but the caller must check that a market can be restored. */
-export function loadEncodedState(database: Database.Database): EncodedState {
-  const loaded = readLoaded(database, itemsTable);
-  const itemRanges: Uint8Array[] = [];
-  const rows: ItemRow[] = [];
-  const endRange = () => itemRanges.push(encodeRange(rows.splice(0), itemsTable.row.write, Infinity));
-  if (loaded.state !== undefined)
-    for (const row of readTable(database, itemsTable)) if (rows.push(row) === itemsPerRange) endRange();
-  endRange();
-  return { ...loaded, itemRanges };
+/** The next items, as a range (row-ranges.ts): bytes pass between threads much faster than objects. */
+export function itemsAfter(database: Database.Database, after: number): Uint8Array {
+  const rows = readTable(database, itemsTable, { after, limit: itemsPerRange });
+  return encodeRange(rows, itemsTable.row.write, Number.POSITIVE_INFINITY);
 }
 
 function readLoaded(database: Database.Database, leftEmpty?: Table): LoadedState {

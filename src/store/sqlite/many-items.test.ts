@@ -53,7 +53,8 @@ describe("a store with very many items", () => {
     const copied = await scratch.open();
     await copyAll(await source.openSnapshot(), await copied.beginCopy());
     await copied.close();
-    const store = await scratch.open();
+    const { store, market } = await scratch.openAnyhow();
+    assert.equal(market.items.length, count);
     const digest = await store.digest();
     assert.deepEqual([digest.computed, digest.problems], [digest.stored, []]);
     const { state } = await store.openSnapshot();

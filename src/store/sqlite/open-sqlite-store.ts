@@ -1,10 +1,11 @@
 /**
  * Opens the SQLite store: locks the replica's directory, sets a damaged file aside, and opens and checks the file.
  */
-import type { OperatingFailure } from "../../base/failure.ts";
+import { OperatingFailure } from "../../base/failure.ts";
 import { emptyMarket, restoreMarket } from "../../features/schema.ts";
 import type { Market } from "../../market/market.ts";
 import { type ItemRow, itemsTable } from "../../market/rows.ts";
+import type { MarketState } from "../../market/state.ts";
 import type { LoadedState } from "../port.ts";
 import { decodeRange } from "../row-ranges.ts";
 import {
@@ -17,7 +18,6 @@ import {
 } from "./damage.ts";
 import type { Identity } from "./database.ts";
 import { type DirectoryLock, lockDirectory } from "./directory-lock.ts";
-import type { EncodedState } from "./load-state.ts";
 import { SqliteStore, type SqliteStoreOptions as StoreOptions } from "./sqlite-store.ts";
 import { type ReadThread, startReader, startWriter } from "./store-thread.ts";
 import type { WriterOptions } from "./writer-worker.ts";
@@ -38,9 +38,6 @@ export interface SqliteStoreOptions extends StoreOptions, Pick<WriterOptions, "p
   /** The delay between retries on a full disk. The default is 250. */
   readonly retryMs?: number;
 }
-
-/** A state with more items is read by a thread that ends afterwards, because an idle thread keeps its heap. */
-const itemsOfLastingReaderMax = 50_000;
 
 export interface LoadedStore {
   readonly store: SqliteStore;
@@ -107,12 +104,8 @@ async function openFile(options: SqliteStoreOptions, lock: DirectoryLock): Promi
   try {
     const extent = await writer.call("open");
     reader = startReader({ file }, { failed }, extent.size);
-    const { state, itemRanges, ...stored } = await reader.call("loadEncoded");
-    if (extent.size.items > itemsOfLastingReaderMax) {
-      await reader.close();
-      reader = startReader({ file }, { failed }, extent.size);
-    }
-    const market = checkedMarket(file, { state, itemRanges });
+    const { state, ...stored } = await reader.call("loadWithoutItems");
+    const market = state === undefined ? emptyMarket() : await readMarket(file, reader, state);
     // The writer's thread may have failed meanwhile.
     if (failures[0] !== undefined) throw failures[0];
     store = new SqliteStore(options, { lock, writer, reader, extent });
@@ -124,17 +117,21 @@ async function openFile(options: SqliteStoreOptions, lock: DirectoryLock): Promi
   }
 }
 
-/** Restoring asserts everything that a market relies on, so any error means that the file is damaged. */
-function checkedMarket(
-  file: string,
-  { state, itemRanges }: Pick<EncodedState, "state" | "itemRanges">,
-): Market {
-  if (state === undefined) return emptyMarket();
+/**
+ * Adds the items to `state`; nothing writes them meanwhile. Restoring asserts everything that a market relies on, so
+ * its errors mean that the file is damaged.
+ */
+async function readMarket(file: string, reader: ReadThread, state: MarketState): Promise<Market> {
+  const items: ItemRow[] = [];
   try {
-    const items: ItemRow[] = [];
-    for (const range of itemRanges) items.push(...decodeRange(range, itemsTable.row.read));
+    for (let before = -1; items.length > before; ) {
+      before = items.length;
+      const range = await reader.call("itemsAfter", items.at(-1)?.id ?? Number.NEGATIVE_INFINITY);
+      for (const row of decodeRange(range, itemsTable.row.read)) items.push(row);
+    }
     return restoreMarket({ ...state, items });
   } catch (error) {
+    if (error instanceof OperatingFailure) throw error;
     throw new StoreDamage(`${file} is damaged: its rows cannot be read (${String(error)})`, error);
   }
 }

@@ -18,7 +18,7 @@ import {
   keyAnswerFromColumns,
 } from "./columns.ts";
 import type { StoredKeys } from "./known-keys.ts";
-import { loadEncodedState, loadState } from "./load-state.ts";
+import { itemsAfter, loadState, loadWithoutItems } from "./load-state.ts";
 import { orderQueries } from "./order-queries.ts";
 import {
   allOrderStates,
@@ -56,7 +56,8 @@ export function prepareQueries(database: Database.Database) {
   let unsent: Generator<SnapshotPart, undefined> | undefined;
   return {
     load,
-    loadEncoded: database.transaction(() => loadEncodedState(database)),
+    loadWithoutItems: database.transaction(() => loadWithoutItems(database)),
+    itemsAfter: (after: number) => itemsAfter(database, after),
     orders: orders.byFilter,
     changes: changeQueries(database, orders.byNumber),
     ordersNumbered: (numbers: readonly number[]) => numbers.map(orders.byNumber),
