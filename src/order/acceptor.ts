@@ -83,7 +83,7 @@ function catalogAcceptor(connection: Connection, replica: Replica): Acceptor {
   return {
     frame: (kind, body) => {
       if (kind === serviceFrames.awaited.kind && follows) {
-        link.awaited = serviceFrames.awaited.read(body).position;
+        link.waitFor(serviceFrames.awaited.read(body).position);
         replica.pace.hurry();
         return;
       }

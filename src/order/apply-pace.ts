@@ -7,7 +7,7 @@
 import { workPerTurn } from "../market/work.ts";
 
 /** Stale reads from a follower are older by up to this. */
-const applyRestMs = 20;
+export const applyRestMs = 20;
 /** After so much work (market/work.ts) there is nothing more to gain. */
 const bulkWork = workPerTurn / 2;
 

@@ -1,7 +1,7 @@
 /**
  * A replica's connection to one catalog. All items together can be many megabytes, so the replica sends them in
  * parts, as fast as the catalog reads and without blocking the event loop. Changes that occur meanwhile are queued
- * behind them.
+ * behind them. A leader applies each entry at once, so it also queues changes for a moment, unless a reader waits.
  */
 
 import { ByteReader } from "../base/bytes.ts";
@@ -14,6 +14,7 @@ import type { Outgoing } from "../wire/frame.ts";
 import { encoded } from "../wire/frame.ts";
 import type { LeadershipNotice } from "../wire/service.ts";
 import { serviceFrames } from "../wire/service.ts";
+import { applyRestMs } from "./apply-pace.ts";
 
 const encodedChange = encoded(serviceFrames.change);
 
@@ -39,8 +40,9 @@ export interface ItemsSnapshot {
 export class CatalogLink {
   /** The newest version of the market's rules that the catalog supports, by its own account. */
   knownRules = 1;
-  /** The position that the catalog's readers wait for. A catalog that does not report it may wait for any. */
-  awaited: number = Number.POSITIVE_INFINITY;
+  #awaited = Number.POSITIVE_INFINITY;
+  /** The position of the last change that was sent or queued. */
+  #position = 0;
   readonly #connection: Pick<Connection, "send" | "close" | "closed" | "queuedBytes">;
   /** Set while there are parts to send. */
   #snapshot: ItemsSnapshot | undefined;
@@ -54,9 +56,20 @@ export class CatalogLink {
     this.#connection = connection;
   }
 
+  /** The position that the catalog's readers wait for. A catalog that does not report it may wait for any. */
+  get awaited(): number {
+    return this.#awaited;
+  }
+
+  /** The catalog reports that a reader waits for this position. */
+  waitFor(position: Position): void {
+    this.#awaited = position;
+    if (this.#snapshot === undefined) this.#sendQueued();
+  }
+
   /** Asks the catalog to report from now on which position it waits for. */
   askForAwaited(): void {
-    this.awaited = 0;
+    this.#awaited = 0;
     this.#send(serviceFrames.reportAwaited, {});
   }
 
@@ -70,11 +83,17 @@ export class CatalogLink {
     this.#sendParts();
   }
 
-  /** Sends a change, or queues a copy of it until all items are sent. */
-  sendChange(body: Uint8Array): void {
+  /** Sends the change that leads to `position`, or queues a copy of it. `mayWait`: for further changes. */
+  sendChange(body: Uint8Array, position: Position, mayWait: boolean): void {
+    const isAwaited = this.#awaited > this.#position;
+    this.#position = position;
     if (this.#snapshot === undefined) {
-      this.#sendChangeFrame(body);
-      return;
+      if (!mayWait || isAwaited || this.#queuedChangeBytes + body.length > limits.partBytes) {
+        this.#sendQueued();
+        this.#sendChangeFrame(body);
+        return;
+      }
+      this.#timer ??= setTimeout(() => this.#sendQueued(), applyRestMs);
     }
     this.#queued.push(body.slice());
     this.#queuedChangeBytes += body.length;
@@ -119,6 +138,8 @@ export class CatalogLink {
   }
 
   #sendQueued(): void {
+    clearTimeout(this.#timer);
+    this.#timer = undefined;
     const queued = this.#queued;
     this.#queued = [];
     this.#queuedChangeBytes = 0;

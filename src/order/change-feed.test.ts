@@ -26,7 +26,7 @@ const { feedItems, change } = serviceFrames;
 /**
  * A replica's change feed over a market of this many items, an unconnected catalog, and front-ends that hold leases.
  */
-function desk(t: TestContext, items = 3) {
+function desk(t: TestContext, items = 3, leads = false) {
   const shop = openShop({
     name: "large",
     resource: "goods",
@@ -53,6 +53,7 @@ function desk(t: TestContext, items = 3) {
     market: shop.market,
     applied,
     leases,
+    leads: () => leads,
   });
   const catalog = () => {
     const connection = new FakeConnection();
@@ -162,9 +163,9 @@ test("a catalog that does not read its items while many changes queue up is disc
   feed.follow(link);
   connection.queuedBytes = wireLimits.queuedBytes / 2;
   const large = new Uint8Array(1024 * 1024);
-  for (let i = 0; i < 32; i++) link.sendChange(large);
+  for (let i = 0; i < 32; i++) link.sendChange(large, 1, false);
   assert.equal(connection.closed, false);
-  link.sendChange(large);
+  link.sendChange(large, 1, false);
   assert.equal(connection.closed, true);
 });
 
@@ -224,6 +225,7 @@ test("a catalog that waits for the market to be founded counts for the supported
     market,
     applied: { index: logIndex(0) },
     leases,
+    leads: () => false,
   });
   const link = new CatalogLink(new FakeConnection());
   t.after(() => link.closed());
@@ -232,4 +234,25 @@ test("a catalog that waits for the market to be founded counts for the supported
   assert.equal(feed.knownRules, 2);
   feed.leave(link);
   assert.equal(feed.knownRules, latestRules);
+});
+
+test("a leader sends changes in bulk, unless a reader of the catalog waits for them", (t) => {
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  const { shop, feed, catalog, run } = desk(t, 3, true);
+  const { connection, link } = catalog();
+  link.askForAwaited();
+  feed.follow(link);
+  const sent = () => connection.frames.filter(({ kind }) => kind === change.kind).length;
+  run(0);
+  run(1);
+  assert.equal(sent(), 0);
+  t.mock.timers.tick(20);
+  assert.equal(sent(), 2);
+  run(2);
+  link.waitFor(shop.market.position + 1);
+  assert.equal(sent(), 3);
+  run(0);
+  assert.equal(sent(), 4);
+  run(0);
+  assert.equal(sent(), 4);
 });

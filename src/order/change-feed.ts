@@ -27,6 +27,7 @@ export interface ChangeFeedHost {
   readonly applied: Pick<AppliedProgress, "index">;
   readonly leases: Pick<LeaseTable, "held" | "broadcast">;
   notice(): LeadershipNotice;
+  readonly leads: () => boolean;
 }
 
 export class ChangeFeed {
@@ -102,7 +103,7 @@ export class ChangeFeed {
    * and request the items that they need.
    */
   publish(index: LogIndex, items: readonly ItemRow[]): void {
-    const { market, leases } = this.#host;
+    const { market, leases, leads } = this.#host;
     if (this.#waiting.size > 0) {
       this.#followWaiting();
       return;
@@ -114,7 +115,7 @@ export class ChangeFeed {
     this.#body.reset();
     serviceFrames.change.write(this.#body, { index, position: market.position, rows });
     const body = this.#body.peek();
-    for (const link of this.#catalogs) link.sendChange(body);
+    for (const link of this.#catalogs) link.sendChange(body, market.position, leads());
     leases.broadcast(encodedChange, body);
   }
 

@@ -150,6 +150,7 @@ export class Replica {
       applied: this.#applied,
       leases: this.leases,
       notice: () => this.#notice(),
+      leads: () => this.#leaderTerm !== undefined,
     });
     this.#proposals = new Proposals({
       market: this.#market,
