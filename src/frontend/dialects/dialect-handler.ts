@@ -13,7 +13,7 @@ import { admit, HttpExchange, respond, respondProblem, type Serve } from "../htt
 import { readJson } from "../http/json-body.ts";
 import type { AnswerFromCache } from "../reads/cached-replies.ts";
 import { isFields } from "../schemas/reader.ts";
-import { readSegment, splitUrl } from "../schemas/url.ts";
+import { readSegment, splitUrl, withoutTrailingSlash } from "../schemas/url.ts";
 import type { Action, ApiCall, Dialect } from "./dialect.ts";
 
 interface DialectHost extends Pick<HttpExchange, "metrics" | "now"> {
@@ -80,6 +80,14 @@ function find(claims: Claims, method: string | undefined, url: string): Claimed 
   if (segment === "") return undefined;
   const [inPath] = claims.get(`${method} ${path.slice(0, -segment.length)}${anyArgument}`) ?? [];
   return inPath && { answer: inPath.answer, argument: readSegment(segment), query };
+}
+
+/** Returns a function that tells whether the dialect answers a request otherwise than the API or its cache would. */
+export function translatedBy(dialect: Dialect): (method: string, url: string) => boolean {
+  const claims = readClaims(dialect);
+  return (method, url) =>
+    !(dialect.itemsAsInApi && method === "GET") &&
+    find(claims, method, withoutTrailingSlash(url)) !== undefined;
 }
 
 /**

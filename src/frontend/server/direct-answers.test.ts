@@ -2,6 +2,9 @@
 import assert from "node:assert/strict";
 import { connect, type Socket } from "node:net";
 import { test } from "node:test";
+import { asterix } from "../dialects/asterix.ts";
+import { translatedBy } from "../dialects/dialect-handler.ts";
+import { toystore } from "../dialects/toystore.ts";
 import { until, type World, worldFor } from "../testing/fake-world.test-support.ts";
 
 /** The replies to the same request: first through Node's server, then directly where that is possible. */
@@ -119,4 +122,20 @@ test("holds and pages of allowed origins get the same replies as through Node's 
     assert.equal(direct.includes("access-control-allow-origin: http://b"), isAllowed);
     assert.deepEqual(sorted(direct), sorted(throughNode));
   }
+});
+
+test("a dialect's requests are translated, and the API's are still answered directly", async (t) => {
+  const world = await worldFor(t, { dialect: "asterix" });
+  const one = '{"name":"FishCo","quantity":1,"type":"buy"}';
+  for (const path of ["/orders", "/orders/", "/api/orders"]) {
+    const [first, second] = await repeated(world, order(one, undefined, path), 2);
+    assert.equal(comparable(second), comparable(first));
+    assert.match(second, /^HTTP.1.1 200/);
+  }
+  const isTranslated = translatedBy(asterix);
+  assert.deepEqual(
+    ["/orders", "/orders/", "/api/orders", "/holds"].map((path) => isTranslated("POST", path)),
+    [true, true, false, false],
+  );
+  assert.equal(translatedBy(toystore)("GET", "/products/Tux"), true);
 });

@@ -13,6 +13,8 @@ interface DirectHost extends Pick<Exchange, "metrics" | "now"> {
   readonly router: Router;
   readonly gate: Gate;
   readonly cors: Cors | undefined;
+  /** Set if there is a dialect. Its requests are not answered directly. */
+  readonly isTranslated: ((method: string, url: string) => boolean) | undefined;
   fatal(error: unknown): void;
 }
 
@@ -20,12 +22,13 @@ interface DirectHost extends Pick<Exchange, "metrics" | "now"> {
 const bodyBytesMax = 1_024;
 
 export function createDirectAnswers(host: DirectHost, findCachedReply: FindCachedReply): AnswerDirectly {
-  const { router, cors } = host;
+  const { router, cors, isTranslated } = host;
   const withCors = (head: RequestHead, send: SendReply): SendReply => {
     const lines = (cors?.headers(head) ?? []).map(([name, value]) => `${name}: ${value}\r\n`).join("");
     return (start, body, encoding) => send(start + lines, body, encoding);
   };
   return (head, body, sendPlainly, peer) => {
+    if (isTranslated?.(head.method, head.url)) return false;
     const send = cors === undefined ? sendPlainly : withCors(head, sendPlainly);
     if (head.method === "GET") {
       const found = body.length === 0 ? findCachedReply(head.url, head, peer) : undefined;

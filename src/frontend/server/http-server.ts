@@ -8,7 +8,7 @@ import type { Address } from "../../wire/address.ts";
 import type { LeasedReads } from "../cache/leased-reads.ts";
 import { describeValue, malformed, type Problem, problem } from "../common/problem.ts";
 import type { Dialect } from "../dialects/dialect.ts";
-import { createDialectHandler } from "../dialects/dialect-handler.ts";
+import { createDialectHandler, translatedBy } from "../dialects/dialect-handler.ts";
 import { openly, visitors } from "../http/caller.ts";
 import type { ClientConnections } from "../http/client-connections.ts";
 import { answerPreflight, createCors } from "../http/cors.ts";
@@ -57,10 +57,8 @@ export function openHttpServer(options: HttpOptions): Promise<HttpListener> {
   const answerFromCache = createCacheResponder(findCachedReply);
   const cors = createCors(options.allowedOrigins);
   const answerInDialect = dialect && createDialectHandler(options, dialect, serve, answerFromCache);
-  // Direct replies are not translated.
-  const answerDirectly = dialect
-    ? undefined
-    : createDirectAnswers({ ...options, router, cors }, findCachedReply);
+  const isTranslated = dialect && translatedBy(dialect);
+  const answerDirectly = createDirectAnswers({ ...options, router, cors, isTranslated }, findCachedReply);
 
   const refuse = (request: IncomingMessage, response: ServerResponse, why: Problem): void =>
     respondProblem(new HttpExchange(request, response, options), why);
