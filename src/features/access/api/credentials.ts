@@ -6,10 +6,11 @@ import { hash, timingSafeEqual } from "node:crypto";
 import { formatHash } from "../../../base/hash128.ts";
 import type { Host } from "../../../frontend/routes/host.ts";
 import { text } from "../../../frontend/schemas/fields.ts";
-import { isFields, readValue } from "../../../frontend/schemas/reader.ts";
+import { readValue } from "../../../frontend/schemas/reader.ts";
 import { parseDigits } from "../../../frontend/schemas/url.ts";
 import type { Actor } from "../../../market/actor.ts";
 import type { KeyRow } from "../tables.ts";
+import { readPlainToken, readTokenPart } from "./plain-token.ts";
 import { RecentMap } from "./recent-map.ts";
 
 /** A day, and a minute for clocks that differ. */
@@ -36,18 +37,15 @@ export function keySecret(keys: Pick<Host["idempotencyKeys"], "secretFor">, { id
   return `bzk_${id}_${keys.secretFor(`key:${id}:${formatHash(nonce)}`).toString("base64url")}`;
 }
 
+const actorOf = ({ id, name }: KeyRow): Identity["actor"] => ({ key: { id, name } });
+
 const digest = (secret: string): Buffer => hash("sha256", secret, "buffer");
 
 /** The `kid` of what looks like a JWT, which libraries write as a text or as a number. */
 function keyIdOfToken(token: string): number | undefined {
   const [, encoded] = /^([\w-]+)\.[\w-]*\.[\w-]*$/.exec(token) ?? [];
-  try {
-    const head: unknown = JSON.parse(Buffer.from(encoded ?? "", "base64url").toString());
-    const kid = isFields(head) ? head.kid : undefined;
-    return typeof kid === "string" || typeof kid === "number" ? parseDigits(String(kid)) : undefined;
-  } catch {
-    return undefined;
-  }
+  const kid = readTokenPart(encoded ?? "")?.kid;
+  return typeof kid === "string" || typeof kid === "number" ? parseDigits(String(kid)) : undefined;
 }
 
 export class Credentials {
@@ -89,17 +87,27 @@ export class Credentials {
     return keyId === undefined ? "foreign" : { keyId, text, isBuyer: digits === undefined };
   }
 
+  /** The buyer of a valid token of the usual form. `verify` decides about any other claim. */
+  verifyAtOnce(authorization: string, claim: Claim, key: KeyRow): Identity | undefined {
+    const claims = claim.isBuyer && readPlainToken(claim.text, keySecret(this.#keys, key), Date.now());
+    const identity = claims && this.#buyerOf(authorization, claims, key);
+    return typeof identity === "object" ? identity : undefined;
+  }
+
   /** `key`: the one that the claim names. A text says what is wrong, as a sentence. */
   async verify(authorization: string, claim: Claim, key: KeyRow): Promise<Identity | string> {
     const secret = keySecret(this.#keys, key);
-    const actor = { key: { id: key.id, name: key.name } };
     if (!claim.isBuyer)
       return timingSafeEqual(digest(claim.text), digest(secret))
-        ? this.#remember(authorization, actor)
+        ? this.#remember(authorization, actorOf(key))
         : unknownKey;
     const { verifyToken } = await import("./verify-token.ts");
     const claims = await verifyToken(claim.text, secret, Date.now());
     if (typeof claims === "string") return `The buyer's token ${claims}. Get a new one from the shop.`;
+    return this.#buyerOf(authorization, claims, key);
+  }
+
+  #buyerOf(authorization: string, claims: Readonly<Record<string, unknown>>, key: KeyRow): Identity | string {
     if (!key.scopes.includes("checkout") && !key.scopes.includes("admin"))
       return "A buyer's token must be signed with a key that has the scope checkout.";
     const expiresMs = Number(claims.exp) * 1_000;
@@ -109,7 +117,7 @@ export class Credentials {
     if ("status" in buyer) return `${buyer.message}.`;
     // Customers are stored in NFC, so another form would name somebody else's orders.
     if (buyer.value !== claims.sub) return "The sub of a buyer's token must be in Unicode's normal form C.";
-    return this.#remember(authorization, { ...actor, buyer: buyer.value }, expiresMs);
+    return this.#remember(authorization, { ...actorOf(key), buyer: buyer.value }, expiresMs);
   }
 
   #remember(authorization: string, actor: Identity["actor"], expiresMs = Number.POSITIVE_INFINITY): Identity {

@@ -62,7 +62,7 @@ export class AccessGate implements Gate {
     if (allow.strangers === "private") return this.#stranger;
     if (this.#looksForProxy) this.#lookForProxy(request);
     const caller = this.#identify(request, allow);
-    if (caller === undefined || "keyId" in caller || caller.lacks(allow) !== undefined) return undefined;
+    if (caller === undefined || caller.lacks(allow) !== undefined) return undefined;
     return this.#exceeds(caller, request, peer) === undefined ? caller : undefined;
   }
 
@@ -122,15 +122,23 @@ export class AccessGate implements Gate {
     return isBuyer && strangers === "shop" && this.isOpen && !this.#copy.mayHaveKeys;
   }
 
-  /** Undefined, or a claim: it cannot be told without waiting. */
-  #identify(request: Arrival, allow: Allow): Caller | Claim | undefined {
+  /** Undefined: it cannot be told without waiting. */
+  #identify(request: Arrival, allow: Allow): Caller | undefined {
     const authorization = header(request, "authorization");
     const read = authorization === undefined ? "none" : this.#credentials.read(authorization);
     if (read === "none") return this.#copy.isKnown ? this.#stranger : undefined;
     if (read === "foreign") return this.isOpen ? this.#pretender : undefined;
-    if ("keyId" in read) return this.#isForeign(read, allow) ? this.#presumed : read;
+    if ("keyId" in read)
+      return this.#isForeign(read, allow) ? this.#presumed : this.#verifyAtOnce(authorization ?? "", read);
     const { id } = read.actor.key;
     return id === 0 || this.#copy.knowsKey(id, 0) ? this.#callerOf(read) : undefined;
+  }
+
+  #verifyAtOnce(authorization: string, claim: Claim): Caller | undefined {
+    const key = this.#copy.key(claim.keyId);
+    if (key === undefined || !this.#copy.knowsKey(key.id, this.#host.now())) return undefined;
+    const identity = this.#credentials.verifyAtOnce(authorization, claim, key);
+    return identity && this.#callerOf(identity);
   }
 
   #callerOf(identity: Identity): Caller {

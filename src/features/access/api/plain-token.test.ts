@@ -1,0 +1,42 @@
+import assert from "node:assert/strict";
+import { createHmac } from "node:crypto";
+import { test } from "node:test";
+import { readPlainToken } from "./plain-token.ts";
+import { verifyToken } from "./verify-token.ts";
+
+const encode = (value: unknown) => Buffer.from(JSON.stringify(value)).toString("base64url");
+
+function sign(header: object, claims: unknown, secret = "secret"): string {
+  const signed = `${encode({ alg: "HS256", kid: "1", ...header })}.${encode(claims)}`;
+  return `${signed}.${createHmac("sha256", secret).update(signed).digest("base64url")}`;
+}
+
+const usual = { sub: "ann", exp: 101 };
+const nowMs = 100_000;
+
+test("a usual token is accepted at once, with the claims that jose finds", async () => {
+  for (const token of [sign({}, usual), sign({ typ: "JWT" }, { ...usual, iat: 99, sub: "Zoë", cart: [1] })]) {
+    const claims = await verifyToken(token, "secret", nowMs);
+    assert.equal(typeof claims, "object");
+    assert.deepEqual(readPlainToken(token, "secret", nowMs), claims);
+  }
+});
+
+test("no token that jose refuses is accepted", async () => {
+  const [head, , signature] = sign({}, usual).split(".");
+  const tokens = [
+    sign({}, usual, "other"),
+    sign({}, usual).slice(0, -1),
+    `${head}.${encode({ ...usual, sub: "bob" })}.${signature}`,
+    `${encode({ alg: "none" })}.${encode(usual)}.`,
+    ...[{ alg: "none" }, { alg: "HS512" }, { crit: ["x"], x: 1 }].map((header) => sign(header, usual)),
+    ...[{ exp: 100 }, { exp: "101" }, { exp: undefined }, { sub: undefined }, { nbf: 101 }, { iat: "x" }].map(
+      (claims) => sign({}, { ...usual, ...claims }),
+    ),
+    sign({}, [usual]),
+  ];
+  for (const token of tokens) {
+    assert.equal(typeof (await verifyToken(token, "secret", nowMs)), "string", token);
+    assert.equal(readPlainToken(token, "secret", nowMs), undefined, token);
+  }
+});
