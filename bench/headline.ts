@@ -16,6 +16,14 @@ export const headline: readonly HeadlineRow[] = [
     shows: "rate",
   },
   {
+    name: "vs-default-sqlite",
+    title: "orders, 3 copies",
+    work: "shop-orders",
+    system: ours,
+    peer: shop.untuned.name,
+    shows: "rate",
+  },
+  {
     name: "one-copy",
     title: "orders, 1 copy and no catalog",
     work: "shop-orders",

@@ -27,6 +27,12 @@ export const marketMutants: MutantTable = {
     from: "if (answer !== undefined) known.rememberAnswer(answer);",
     to: ";",
   },
+  "key-filter-trusted-early": {
+    rule: "a key counts as new only after the keys in the store's file were read",
+    file: "store/sqlite/known-keys.ts",
+    from: 'if (this.#file === "read") return',
+    to: "return",
+  },
   "keys-of-a-batch-not-seen": {
     rule: "the same key is applied once, also within what is applied together",
     file: "market/stored-rows.ts",
