@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { ByteReader } from "../base/bytes.ts";
 import type { Term } from "../base/units.ts";
-import { logIndex } from "../base/units.ts";
+import { logIndex, position } from "../base/units.ts";
 import {
   changedItems,
   inSession,
@@ -163,9 +163,9 @@ test("a catalog that does not read its items while many changes queue up is disc
   feed.follow(link);
   connection.queuedBytes = wireLimits.queuedBytes / 2;
   const large = new Uint8Array(1024 * 1024);
-  for (let i = 0; i < 32; i++) link.sendChange(large, 1, false);
+  for (let i = 0; i < 32; i++) link.sendChange(large, position(1), false);
   assert.equal(connection.closed, false);
-  link.sendChange(large, 1, false);
+  link.sendChange(large, position(1), false);
   assert.equal(connection.closed, true);
 });
 
@@ -249,7 +249,7 @@ test("a leader sends changes in bulk, unless a reader of the catalog waits for t
   t.mock.timers.tick(20);
   assert.equal(sent(), 2);
   run(2);
-  link.waitFor(shop.market.position + 1);
+  link.waitFor(position(shop.market.position + 1));
   assert.equal(sent(), 3);
   run(0);
   assert.equal(sent(), 4);

@@ -437,7 +437,7 @@ test("a follower does not rest while a catalog waits, or cannot say whether it d
   t.mock.timers.tick(20);
   assert.deepEqual([await order(), await order()], [0, 0]);
   catalog.askForAwaited();
-  catalog.waitFor(leader.replica.market.position + 2);
+  catalog.waitFor(position(leader.replica.market.position + 2));
   assert.deepEqual([await order(), await order(), await order()], [0, 0, 1]);
 });
 

@@ -128,7 +128,7 @@ test("a dialect's requests are translated, and the API's are still answered dire
   const world = await worldFor(t, { dialect: "asterix" });
   const one = '{"name":"FishCo","quantity":1,"type":"buy"}';
   for (const path of ["/orders", "/orders/", "/api/orders"]) {
-    const [first, second] = await repeated(world, order(one, undefined, path), 2);
+    const [first = "", second = ""] = await repeated(world, order(one, undefined, path), 2);
     assert.equal(comparable(second), comparable(first));
     assert.match(second, /^HTTP.1.1 200/);
   }

@@ -1,19 +1,23 @@
 import assert from "node:assert/strict";
-import { test } from "node:test";
+import { type TestContext, test } from "node:test";
+import { logIndex, replicaId } from "../../base/units.ts";
+import type { Append, Message } from "../../raft/message.ts";
 import { newProgress } from "../../raft/progress.ts";
 import { SpareFollowers } from "./spare-followers.ts";
 
 /** A leader whose followers, numbered from 1, have accepted the first entry in this order. */
-function leaderOf(t, count: number) {
+function leaderOf(t: TestContext, count: number) {
   let now = 100;
   t.mock.method(performance, "now", () => now);
   t.mock.timers.enable({ apis: ["setTimeout"] });
-  const ids = Array.from({ length: count }, (_, i) => i + 1);
-  const progress = new Map(ids.map((id) => [id, { ...newProgress(0, 0, true), knowsMembers: true }]));
+  const ids = Array.from({ length: count }, (_, i) => replicaId(i + 1));
+  const progress = new Map(
+    ids.map((id) => [id, { ...newProgress(logIndex(0), 0, true), knowsMembers: true }]),
+  );
   const sent: string[] = [];
   const spares = new SpareFollowers({
     progress: () => progress,
-    send: ({ to, entries }) => sent.push(`${to}:${entries[0]?.index ?? "round"}`),
+    send: (message) => sent.push(`${message.to}:${(message as Append).entries[0]?.index ?? "round"}`),
   });
   const pass = (ms: number) => {
     now += ms;
@@ -21,11 +25,12 @@ function leaderOf(t, count: number) {
     return sent.splice(0).join(" ");
   };
   const append = (index: number | undefined, round = 1) => {
-    for (const to of ids) spares.send({ kind: "append", to, round, entries: index ? [{ index }] : [] });
+    for (const to of ids)
+      spares.send({ kind: "append", to, round, entries: index ? [{ index }] : [] } as unknown as Append);
     return pass(0);
   };
   const accept = (from: number, match: number) => {
-    spares.received({ kind: "accepted", from, match });
+    spares.received({ kind: "accepted", from, match } as Message);
     pass(0.1);
   };
   append(1);
@@ -52,6 +57,6 @@ test("neither a new round nor an entry after a pause is delayed", (t) => {
 test("entries go at once to a majority of followers that count", (t) => {
   const { append, progress } = leaderOf(t, 4);
   assert.equal(append(2), "1:2 2:2");
-  progress.get(1).readiness = "recovering";
+  Object.assign(progress.get(replicaId(1)) ?? {}, { readiness: "recovering" });
   assert.equal(append(3), "1:3 2:3 3:2 3:3");
 });
