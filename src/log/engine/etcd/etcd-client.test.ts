@@ -3,20 +3,23 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
+import { text } from "node:stream/consumers";
 import { type TestContext, test } from "node:test";
 import { logIndex } from "../../../base/units.ts";
-import { open, until } from "../driver.test-support.ts";
+import { encodeChunk } from "../chunk-codec.ts";
+import { firstChunk, open, until } from "../driver.test-support.ts";
 
 type Reply = readonly [status: number, body: object | string];
 
 const done: Reply = [200, { header: { revision: "7" }, token: "t" }];
 
 /** Returns its host and port, and the paths of the requests so far. */
-async function standIn(t: TestContext, reply: (path: string) => Reply) {
+async function standIn(t: TestContext, reply: (path: string, request: string) => Reply) {
   const paths: string[] = [];
-  const server = createServer(({ url = "" }, response) => {
+  const server = createServer(async (request, response) => {
+    const { url = "" } = request;
     paths.push(url);
-    const [status, body] = reply(url);
+    const [status, body] = reply(url, await text(request).catch(() => ""));
     const isText = typeof body === "string";
     response.writeHead(status, { "content-type": isText ? "text/plain" : "application/json" });
     response.end(isText ? body : `${JSON.stringify(body)}\n`);
@@ -83,6 +86,25 @@ test("where only root may compact, chunks are removed, and each removal says wha
   advance(60_000);
   await engine.removeChunks(logIndex(3));
   assert.equal(count("compaction"), 2);
+});
+
+test("small chunks are read many at once, and few if the answer is too large for the gateway", async (t) => {
+  const value = Buffer.from(encodeChunk(firstChunk)).toString("base64");
+  const message = "grpc: received message larger than max (5243180 vs. 4194304)";
+  const limits: number[] = [];
+  let fitting = 16;
+  const { host } = await standIn(t, (_, request) => {
+    const { limit } = JSON.parse(request) as { readonly limit: number };
+    limits.push(limit);
+    if (limit > fitting) return [429, { code: 8, message }];
+    return [200, { header: {}, kvs: Array.from({ length: limit }, () => ({ value })) }];
+  });
+  const engine = open(t, `etcd://${host}`);
+  const count = async (): Promise<number> => (await engine.chunks(logIndex(0), 1024 * 1024)).length;
+  assert.deepEqual([await count(), await count()], [2, 16]);
+  fitting = 2;
+  assert.equal(await count(), 2);
+  assert.deepEqual(limits, [2, 16, 16, 2]);
 });
 
 test("a refused password is sent once a second", async (t) => {
