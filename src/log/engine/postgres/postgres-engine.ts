@@ -29,8 +29,6 @@ export class PostgresEngine implements Engine {
   #hasTables = false;
   /** The sequence of the newest record that this member has read or written. */
   #seen = 0;
-  /** When this member last wrote the record. */
-  #wroteAt = Number.NEGATIVE_INFINITY;
   #closed = false;
 
   /** `schema`: contains the tables of this market. */
@@ -70,7 +68,6 @@ export class PostgresEngine implements Engine {
     );
     if (!answer?.done) return false;
     this.#seen = Math.max(this.#seen, record.sequence);
-    this.#wroteAt = performance.now();
     return true;
   }
 
@@ -157,12 +154,8 @@ export class PostgresEngine implements Engine {
     return Promise.resolve();
   }
 
-  /**
-   * Whether it is worth reading the record. A plain SELECT is enough to ask, and costs the standbys nothing. A member that
-   * wrote the last heartbeat leads, and its next write tells if that has changed.
-   */
+  /** Whether it is worth reading the record. A plain SELECT is enough to ask, and costs the standbys nothing. */
   async #hasNews(): Promise<boolean> {
-    if (performance.now() - this.#wroteAt < 2 * engineTimes.heartbeatMs) return false;
     const text = `SELECT sequence > $1 AS news FROM ${this.#tables.state}`;
     const [answer] = await this.#use((session) =>
       session.run<{ readonly news: boolean }>(text, [this.#seen]),
