@@ -1,11 +1,7 @@
 /** Times of the replicated log, in milliseconds of a monotonic clock. */
 export const raftTimes = {
-  /** How often the core gets a tick while it is busy. Its timeouts are multiples of this. */
+  /** How often the core gets a tick while it is busy (tick-rest.ts). Its timeouts are multiples of this. */
   tickMs: 10,
-  /** The same for an idle follower (tick-rest.ts). Far below the election timeout. */
-  followerRestMs: 100,
-  /** And for an idle leader. Below `heartbeatMs`, because a leader takes a longer step of its clock for a pause. */
-  leaderRestMs: 25,
   heartbeatMs: 50,
   electionTimeoutMinMs: 300,
   /** A follower waits for min + a bias by rank + random(0…this) before it starts an election. */

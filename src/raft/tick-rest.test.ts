@@ -14,7 +14,7 @@ function follower(): Replica {
 test("a follower rests while it hears its leader, but not when an election comes near", () => {
   assert.equal(tickRestMs(new Replica().raft), 0);
   const replica = follower();
-  assert.equal(tickRestMs(replica.raft), raftTimes.followerRestMs);
+  assert.equal(tickRestMs(replica.raft), raftTimes.electionTimeoutMinMs);
   for (let restMs = tickRestMs(replica.raft); restMs > 0; restMs = tickRestMs(replica.raft))
     replica.tick(restMs);
   assert.ok(replica.now < replica.raft.electionAt);
@@ -41,9 +41,23 @@ test("a leader rests only while everything is committed, and never beyond its ne
   replica.becomeLeader();
   assert.equal(tickRestMs(replica.raft), 0);
   acknowledge(replica, 2);
-  assert.equal(tickRestMs(replica.raft), raftTimes.leaderRestMs);
+  assert.equal(tickRestMs(replica.raft), raftTimes.heartbeatMs);
   replica.tick(raftTimes.heartbeatMs - 5);
   assert.equal(tickRestMs(replica.raft), 5);
   replica.propose();
   assert.equal(tickRestMs(replica.raft), 0);
+});
+
+test("a leader that rests steps down in time when its followers fall silent", () => {
+  const replica = new Replica();
+  replica.becomeLeader();
+  acknowledge(replica, 2);
+  const dueAt = replica.now + raftTimes.electionTimeoutMinMs;
+  // A timer fires a little late.
+  while (replica.raft.role === "leader")
+    replica.tick(Math.max(raftTimes.tickMs, tickRestMs(replica.raft) + 1));
+  assert.ok(
+    replica.now >= dueAt && replica.now <= dueAt + raftTimes.tickMs,
+    `${replica.now - dueAt} ms late`,
+  );
 });

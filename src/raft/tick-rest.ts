@@ -4,12 +4,16 @@ import { raftTimes } from "./raft-times.ts";
 
 /** 0 while something may depend on the next tick: a write, a commit, a transfer, a recovery or an election. */
 export function tickRestMs(raft: Raft): number {
-  const { leaderState, now } = raft;
+  const { leaderState, leaderContactAt, now } = raft;
+  const { electionTimeoutMinMs } = raftTimes;
   if (raft.lastTicket !== raft.persistedTicket || raft.recovery !== undefined) return 0;
   if (leaderState === undefined) {
-    const mayRest = raft.leader !== undefined && raft.electionAt > now + 2 * raftTimes.followerRestMs;
-    return mayRest ? raftTimes.followerRestMs : 0;
+    // Not until `electionAt`: the next heartbeat draws it anew, and may draw an earlier time.
+    return leaderContactAt === undefined ? 0 : Math.max(0, leaderContactAt + electionTimeoutMinMs - now);
   }
   if (raft.commit < raft.log.lastIndex || leaderState.transfer !== undefined) return 0;
-  return Math.max(0, Math.min(raftTimes.leaderRestMs, leaderState.nextHeartbeatAt - now));
+  // A leader takes a rest of a whole heartbeat interval for a pause, after which it gives its followers more time. So it
+  // stops resting early enough for that time to end before check-quorum is due.
+  if (now - leaderState.confirmedAt >= electionTimeoutMinMs / 2) return 0;
+  return Math.max(0, leaderState.nextHeartbeatAt - now);
 }
