@@ -3,7 +3,6 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { text } from "node:stream/consumers";
 import { type TestContext, test } from "node:test";
 import { logIndex } from "../../../base/units.ts";
 import { encodeChunk } from "../chunk-codec.ts";
@@ -16,13 +15,17 @@ const done: Reply = [200, { header: { revision: "7" }, token: "t" }];
 /** Returns its host and port, and the paths of the requests so far. */
 async function standIn(t: TestContext, reply: (path: string, request: string) => Reply) {
   const paths: string[] = [];
-  const server = createServer(async (request, response) => {
+  const server = createServer((request, response) => {
     const { url = "" } = request;
     paths.push(url);
-    const [status, body] = reply(url, await text(request).catch(() => ""));
-    const isText = typeof body === "string";
-    response.writeHead(status, { "content-type": isText ? "text/plain" : "application/json" });
-    response.end(isText ? body : `${JSON.stringify(body)}\n`);
+    const parts: Buffer[] = [];
+    request.on("data", (part: Buffer) => parts.push(part));
+    request.on("end", () => {
+      const [status, body] = reply(url, Buffer.concat(parts).toString());
+      const isText = typeof body === "string";
+      response.writeHead(status, { "content-type": isText ? "text/plain" : "application/json" });
+      response.end(isText ? body : `${JSON.stringify(body)}\n`);
+    });
   }).listen(0, "127.0.0.1");
   await once(server, "listening");
   t.after(() => server.close());
