@@ -1,7 +1,6 @@
 /** The limits of different folders fit together. Each limit is defined beside its rule. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { clockTimes } from "../src/frontend/common/limits.ts";
 import { requestLimits } from "../src/market/request-limits.ts";
 import { leaseTimes } from "../src/raft/lease-times.ts";
 import { logLimits } from "../src/raft/log-limits.ts";
@@ -15,10 +14,10 @@ const { linesPerOrder, quantityMax, stockMax, bodyBytes } = requestLimits;
 
 const relations: Readonly<Record<string, boolean>> = {
   "an election needs several lost heartbeats": heartbeatMs * 5 <= electionTimeoutMinMs,
-  "a leader's last rest, and the grace after it, end before check-quorum is due":
-    2 * heartbeatMs + 2 * raftTimes.tickMs < electionTimeoutMinMs / 2,
-  "a front-end without clients can rest between renewals":
-    2 * clockTimes.unusedRestMs + heartbeatMs < leaseMs,
+  "a leader does not take its own rest for a pause":
+    raftTimes.leaderRestMs + 2 * raftTimes.tickMs < heartbeatMs,
+  "a follower that hears every heartbeat can rest":
+    2 * raftTimes.followerRestMs + heartbeatMs < electionTimeoutMinMs,
   "a lease survives the loss of a renewal or two": renewEveryMs * 3 < leaseMs,
   "a leader that lost its majority outlives its leases before it steps down":
     leaseMs * driftMargin < electionTimeoutMinMs,

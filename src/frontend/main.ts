@@ -112,10 +112,7 @@ export async function startFrontend(config: FrontendConfig, host: ProcessHost): 
       const isStartingOrStopping = sessionKeeper.session === undefined || stopping;
       // Batches and lists that make way for recent changes continue at a tick.
       const isPacing = changeMonitor.isContended(nowMs) || !batchWindow.idle;
-      if (isStartingOrStopping || isPacing) return 0;
-      const { restMs, unusedRestMs } = clockTimes;
-      const isLeaseSafe = config.cache === 0 || leased.holds(nowMs + unusedRestMs);
-      return connections.open === 0 && isLeaseSafe ? unusedRestMs : Math.min(restMs, leased.restMs(nowMs));
+      return isStartingOrStopping || isPacing ? 0 : Math.min(clockTimes.restMs, leased.restMs(nowMs));
     },
   });
   host.onReplicas?.((orders) => replicas.replicasChanged(orders));

@@ -223,8 +223,6 @@ export const clockTimes = {
   tickMs: 10,
   /** The same while no request is in progress. */
   restMs: 50,
-  /** And while no client is connected. The lease is then renewed at this interval too. */
-  unusedRestMs: 90,
   /** How long a stopping process waits for orders in flight. */
   stopMs: 3_000,
   /** How long it then waits for its last acknowledgement. */
