@@ -16,7 +16,7 @@ export interface EtcdEngineOptions extends EtcdOptions {
   readonly compactedExternally?: boolean;
 }
 
-/** The gateway of etcd 3.4 cannot answer with more than 4 MiB, which `min` chunks never reach. */
+/** A gateway may refuse an answer of more than gRPC's default of 4 MiB, which `min` chunks never reach. */
 const chunksPerRead = { min: 2, max: 16 } as const;
 /** A compaction that the user is not permitted is not requested again within this time. */
 const compactAgainMs = 60_000;
