@@ -47,6 +47,11 @@ import type { CopyStep, WriterCalls } from "./writer-worker.ts";
 
 /** The pause between two transactions, unless a group is full or a caller waits for a flush. */
 const pauseMs = 400;
+/**
+ * The same after a transaction with this many bytes of orders. Under load most of the work is to write the same items and
+ * pages of indexes again, so fewer transactions save a quarter of it.
+ */
+const underLoad = { orderBytes: 32 * 1024, pauseMs: 2_000 } as const;
 
 /** The rest after a search of a large buffer, as a multiple of its duration. */
 const searchRest = 2;
@@ -181,16 +186,18 @@ export class SqliteStore implements Store {
     clearTimeout(this.#pauseTimer);
     this.#pauseTimer = undefined;
     this.#writing = true;
-    this.#writer.call("write", this.#buffer.sealOldest()).then(
-      () => this.#written(),
+    const group = this.#buffer.sealOldest();
+    const nextPauseMs = group.orders.length < underLoad.orderBytes ? pauseMs : underLoad.pauseMs;
+    this.#writer.call("write", group).then(
+      () => this.#written(nextPauseMs),
       (failure) => this.fail(failure),
     );
   }
 
-  #written(): void {
+  #written(nextPauseMs: number): void {
     this.#writing = false;
     this.#flushed = this.#buffer.removeWritten();
-    this.#pausedUntil = performance.now() + pauseMs;
+    this.#pausedUntil = performance.now() + nextPauseMs;
     let done = 0;
     for (const waiting of this.#flushWaiters) {
       if (waiting.index > this.#flushed) break;

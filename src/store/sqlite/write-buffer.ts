@@ -23,8 +23,8 @@ import { EntryGroup, type SealedGroup } from "./entry-group.ts";
 
 /** In units of `EntryGroup.weight`. An order of one line weighs about two. */
 const limits = {
-  /** A group is closed at this size, so that a transaction takes at most some tens of milliseconds. */
-  group: 20_000,
+  /** A group is closed at this size, so that a transaction takes about a tenth of a second at most. */
+  group: 40_000,
   /** The total of all groups. Above it, the buffer has no capacity left. */
   tail: 100_000,
   /** A search with conditions decodes the orders of the buffer. Up to this, it takes a millisecond or two at most. */
