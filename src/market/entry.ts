@@ -54,7 +54,7 @@ export interface Entry {
   /** See ledger.ts. */
   readonly movements: StockMovement[];
   readonly answers: Answer[];
-  /** Those to idempotency keys. The store does not have them yet. */
+  /** The answers to idempotency keys that this entry created. The store does not have them yet. */
   keyAnswers: KeyAnswers | undefined;
   readonly forgotten: { readonly session: SessionId; readonly sequence: number }[];
   /** Answers that this entry both created and forgot. They are in none of the lists. */

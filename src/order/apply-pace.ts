@@ -6,7 +6,7 @@
  */
 import { workPerTurn } from "../market/work.ts";
 
-/** Stale reads from a follower are older by up to this. */
+/** A leader delays its catalogs' changes as long. Stale reads from catalogs and followers are older by this. */
 export const applyRestMs = 20;
 /** After so much work (market/work.ts) there is nothing more to gain. */
 const bulkWork = workPerTurn / 2;

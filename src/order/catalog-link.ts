@@ -1,7 +1,7 @@
 /**
  * A replica's connection to one catalog. All items together can be many megabytes, so the replica sends them in
  * parts, as fast as the catalog reads and without blocking the event loop. Changes that occur meanwhile are queued
- * behind them. A leader applies each entry at once, so it also queues changes for a moment, unless a reader waits.
+ * behind them. A leader delays changes by up to `applyRestMs` to send them in bulk, unless a reader waits.
  */
 
 import { ByteReader } from "../base/bytes.ts";
@@ -83,7 +83,7 @@ export class CatalogLink {
     this.#sendParts();
   }
 
-  /** Sends the change that leads to `position`, or queues a copy of it. `mayWait`: for further changes. */
+  /** Sends the change that leads to `position`, or queues a copy of it. `mayWait`: it may be sent with later ones. */
   sendChange(body: Uint8Array, position: Position, mayWait: boolean): void {
     const isAwaited = this.#awaited > this.#position;
     this.#position = position;

@@ -12,8 +12,8 @@ export function tickRestMs(raft: Raft): number {
     return leaderContactAt === undefined ? 0 : Math.max(0, leaderContactAt + electionTimeoutMinMs - now);
   }
   if (raft.commit < raft.log.lastIndex || leaderState.transfer !== undefined) return 0;
-  // A leader takes a rest of a whole heartbeat interval for a pause, after which it gives its followers more time. So it
-  // stops resting early enough for that time to end before check-quorum is due.
+  // step.ts treats a rest of a whole heartbeat interval as a pause, and then gives followers more time. So a leader stops
+  // resting early enough for that time to end before check-quorum is due.
   if (now - leaderState.confirmedAt >= electionTimeoutMinMs / 2) return 0;
   return Math.max(0, leaderState.nextHeartbeatAt - now);
 }

@@ -4,7 +4,7 @@
  * answers once for many of them.
  *
  * Messages are only delayed, which Raft allows, and stay in order. An entry after a pause is not delayed, nor is the
- * beginning of a round, so leases and reads do not wait. If a needed follower stops, one commit takes up to `holdMs`
+ * beginning of a round, so leases and barriers do not wait. If a needed follower stops, one commit takes up to `holdMs`
  * longer. The spare follower is then ahead, and takes its place.
  */
 import type { ReplicaId } from "../../base/units.ts";

@@ -1,6 +1,7 @@
 /**
  * Which idempotency keys a store may have. The store adds each key that is appended. Those of the file are read in the
- * background, from the first question on. Until that is done, any key may be known.
+ * background, from the first question on. Until that is done, any key may be known. Expired keys are read too,
+ * because the store returns their answers.
  */
 import { OperatingFailure } from "../../base/failure.ts";
 import type { Hash128 } from "../../base/hash128.ts";

@@ -1,7 +1,7 @@
 /** The functions of a reader's thread, with their statements prepared once. */
 
 import type Database from "better-sqlite3";
-import { present } from "../../base/assert.ts";
+import { assert, present } from "../../base/assert.ts";
 import { OperatingFailure } from "../../base/failure.ts";
 import { schema } from "../../features/schema.ts";
 import type { Answer } from "../../market/reply.ts";
@@ -137,11 +137,15 @@ function answersQuery(database: Database.Database) {
 /** The keys of the next answers after a position, as many as take some milliseconds. */
 function keysQuery(database: Database.Database) {
   const select = database.prepare(
-    "SELECT unhex(group_concat(hex(key), '')) AS keys, max(position) AS last " +
+    "SELECT unhex(group_concat(hex(key), '')) AS keys, max(position) AS last, max(length(key) <> 16) AS isDamaged " +
       "FROM (SELECT key, position FROM answers WHERE position > +? ORDER BY position LIMIT 10000)",
   );
   return (after: number): StoredKeys | undefined => {
-    const found = select.get(after) as StoredKeys | { readonly last: null };
+    const found = select.get(after) as (StoredKeys | { readonly last: null }) & {
+      readonly isDamaged: unknown;
+    };
+    // It would shift the keys behind it, and these would be taken for new ones.
+    assert(found.isDamaged !== 1, "an idempotency key does not have 16 bytes");
     return found.last === null ? undefined : found;
   };
 }
