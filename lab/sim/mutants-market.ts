@@ -61,10 +61,10 @@ export const marketMutants: MutantTable = {
   "status-too-old": {
     rule: "an order that was cancelled is shown so from then on, at every front-end",
     file: "frontend/reads/row-lookups.ts",
-    from: "return this.#ask(lookup, this.#lease.cache.acknowledged, untilMs, answered);",
+    from: "this.#ask(lookup, at, untilMs, answered);",
     to: `this.#services.replicas.ask(lookup.query, { kind: "stale" }, "replica", untilMs, (found) => {
         if (decodeAnswer(lookup, found)?.row !== undefined) answered(found);
-        else this.#ask(lookup, this.#lease.cache.acknowledged, untilMs, answered);
+        else this.#ask(lookup, at, untilMs, answered);
       });`,
   },
   "resent-under-another-id": {

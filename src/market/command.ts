@@ -18,6 +18,7 @@ import {
 import type { Actor } from "./actor.ts";
 import type { AnyChange, ChangeKind } from "./change.ts";
 import type { Entry } from "./entry.ts";
+import type { ItemReference } from "./item-reference.ts";
 import type { Market } from "./market.ts";
 import type { AnyRefusal, AnyReply, RefusalKind, ReplyKind } from "./reply.ts";
 import { type RequestId, requestId } from "./request-id.ts";
@@ -45,6 +46,8 @@ interface Behaviour<C, Replies, Refusals, Changes> {
   loads(command: C): Loads;
   /** Adds the items that it may change, and what later commands must expect of it. */
   affects(command: C, scope: Scope): void;
+  /** The items for its front-end to claim (docs/design/caches.md), if it names all that it usually changes. */
+  claims?(command: C): readonly ItemReference[];
   /** See work.ts. */
   readonly work: number | { of(command: C): number }["of"];
   readonly replies: readonly Replies[];

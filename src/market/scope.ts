@@ -74,7 +74,7 @@ export class Scope {
   }
 
   /** Whether any unapplied command before the current one may do this. */
-  isPending(what: "renames" | "relinks"): boolean {
+  isPending(what: "additions" | "renames" | "relinks"): boolean {
     return this.#earlier[what] + this.forecast[what] > 0;
   }
 

@@ -67,6 +67,8 @@ function frontendFrame(replica: Replica, link: FrontendLink, kind: number, body:
         : undefined;
     case serviceFrames.acknowledgement.kind:
       return replica.leases.acknowledge(link, serviceFrames.acknowledgement.read(body));
+    case serviceFrames.claim.kind:
+      return replica.leases.claim(link, serviceFrames.claim.read(body));
     case serviceFrames.leaseEnd.kind:
       return replica.leases.end(link, serviceFrames.leaseEnd.read(body));
     case serviceFrames.knownRules.kind:

@@ -19,8 +19,9 @@ import { latestRules } from "../features/schema.ts";
 import { allItems } from "../market/market.ts";
 import { partsOf } from "../market/order-line.ts";
 import type { ItemRow } from "../market/rows.ts";
+import type { Scope } from "../market/scope.ts";
 import type { InvalidationScope } from "../wire/lease.ts";
-import { invalidationOf, OrderItems, scopeOf } from "./affected-items.ts";
+import { invalidationOf, itemsToClaim, OrderItems, scopeOf } from "./affected-items.ts";
 import { storeOf } from "./copy.test-support.ts";
 import { LeaderTerm } from "./leader-term.ts";
 
@@ -201,4 +202,22 @@ test("the items are unknown if the store does not have the order, or is overload
     await items.load(command);
     assert.equal(items.itemsOfOrder(command), undefined);
   }
+});
+
+test("claims cover an entry only if its items are certain, keep their names, and are used by no other", () => {
+  const shop = openShop().market;
+  const toClaim = (
+    ahead: Partial<typeof nothingAhead> = {},
+    change: Partial<Pick<Scope, "all" | "lists">> = {},
+  ) => {
+    const scope = Object.assign(scopeOf(shop, [], { ...nothingAhead, ...ahead }, unknown), change);
+    scope.items.add(itemId(1));
+    return itemsToClaim(scope)?.map(({ id }) => id);
+  };
+  assert.deepEqual(toClaim(), [1]);
+  for (const pending of ["additions", "renames", "relinks"])
+    assert.equal(toClaim({ [pending]: 1 }), undefined);
+  for (const wider of ["all", "lists"]) assert.equal(toClaim({}, { [wider]: true }), undefined);
+  shop.users.set(itemId(1), 1);
+  assert.equal(toClaim(), undefined);
 });

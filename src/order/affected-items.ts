@@ -6,6 +6,7 @@
 import { OperatingFailure } from "../base/failure.ts";
 import type { ItemId } from "../base/units.ts";
 import { schema } from "../features/schema.ts";
+import type { ClaimableItem } from "../market/claimed-items.ts";
 import type { AnyCommand } from "../market/command.ts";
 import type { Market } from "../market/market.ts";
 import { partsOf } from "../market/order-line.ts";
@@ -60,6 +61,25 @@ export function scopeOf<C extends AnyCommand>(
   for (current of commands) schema.kindOf(current).affects(current, scope);
   for (const { sequel } of schema.features) sequel?.affects(scope);
   return scope;
+}
+
+/**
+ * The items that a front-end must have claimed to cover the entry. `undefined`: no claim covers it, because a front-end
+ * could not tell from its cached rows alone which of them the entry outdates.
+ */
+export function itemsToClaim(scope: Scope): readonly ClaimableItem[] | undefined {
+  if (scope.all || scope.lists) return undefined;
+  // The market does not show yet what these items are called then, or what uses them.
+  if (scope.isPending("renames") || scope.isPending("relinks") || scope.isPending("additions"))
+    return undefined;
+  const { items, users } = scope.market;
+  const changed: ClaimableItem[] = [];
+  for (const id of scope.items) {
+    const item = items[id - 1];
+    if (item === undefined || users.has(id)) return undefined;
+    changed.push(item);
+  }
+  return changed;
 }
 
 /** As lease holders are told. */

@@ -8,18 +8,28 @@ export interface SentFrame {
   readonly body: Uint8Array;
 }
 
-export class FakeConnection implements Pick<Connection, "send" | "close" | "closed" | "queuedBytes"> {
+export class FakeConnection
+  implements Pick<Connection, "send" | "sendWithNext" | "close" | "closed" | "queuedBytes">
+{
   readonly frames: SentFrame[] = [];
   closed = false;
   /** The number of unread bytes to report. */
   queuedBytes = 0;
   #sent = Promise.withResolvers<void>();
+  /** Frames that wait for the next `send`. */
+  readonly #unsent: SentFrame[] = [];
 
-  send<T>({ kind, write }: Outgoing<T>, value: T): boolean {
+  sendWithNext<T>({ kind, write }: Outgoing<T>, value: T): boolean {
     if (this.closed) return false;
     const body = new ByteWriter(64);
     write(body, value);
-    this.frames.push({ kind, body: body.finish() });
+    this.#unsent.push({ kind, body: body.finish() });
+    return true;
+  }
+
+  send<T>(frame: Outgoing<T>, value: T): boolean {
+    if (!this.sendWithNext(frame, value)) return false;
+    this.frames.push(...this.#unsent.splice(0));
     this.#sent.resolve();
     this.#sent = Promise.withResolvers();
     return true;

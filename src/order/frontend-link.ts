@@ -35,4 +35,9 @@ export class FrontendLink {
   send<T>(frame: Outgoing<T>, value: T): void {
     sendOrDisconnect(this.#connection, frame, value);
   }
+
+  /** The same, but the frame leaves only with the next one. */
+  sendWithNext<T>(frame: Outgoing<T>, value: T): void {
+    if (!this.#connection.sendWithNext(frame, value)) this.send(frame, value);
+  }
 }

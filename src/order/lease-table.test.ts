@@ -4,6 +4,7 @@ import { itemId, type LogIndex, logIndex, position, term } from "../base/units.t
 import { emptyMarket } from "../features/schema.ts";
 import { sumForecasts } from "../market/scope.ts";
 import type { InvalidationScope, LeaseGrant } from "../wire/lease.ts";
+import { claimLimits } from "../wire/lease.ts";
 import { serviceFrames } from "../wire/service.ts";
 import { scopeOf } from "./affected-items.ts";
 import { FakeConnection } from "./fake-connection.test-support.ts";
@@ -231,4 +232,78 @@ test("session numbers are never reused, not even in another term", () => {
   table.dropAll();
   state.leaderTerm = new LeaderTerm(term(5), position(50));
   assert.deepEqual(one.ask(1), { request: 2, term: 5, session: 2, remainingMs: leaseMs, start: 50 });
+});
+
+/** A session that has claimed item 5 by name. `append` appends an entry that changes these items. */
+function claiming() {
+  const made = desk();
+  const { table, frontend } = made;
+  const one = frontend("a");
+  one.ask(0);
+  table.claim(one.link, { session: 1, number: 1, keys: ["item5"] });
+  const append = (index: number, ...ids: readonly number[]): void => {
+    const items = ids.map((id) => ({ id: itemId(id), name: `Item${id}` }));
+    const changed = { kind: "items", items: ids.map(itemId) } as const;
+    table.invalidate(logIndex(index), position(40 + index), changed, items);
+  };
+  return { ...made, one, append };
+}
+
+test("a covered entry is acknowledged at once for its holder, who is told with the next frame", () => {
+  const { leases, table, frontend, one, append } = claiming();
+  const other = frontend("b");
+  other.ask(0);
+  append(1, 5);
+  table.endClaims();
+  assert.deepEqual([leases.calls, one.connection.frames.length], [["1 acknowledges 1"], 1]);
+  one.ask(1);
+  other.ask(2);
+  const { leaseGrant, invalidation, coveredInvalidation, claimsEnd } = serviceFrames;
+  assert.deepEqual(
+    [one, other].map(({ connection }) => connection.frames.map(({ kind }) => kind)),
+    [
+      [leaseGrant.kind, coveredInvalidation.kind, claimsEnd.kind, leaseGrant.kind],
+      [leaseGrant.kind, invalidation.kind, leaseGrant.kind],
+    ],
+  );
+});
+
+test("an entry is not covered by a part of its items, an ended claim, or a claim of another session", () => {
+  const cases: readonly ((made: ReturnType<typeof claiming>) => void)[] = [
+    ({ append }) => append(1, 5, 6),
+    ({ table }) => table.invalidate(logIndex(1), position(41), scope),
+    ({ table, append }) => {
+      table.endClaims();
+      append(1);
+    },
+    ({ one, append }) => {
+      one.ask(1);
+      append(1, 5);
+    },
+    ({ table, one, append }) => {
+      table.claim(one.link, { session: 2, number: 2, keys: [itemId(6)] });
+      append(1, 6);
+    },
+    ({ table, one, append }) => {
+      const keys = Array.from({ length: claimLimits.itemsPerSession }, (_, i) => itemId(i + 1));
+      table.claim(one.link, { session: 1, number: 2, keys });
+      append(1, 5);
+    },
+  ];
+  for (const run of cases) {
+    const made = claiming();
+    run(made);
+    assert.deepEqual([made.leases.calls, made.one.invalidations().length], [[], 1]);
+  }
+});
+
+test("a covered entry is acknowledged together with the entry before it, and never counts as slow", () => {
+  const { leases, state, table, one, append } = claiming();
+  append(1, 6);
+  append(2, 5);
+  assert.deepEqual(leases.calls, []);
+  table.acknowledge(one.link, { session: 1, index: logIndex(1) });
+  assert.deepEqual(leases.calls, ["1 acknowledges 2"]);
+  state.now += penaltyLimits.slowMs + 1;
+  assert.equal(one.ask(1)?.session, 1);
 });

@@ -6,14 +6,19 @@
  * Each session is one lease holder in the log, and belongs to one connection. When the connection ends, the session
  * ends but the lease does not: the front-end may not have noticed yet, and answers from its cache until the lease
  * expires. The log waits for that.
+ *
+ * If a session's claims cover an entry, the leader acknowledges the entry to the log on the holder's behalf. The frames
+ * about claims leave with the next other frame: the pushed change or a grant, at the latest.
  */
 import { ByteWriter } from "../base/bytes.ts";
 import { type LogIndex, logIndex, type Position } from "../base/units.ts";
 import type { Leases } from "../log/port.ts";
+import { type ClaimableItem, type ClaimKey, isClaimed } from "../market/claimed-items.ts";
 import { leaseTimes } from "../raft/lease-times.ts";
 import type { Outgoing } from "../wire/frame.ts";
 import { encoded } from "../wire/frame.ts";
-import type { Acknowledgement, InvalidationScope, LeaseEnd, LeaseRequest } from "../wire/lease.ts";
+import type { Acknowledgement, Claim, InvalidationScope, LeaseEnd, LeaseRequest } from "../wire/lease.ts";
+import { claimLimits } from "../wire/lease.ts";
 import type { ProcessEvent } from "../wire/process.ts";
 import { serviceFrames } from "../wire/service.ts";
 import type { FrontendLink } from "./frontend-link.ts";
@@ -31,9 +36,16 @@ export interface LeaseTableHost {
 }
 
 const encodedInvalidation = encoded(serviceFrames.invalidation);
+const encodedCoveredInvalidation = encoded(serviceFrames.coveredInvalidation);
 
 /** The connection to a front-end. A front-end that does not read is disconnected. */
-type LeaseLink = Pick<FrontendLink, "name" | "send">;
+type LeaseLink = Pick<FrontendLink, "name" | "send" | "sendWithNext">;
+
+/** An invalidation that must be acknowledged, and when it was sent. */
+interface Asked {
+  readonly index: LogIndex;
+  readonly at: number;
+}
 
 interface Session {
   /** Identifies the lease holder, both in the log and to the front-end. */
@@ -43,8 +55,13 @@ interface Session {
   expiresAtMs: number;
   /** Whether the front-end has shown that it received the grant. */
   confirmed: boolean;
-  /** An invalidation that the holder has not acknowledged yet, and when it was sent. Only one at a time is timed. */
-  unacknowledged: { readonly index: LogIndex; readonly at: number } | undefined;
+  /** An invalidation that the holder has yet to acknowledge, if there is any. Only one at a time is timed. */
+  unacknowledged: Asked | undefined;
+  lastAsked: Asked;
+  /** The latest invalidation, covered or not. */
+  lastSent: LogIndex;
+  /** The items of all open claims, and the number of the newest claim. `undefined`: none is open. */
+  claims: { readonly keys: Set<ClaimKey>; through: number } | undefined;
 }
 
 export class LeaseTable {
@@ -55,8 +72,6 @@ export class LeaseTable {
   /** Never reset in this process, so that no session number is reused in a later term. */
   #lastNumber = 0;
   readonly #penalties = new LeasePenalties();
-  /** The latest invalidation that was sent. */
-  #lastInvalidation = { index: logIndex(0), at: 0 };
   /** Reused for every invalidation. */
   readonly #body = new ByteWriter(1_024);
 
@@ -72,6 +87,11 @@ export class LeaseTable {
 
   get holders(): number {
     return this.#sessions.size;
+  }
+
+  get hasClaims(): boolean {
+    for (const { claims } of this.#sessions.values()) if (claims !== undefined) return true;
+    return false;
   }
 
   /** Renews the requested session or begins a new one. If neither is possible there is no answer. */
@@ -107,6 +127,9 @@ export class LeaseTable {
       expiresAtMs: 0,
       confirmed: false,
       unacknowledged: undefined,
+      lastAsked: { index: logIndex(0), at: now },
+      lastSent: logIndex(0),
+      claims: undefined,
     };
     this.#sessions.set(link, created);
     this.#grant(link, request, created, remainingMs, leaderTerm);
@@ -119,9 +142,31 @@ export class LeaseTable {
     held.confirmed = true;
     if (held.unacknowledged !== undefined && held.unacknowledged.index <= index) {
       this.#penalizeIfSlow(link, held);
-      held.unacknowledged = index < this.#lastInvalidation.index ? this.#lastInvalidation : undefined;
+      held.unacknowledged = index < held.lastAsked.index ? held.lastAsked : undefined;
     }
-    this.#host.leases.acknowledge(session, index);
+    // All entries after the last one that was asked for are covered.
+    const includesCovered = held.unacknowledged === undefined && held.lastSent > index;
+    this.#host.leases.acknowledge(session, includesCovered ? held.lastSent : index);
+  }
+
+  claim(link: LeaseLink, { session, number, keys }: Claim): void {
+    const held = this.#sessions.get(link);
+    if (held === undefined || held.number !== session) return;
+    held.claims ??= { keys: new Set(), through: number };
+    held.claims.through = number;
+    for (const key of keys) held.claims.keys.add(key);
+    if (held.claims.keys.size > claimLimits.itemsPerSession) this.#endClaims(link, held);
+  }
+
+  /** To be called when no submitted command waits for an entry any more. To end claims early is always safe. */
+  endClaims(): void {
+    for (const [link, session] of this.#sessions) this.#endClaims(link, session);
+  }
+
+  #endClaims(link: LeaseLink, session: Session): void {
+    if (session.claims === undefined) return;
+    link.sendWithNext(serviceFrames.claimsEnd, { session: session.number, through: session.claims.through });
+    session.claims = undefined;
   }
 
   /** Penalizes the front-end if it delays writes: it gets no lease for a while. */
@@ -152,14 +197,38 @@ export class LeaseTable {
     for (const link of [...this.#sessions.keys()]) this.leave(link);
   }
 
-  /** To be called when an entry is appended: tells every holder to drop the items that it may change. */
-  invalidate(index: LogIndex, position: Position, scope: InvalidationScope): void {
+  /**
+   * To be called when an entry is appended: tells every holder to drop the items that it may change. The entry is
+   * covered for a session that has claimed all of `toClaim`; without `toClaim`, for none.
+   */
+  invalidate(
+    index: LogIndex,
+    position: Position,
+    scope: InvalidationScope,
+    toClaim?: readonly ClaimableItem[],
+  ): void {
     if (scope.kind !== "items" || scope.items.length > 0) this.invalidations++;
     this.#body.reset();
     serviceFrames.invalidation.write(this.#body, { index, position, scope });
-    this.broadcast(encodedInvalidation, this.#body.peek());
-    this.#lastInvalidation = { index, at: this.#host.now() };
-    for (const session of this.#sessions.values()) session.unacknowledged ??= this.#lastInvalidation;
+    const body = this.#body.peek();
+    const asked = { index, at: this.#host.now() };
+    const acknowledging: number[] = [];
+    for (const [link, session] of this.#sessions) {
+      const { claims, expiresAtMs } = session;
+      session.lastSent = index;
+      if (expiresAtMs <= asked.at) this.#expire(link);
+      else if (claims !== undefined && toClaim?.every((item) => isClaimed(claims.keys, item))) {
+        link.sendWithNext(encodedCoveredInvalidation, body);
+        // Acknowledgements are cumulative, so this one must wait for those of earlier entries.
+        if (session.unacknowledged === undefined) acknowledging.push(session.number);
+      } else {
+        link.send(encodedInvalidation, body);
+        session.lastAsked = asked;
+        session.unacknowledged ??= asked;
+      }
+    }
+    // Last, because the log may commit during the call.
+    for (const holder of acknowledging) this.#host.leases.acknowledge(holder, index);
   }
 
   /** Sends a frame with this encoded body to every front-end whose lease may still be valid. */
@@ -188,6 +257,8 @@ export class LeaseTable {
     session.expiresAtMs = this.#host.now() + remainingMs * leaseTimes.driftMargin;
     const { number, start } = session;
     const grant = { request, term, session: number, remainingMs, start };
+    // Otherwise the claim of a command that is refused, or waits for long, would keep the holder's readers waiting.
+    this.#endClaims(link, session);
     link.send(serviceFrames.leaseGrant, grant);
   }
 

@@ -38,7 +38,7 @@ import {
   type Submission,
   serviceFrames,
 } from "../wire/service.ts";
-import { invalidationOf, OrderItems, scopeOf } from "./affected-items.ts";
+import { invalidationOf, itemsToClaim, OrderItems, scopeOf } from "./affected-items.ts";
 import { AppliedProgress } from "./applied-progress.ts";
 import { type AppliedEntry, Applier, type ApplierHost } from "./applier.ts";
 import { ApplyPace } from "./apply-pace.ts";
@@ -433,7 +433,10 @@ export class Replica {
     const index = this.#log.append(payload, fence, token);
     const scope = scopeOf(this.#market, commands, leaderTerm.unapplied, this.#orderItems.itemsOfOrder);
     leaderTerm.appended(index, commands.length, scope);
-    if (this.leases.held) this.leases.invalidate(index, leaderTerm.position, invalidationOf(scope));
+    if (!this.leases.held) return;
+    const toClaim = this.leases.hasClaims ? itemsToClaim(scope) : undefined;
+    this.leases.invalidate(index, leaderTerm.position, invalidationOf(scope), toClaim);
+    if (this.#proposals.waiting === 0) this.leases.endClaims();
   }
 
   async #readPoint(): Promise<void> {

@@ -98,7 +98,17 @@ export class Connection {
    * Send one frame. Returns false and sends nothing if the connection is closed or more than
    * `wireLimits.queuedBytes` wait to be sent. Then the peer does not read, and the caller must stop sending.
    */
-  send<T>({ kind, write }: Outgoing<T>, value: T): boolean {
+  send<T>(frame: Outgoing<T>, value: T): boolean {
+    if (!this.sendWithNext(frame, value)) return false;
+    if (!this.#flushScheduled) {
+      this.#flushScheduled = true;
+      queueMicrotask(() => this.#flush());
+    }
+    return true;
+  }
+
+  /** Like `send`, but the frame waits for the next one that is sent, so that it does not wake the peer by itself. */
+  sendWithNext<T>({ kind, write }: Outgoing<T>, value: T): boolean {
     if (this.#closed || this.#socket.destroyed || this.queuedBytes > wireLimits.queuedBytes) {
       // If a cut hides the end of the connection, pretend that the frame was sent.
       return this.#endHidden;
@@ -111,10 +121,6 @@ export class Connection {
     const length = out.length - start - headerBytes;
     assert(length <= wireLimits.frameBytes, () => `a frame of ${length} bytes exceeds the limit`);
     out.patchU32(start, length);
-    if (!this.#flushScheduled) {
-      this.#flushScheduled = true;
-      queueMicrotask(() => this.#flush());
-    }
     return true;
   }
 

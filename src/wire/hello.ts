@@ -43,7 +43,7 @@ const identity = record("a hello", {
 });
 
 /**
- * Frame kinds are unique across all protocols: 1–14 common, 15–31 requests of front-ends and catalogs (service.ts),
+ * Frame kinds are unique across all protocols: 1–14 common, 15–31 and 80–95 front-ends and catalogs (service.ts),
  * 32–47 the embedded log, 48–63 copying a replica's state (copy.ts), 64–66 the published protocol (lab/course).
  */
 export const helloFrame: Outgoing<Hello> = {

@@ -6,9 +6,11 @@
  * that it appends, and does not commit the entry until the front-end has acknowledged it or the lease has ended. So a
  * front-end with a lease knows of every change that any client can have seen. All messages use one connection and
  * stay in order: a grant precedes the invalidations of its session, and the session ends with the connection.
+ *
+ * A front-end can give its acknowledgement in advance, with a `claim` of the items that it is about to order.
  */
 import type { Codec, Described } from "../base/codec.ts";
-import { choice, record, untilEnd, varint } from "../base/codec.ts";
+import { choice, record, string, untilEnd, varint } from "../base/codec.ts";
 import type { ItemId, LogIndex, Position, Term } from "../base/units.ts";
 import { frame } from "./frame.ts";
 
@@ -79,16 +81,15 @@ const scope: Codec<InvalidationScope> = {
   },
 };
 
+const appendedEntry = record("a message", {
+  index: varint<LogIndex>(),
+  /** The position of the entry's last command. */
+  position: varint<Position>(),
+  scope,
+});
+
 /** Leader → front-end: the leader has appended an entry. */
-export const invalidation = frame(
-  25,
-  record("a message", {
-    index: varint<LogIndex>(),
-    /** The position of the entry's last command. */
-    position: varint<Position>(),
-    scope,
-  }),
-);
+export const invalidation = frame(25, appendedEntry);
 export type Invalidation = Described<typeof invalidation>;
 
 /** Front-end → leader: the front-end has applied all invalidations of this session up to `index`. */
@@ -97,3 +98,46 @@ export const acknowledgement = frame(
   record("a message", { session: varint(), index: varint<LogIndex>() }),
 );
 export type Acknowledgement = Described<typeof acknowledgement>;
+
+export const claimLimits = {
+  /** Submissions that leave together and name more items than this are not claimed. */
+  itemsPerClaim: 1_024,
+  /** The leader ends the claims of a session at once if together they have more items than this. */
+  itemsPerSession: 8_192,
+} as const;
+
+/** See market/claimed-items.ts. */
+const claimKey: Codec<ItemId | string> = {
+  write: (body, key) => {
+    body.u8(typeof key === "string" ? 1 : 0);
+    if (typeof key === "string") string.write(body, key);
+    else body.varint(key);
+  },
+  read: (body) => (body.u8() === 0 ? (body.varint() as ItemId) : string.read(body)),
+};
+
+/**
+ * Front-end → leader, before submissions, from version 3 of the protocol on. The front-end promises that until the claim
+ * ends, the lease answers no new read, except with items that are not claimed. So an entry that changes no other items
+ * is *covered*: it needs no acknowledgement. The promise does not depend on who submitted the entry's commands.
+ */
+export const claim = frame(
+  80,
+  record("a message", {
+    session: varint(),
+    /** Ascending. */
+    number: varint(),
+    keys: untilEnd(claimKey),
+  }),
+);
+export type Claim = Described<typeof claim>;
+
+/** Leader → front-end: the invalidation of an entry that the session's claims cover. It is not acknowledged. */
+export const coveredInvalidation = frame(81, appendedEntry);
+
+/**
+ * Leader → front-end: the claims up to the number `through` have ended. It follows the invalidations of all entries that
+ * they covered, and precedes the next grant.
+ */
+export const claimsEnd = frame(82, record("a message", { session: varint(), through: varint() }));
+export type ClaimsEnd = Described<typeof claimsEnd>;

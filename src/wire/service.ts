@@ -11,7 +11,17 @@ import type { Term } from "../base/units.ts";
 import { type Position, position, type ReplicaId, replicaId } from "../base/units.ts";
 import { awaited, change, feedItems, follow, reportAwaited } from "./feed.ts";
 import { frame } from "./frame.ts";
-import { acknowledgement, invalidation, leaseEnd, leaseGrant, leaseRecall, leaseRequest } from "./lease.ts";
+import {
+  acknowledgement,
+  claim,
+  claimsEnd,
+  coveredInvalidation,
+  invalidation,
+  leaseEnd,
+  leaseGrant,
+  leaseRecall,
+  leaseRequest,
+} from "./lease.ts";
 
 const failureCode = choice(Object.keys(failures) as FailureCode[]);
 
@@ -118,8 +128,10 @@ const knownLeader: Codec<ReplicaId | undefined> = {
   },
 };
 
-/** The newest version of this protocol. Programs that do not send a version use version 1. */
-export const latestProtocol = 2;
+/** The first version of this protocol that has each of these. Programs that do not send a version use version 1. */
+export const protocolSince = { readDeadlines: 2, claims: 3 } as const;
+
+export const latestProtocol = protocolSince.claims;
 
 /** Replica → front-end: sent after connecting and at every change. */
 const leadership = record("a message", {
@@ -158,6 +170,9 @@ export const serviceFrames = {
   leaseEnd,
   invalidation,
   acknowledgement,
+  claim,
+  coveredInvalidation,
+  claimsEnd,
   follow,
   reportAwaited,
   awaited,

@@ -84,6 +84,7 @@ const make = command({
     affectsLines(request, scope);
     scope.forecast.shortestTimer = Math.min(scope.forecast.shortestTimer, request.ticks);
   },
+  claims: ({ lines }) => lines.map(({ item }) => item),
   work: orderWork,
   workIn: stockWork,
   replies: [holdReply],

@@ -33,6 +33,7 @@ const place = command({
     affectsLines(request, scope);
     scope.forecast.orders++;
   },
+  claims: ({ lines }) => lines.map(({ item }) => item),
   work: orderWork,
   workIn: stockWork,
   replies: [placedReply],

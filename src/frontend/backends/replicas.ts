@@ -8,22 +8,23 @@
 import { type ByteReader, DecodeError } from "../../base/bytes.ts";
 import type { Position } from "../../base/units.ts";
 import { latestRules } from "../../features/schema.ts";
+import type { ItemReference } from "../../market/item-reference.ts";
 import type { ItemRow } from "../../market/rows.ts";
 import type { Freshness, Query, ReadRequest } from "../../reads/read-request.ts";
 import { inFirstProtocol, readRequests } from "../../reads/read-request.ts";
 import type { ServiceAddress } from "../../wire/address.ts";
 import type { Outgoing } from "../../wire/frame.ts";
 import type { Hello } from "../../wire/hello.ts";
-import type { Invalidation, LeaseGrant } from "../../wire/lease.ts";
+import type { ClaimsEnd, Invalidation, LeaseGrant } from "../../wire/lease.ts";
 import type { FrontendConfig, ProcessEvent } from "../../wire/process.ts";
 import { orderTimes } from "../../wire/request-deadlines.ts";
 import { RestingTimer } from "../../wire/resting-timer.ts";
 import type { GateNotice } from "../../wire/service.ts";
 import {
   type LeadershipNotice,
-  latestProtocol,
   newerGate,
   openGate,
+  protocolSince,
   type ReadReply,
   type RulesNotice,
   serviceFrames,
@@ -68,6 +69,10 @@ export interface LeaseHolder {
   granted(nowMs: number, link: number, grant: LeaseGrant): void;
   recalled(nowMs: number, link: number, session: number): void;
   invalidated(nowMs: number, link: number, invalidation: Invalidation): void;
+  /** Submissions that name these items are about to be sent on this link. */
+  claim(nowMs: number, link: number, items: readonly ItemReference[]): void;
+  covered(nowMs: number, link: number, invalidation: Invalidation): void;
+  claimsEnded(nowMs: number, link: number, end: ClaimsEnd): void;
   changed(nowMs: number, link: number, at: Position, rows: readonly ItemRow[]): void;
   tick(nowMs: number): void;
 }
@@ -98,6 +103,8 @@ export class Replicas {
   /** When a leader was last known. */
   #lastLeaderMs: number;
   #flushScheduled = false;
+  /** The items that were named by submissions since the last flush. */
+  #toClaim: ItemReference[] = [];
   #resendsReported = 0;
   #rules: RulesNotice | undefined;
   #hasWork = false;
@@ -228,8 +235,12 @@ export class Replicas {
     return this.#outbox.admission(nowMs, orders);
   }
 
-  /** The caller has checked `admission`. `settled` is called exactly once, by the deadline at the latest. */
-  submit(nowMs: number, command: Uint8Array, settled: OnSettled): void {
+  /**
+   * The caller has checked `admission`. `settled` is called exactly once, by the deadline at the latest. `toClaim`: the
+   * items that the command changes, if it names them all. They are claimed with its first attempt only.
+   */
+  submit(nowMs: number, command: Uint8Array, settled: OnSettled, toClaim?: readonly ItemReference[]): void {
+    if (toClaim !== undefined) this.#toClaim.push(...toClaim);
     this.#outbox.submit(nowMs, command, settled);
     this.#scheduleFlush();
   }
@@ -311,6 +322,12 @@ export class Replicas {
         return;
       case serviceFrames.invalidation.kind:
         leaseHolder.invalidated(nowMs, replica.link, serviceFrames.invalidation.read(body));
+        return;
+      case serviceFrames.coveredInvalidation.kind:
+        leaseHolder.covered(nowMs, replica.link, serviceFrames.coveredInvalidation.read(body));
+        return;
+      case serviceFrames.claimsEnd.kind:
+        leaseHolder.claimsEnded(nowMs, replica.link, serviceFrames.claimsEnd.read(body));
         return;
       case serviceFrames.change.kind: {
         const { position, rows } = serviceFrames.change.read(body);
@@ -409,8 +426,17 @@ export class Replicas {
   #flush(): void {
     this.#host.beforeFlush();
     const nowMs = this.#host.now();
+    if (this.#toClaim.length > 0) this.#claim(nowMs);
     if (this.#outbox.hasOutgoing) this.#outbox.flush(nowMs, this.#sendSubmissions);
     if (this.#reads.hasOutgoing) this.#reads.flush(nowMs, this.#sendReadRequests);
+  }
+
+  #claim(nowMs: number): void {
+    const items = this.#toClaim;
+    this.#toClaim = [];
+    const link = this.#leader?.link ?? 0;
+    const protocol = this.#links.peer(link)?.notice?.protocol ?? 1;
+    if (protocol >= protocolSince.claims) this.#host.leaseHolder.claim(nowMs, link, items);
   }
 
   readonly #sendSubmissions = (link: number, submissions: readonly PendingSubmission<OnSettled>[]): boolean =>
@@ -420,7 +446,7 @@ export class Replicas {
     const replica = this.#links.peer(link);
     if (replica === undefined) return this.#catalogs.send(link, readRequests, requests);
     const protocol = replica.notice?.protocol ?? 1;
-    const understood = protocol < latestProtocol ? requests.map(inFirstProtocol) : requests;
+    const understood = protocol < protocolSince.readDeadlines ? requests.map(inFirstProtocol) : requests;
     return this.#links.send(link, readRequests, understood);
   };
 }

@@ -7,7 +7,7 @@ import assert from "node:assert/strict";
 import { itemId, logIndex, position, term } from "../../base/units.ts";
 import type { ItemRow } from "../../market/rows.ts";
 import { leaseTimes } from "../../raft/lease-times.ts";
-import type { InvalidationScope } from "../../wire/lease.ts";
+import type { Claim, InvalidationScope } from "../../wire/lease.ts";
 import { type CacheFill, LeasedReads } from "./leased-reads.ts";
 import type { CacheableRead, Content } from "./reply-cache.ts";
 
@@ -37,6 +37,9 @@ export interface Read {
 export class LeaseWorld {
   readonly reads: LeasedReads<string, Read>;
   readonly shown: Read[] = [];
+  /** The claims that were sent. This leader ignores them: a test says what they cover, and when they end. */
+  readonly claims: Claim[] = [];
+  takesClaims = true;
   readonly #begun: Read[] = [];
   nowMs = 0;
   #term = 1;
@@ -65,6 +68,7 @@ export class LeaseWorld {
           this.#fromHolder(link, () => {
             if (this.#holder?.session === session) this.#holder = undefined;
           }),
+        sendClaim: (_, claim) => this.takesClaims && this.claims.push(claim) > 0,
         request: (asking) => this.#asked.push(asking),
         show: (read, content) => this.#show(read, content),
         fail: (read) => this.#end(read, "failed"),

@@ -13,14 +13,29 @@
  * anyone has been told. For everything else, any state at or above the minimum position is new enough,
  * however long the answer takes and whatever becomes of the lease meanwhile.
  *
+ * The exception is an entry that this holder's claims cover (claims.ts): it may be committed before its invalidation
+ * arrives. So a read waits until the claims that were open when it began have ended, unless its answer consists of
+ * unclaimed items. It ignores later claims, because the entries that need them were committed after it began.
+ *
  * When a session ends, the cache is cleared, and all waiting readers are handed back, to be read for without
  * a lease, whoever was asked for them. What the old leader had appended and not committed may be lost, and a
  * read that waits for its position may wait for ever.
  */
 import type { Position } from "../../base/units.ts";
+import { claimKeys } from "../../market/claimed-items.ts";
+import type { ItemReference } from "../../market/item-reference.ts";
 import type { ItemRow } from "../../market/rows.ts";
-import type { Acknowledgement, Invalidation, LeaseGrant, LeaseRequest } from "../../wire/lease.ts";
+import type {
+  Acknowledgement,
+  Claim,
+  ClaimsEnd,
+  Invalidation,
+  LeaseGrant,
+  LeaseRequest,
+} from "../../wire/lease.ts";
+import { claimLimits } from "../../wire/lease.ts";
 import { cacheLimits } from "../common/limits.ts";
+import { Claims, type ClaimWaiter } from "./claims.ts";
 import { Lease, type LeaseChange, type LeaseLeader } from "./lease.ts";
 import {
   type CacheableRead,
@@ -47,6 +62,8 @@ export interface LeasedReadsHost<Reader> {
   sendRequest(link: number, request: LeaseRequest): void;
   sendAcknowledgement(link: number, acknowledgement: Acknowledgement): void;
   sendEnd(link: number, session: number): void;
+  /** Returns false, and sends nothing, if the link cannot take more now. */
+  sendClaim(link: number, claim: Claim): boolean;
   /** Sends a request. `completeFill` must then be called exactly once. */
   request(fill: CacheFill): void;
   show(reader: Reader, content: Content, source: Source): void;
@@ -67,6 +84,15 @@ export interface LeasedReadsOptions {
   readonly urlsOf: UrlsOf;
 }
 
+/** A read that could not be answered at once. */
+interface PendingRead<Reader> {
+  readonly reader: Reader;
+  readonly cacheable: CacheableRead;
+  readonly deadlineMs: number;
+  /** The newest claim that was open when it began. 0: none was, or the read has waited for its end. */
+  readonly claim: number;
+}
+
 /** The key for readers of an item that is not known to exist. No topic begins with this character. */
 function unknownItem(cacheable: CacheableRead): CacheKey {
   return `\0${cacheable.kind === "id" ? cacheable.id : cacheable.kind === "name" ? cacheable.name : ""}`;
@@ -76,12 +102,10 @@ export class LeasedReads<Reply, Reader> {
   readonly #host: LeasedReadsHost<Reader>;
   readonly #enabled: boolean;
   readonly #lease = new Lease();
-  /**
-   * Its contents may be used for an answer only if `holds`. Then a state at or after `cache.acknowledged`
-   * includes everything that anyone has been told.
-   */
+  /** A slot may be used for an answer only if `holds`, and not `isClaimed`. */
   readonly cache: ReplyCache<Reply>;
-  readonly #waiting = new WaitingReads<Reader>();
+  readonly #waiting = new WaitingReads<PendingRead<Reader>>();
+  readonly #claims = new Claims();
   /** Callbacks of reads that bypass the cache. There are no more than reads in flight. */
   readonly #bypassing = new Set<() => void>();
 
@@ -94,7 +118,7 @@ export class LeasedReads<Reply, Reader> {
   }
 
   get waiting(): number {
-    return this.#waiting.size;
+    return this.#waiting.size + this.#claims.waiting;
   }
 
   /** Whether a read that began before this clock reading may be answered under the lease. */
@@ -102,32 +126,82 @@ export class LeasedReads<Reply, Reader> {
     return this.#lease.holds(nowMs);
   }
 
+  /** Whether an open claim includes an item of this filled slot. */
+  isClaimed(slot: Slot<Reply>): boolean {
+    const { newest } = this.#claims;
+    if (newest === 0 || slot.unclaimedAt === newest) return false;
+    if (this.#claims.includesAny(slot.content?.rows ?? [])) return true;
+    slot.unclaimedAt = newest;
+    return false;
+  }
+
+  /** Whether the leader is known to have appended this position. */
+  isAppended(nowMs: number, at: Position): boolean {
+    return this.holds(nowMs) && at <= this.cache.acknowledged;
+  }
+
   /**
-   * The caller has checked `holds(nowMs)`. Returns the slot if it is filled. Otherwise the reader waits, and
+   * The caller has checked `holds(nowMs)`. Returns the slot if it is filled and unclaimed. Otherwise the reader waits, and
    * exactly one of the host's `show`, `fail` and `leaseLost` will be called for it.
    */
   read(cacheable: CacheableRead, reader: Reader, deadlineMs: number, nowMs: number): Slot<Reply> | undefined {
     const key = this.cache.keyOf(cacheable);
     const slot = key === undefined ? undefined : this.cache.find(key);
-    if (slot !== undefined) {
+    if (slot !== undefined && !this.isClaimed(slot)) {
       this.cache.touch(slot);
       return slot;
     }
+    const read = { reader, cacheable, deadlineMs, claim: this.#claims.newest };
+    // Only the row of an item tells whether it is claimed, so it is requested at once.
+    if (read.claim === 0 || (slot === undefined && cacheable.kind !== "page"))
+      this.#awaitValue(nowMs, read, key);
+    else this.#readAfterClaims(nowMs, read);
+    return undefined;
+  }
+
+  #readAfterClaims(nowMs: number, read: PendingRead<Reader>): void {
+    const resume = (resumedMs: number): void => {
+      const key = this.cache.keyOf(read.cacheable);
+      const slot = key === undefined ? undefined : this.cache.find(key);
+      if (slot?.content === undefined) return this.#awaitValue(resumedMs, { ...read, claim: 0 }, key);
+      this.cache.touch(slot);
+      return this.#host.show(read.reader, slot.content, "order");
+    };
+    this.#afterClaim(nowMs, read.claim, { resume, leaseLost: () => this.#host.leaseLost(read.reader) });
+  }
+
+  #afterClaim(nowMs: number, claim: number, waiter: ClaimWaiter): void {
+    if (!this.#claims.isOpen(claim)) waiter.resume(nowMs);
+    else if (this.#claims.waiting >= cacheLimits.waitingReads) waiter.leaseLost();
+    else this.#claims.wait(claim, waiter);
+  }
+
+  #awaitValue(nowMs: number, read: PendingRead<Reader>, key: CacheKey | undefined): void {
+    const { cacheable, deadlineMs } = read;
     if (this.#waiting.isFull) {
-      this.#host.fail(reader);
-      return undefined;
+      this.#host.fail(read.reader);
+      return;
     }
     const { acknowledged } = this.cache;
-    const waiter = { reader, minPosition: this.cache.minPositionOf(key), acknowledged, deadlineMs };
+    const waiter = { reader: read, minPosition: this.cache.minPositionOf(key), acknowledged, deadlineMs };
     const expectsPush = key !== undefined && this.cache.expectsPush(key);
     const pushDeadlineMs = expectsPush ? nowMs + cacheLimits.pushTimeoutMs : undefined;
     const request = this.#waiting.add(key ?? unknownItem(cacheable), cacheable, waiter, pushDeadlineMs);
     if (request !== undefined) this.#ask(request);
-    return undefined;
   }
 
   /**
-   * For a request at the position `cache.acknowledged` that bypasses this cache; the caller has checked `holds`.
+   * For a read that began before this clock reading, and bypasses the cache. Calls exactly one of the two functions, now
+   * or within the length of a lease. A state at or after `at` includes everything that anyone was told before the read.
+   */
+  whenCurrent(nowMs: number, current: (at: Position) => void, leaseLost: () => void): void {
+    const resume = (): void => current(this.cache.acknowledged);
+    if (this.holds(nowMs)) this.#afterClaim(nowMs, this.#claims.newest, { resume, leaseLost });
+    else leaseLost();
+  }
+
+  /**
+   * For a request at the position that `whenCurrent` gives in this turn of the event loop.
    * The returned function must be called with the answer, once. It calls `answered`, unless the session ended
    * before: then `leaseLost` was called.
    */
@@ -155,15 +229,24 @@ export class LeasedReads<Reply, Reader> {
     }
     // The readers of an ended session were handed back, so nobody waits for this answer.
     if (session !== this.cache.session) return;
-    if (content !== undefined) this.#show(fill.key, content, source);
+    if (content !== undefined) this.#show(nowMs, fill.key, content, source);
     const { failed, request } = this.#waiting.settle(fill, nowMs, content !== undefined);
-    for (const reader of failed) this.#host.fail(reader);
+    for (const { reader } of failed) this.#host.fail(reader);
     if (request !== undefined) this.#ask(request);
   }
 
-  #show(key: SharedRequest["key"], content: Content, source: Source): void {
-    for (const reader of this.#waiting.release(key, content.position, content.rows.some(usesOthers)))
-      this.#host.show(reader, content, source);
+  #show(nowMs: number, key: SharedRequest["key"], content: Content, source: Source): void {
+    for (const read of this.#waiting.release(key, content.position, content.rows.some(usesOthers))) {
+      if (read.claim === 0 || this.#isBeyondClaims(content)) this.#host.show(read.reader, content, source);
+      else this.#readAfterClaims(nowMs, read);
+    }
+  }
+
+  /** Whether no covered entry can outdate this item: neither one that has arrived, nor one that is on its way. */
+  #isBeyondClaims({ position, rows }: Content): boolean {
+    const [row] = rows;
+    if (row === undefined || this.#claims.includesAny(rows)) return false;
+    return this.cache.isUnchanged(position, [row.id], false);
   }
 
   leaderChanged(leader: LeaseLeader | undefined): void {
@@ -190,6 +273,28 @@ export class LeasedReads<Reply, Reader> {
     this.#host.sendAcknowledgement(link, { session, index });
   }
 
+  /** Claims the items, if a session is held on this link. The caller sends their submissions next. */
+  claim(nowMs: number, link: number, items: readonly ItemReference[]): void {
+    const session = this.#lease.sessionOf(link);
+    if (session === undefined || !this.holds(nowMs)) return;
+    const keys = claimKeys(items);
+    if (keys.length === 0 || keys.length > claimLimits.itemsPerClaim) return;
+    // The leader would never end a claim that it did not get. No bytes leave before this call returns.
+    if (this.#host.sendClaim(link, { session, number: this.#claims.next, keys })) this.#claims.add(keys);
+  }
+
+  /** The invalidation of an entry that the claims cover. */
+  covered(nowMs: number, link: number, entry: Invalidation): void {
+    this.#applyChanges(this.#lease.expire(nowMs));
+    if (this.#lease.sessionOf(link) !== undefined) this.cache.invalidate(entry.position, entry.scope);
+  }
+
+  claimsEnded(nowMs: number, link: number, { session, through }: ClaimsEnd): void {
+    this.#applyChanges(this.#lease.expire(nowMs));
+    if (this.#lease.sessionOf(link) !== session) return;
+    for (const waiter of this.#claims.end(through)) waiter.resume(nowMs);
+  }
+
   /** The leader applied an entry that changed these items. */
   changed(nowMs: number, link: number, at: Position, pushed: readonly ItemRow[]): void {
     this.#applyChanges(this.#lease.expire(nowMs));
@@ -198,7 +303,7 @@ export class LeasedReads<Reply, Reader> {
     const rows = pushed.filter((row) => !usesOthers(row));
     this.cache.changed(at, rows);
     if (this.#waiting.size === 0) return;
-    for (const row of rows) this.#show(row.id, { position: at, rows: [row], more: false }, "order");
+    for (const row of rows) this.#show(nowMs, row.id, { position: at, rows: [row], more: false }, "order");
     for (const request of this.#waiting.pushedThrough(at)) this.#ask(request);
   }
 
@@ -213,7 +318,7 @@ export class LeasedReads<Reply, Reader> {
 
   /** For how long `tick` has nothing to do. */
   restMs(nowMs: number): number {
-    if (this.#waiting.size > 0) return 0;
+    if (this.waiting > 0) return 0;
     return this.#enabled ? Math.max(0, this.#lease.nextRequestMs - nowMs) : Number.POSITIVE_INFINITY;
   }
 
@@ -229,10 +334,12 @@ export class LeasedReads<Reply, Reader> {
         continue;
       }
       this.cache.clear();
-      const readers = this.#waiting.clear();
+      const reads = this.#waiting.clear();
+      const afterClaims = this.#claims.clear();
       if (change.notifyLeader) this.#host.sendEnd(change.link, change.session);
       this.#host.sessionEnded(change.session);
-      for (const reader of readers) this.#host.leaseLost(reader);
+      for (const { reader } of reads) this.#host.leaseLost(reader);
+      for (const waiter of afterClaims) waiter.leaseLost();
       const bypassing = [...this.#bypassing];
       this.#bypassing.clear();
       for (const handBack of bypassing) handBack();

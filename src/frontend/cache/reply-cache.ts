@@ -71,6 +71,8 @@ export interface Slot<Reply> extends LruNode<Slot<Reply>> {
   content: Content | undefined;
   /** The complete reply for this `content`, made by the code that sends it. The cache only drops it. */
   reply: Reply | undefined;
+  /** The newest claim at the time when `content` was last found unclaimed; 0: never. The cache only resets it. */
+  unclaimedAt: number;
   /** The URLs under which `byUrl` finds it. */
   urls: readonly string[];
   /** The estimated size of `content` and `reply`. */
@@ -313,6 +315,7 @@ export class ReplyCache<Reply> {
       usesOthers: false,
       content: undefined,
       reply: undefined,
+      unclaimedAt: 0,
       urls: [],
       contentBytes: 0,
       ...unlinked,
@@ -335,6 +338,7 @@ export class ReplyCache<Reply> {
   #put(slot: Slot<Reply>, content: Content): void {
     this.#empty(slot);
     slot.content = content;
+    slot.unclaimedAt = 0;
     slot.usesOthers = content.rows.some(usesOthers);
     this.#filledLike(slot).add(slot);
     const dependencies = dependenciesOf(slot.key, content);

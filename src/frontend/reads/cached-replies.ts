@@ -81,7 +81,7 @@ export function cachedUrls(resource: string): UrlsOf {
 }
 
 export interface CacheContext {
-  readonly leased: Pick<LeasedReads<PreparedReply, unknown>, "holds" | "cache">;
+  readonly leased: Pick<LeasedReads<PreparedReply, unknown>, "holds" | "isClaimed" | "cache">;
   readonly renderer: Renderer;
   readonly metrics: Metrics;
   readonly gate: Gate;
@@ -134,6 +134,7 @@ export function createReplyFinder({ leased, renderer, metrics, gate, now }: Cach
     const startedMs = now();
     const { content } = slot;
     if (content === undefined || !leased.holds(startedMs)) return undefined;
+    if (leased.isClaimed(slot)) return undefined;
     if (gate.pass(request, peer, visitors) === undefined) return undefined;
     const reply = slot.reply ?? prepareReply(renderer, slot, content);
     leased.cache.touch(slot);

@@ -15,10 +15,11 @@
 
 import { DecodeError } from "../../base/bytes.ts";
 import { pacingLimits } from "../../base/pacing.ts";
+import type { Position } from "../../base/units.ts";
 import { cleanName, foldName } from "../../market/names.ts";
 import { requestLimits } from "../../market/request-limits.ts";
 import type { Freshness, Query } from "../../reads/read-request.ts";
-import type { Acknowledgement, LeaseRequest } from "../../wire/lease.ts";
+import type { Acknowledgement, Claim, LeaseRequest } from "../../wire/lease.ts";
 import { serviceFrames } from "../../wire/service.ts";
 import { readItemRows } from "../backends/decoding.ts";
 import type { OnAnswer, ReadResult, Recipient } from "../backends/read-dispatcher.ts";
@@ -91,17 +92,22 @@ export class ItemReads implements LeasedReadsHost<ItemRead> {
     const { stale, atLeast } = read.consistency;
     if (stale)
       return this.#ask(read, freshnessAt(atLeast), atLeast === undefined ? "catalog" : "replica", {});
+    if (cacheable === undefined || atLeast !== undefined) return this.#readPastCache(read);
     if (!this.leased.holds(exchange.startedMs)) return this.leaseLost(read);
-    if (cacheable === undefined || atLeast !== undefined) {
-      const onAnswer = this.leased.whileHeld(this.#answerHandler(read, {}), () => this.leaseLost(read));
-      const atLeastAcknowledged = freshnessAt(this.leased.cache.acknowledged);
-      return this.#send(read.query, atLeastAcknowledged, "catalog", readDeadlineMs(exchange), onAnswer);
-    }
     const slot = this.leased.read(cacheable, read, readDeadlineMs(exchange), exchange.startedMs);
     if (slot?.content === undefined) return undefined;
     if (isRenamed(read, slot.content)) return this.leaseLost(read);
     exchange.metrics.cache.hits++;
     return this.#answer(read, slot.content, "hit", {});
+  }
+
+  #readPastCache(read: ItemRead): void {
+    const leaseLost = (): void => this.leaseLost(read);
+    const ask = (at: Position): void => {
+      const onAnswer = this.leased.whileHeld(this.#answerHandler(read, {}), leaseLost);
+      this.#send(read.query, freshnessAt(at), "catalog", readDeadlineMs(read.exchange), onAnswer);
+    };
+    this.leased.whenCurrent(read.exchange.startedMs, ask, leaseLost);
   }
 
   /**
@@ -201,6 +207,10 @@ export class ItemReads implements LeasedReadsHost<ItemRead> {
 
   sendAcknowledgement(link: number, acknowledgement: Acknowledgement): void {
     this.#services.replicas.send(link, serviceFrames.acknowledgement, acknowledgement);
+  }
+
+  sendClaim(link: number, claim: Claim): boolean {
+    return this.#services.replicas.send(link, serviceFrames.claim, claim);
   }
 
   sendEnd(link: number, session: number): void {

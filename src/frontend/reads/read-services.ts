@@ -10,6 +10,7 @@ import type { Restoration } from "../../wire/restoration.ts";
 import { tryReadRows } from "../backends/decoding.ts";
 import type { Replicas } from "../backends/replicas.ts";
 import type { LeasedReads } from "../cache/leased-reads.ts";
+import type { ReplyCache } from "../cache/reply-cache.ts";
 import type { Problem } from "../common/problem.ts";
 import {
   type HttpExchange,
@@ -35,7 +36,11 @@ export interface ReadServices {
 }
 
 /** Lets uncached reads skip the leader's barrier while the lease is valid. */
-export type HeldLease = Pick<LeasedReads<unknown, unknown>, "holds" | "whileHeld" | "cache">;
+export interface HeldLease
+  extends Pick<LeasedReads<unknown, unknown>, "whenCurrent" | "whileHeld" | "isAppended"> {
+  /** To be asked only in the turn of the event loop in which `whenCurrent` gives a position. */
+  readonly cache: Pick<ReplyCache<unknown>, "isUnchanged">;
+}
 
 /** Any state, or one that includes this position. */
 export function freshnessAt(position: Position | undefined): Freshness {
@@ -116,7 +121,7 @@ export function whenReached(
   then: () => void,
 ): void {
   const { stale, atLeast } = consistency;
-  if (atLeast === undefined || (lease.holds(now()) && atLeast <= lease.cache.acknowledged)) {
+  if (atLeast === undefined || lease.isAppended(now(), atLeast)) {
     then();
     return;
   }

@@ -80,11 +80,13 @@ export class RowLookups {
 
   #readNow<Row>(lookup: RowLookup<Row>): void {
     const { exchange } = lookup;
-    if (!this.#lease.holds(exchange.startedMs)) return this.#readBehindBarrier(lookup);
     const otherwise = (): void => this.#readBehindBarrier(lookup);
-    const answered = this.#lease.whileHeld(this.#answerHandler(lookup, otherwise), otherwise);
     const untilMs = exchange.startedMs + queryLimits.leasedOrderMs;
-    return this.#ask(lookup, this.#lease.cache.acknowledged, untilMs, answered);
+    const ask = (at: Position): void => {
+      const answered = this.#lease.whileHeld(this.#answerHandler(lookup, otherwise), otherwise);
+      this.#ask(lookup, at, untilMs, answered);
+    };
+    this.#lease.whenCurrent(exchange.startedMs, ask, otherwise);
   }
 
   #readBehindBarrier<Row>(lookup: RowLookup<Row>): void {

@@ -83,6 +83,12 @@ export class FakeLeases {
         if (held?.number === session) held.acknowledged = index;
         break;
       }
+      case serviceFrames.claim.kind: {
+        // This leader covers nothing, so it ends each claim at once.
+        const { session, number } = serviceFrames.claim.read(body);
+        connection.send(serviceFrames.claimsEnd, { session, through: number });
+        return;
+      }
       case serviceFrames.leaseEnd.kind:
         if (this.#sessions.get(connection)?.number === serviceFrames.leaseEnd.read(body).session)
           this.leave(connection);

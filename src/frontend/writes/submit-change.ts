@@ -1,6 +1,7 @@
 /** The steps that all changes share: read the body, submit a command, answer with the result. */
 
-import type { IdentifiedCommand } from "../../features/schema.ts";
+import { type IdentifiedCommand, schema } from "../../features/schema.ts";
+import type { OnSettled } from "../backends/replicas.ts";
 import {
   type Exchange,
   type HttpExchange,
@@ -50,7 +51,7 @@ export function submitChange(
   const identity = identifyRequest(context, exchange, nowMs, "single");
   if ("status" in identity) return rejectChange(context, exchange, identity, counts, 1);
   context.changeMonitor.submitted(nowMs);
-  context.replicas.submit(nowMs, encode(createCommand(identity)), (settlement, settledMs) => {
+  const settled: OnSettled = (settlement, settledMs) => {
     context.changeMonitor.answered(settledMs, settledMs - nowMs);
     const answer = (result: ChangeResult): void => {
       countResult(counts, result);
@@ -60,7 +61,9 @@ export function submitChange(
       runStep(exchange, () => determineResult(context, settlement, identity, answer));
     if (delayMs === 0) conclude();
     else setTimeout(conclude, delayMs);
-  });
+  };
+  const command = createCommand(identity);
+  context.replicas.submit(nowMs, encode(command), settled, schema.kindOf(command).claims?.(command));
 }
 
 export function answerChange(

@@ -98,11 +98,11 @@ export class ChangeReads {
   /** The first page includes every change that was acknowledged before the request. */
   #readFirst(read: ChangesRead): void {
     const { barriers, now } = this.#services;
-    if (this.#lease.holds(now())) return this.#ask(read, freshnessAt(this.#lease.cache.acknowledged));
-    return barriers.getPosition(now() + orderTimes.readDeadlineMs, (at) => {
+    const ask = (at: Position | undefined): void => {
       if (at === undefined) failRead(read.exchange, linearizable);
       else this.#ask(read, freshnessAt(at));
-    });
+    };
+    this.#lease.whenCurrent(now(), ask, () => barriers.getPosition(now() + orderTimes.readDeadlineMs, ask));
   }
 
   #ask(read: ChangesRead, freshness: Freshness): void {

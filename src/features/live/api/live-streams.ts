@@ -142,12 +142,29 @@ export class LiveStreams implements Background {
     this.#hasNewPages = false;
     this.#rounds++;
     const startedMs = now();
-    const isLeased = lease.holds(startedMs);
-    const at = isLeased
-      ? lease.cache.acknowledged
-      : await new Promise<Position | undefined>((resolve) =>
-          barriers.getPosition(startedMs + liveLimits.staleAfterMs, resolve),
-        );
+    const [at, outdated] = await new Promise<[Position | undefined, Stream[]]>((resolve) => {
+      const begin = (isLeased: boolean) => (current: Position | undefined) =>
+        resolve([current, this.#showUnchanged(current, isLeased, isUpdate)]);
+      lease.whenCurrent(startedMs, begin(true), () =>
+        barriers.getPosition(startedMs + liveLimits.staleAfterMs, begin(false)),
+      );
+    });
+    // If the time does not suffice for all, the next round begins with those that were left.
+    const queue = outdated.sort((a, b) => (a.stock?.oldest ?? 0) - (b.stock?.oldest ?? 0)).values();
+    const deadlineMs = now() + liveLimits.staleAfterMs;
+    const readQueued = async (): Promise<void> => {
+      for (const stream of queue) await this.#read(stream, at, deadlineMs);
+    };
+    await Promise.all(outdated.slice(0, liveLimits.concurrentReads).map(readQueued));
+    this.#isInRound = false;
+    if (!isUpdate) return;
+    const items = outdated.reduce((sum, { stock }) => sum + (stock?.dependencies.length ?? 0), 0);
+    this.#updateAtMs = startedMs + Math.max(liveLimits.updateMs, (items * 1_000) / liveLimits.itemsPerSecond);
+  }
+
+  /** Serves the streams that need not be read for a round at this position, and returns those to be read. */
+  #showUnchanged(at: Position | undefined, isLeased: boolean, isUpdate: boolean): Stream[] {
+    const { lease } = this.#host;
     const outdated: Stream[] = [];
     for (const stream of this.#streams.values()) {
       const { stock, subject } = stream;
@@ -160,17 +177,7 @@ export class LiveStreams implements Background {
         this.#show(stream, stock, false);
       else if (isUpdate) outdated.push(stream);
     }
-    // If the time does not suffice for all, the next round begins with those that were left.
-    const queue = outdated.sort((a, b) => (a.stock?.oldest ?? 0) - (b.stock?.oldest ?? 0)).values();
-    const deadlineMs = now() + liveLimits.staleAfterMs;
-    const readQueued = async (): Promise<void> => {
-      for (const stream of queue) await this.#read(stream, at, deadlineMs);
-    };
-    await Promise.all(outdated.slice(0, liveLimits.concurrentReads).map(readQueued));
-    this.#isInRound = false;
-    if (!isUpdate) return;
-    const items = outdated.reduce((sum, { stock }) => sum + (stock?.dependencies.length ?? 0), 0);
-    this.#updateAtMs = startedMs + Math.max(liveLimits.updateMs, (items * 1_000) / liveLimits.itemsPerSecond);
+    return outdated;
   }
 
   /** `at`: undefined if no leader answers. Then any state is shown, as stale. */

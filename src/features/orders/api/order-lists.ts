@@ -126,13 +126,13 @@ export class OrderLists {
   #read(list: OrdersRead): void {
     const { stale, atLeast } = list.consistency;
     if (stale) return this.#ask(list, freshnessAt(atLeast));
-    if (!this.#lease.holds(this.#services.now())) return this.#readBehindBarrier(list);
-    const freshness = freshnessAtBoth(this.#lease.cache.acknowledged, atLeast);
-    const answered = this.#lease.whileHeld(
-      (found: ReadResult) => this.#answer(list, freshness, found),
-      () => this.#readBehindBarrier(list),
-    );
-    return this.#ask(list, freshness, answered);
+    const leaseLost = (): void => this.#readBehindBarrier(list);
+    const ask = (at: Position): void => {
+      const freshness = freshnessAtBoth(at, atLeast);
+      const answer = (found: ReadResult): void => this.#answer(list, freshness, found);
+      this.#ask(list, freshness, this.#lease.whileHeld(answer, leaseLost));
+    };
+    return this.#lease.whenCurrent(this.#services.now(), ask, leaseLost);
   }
 
   #readBehindBarrier(list: OrdersRead): void {
