@@ -69,6 +69,7 @@ export const situations = {
     "a read went past the cache",
     "a read was not answered",
     "a courier carried news",
+    "news of an order overtook its result",
     "an order was sent again under its key",
     "an order was not answered",
     "an order's outcome was unknown",

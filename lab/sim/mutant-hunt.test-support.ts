@@ -1,6 +1,7 @@
 /** Runs histories with a mutant until one breaks a promise or the seeds run out. */
 import { readFileSync } from "node:fs";
 import { sells } from "../features/sales/simulation.ts";
+import { overtakesOrders } from "./market/overtaken-orders.ts";
 import { editsOf, type Mutant, mutated } from "./mutant.ts";
 import { mutantNamed } from "./mutants.ts";
 import { runTasks } from "./runner.ts";
@@ -28,10 +29,11 @@ const historyLimitMs = 300_000;
 
 /** Bugs of the log on an external engine occur only in histories with one. */
 function* tasksOf({ from, seeds, seconds }: HuntOptions, mutant: string | undefined): Generator<Task> {
-  const { needsEngine, needsScarceGoods }: Partial<Mutant> = mutant === undefined ? {} : mutantNamed(mutant);
+  const { needsEngine, needsScarceGoods, needsOvertakenOrders }: Partial<Mutant> =
+    mutant === undefined ? {} : mutantNamed(mutant);
   const log = needsEngine ? ({ log: "engine" } as const) : {};
   for (let seed = from; seed < from + seeds; seed++) {
-    if (!needsScarceGoods || sells(seed))
+    if ((!needsScarceGoods || sells(seed)) && (!needsOvertakenOrders || overtakesOrders(seed)))
       yield { seed, ms: seconds * 1_000, faults: true, traced: false, ...log };
   }
 }

@@ -19,6 +19,8 @@ export interface Mutant extends Edit {
   readonly needsEngine?: true;
   /** Only histories that sell scarce goods find it, so the others are skipped. */
   readonly needsScarceGoods?: true;
+  /** The same for histories with market/overtaken-orders.ts. */
+  readonly needsOvertakenOrders?: true;
 }
 
 /** By name. */

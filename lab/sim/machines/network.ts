@@ -69,6 +69,7 @@ export class Network {
   readonly #held = new Set<Channel>();
   readonly #attached = new Map<Machine, Set<ExitListener>>();
   readonly #extraMs = new Map<Machine, number>();
+  #lag: { readonly from: Machine; readonly to: Machine; readonly untilMs: number } | undefined;
 
   /** `normal`: conditions without faults that differ from those of a data center. */
   constructor(schedule: Schedule, normal: Partial<NetworkConditions> = {}) {
@@ -111,6 +112,11 @@ export class Network {
   /** Delay everything that a machine sends or receives. */
   slow(machine: Machine, ms: number): void {
     this.#extraMs.set(machine, ms);
+  }
+
+  /** What one machine sends to another within this time arrives only after it. Replaces an earlier lag. */
+  lag(from: Machine, to: Machine, ms: number): void {
+    this.#lag = { from, to, untilMs: this.schedule.now + ms };
   }
 
   /** Heal all cuts. TCP retransmits the held messages after a random time. */
@@ -201,6 +207,7 @@ export class Network {
     if (conditions.delayChance > 0 && schedule.chance(conditions.delayChance))
       ms += schedule.random() * conditions.delayMs;
     if (conditions.lossChance > 0 && schedule.chance(conditions.lossChance)) ms += resendMs;
+    if (this.#lag?.from === from && this.#lag.to === to) ms += Math.max(0, this.#lag.untilMs - schedule.now);
     return ms + (this.#extraMs.get(from) ?? 0) + (this.#extraMs.get(to) ?? 0);
   }
 

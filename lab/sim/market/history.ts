@@ -27,6 +27,7 @@ import { SimCluster } from "./cluster.ts";
 import { loseEngineData } from "./forgetful-engine.ts";
 import { MembershipChanger } from "./membership-changer.ts";
 import { oneItem } from "./order-requests.ts";
+import { overtakeOrders, overtakesOrders } from "./overtaken-orders.ts";
 import { readItem, readOrder, search } from "./reads.ts";
 import { replicaRows } from "./replica-rows.ts";
 import { Shoppers } from "./shoppers.ts";
@@ -142,6 +143,8 @@ export class MarketHistory implements History {
         schedule.after(startedAfterMs, () => this.#orderInTime(isOver));
       } else {
         this.#nemesis.start();
+        if (overtakesOrders(seed))
+          overtakeOrders(this.#cluster, this.clients, this.#shoppers, () => this.#nemesis.isOver);
         // With an external engine, the replicas do not vote.
         if (schedule.chance(changingShare) && this.#options.hasEngine !== true)
           this.#membershipChanger.start();

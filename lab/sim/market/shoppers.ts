@@ -39,6 +39,11 @@ export class Shoppers {
     for (let i = schedule.between(1, 2); i > 0; i--) this.#crossRead(++this.#lastClient, readEveryMs);
   }
 
+  /** A number that no other client has. */
+  newClient(): number {
+    return ++this.#lastClient;
+  }
+
   /** Place one order and retry it until it is answered. */
   place(port: number, orderRequest: OrderRequest): Promise<Operation | undefined> {
     const options = { client: ++this.#lastClient, write: order(orderRequest), key: this.#clients.newKey() };

@@ -1,0 +1,68 @@
+/**
+ * Against reads that ignore claims (docs/design/caches.md). A front-end takes an order, and hears the leader late, but not
+ * so late that it loses its lease. A client sees the order's effect at another front-end, and at once asks the first.
+ * This hardly ever occurs by chance.
+ */
+import type { Clients } from "./clients.ts";
+import type { SimCluster } from "./cluster.ts";
+import { type KnownItem, type OrderRequest, oneItem } from "./order-requests.ts";
+import { readItem, readList, readOrder } from "./reads.ts";
+import type { Shoppers } from "./shoppers.ts";
+
+const everyMs = 500;
+/** Less than a front-end may take for an acknowledgement. */
+const lagMs = 80;
+
+/** Whether the history of this seed has such orders. */
+export const overtakesOrders = (seed: number): boolean => seed % 3 === 0;
+
+export function overtakeOrders(
+  cluster: SimCluster,
+  clients: Clients,
+  shoppers: Shoppers,
+  isOver: () => boolean,
+): void {
+  const { schedule, network, coverage, frontendPorts } = cluster;
+  const client = shoppers.newClient();
+
+  /** Orders the first item under a claim. The second is changed without that front-end's claim, or not at all. */
+  const order = async (late: number, other: number, first: KnownItem, { name, sku }: KnownItem) => {
+    const side = schedule.pick(["buy", "sell"] as const);
+    let request: OrderRequest = oneItem(first.name, side, 1);
+    if (sku !== undefined && schedule.chance(0.5)) {
+      const lines = [...request.lines, { item: name, quantity: 1, by: { sku } }];
+      request = { side, lines, short: false };
+    } else if (schedule.chance(0.4)) {
+      void shoppers.place(other, oneItem(name, side, 1));
+      await clients.http.wait(2);
+    }
+    void shoppers.place(late, request);
+  };
+
+  const overtake = async (): Promise<void> => {
+    const leader = cluster.replicas.find(({ leads }) => leads)?.machine;
+    if (leader === undefined || isOver() || clients.isBusy) return;
+    const late = schedule.pick(frontendPorts);
+    const other = schedule.pick(frontendPorts.filter((port) => port !== late));
+    const items = [schedule.pick(clients.items.all), schedule.pick(clients.items.all)] as const;
+    const read = (port: number) =>
+      Promise.all(items.map(({ name }) => readItem(clients, client, port, name)));
+    const [before] = await Promise.all([read(other), schedule.chance(0.7) && read(late)]);
+    if (schedule.chance(0.5)) await readList(clients, client, late);
+    if (isOver()) return;
+    const number = clients.nextNumber;
+    network.lag(leader, network.machineAt(late), lagMs);
+    await order(late, other, ...items);
+    await clients.http.wait(schedule.between(5, lagMs / 2));
+    const after = await read(other);
+    if (after.every((position, i) => position === before[i])) return;
+    coverage.reached("news of an order overtook its result");
+    await Promise.all([
+      read(late),
+      readList(clients, client, late),
+      readOrder(clients, client, late, number),
+    ]);
+  };
+
+  if (frontendPorts.length > 1) clients.repeat(everyMs, () => void overtake());
+}
