@@ -65,6 +65,8 @@ const answeredWithinMs = 8_000;
 const orderEveryMs = 250;
 /** Then the market has certainly started. */
 const startedAfterMs = 3_000;
+/** Share of the fault phase in which overtaken orders are the only fault, in histories that have them. */
+const calmShare = 0.3;
 /** The search doubles the cost of a history, so only one in this many is searched. */
 const searchedEvery = 5;
 
@@ -133,6 +135,11 @@ export class MarketHistory implements History {
     await this.#cluster.begin();
     this.#shoppers.start(Math.max(...this.#participants.map(({ slowsShoppers = 1 }) => slowsShoppers)));
     for (const participant of this.#participants) participant.start?.();
+    if (faults && overtakesOrders(seed)) {
+      overtakeOrders(this.#cluster, this.clients, this.#shoppers, () => schedule.now >= ms);
+      // Most faults end the leases, without which nothing is claimed.
+      await schedule.run(schedule.now + ms * calmShare);
+    }
     if (faults) {
       await schedule.run(schedule.now + 2_000 * schedule.random());
       const isDrawn = seededRandom(seed ^ hungDisksSalt)() < hungDisksShare;
@@ -143,8 +150,6 @@ export class MarketHistory implements History {
         schedule.after(startedAfterMs, () => this.#orderInTime(isOver));
       } else {
         this.#nemesis.start();
-        if (overtakesOrders(seed))
-          overtakeOrders(this.#cluster, this.clients, this.#shoppers, () => this.#nemesis.isOver);
         // With an external engine, the replicas do not vote.
         if (schedule.chance(changingShare) && this.#options.hasEngine !== true)
           this.#membershipChanger.start();

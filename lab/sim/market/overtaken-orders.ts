@@ -9,7 +9,7 @@ import { type KnownItem, type OrderRequest, oneItem } from "./order-requests.ts"
 import { readItem, readList, readOrder } from "./reads.ts";
 import type { Shoppers } from "./shoppers.ts";
 
-const everyMs = 500;
+const everyMs = 200;
 /** Less than a front-end may take for an acknowledgement. */
 const lagMs = 80;
 
