@@ -9,8 +9,12 @@ import { assert } from "../../base/assert.ts";
 import { logIndex, term } from "../../base/units.ts";
 import { restoreMarket } from "../../features/schema.ts";
 import type { MarketDefinition } from "../../market/definition.ts";
+import { itemsTable } from "../../market/rows.ts";
 import type { MarketState } from "../../market/state.ts";
+import type { Table } from "../../market/table.ts";
 import type { LoadedState } from "../port.ts";
+import { encodeRange } from "../row-ranges.ts";
+import { readTable } from "./described-tables.ts";
 import {
   countersFromColumns,
   lastPosition,
@@ -22,8 +26,28 @@ import {
   type StateColumns,
 } from "./tables.ts";
 
+/** Some milliseconds of work. */
+const itemsPerRange = 5_000;
+
 /** Call it in a transaction. Throws any kind of error if the tables are inconsistent. */
 export function loadState(database: Database.Database): LoadedState {
+  const loaded = readLoaded(database);
+  // Asserts everything that a market relies on, such as names, ids, counts and the sessions of answers.
+  if (loaded.state !== undefined) restoreMarket(loaded.state);
+  return loaded;
+}
+
+/** Like `loadState`, but `items` is empty. The caller adds them, and must check that a market can be restored. */
+export const loadWithoutItems = (database: Database.Database): LoadedState =>
+  readLoaded(database, itemsTable);
+
+/** The next items, as a range (row-ranges.ts): bytes pass between threads much faster than objects. */
+export function itemsAfter(database: Database.Database, after: number): Uint8Array {
+  const rows = readTable(database, itemsTable, { after, limit: itemsPerRange });
+  return encodeRange(rows, itemsTable.row.write, Number.POSITIVE_INFINITY);
+}
+
+function readLoaded(database: Database.Database, leftEmpty?: Table): LoadedState {
   const copying = readCopyMark(database) !== undefined;
   const row = readState(database);
   const definition = database.prepare("SELECT definition FROM market").pluck().get() as string | null;
@@ -32,7 +56,7 @@ export function loadState(database: Database.Database): LoadedState {
     if (!copying) assertTotals(database, { nextOrder: 0, position: 0 }, false);
     return { index: logIndex(0), term: term(0), state: undefined, copying };
   }
-  const state = definition === null ? undefined : readMarket(database, row, definition, copying);
+  const state = definition === null ? undefined : readMarket(database, row, definition, copying, leftEmpty);
   return { index: logIndex(row.log_index), term: term(row.log_term), state, copying };
 }
 
@@ -41,15 +65,14 @@ function readMarket(
   row: StateColumns,
   definition: string,
   copying: boolean,
+  leftEmpty: Table | undefined,
 ): MarketState {
   const state: MarketState = {
     definition: JSON.parse(definition) as MarketDefinition,
-    ...readStateRows(database),
+    ...readStateRows(database, leftEmpty),
     counters: countersFromColumns(row),
   };
   assertTotals(database, state.counters, copying);
-  // Asserts everything that a market relies on, such as names, ids, counts and the sessions of answers.
-  restoreMarket(state);
   return state;
 }
 

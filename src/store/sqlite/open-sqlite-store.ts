@@ -1,8 +1,13 @@
 /**
  * Opens the SQLite store: locks the replica's directory, sets a damaged file aside, and opens and checks the file.
  */
-import type { OperatingFailure } from "../../base/failure.ts";
+import { OperatingFailure } from "../../base/failure.ts";
+import { emptyMarket, restoreMarket } from "../../features/schema.ts";
+import type { Market } from "../../market/market.ts";
+import { type ItemRow, itemsTable } from "../../market/rows.ts";
+import type { MarketState } from "../../market/state.ts";
 import type { LoadedState } from "../port.ts";
+import { decodeRange } from "../row-ranges.ts";
 import {
   damageFoundEarlier,
   readRefillNote,
@@ -34,13 +39,11 @@ export interface SqliteStoreOptions extends StoreOptions, Pick<WriterOptions, "p
   readonly retryMs?: number;
 }
 
-/** A state with more items is read by a thread that ends afterwards, because an idle thread keeps its heap. */
-const itemsOfLastingReaderMax = 50_000;
-
-interface LoadedStore {
+export interface LoadedStore {
   readonly store: SqliteStore;
-  /** The state at the opening, which was read to check the file. */
-  readonly stored: LoadedState;
+  readonly stored: Omit<LoadedState, "state">;
+  /** The state at the opening, which was restored to check the file. */
+  readonly market: Market;
 }
 
 export interface OpenedStore extends LoadedStore {
@@ -101,18 +104,34 @@ async function openFile(options: SqliteStoreOptions, lock: DirectoryLock): Promi
   try {
     const extent = await writer.call("open");
     reader = startReader({ file }, { failed }, extent.size);
-    const stored = await reader.call("load");
-    if (extent.size.items > itemsOfLastingReaderMax) {
-      await reader.close();
-      reader = startReader({ file }, { failed }, extent.size);
-    }
+    const { state, ...stored } = await reader.call("loadWithoutItems");
+    const market = state === undefined ? emptyMarket() : await readMarket(file, reader, state);
     // The writer's thread may have failed meanwhile.
     if (failures[0] !== undefined) throw failures[0];
     store = new SqliteStore(options, { lock, writer, reader, extent });
-    return { store, stored };
+    return { store, stored, market };
   } catch (error) {
     await reader?.close();
     await writer.close();
     throw error;
+  }
+}
+
+/**
+ * Adds the items to `state`; nothing writes them meanwhile. Restoring asserts everything that a market relies on, so
+ * its errors mean that the file is damaged.
+ */
+async function readMarket(file: string, reader: ReadThread, state: MarketState): Promise<Market> {
+  const items: ItemRow[] = [];
+  try {
+    for (let before = -1; items.length > before; ) {
+      before = items.length;
+      const range = await reader.call("itemsAfter", items.at(-1)?.id ?? Number.NEGATIVE_INFINITY);
+      for (const row of decodeRange(range, itemsTable.row.read)) items.push(row);
+    }
+    return restoreMarket({ ...state, items });
+  } catch (error) {
+    if (error instanceof OperatingFailure) throw error;
+    throw new StoreDamage(`${file} is damaged: its rows cannot be read (${String(error)})`, error);
   }
 }
