@@ -5,7 +5,7 @@ import { itemId, logIndex, position } from "../../base/units.ts";
 import type { ItemReference } from "../../market/item-reference.ts";
 import { leaseTimes } from "../../raft/lease-times.ts";
 import { claimLimits } from "../../wire/lease.ts";
-import { LeaseWorld } from "./leased-reads.test-support.ts";
+import { LeaseWorld, type Read } from "./leased-reads.test-support.ts";
 import type { CacheableRead } from "./reply-cache.ts";
 
 const link = 1;
@@ -50,7 +50,9 @@ test("a claim by id or by name holds back the item and its page, and no other it
     claim(item(9));
     assert.equal(world.read(page)?.answered, "shown");
     claim(reference);
-    const reads = [item(1), item(2), page].map((cacheable) => world.read(cacheable));
+    const reads: readonly (Read | undefined)[] = [item(1), item(2), page].map((cacheable) =>
+      world.read(cacheable),
+    );
     const answers = () => reads.map((read) => read?.answered);
     end(1);
     assert.deepEqual(answers(), ["shown", "no", "no"]);
