@@ -222,6 +222,22 @@ describe("a damaged SQLite store", () => {
     }
   });
 
+  it("lists its keys for the filter, unless one has another length", async () => {
+    await fill(scratch, 200);
+    const database = openForReading(scratch.file);
+    try {
+      const { keysAfter } = prepareQueries(database);
+      const stored = database.prepare("SELECT key FROM answers").pluck().all() as Buffer[];
+      const found = keysAfter(0);
+      assert.deepEqual(found?.keys, Buffer.concat(stored));
+      assert.equal(keysAfter(found?.last ?? 0), undefined);
+      alter("UPDATE answers SET key = substr(key, 2) WHERE position = (SELECT min(position) FROM answers)");
+      assert.throws(() => keysAfter(0), /does not have 16 bytes/);
+    } finally {
+      database.close();
+    }
+  });
+
   it("stops the replica when an order cannot be read", async () => {
     await fill(scratch, 5);
     alter("UPDATE orders SET lines = '[{' WHERE number = 0");
