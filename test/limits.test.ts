@@ -14,10 +14,8 @@ const { linesPerOrder, quantityMax, stockMax, bodyBytes } = requestLimits;
 
 const relations: Readonly<Record<string, boolean>> = {
   "an election needs several lost heartbeats": heartbeatMs * 5 <= electionTimeoutMinMs,
-  "a leader does not take its own rest for a pause":
-    raftTimes.leaderRestMs + 2 * raftTimes.tickMs < heartbeatMs,
-  "a follower that hears every heartbeat can rest":
-    2 * raftTimes.followerRestMs + heartbeatMs < electionTimeoutMinMs,
+  "a leader's last rest, and the grace after it, end before check-quorum is due":
+    2 * heartbeatMs + 2 * raftTimes.tickMs < electionTimeoutMinMs / 2,
   "a lease survives the loss of a renewal or two": renewEveryMs * 3 < leaseMs,
   "a leader that lost its majority outlives its leases before it steps down":
     leaseMs * driftMargin < electionTimeoutMinMs,

@@ -9,7 +9,7 @@ import { copyReplies, copyRequests } from "../wire/copy.ts";
 import type { Frame } from "../wire/frame.ts";
 import { readMessage } from "../wire/frame.ts";
 import { helloFrame, readHello } from "../wire/hello.ts";
-import { latestProtocol, serviceFrames } from "../wire/service.ts";
+import { serviceFrames } from "../wire/service.ts";
 import type { Freshness, Query, ReadRequest } from "./read-request.ts";
 import { inFirstProtocol, readRequests } from "./read-request.ts";
 
@@ -105,7 +105,7 @@ const samples: readonly Sample[] = [
   sample(service.leadership, { ...notice, rules: { version: 2, earlierKeys: false } }, 18, "0703010200"),
   sample(
     service.leadership,
-    { ...notice, rules: { version: 2, earlierKeys: true }, protocol: latestProtocol },
+    { ...notice, rules: { version: 2, earlierKeys: true }, protocol: 2 },
     18,
     "070301020102",
   ),

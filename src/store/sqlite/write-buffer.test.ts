@@ -7,7 +7,7 @@ import type { RowChanges } from "../../market/state.ts";
 import { sampleRows } from "../sample-entries.test-support.ts";
 import { WriteBuffer } from "./write-buffer.ts";
 
-const entries = 30;
+const entries = 50;
 const itemsPerEntry = 1_000;
 
 /** An entry that only adds or changes this many items. */
@@ -29,7 +29,7 @@ function itemsWritten(firstIdOf: (index: number) => number): number {
 test("many items are written in several transactions, and a few that change repeatedly in one", () => {
   assert.equal(
     itemsWritten((index) => 1 + (index - 1) * itemsPerEntry),
-    20_000,
+    40_000,
   );
   assert.equal(
     itemsWritten(() => 1),
