@@ -24,5 +24,7 @@ cp src/frontend/docs/reference.html "$new/src/frontend/docs/"
 cp src/console/page/page.css "$new/src/console/page/"
 node scripts/bundle.ts "$new/bundles/market"
 
+# A process that starts between the two moves finds no files, so an equal directory stays.
+if diff -r "$new" "$directory" >/dev/null 2>&1; then exit; fi
 if [ -e "$directory" ]; then mv "$directory" "$old"; fi
 mv "$new" "$directory"

@@ -93,7 +93,8 @@ test("a leader that its followers do not reach steps down, though they hear it",
   await market.leaderAfter(leader);
   await stepsDown(market, leader);
   await theLedger().place(1_000);
-  assert.match((await market.run("status")).stdout, /traffic from order-1 to order-3 is blocked/);
+  const { stdout, stderr, code } = await market.run("status");
+  assert.match(stdout, /traffic from order-1 to order-3 is blocked/, `exit code ${code}: ${stdout}${stderr}`);
   await healed(market);
 });
 
