@@ -112,9 +112,9 @@ export class LeasedReads<Reply, Reader> {
   constructor({ entries, urlsOf }: LeasedReadsOptions, host: LeasedReadsHost<Reader>) {
     this.#host = host;
     this.#enabled = entries !== 0;
-    const any = Number.POSITIVE_INFINITY;
-    const bytes = entries === undefined ? cacheLimits.defaultBytes : any;
-    this.cache = new ReplyCache({ entries: entries ?? any, bytes }, urlsOf);
+    const unbounded = Number.POSITIVE_INFINITY;
+    const bytes = entries === undefined ? cacheLimits.defaultBytes : unbounded;
+    this.cache = new ReplyCache({ entries: entries ?? unbounded, bytes }, urlsOf);
   }
 
   get waiting(): number {
