@@ -18,6 +18,7 @@ import { relative, resolve } from "node:path";
 import { performance } from "node:perf_hooks";
 import { parseArgs } from "node:util";
 import { present } from "../src/base/assert.ts";
+import { isOperatorsVariable } from "../src/base/setting.ts";
 import { environment, root, runChecks } from "./check.ts";
 import { provideTools } from "./debian-tools.ts";
 import { type FileTally, runProgram, runTestFile } from "./test-file.ts";
@@ -145,6 +146,7 @@ if (unknown.length > 0) {
 const selected = new Set(only ?? (all || full ? names : slow ? slowNames : quickNames));
 // Test files and their child processes use the same Node and tools as under npm.
 Object.assign(process.env, environment, full && { BAZAAR_TEST_DEPTH: "full" });
+for (const name of Object.keys(process.env).filter(isOperatorsVariable)) delete process.env[name];
 if (full) {
   process.env.BAZAAR_TEST_SEED ??= `${randomInt(2 ** 31)}`;
   console.log(`BAZAAR_TEST_SEED=${process.env.BAZAAR_TEST_SEED}`);

@@ -21,7 +21,16 @@ import type { ControlReply, ControlRequest } from "../../src/supervisor/control.
 import { askSupervisor } from "../../src/supervisor/control-client.ts";
 import { readLoggedEvents } from "../../src/supervisor/logged-events.ts";
 import type { ClusterStatus } from "../../src/wire/process.ts";
-import { bazaar, entry, hasExited, isMarked, type Output, outputOf, type Ran } from "./processes.ts";
+import {
+  bazaar,
+  entry,
+  hasExited,
+  isMarked,
+  type Output,
+  outputOf,
+  ownEnvironment,
+  type Ran,
+} from "./processes.ts";
 import { Timeline, unexpectedExits } from "./timeline.ts";
 import { eventually, poll } from "./wait.ts";
 
@@ -127,7 +136,7 @@ export class Market {
     const [command = "", ...rest] = [...limited, process.execPath, ...words];
     const child = spawn(command, rest, {
       stdio: ["ignore", "pipe", "pipe"],
-      env: { ...process.env, ...environment },
+      env: { ...ownEnvironment(), ...environment },
       // Ctrl-C must reach only this process, which may still need the market.
       detached: true,
     });

@@ -4,6 +4,12 @@ import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { programFolder } from "../../src/base/module-url.ts";
+import { isOperatorsVariable } from "../../src/base/setting.ts";
+
+/** This process's environment without an operator's settings, which would lead to that operator's log or archive. */
+export function ownEnvironment(): NodeJS.ProcessEnv {
+  return Object.fromEntries(Object.entries(process.env).filter(([name]) => !isOperatorsVariable(name)));
+}
 
 /** The script of the command `bazaar`, for `process.execPath`. */
 export const entry = fileURLToPath(new URL("bin/bazaar.mjs", programFolder));
@@ -41,7 +47,7 @@ export async function exitOf(child: ChildProcess): Promise<Ran> {
 
 /** Run a verb of the command line. If it does not end, it is killed, and its code is `null`. */
 export async function bazaar(...words: readonly string[]): Promise<Ran> {
-  const limit = { timeout: commandWithinMs, killSignal: "SIGKILL" } as const;
+  const limit = { timeout: commandWithinMs, killSignal: "SIGKILL", env: ownEnvironment() } as const;
   return await exitOf(spawn(process.execPath, [entry, ...words], limit));
 }
 

@@ -11,7 +11,7 @@ import { replicasOf } from "../../src/supervisor/cluster-file.ts";
 import { askStatus, NotRunning } from "../../src/supervisor/control-client.ts";
 import { orderName, readClusterFile } from "../../src/supervisor/data-directory.ts";
 import { Market } from "../harness/market.ts";
-import { entry, exitOf } from "../harness/processes.ts";
+import { entry, exitOf, ownEnvironment } from "../harness/processes.ts";
 import type { RehearsalOptions } from "./options.ts";
 
 /** The position of a replica's database; -1 if it has none that can be copied. */
@@ -47,7 +47,9 @@ async function backupFlags(data: string): Promise<readonly string[]> {
 
 /** Runs a verb, for however long a large market takes. */
 async function run(words: readonly string[], signal: AbortSignal): Promise<void> {
-  const { code, stderr } = await exitOf(spawn(process.execPath, [entry, ...words], { signal }));
+  const { code, stderr } = await exitOf(
+    spawn(process.execPath, [entry, ...words], { signal, env: ownEnvironment() }),
+  );
   if (code === 0) return;
   const why = stderr.replace(/^bazaar: /, "").trim();
   throw new CommandFailure(exitCodes.failure, `The market could not be copied: ${why}`);

@@ -5,12 +5,17 @@ import { nearest } from "./nearest.ts";
 export interface Flag<Value = unknown> {
   /** A phrase for `--help`, without a capital letter or a full stop. */
   readonly help: string;
-  /** What stands for the value in `--help`, such as `N`; `undefined`: the flag is a switch, which takes none. */
+  /**
+   * What stands for the value in `--help`, such as `N`; `undefined`: the flag is a switch, which takes none.
+   * With `FILE` or `DIR` in it, a relative path in a settings file starts at that file's directory.
+   */
   readonly placeholder?: string;
   /** May be given several times. The value is then a list. */
   readonly isRepeatable?: true;
   /** The value if the flag is not given. */
   readonly default: Value;
+  /** How `config` shows a default that is an object. */
+  readonly defaultText?: string;
   /** Throws `CommandFailure` if the text is not a value of the flag `name`. */
   readonly parse: (name: string, text: string) => Value;
 }

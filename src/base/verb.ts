@@ -9,6 +9,11 @@ export interface Verb<Given extends Flags = Flags> {
   /** Names of the positional arguments. All are required but those in brackets, such as `[NAME]`. */
   readonly operands?: readonly string[];
   readonly flags: Given;
+  /**
+   * The settings of `up` that the verb also takes from the environment and the file of `--config`, besides `data`. With
+   * `all`, it has the flags of `up` too. If this is present, the verb gets every secret, and otherwise only the token.
+   */
+  readonly settings?: "all" | readonly string[];
   /** Paragraphs below the flags in `--help`. */
   readonly notes?: readonly string[];
   /** For a feature's verb: the verb after which `--help` lists it. By default it follows those that operate a market. */
@@ -17,4 +22,6 @@ export interface Verb<Given extends Flags = Flags> {
 
 /** The flags that most verbs have. */
 export const data = text("DIR", "the market's data directory", "data");
+/** Every verb with `data` has this flag, without listing it. */
+export const config = text("FILE", "read settings from this JSON file, see docs/configuration.md");
 export const json = toggle("print JSON");

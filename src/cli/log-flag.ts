@@ -22,12 +22,20 @@ export function logFlag(help: string): Flag<ChosenLog> {
       );
     return { engine: protocol.parse(name, text) ?? "embedded" };
   };
-  return { help, placeholder: "embedded|URL|course", default: embedded, parse };
+  return { help, placeholder: "embedded|URL|course", default: embedded, defaultText: "embedded", parse };
 }
 
 /** Only an address is allowed. */
 export function engineFlag(help: string): Flag<ChosenLog | undefined> {
   return { help, placeholder: "URL", default: undefined, parse: parseUrl };
+}
+
+/** An address, or `embedded` for none. */
+export function optionalEngineFlag(help: string): Flag<ChosenLog | undefined> {
+  return {
+    ...engineFlag(help),
+    parse: (name, text) => (text === "embedded" ? undefined : parseUrl(name, text)),
+  };
 }
 
 /**

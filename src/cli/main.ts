@@ -3,24 +3,24 @@ import { unreachable } from "../base/assert.ts";
 import { CommandFailure, type ExitCode, exitCodes } from "../base/command-failure.ts";
 import { ask } from "../supervisor/control-client.ts";
 import { asInvoked, bannerNote } from "./invocation.ts";
-import { helpText, type Parsed, parseCommandLine, requireFlagsPassedOn, specOf } from "./parse.ts";
+import { helpText, parseCommandLine, type Run, requireFlagsPassedOn, specOf } from "./parse.ts";
+import { misspeltVariables, type Resolved, resolveFlags, withOrigins } from "./settings.ts";
 import { loadProgram } from "./verb-program.ts";
 import { versionText } from "./version.ts";
 
-type Run = Extract<Parsed, { kind: "run" }>;
-
-async function runVerb({ verb, flags, operands }: Run): Promise<ExitCode> {
+async function runVerb({ verb, operands }: Run, { flags, settings }: Resolved): Promise<ExitCode> {
   const { request, feature } = specOf(verb);
-  if (request === undefined) return await (await loadProgram(verb, feature)).run(flags as never, operands);
+  if (request === undefined)
+    return await (await loadProgram(verb, feature)).run(flags as never, operands, settings);
   const reply = await ask(String(flags.data), request(operands, flags));
   if (reply.kind === "done") process.stderr.write(`${reply.message}\n`);
   return exitCodes.ok;
 }
 
 /** Warn on standard error if `npm run` has written its own lines before output that a program will read. */
-function warnOfBanner({ verb, flags, operands }: Run): void {
+function warnOfBanner({ verb, given, operands }: Run): void {
   const writesData = verb === "export" || (verb === "backup" && operands[0] === "-");
-  const isForPrograms = (writesData || flags.json === true) && process.stdout.isTTY !== true;
+  const isForPrograms = (writesData || given.has("json")) && process.stdout.isTTY !== true;
   const note = isForPrograms ? bannerNote(process.env) : undefined;
   if (note !== undefined) process.stderr.write(`${note}\n`);
 }
@@ -35,9 +35,15 @@ async function run(words: readonly string[]): Promise<ExitCode> {
     case "version":
       process.stdout.write(`${versionText()}\n`);
       return exitCodes.ok;
-    case "run":
+    case "run": {
+      if (specOf(parsed.verb).settings !== undefined)
+        for (const warning of misspeltVariables(process.env)) process.stderr.write(`${warning}\n`);
+      const resolved = await resolveFlags(parsed, process.env);
       warnOfBanner(parsed);
-      return await runVerb(parsed);
+      return await runVerb(parsed, resolved).catch((error: unknown) => {
+        throw withOrigins(classify(error), resolved.settings);
+      });
+    }
     default:
       return unreachable(parsed);
   }

@@ -5,12 +5,19 @@ import { editDistance, nearest } from "../base/nearest.ts";
 import { featureSettings, featureVerbs } from "../features/operation.ts";
 import { defaultSegmentBytes } from "../log/embedded/wal/segments.ts";
 import { helpText, parseCommandLine } from "./parse.ts";
+import { resolveFlags } from "./settings.ts";
 import { loadProgram } from "./verb-program.ts";
 import { verbs } from "./verbs.ts";
 
-function refusal(...words: string[]): string {
+async function parse(words: readonly string[]) {
+  const parsed = parseCommandLine(words);
+  assert.ok(parsed.kind === "run");
+  return { ...parsed, ...(await resolveFlags(parsed, {})) };
+}
+
+async function refusal(...words: string[]): Promise<string> {
   try {
-    parseCommandLine(words);
+    await parse(words);
   } catch (error) {
     assert.ok(error instanceof CommandFailure);
     assert.equal(error.exitCode, 2);
@@ -19,9 +26,8 @@ function refusal(...words: string[]): string {
   return assert.fail(`${words.join(" ")} was accepted`);
 }
 
-test("flags are parsed by their kinds, and missing ones have their defaults", () => {
-  const parsed = parseCommandLine(["up", "--port", "9000", "--market=toys"]);
-  assert.ok(parsed.kind === "run");
+test("flags are parsed by their kinds, and missing ones have their defaults", async () => {
+  const parsed = await parse(["up", "--port", "9000", "--market=toys"]);
   assert.deepEqual(parsed.flags, {
     market: "toys",
     dialect: undefined,
@@ -56,16 +62,14 @@ test("flags are parsed by their kinds, and missing ones have their defaults", ()
   });
 });
 
-test("a repeatable flag has all its values", () => {
-  const parsed = parseCommandLine(["up", "--allow-origin", "https://a.example", "--allow-origin=*"]);
-  assert.ok(parsed.kind === "run");
+test("a repeatable flag has all its values", async () => {
+  const parsed = await parse(["up", "--allow-origin", "https://a.example", "--allow-origin=*"]);
   assert.deepEqual(parsed.flags["allow-origin"], ["https://a.example", "*"]);
-  assert.match(refusal("up", "--allow-origin="), /--allow-origin must not be empty/);
+  assert.match(await refusal("up", "--allow-origin="), /--allow-origin must not be empty/);
 });
 
-test("a cache may be off, and sizes of the log may be fractions of a mebibyte", () => {
-  const parsed = parseCommandLine(["up", "--cache", "off", "--log-keep", "0.5", "--log-segment=0.0625"]);
-  assert.ok(parsed.kind === "run");
+test("a cache may be off, and sizes of the log may be fractions of a mebibyte", async () => {
+  const parsed = await parse(["up", "--cache", "off", "--log-keep", "0.5", "--log-segment=0.0625"]);
   const { cache, "log-keep": kept, "log-segment": segment } = parsed.flags;
   assert.deepEqual([cache, kept, segment], [0, 0.5, 0.0625]);
   assert.match(helpText("up"), /--cache N\|off .* \(default: as many as fit into 64 MiB\)/);
@@ -75,40 +79,45 @@ test("the default of --log-segment is the default of the log", () => {
   assert.equal(Number(verbs.up?.flags["log-segment"]?.default) * 1024 * 1024, defaultSegmentBytes);
 });
 
-test("operands and switches may stand in any order", () => {
-  const parsed = parseCommandLine(["kill", "--stay-down", "order-3", "--data", "x"]);
-  assert.ok(parsed.kind === "run");
+test("operands and switches may stand in any order", async () => {
+  const parsed = await parse(["kill", "--stay-down", "order-3", "--data", "x"]);
   assert.deepEqual(parsed.operands, ["order-3"]);
   assert.deepEqual(parsed.flags, { "stay-down": true, data: "x" });
 });
 
-test("a missing, empty, repeated or out-of-range value is refused", () => {
-  assert.match(refusal("up", "--port"), /--port needs a value/);
-  assert.match(refusal("up", "--port", "--host", "x"), /--port needs a value/);
-  assert.match(refusal("up", "--data="), /--data must not be empty/);
-  assert.match(refusal("up", "--port", "1.5"), /whole number/);
-  assert.match(refusal("up", "--port", "-1"), /from 0 to 65535/);
-  assert.match(refusal("shop", "--p", "2"), /from 0 to 1/);
-  assert.match(refusal("up", "--port", "1", "--port", "2"), /given twice/);
-  assert.match(refusal("status", "--json=yes"), /takes no value/);
-  assert.match(refusal("up", "--frontends", "0"), /--frontends must be a whole number from 1 to 8, not "0"/);
-  assert.match(refusal("up", "--catalogs", "9"), /from 0 to 8/);
-  assert.match(refusal("up", "--cache", "on"), /a whole number from 0 to 100000, or off, not "on"/);
-  assert.match(refusal("up", "--log", "127.0.0.1:2379"), /--log begins with etcd:\/\/ or postgres:\/\//);
-  assert.match(refusal("up", "--log-segment", "0.05"), /--log-segment must be a number from 0.0625/);
+test("a missing, empty, repeated or out-of-range value is refused", async () => {
+  assert.match(await refusal("up", "--port"), /--port needs a value/);
+  assert.match(await refusal("up", "--port", "--host", "x"), /--port needs a value/);
+  assert.match(await refusal("up", "--data="), /--data must not be empty/);
+  assert.match(await refusal("up", "--port", "1.5"), /whole number/);
+  assert.match(await refusal("up", "--port", "-1"), /from 0 to 65535/);
+  assert.match(await refusal("shop", "--p", "2"), /from 0 to 1/);
+  assert.match(await refusal("up", "--port", "1", "--port", "2"), /given twice/);
+  assert.match(await refusal("status", "--json=yes"), /takes no value/);
+  assert.match(
+    await refusal("up", "--frontends", "0"),
+    /--frontends must be a whole number from 1 to 8, not "0"/,
+  );
+  assert.match(await refusal("up", "--catalogs", "9"), /from 0 to 8/);
+  assert.match(await refusal("up", "--cache", "on"), /a whole number from 0 to 100000, or off, not "on"/);
+  assert.match(
+    await refusal("up", "--log", "127.0.0.1:2379"),
+    /--log begins with etcd:\/\/ or postgres:\/\//,
+  );
+  assert.match(await refusal("up", "--log-segment", "0.05"), /--log-segment must be a number from 0.0625/);
 });
 
-test("a misspelt verb, flag or choice is refused with a suggestion", () => {
-  assert.match(refusal("strat"), /Did you mean `start`\?/);
-  assert.match(refusal("up", "--ordres", "1"), /Did you mean --orders\?/);
-  assert.match(refusal("shop", "--sides", "byu"), /Did you mean --sides buy\?/);
-  assert.doesNotMatch(refusal("zzzzzz"), /Did you mean/);
-  assert.doesNotMatch(refusal("up", "--orders", "4"), /Did you mean/);
+test("a misspelt verb, flag or choice is refused with a suggestion", async () => {
+  assert.match(await refusal("strat"), /Did you mean `start`\?/);
+  assert.match(await refusal("up", "--ordres", "1"), /Did you mean --orders\?/);
+  assert.match(await refusal("shop", "--sides", "byu"), /Did you mean --sides buy\?/);
+  assert.doesNotMatch(await refusal("zzzzzz"), /Did you mean/);
+  assert.doesNotMatch(await refusal("up", "--orders", "4"), /Did you mean/);
 });
 
-test("names that every object has are neither verbs nor flags", () => {
-  assert.match(refusal("constructor"), /no verb/);
-  assert.match(refusal("up", "--constructor"), /no flag/);
+test("names that every object has are neither verbs nor flags", async () => {
+  assert.match(await refusal("constructor"), /no verb/);
+  assert.match(await refusal("up", "--constructor"), /no flag/);
 });
 
 test("help lists every verb but the internal ones, and every flag of a verb", () => {

@@ -1,27 +1,42 @@
 /**
- * Parses the command line: to a verb with validated flags and operands, to a request for help, or to a
+ * Parses the command line: to a verb with its flags and operands, to a request for help, or to a
  * `CommandFailure`.
  */
 import { parseArgs } from "node:util";
 import { present } from "../base/assert.ts";
 import { usageFailure } from "../base/command-failure.ts";
-import { type Flag, shown } from "../base/flags.ts";
+import { type Flag, type Flags, shown } from "../base/flags.ts";
 import { nearest } from "../base/nearest.ts";
+import { config } from "../base/verb.ts";
 import { type Environment, invocationOf } from "./invocation.ts";
 import { type VerbSpec, verbs } from "./verbs.ts";
 
-export type Parsed =
+export interface Run {
+  readonly kind: "run";
+  readonly verb: string;
+  /** The texts of the flags, which settings.ts turns into values. */
+  readonly given: ReadonlyMap<string, readonly string[]>;
+  readonly operands: readonly string[];
+}
+
+type Parsed =
   | { readonly kind: "help"; readonly verb: string | undefined }
   | { readonly kind: "version" }
-  | {
-      readonly kind: "run";
-      readonly verb: string;
-      readonly flags: Readonly<Record<string, unknown>>;
-      readonly operands: readonly string[];
-    };
+  | Run;
 
 const isVerb = (word: string): boolean => Object.hasOwn(verbs, word);
 export const specOf = (verb: string): VerbSpec => present(verbs[verb], verb);
+
+/** The flags in the verb's `--help`. */
+function listedFlags(verb: string): Flags {
+  const { flags, internal } = specOf(verb);
+  return flags.data === undefined || internal ? flags : { ...flags, config };
+}
+
+/** Every flag that the verb accepts. */
+export function flagsOf(verb: string): Flags {
+  return { ...(specOf(verb).settings === "all" && specOf("up").flags), ...listedFlags(verb) };
+}
 
 function unknownFlag(verb: string, flags: VerbSpec["flags"], name: string): Error {
   const names = Object.keys(flags);
@@ -46,20 +61,22 @@ function tokensOf(flags: VerbSpec["flags"], words: readonly string[]) {
   return parseArgs({ args, options, strict: false, allowPositionals: true, tokens: true }).tokens;
 }
 
-/** The text of one flag; empty for a switch. */
+/** The text of one flag; `true` for a switch. */
 function readFlag(flag: Flag, { name, value, inlineValue }: Extract<Token, { kind: "option" }>): string {
   if (flag.placeholder === undefined) {
     if (value !== undefined) throw usageFailure(`--${name} takes no value.`);
-    return "";
+    return "true";
   }
   const isFlag = inlineValue === false && /^--?[a-z]/.test(value ?? "");
   if (value === undefined || isFlag)
     throw usageFailure(`--${name} needs a value: --${name} ${flag.placeholder}.`);
+  if (value === "" && flag === config) throw usageFailure("--config must not be empty.");
   return value;
 }
 
 function parseVerb(verb: string, words: readonly string[]): Parsed {
-  const { flags, operands: names = [] } = specOf(verb);
+  const { operands: names = [] } = specOf(verb);
+  const flags = flagsOf(verb);
   const given = new Map<string, readonly string[]>();
   const operands: string[] = [];
   for (const token of tokensOf(flags, words)) {
@@ -74,12 +91,7 @@ function parseVerb(verb: string, words: readonly string[]): Parsed {
     given.set(name, [...before, readFlag(flag, token)]);
   }
   checkOperands(verb, names, operands);
-  const values = Object.entries(flags).map(([name, flag]) => {
-    const parsed = given.get(name)?.map((text) => flag.parse(name, text));
-    if (parsed === undefined) return [name, flag.default];
-    return [name, flag.isRepeatable ? parsed.flat() : parsed[0]];
-  });
-  return { kind: "run", verb, flags: Object.fromEntries(values), operands };
+  return { kind: "run", verb, given, operands };
 }
 
 function checkOperands(verb: string, names: readonly string[], operands: readonly string[]): void {
@@ -101,8 +113,7 @@ export function requireFlagsPassedOn(
 ): void {
   const { npm_lifecycle_event: script = "" } = environment;
   if (!["start", "bazaar"].includes(script) || !isVerb(verb)) return;
-  const { flags } = specOf(verb);
-  const notPassedOn = Object.keys(flags).filter((name) => {
+  const notPassedOn = Object.keys(flagsOf(verb)).filter((name) => {
     const isGiven = words.some((word) => word === `--${name}` || word.startsWith(`--${name}=`));
     return (
       !npmFlags.has(name) && !isGiven && environment[`npm_config_${name.replaceAll("-", "_")}`] !== undefined
@@ -157,8 +168,8 @@ export function helpText(verb: string | undefined): string {
     });
     return `bazaar: an order-and-inventory service that never oversells.\n\nUsage: bazaar <verb> [flags]\n\n${columns(rows)}\nbazaar <verb> --help lists the flags of a verb.\n`;
   }
-  const { summary, operands = [], flags, notes = [] } = specOf(verb);
-  const rows = Object.entries(flags).map(([name, flag]): [string, string] => {
+  const { summary, operands = [], notes = [] } = specOf(verb);
+  const rows = Object.entries(listedFlags(verb)).map(([name, flag]): [string, string] => {
     const usage = flag.placeholder === undefined ? `--${name}` : `--${name} ${flag.placeholder}`;
     const hasDefault = typeof flag.default === "string" || typeof flag.default === "number";
     return [usage, flag.help + (hasDefault ? ` (default ${flag.default})` : "")];

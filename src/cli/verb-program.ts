@@ -1,11 +1,12 @@
 /** Loads the program of a verb: `verbs/VERB.ts` in this folder, or in that of the verb's feature. */
 import type { ExitCode } from "../base/command-failure.ts";
 import { programFolder } from "../base/module-url.ts";
+import type { SettingInForce } from "../base/setting.ts";
 import { runsInstalled } from "./invocation.ts";
 
 export interface VerbProgram {
   /** `flags` have the type that follows from the verb's description. */
-  run(flags: never, operands: readonly string[]): Promise<ExitCode>;
+  run(flags: never, operands: readonly string[], settings: readonly SettingInForce[]): Promise<ExitCode>;
 }
 
 export function loadProgram(verb: string, feature: string | undefined): Promise<VerbProgram> {

@@ -15,7 +15,7 @@ import { type ControlRequest, orderReplicasMax } from "../supervisor/control.ts"
 import { topics } from "../supervisor/timeline.ts";
 import { dialectNames } from "../wire/dialects.ts";
 import { linkLimits } from "../wire/link-faults.ts";
-import { engineFlag, logFlag } from "./log-flag.ts";
+import { engineFlag, logFlag, optionalEngineFlag } from "./log-flag.ts";
 
 export interface VerbSpec<Given extends Flags = Flags> extends Verb<Given> {
   /** The feature whose folder has the program; absent: it is in this folder. */
@@ -46,6 +46,7 @@ const mebibytesMax = 1024 * 1024;
 const ownVerbs = {
   up: verb({
     summary: "start a market, and run until Ctrl-C",
+    settings: "all",
     flags: {
       market: text(
         "NAME|FILE",
@@ -111,6 +112,7 @@ const ownVerbs = {
       data,
     },
     notes: [
+      'Each flag --some-flag is also the variable BAZAAR_SOME_FLAG, and the key "some-flag" in the file of --config. A flag overrides a variable, and a variable the file. `config` shows the result.',
       "The market and the number of order replicas are stored in the data directory (`member` changes the replicas). All other flags may differ at each start.",
       "If the environment variable BAZAAR_TOKEN is set, requests that change items, cancel orders or list them must send it, or a key, as `Authorization: Bearer TOKEN`. The market stays protected at later starts without the variable, until --no-token.",
     ],
@@ -118,6 +120,15 @@ const ownVerbs = {
   status: verb({
     summary: "show all processes, the leader, and how far each replica is",
     flags: { data, json },
+  }),
+  config: verb({
+    summary: "show the settings in force, and where each comes from",
+    settings: "all",
+    flags: { next: toggle("show and check what `up` would use now, even if the market runs"), data, json },
+    notes: [
+      "If the market runs, these are the settings that it was started with. Secrets and passwords are hidden.",
+      "It also takes the flags of `up`, which imply --next. Exit code 2: `up` would refuse the settings.",
+    ],
   }),
   watch: verb({
     summary: "show events of all processes as they happen, such as elections and recoveries",
@@ -419,6 +430,7 @@ const ownVerbs = {
     ],
   }),
   restore: verb({
+    settings: ["log", "join", "orders", "host-name"],
     summary: "check a backup, and create a new market from it in an empty data directory",
     operands: ["FILE"],
     flags: {
@@ -427,7 +439,7 @@ const ownVerbs = {
         replicaCounts,
         "number of order replicas (default: as many as the market was created with)",
       ),
-      log: engineFlag("external engine that will keep the log, as for `up --log` (default: none)"),
+      log: optionalEngineFlag("external engine that will keep the log, as for `up --log` (default: none)"),
       "host-name": text("NAME", "name of this host, as for `up`"),
       data,
     },

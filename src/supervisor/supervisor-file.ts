@@ -7,6 +7,7 @@ import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, dirname, join, resolve } from "node:path";
 import { parseJsonObject } from "../base/json-object.ts";
+import type { SettingInForce } from "../base/setting.ts";
 import { writeDurably } from "./durable-file.ts";
 import { readTextFile } from "./text-file.ts";
 
@@ -22,6 +23,8 @@ export interface SupervisorFile {
   readonly publicUrl?: string;
   /** With it, the verbs on this machine may do everything. Older supervisors have none. */
   readonly localToken?: string;
+  /** What the market was started with. Older supervisors record none. */
+  readonly settings?: readonly SettingInForce[];
 }
 
 const fileName = "supervisor.json";
@@ -31,7 +34,7 @@ const socketName = "control.sock";
 const socketDirectoryPrefix = "bazaar-";
 
 export function readSupervisorFile(directory: string): SupervisorFile | undefined {
-  const { pid, run, socket, url, publicUrl, localToken } =
+  const { pid, run, socket, url, publicUrl, localToken, settings } =
     parseJsonObject(readTextFile(join(directory, fileName)) ?? "") ?? {};
   const valid = typeof pid === "number" && typeof run === "string" && typeof url === "string";
   return valid && typeof socket === "string"
@@ -42,6 +45,7 @@ export function readSupervisorFile(directory: string): SupervisorFile | undefine
         url,
         ...(typeof publicUrl === "string" && { publicUrl }),
         ...(typeof localToken === "string" && { localToken }),
+        ...(Array.isArray(settings) && { settings }),
       }
     : undefined;
 }

@@ -7,6 +7,7 @@ import { randomBytes } from "node:crypto";
 import { join } from "node:path";
 import { usageFailure } from "../base/command-failure.ts";
 import { OperatingFailure, systemCode } from "../base/failure.ts";
+import type { SettingInForce } from "../base/setting.ts";
 import type { MarketDefinition } from "../market/definition.ts";
 import { setStoreAside } from "../store/sqlite/damage.ts";
 import { type DirectoryLock, lockDirectory } from "../store/sqlite/directory-lock.ts";
@@ -64,6 +65,8 @@ export interface SystemOptions extends LayoutOptions, SystemFormats {
    * started.
    */
   readonly requireServes: (market: MarketDefinition) => void;
+  /** Recorded for `config`. */
+  readonly settings: readonly SettingInForce[];
   /** `--no-token`. */
   readonly forgetsToken: boolean;
   readonly timeline: (event: TimelineEvent) => void;
@@ -236,6 +239,7 @@ export async function startSystem(options: SystemOptions, down: () => Promise<vo
       pid: process.pid,
       run: layout.run,
       socket: control.path,
+      settings: options.settings,
       ...(plainAddress === undefined ? { url } : { url: urlOf(plainAddress, "http"), publicUrl: url }),
     };
     writeSupervisorFile(directory, { ...running, localToken });

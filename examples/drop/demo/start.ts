@@ -26,8 +26,10 @@ function startProgram(
   variables: object,
   isQuiet = false,
 ): Promise<string> {
+  // The settings of another market, such as its archive, must not reach this one.
+  const inherited = Object.entries(process.env).filter(([variable]) => !variable.startsWith("BAZAAR_"));
   const child = spawn(process.execPath, [...process.execArgv, ...words], {
-    env: { ...process.env, ...variables },
+    env: { ...Object.fromEntries(inherited), ...variables },
     stdio: ["ignore", "pipe", "inherit"],
   });
   const exited = once(child, "exit").then(() => stopped.reject(new Error(`The ${name} has stopped.`)));

@@ -4,7 +4,7 @@ import type { RehearsalOptions, Shares } from "../../../lab/rehearse/options.ts"
 import { rehearsalExitCode } from "../../../lab/rehearse/report.ts";
 import { formatRehearsal } from "../../../lab/rehearse/report-text.ts";
 import { CommandFailure, type ExitCode, exitCodes, usageFailure } from "../../base/command-failure.ts";
-import { data } from "../../base/verb.ts";
+import type { SettingInForce } from "../../base/setting.ts";
 import { chooseMarket } from "../market-choice.ts";
 import { killedCode, onStopSignals } from "../stop-signals.ts";
 import type { FlagsOf } from "../verbs.ts";
@@ -27,9 +27,9 @@ function sharesOf(flags: Flags): Shares {
   return { greedy, leave, ...payments, waitingList: flags["waiting-list"], cancel };
 }
 
-async function optionsOf(flags: Flags): Promise<RehearsalOptions> {
+async function optionsOf(flags: Flags, settings: readonly SettingInForce[]): Promise<RehearsalOptions> {
   const { market, sale, item: items, product: products, units, buyers, frontends, catalogs, seed } = flags;
-  if (market !== undefined && flags.data !== data.default)
+  if (market !== undefined && settings.some(({ name, source }) => name === "data" && source === "flag"))
     throw usageFailure("--market and --data cannot be used together.", "Leave one of them out.");
   if (sale !== undefined && items.length + products.length > 0)
     throw usageFailure("--sale has its own items.", "Leave out either --sale, or --item and --product.");
@@ -47,8 +47,12 @@ async function optionsOf(flags: Flags): Promise<RehearsalOptions> {
   };
 }
 
-export async function run(flags: Flags): Promise<ExitCode> {
-  const options = await optionsOf(flags);
+export async function run(
+  flags: Flags,
+  _: readonly string[],
+  settings: readonly SettingInForce[],
+): Promise<ExitCode> {
+  const options = await optionsOf(flags, settings);
   const stopped = new AbortController();
   onStopSignals({ stop: () => stopped.abort(), kill: () => process.exit(killedCode) });
   try {

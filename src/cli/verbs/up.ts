@@ -4,6 +4,7 @@ import { mkdir } from "node:fs/promises";
 import { resolve } from "node:path";
 import { present } from "../../base/assert.ts";
 import { type ExitCode, exitCodes } from "../../base/command-failure.ts";
+import type { SettingInForce } from "../../base/setting.ts";
 import { featureSettings } from "../../features/operation.ts";
 import { servedConnectionsMax } from "../../frontend/http/client-connections.ts";
 import { builtinMarkets } from "../../market/builtin-markets.ts";
@@ -178,7 +179,7 @@ async function announceReady(system: RunningSystem, flags: FlagsOf<"up">): Promi
 }
 
 /** The settings of this start. Throws `CommandFailure` for flags that do not fit together. */
-function shapeOf(flags: FlagsOf<"up">): RunShape {
+export function shapeOf(flags: FlagsOf<"up">): RunShape {
   const { log, frontends, catalogs, cache, dialect } = flags;
   if (log.engine === "course") requireCourseFlags(flags);
   requireOrigins(flags["allow-origin"]);
@@ -205,11 +206,15 @@ async function hostSetup(flags: FlagsOf<"up">, url: string): Promise<HostSetup> 
     joins: flags.join !== undefined,
     name: flags["host-name"],
     address: flags["host-address"],
-    secret: process.env.BAZAAR_SECRET,
+    secret: process.env.BAZAAR_SECRET || undefined,
   });
 }
 
-export async function run(flags: FlagsOf<"up">): Promise<ExitCode> {
+export async function run(
+  flags: FlagsOf<"up">,
+  _: readonly string[],
+  settings: readonly SettingInForce[],
+): Promise<ExitCode> {
   const { host, port, dialect, orders } = flags;
   const { engine, url: engineUrl } = flags.join ?? flags.log;
   const directory = resolve(flags.data);
@@ -256,6 +261,7 @@ export async function run(flags: FlagsOf<"up">): Promise<ExitCode> {
           );
       },
       writeFounding: (path, market) => writeDurably(path, encodeFounding(market)),
+      settings,
       forgetsToken: flags["no-token"],
       timeline: (event) => {
         if (!warnings.isRepeated(event)) report(event);
