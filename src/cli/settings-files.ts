@@ -49,10 +49,11 @@ const linesBefore = (text: string, offset: number): readonly string[] =>
 
 /** The properties of the file's object. Errors quote nothing, because the text may have a password. */
 function propertiesOf(path: string, text: string): readonly Node[] {
+  if (text.trim() === "") throw usageFailure(`${path} is empty.`, example);
   const errors: ParseError[] = [];
   let root: Node | undefined;
   try {
-    root = parseTree(text, errors, { allowTrailingComma: true, allowEmptyContent: true });
+    root = parseTree(text, errors, { allowTrailingComma: true });
   } catch (error) {
     if (!(error instanceof RangeError)) throw error;
     throw usageFailure(`${path} is nested too deeply.`, example);
@@ -67,8 +68,8 @@ function propertiesOf(path: string, text: string): readonly Node[] {
       'Keys and texts need straight double quotes, a backslash is written twice, and comments begin with "//".',
     );
   }
-  if (root !== undefined && root.type !== "object") throw usageFailure(`${path} is not an object.`, example);
-  return root?.children ?? [];
+  if (root?.type !== "object") throw usageFailure(`${path} is not an object.`, example);
+  return root.children ?? [];
 }
 
 function adviceOnKey(key: string, keys: readonly string[]): string {
@@ -88,6 +89,7 @@ function adviceOnKey(key: string, keys: readonly string[]): string {
 }
 
 const isScalar = ({ type }: Node): boolean => type === "string" || type === "number" || type === "boolean";
+const textOf = ({ value }: Node): string => String(value).trim();
 
 /** The entries of a settings file, without those that are `null`. Throws `CommandFailure`, also for a key not in `keys`. */
 export async function readSettingsFile(
@@ -109,7 +111,11 @@ export async function readSettingsFile(
     const list = node.type === "array" ? (node.children ?? []) : undefined;
     if (!(list ?? [node]).every(isScalar))
       throw usageFailure(`${subject} must be a text, a number, true, false, or a list of texts.`);
-    entries.set(key, { value: list?.map(({ value }) => String(value)) ?? String(node.value), line });
+    const value = list?.map(textOf) ?? textOf(node);
+    // In a Windows path, \t and \n are valid JSON.
+    if (/\p{Cc}/u.test(`${value}`))
+      throw usageFailure(`${subject} has a control character.`, "Remove it. A backslash is written twice.");
+    entries.set(key, { value, line });
   }
   return entries;
 }

@@ -160,7 +160,7 @@ export function misspeltVariables(environment: Environment): readonly string[] {
   return Object.keys(environment).flatMap((name) => {
     if (!name.startsWith(prefix) || known.includes(name) || !environment[name]) return [];
     const ending = name.slice(prefix.length, 80).toUpperCase();
-    const meant = nearest(ending, endings) ?? nearest(ending.replace(/_FILE$/, ""), endings);
+    const meant = endings.find((one) => ending === `${one}_FILE`) ?? nearest(ending, endings);
     return meant === undefined
       ? []
       : `${name} is not a setting, and is ignored. Did you mean ${prefix}${meant}?`;
