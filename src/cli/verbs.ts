@@ -12,6 +12,7 @@ import { httpLimits } from "../frontend/common/limits.ts";
 import { requestLimits } from "../market/request-limits.ts";
 import { engines } from "../supervisor/cluster-file.ts";
 import { type ControlRequest, orderReplicasMax } from "../supervisor/control.ts";
+import { logLevels } from "../supervisor/log-record.ts";
 import { topics } from "../supervisor/timeline.ts";
 import { dialectNames } from "../wire/dialects.ts";
 import { linkLimits } from "../wire/link-faults.ts";
@@ -102,6 +103,13 @@ const ownVerbs = {
       ),
       control: toggle("let the console place orders and change items"),
       lab: toggle("let the console break the market, and run shoppers"),
+      print: choice(
+        ["text", "json"],
+        "json: print the logs of all processes, one object on each line",
+        "text",
+      ),
+      "log-level": choice(logLevels, "print only what has at least this level", "info"),
+      "access-log": toggle("print one line of JSON for each request, without secrets or customers"),
       "log-keep": number(
         "MIB",
         [0, mebibytesMax],

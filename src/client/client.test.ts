@@ -361,3 +361,15 @@ test("a reply that is not what the API says is a failure, indefinite for an orde
   await assert.rejects(client.item("FishCo"), { code: "bad-reply", definite: true });
   await assert.rejects(client.order(wish), { code: "bad-reply", definite: false });
 });
+
+test("the id of a call is sent with its retries too, unless it cannot be a header", async (t) => {
+  const ids = ["first", "two\nlines", undefined];
+  let faults = 1;
+  const fault = () => (faults-- > 0 ? ({ kind: "drop-before" } as const) : undefined);
+  const { client, service } = await against(t, { fault }, { requestId: () => ids.shift() });
+  for (let i = 0; i < 3; i++) await client.item("FishCo");
+  assert.deepEqual(
+    service.requests.map(({ requestId }) => requestId),
+    ["first", "first", undefined, undefined],
+  );
+});

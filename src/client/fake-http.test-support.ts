@@ -18,6 +18,7 @@ export interface SeenRequest {
   readonly path: string;
   readonly key: string | undefined;
   readonly authorization: string | undefined;
+  readonly requestId: string | undefined;
   /** The number of the connection, from 1 on, in the order of first requests. */
   readonly connection: number;
 }
@@ -67,6 +68,7 @@ export async function startFakeHttp(
       path: request.url ?? "",
       key: typeof key === "string" ? key : undefined,
       authorization: request.headers.authorization,
+      requestId: request.headers["x-request-id"]?.toString(),
       connection: connectionOf(request),
     };
     requests.push(seen);

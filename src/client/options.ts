@@ -43,4 +43,6 @@ export interface ClientOptions extends ConnectionOptions {
   readonly consistency?: Consistency;
   /** Returns a new `Idempotency-Key` of 32 hexadecimal digits, never the same twice. Default: random. */
   readonly newKey?: () => string;
+  /** Returns the `X-Request-Id` of a request and its retries, by which the market's access log finds them. Default: none. */
+  readonly requestId?: () => string | undefined;
 }

@@ -17,10 +17,14 @@ type Headers = Readonly<Record<string, string>>;
 
 type Outcome<T> = (T | Refused) & { readonly key: string; readonly facts: ReplyFacts };
 
+/** An id may come from a visitor. One that cannot be a header's value must not fail the call. */
+const sendableId = /^[!-~]{1,128}$/;
+
 export class Requester {
   readonly sender: Sender;
   readonly newKey: () => string;
   readonly #headers: Headers;
+  readonly #requestId: ClientOptions["requestId"];
   readonly #consistency: Consistency;
   #position = 0;
 
@@ -29,6 +33,7 @@ export class Requester {
     this.sender = new Sender(options, typeof token === "function" ? new TokenCache(token) : undefined);
     this.newKey = options.newKey ?? randomKey;
     this.#headers = typeof token === "string" ? { authorization: `Bearer ${token}` } : {};
+    this.#requestId = options.requestId;
     this.#consistency = options.consistency ?? "linearizable";
   }
 
@@ -84,8 +89,10 @@ export class Requester {
   /** A request with this client's credentials, and with `content` as JSON. */
   request(method: Attempt["method"], path: string, content?: unknown, more: Headers = {}): Attempt {
     const body = content === undefined ? undefined : JSON.stringify(content);
+    const id = this.#requestId?.();
     const headers = {
       ...this.#headers,
+      ...(id !== undefined && sendableId.test(id) && { "x-request-id": id }),
       ...(body !== undefined && { "content-type": "application/json" }),
       ...more,
     };

@@ -190,6 +190,7 @@ export async function startFrontend(config: FrontendConfig, host: ProcessHost): 
     gate: present(started.find(({ part }) => part?.gate)?.part?.gate, "a feature's gate"),
     connections,
     allowedOrigins: config.allowedOrigins ?? [],
+    logRequest: config.hasAccessLog ? (record) => host.logRequest?.(record) : undefined,
     answerUnknownPath: (...request) => answerUnknownPath(operations, ...request),
     fatal: (error) => host.fatal(error),
     now,

@@ -18,7 +18,7 @@ import type { Engine } from "./cluster-file.ts";
 import { type OpenedCluster, orderName } from "./data-directory.ts";
 import { firstIdOf } from "./hosts/host-record.ts";
 import { internalHost, PortBlocks, requirePublicPort } from "./ports.ts";
-import { ProcessLog } from "./process-log.ts";
+import { type HostOutput, ProcessLog } from "./process-log.ts";
 import type { ProcessPlan } from "./supervised-process.ts";
 
 /**
@@ -58,6 +58,7 @@ export interface RunShape {
   readonly guardsSells: boolean;
   readonly allowedOrigins: readonly string[];
   readonly keepAliveMs: number;
+  readonly hasAccessLog: boolean;
   /** The values of the features' settings (base/setting.ts), by their keys. */
   readonly settings: object;
   /** See `OrderConfig`. */
@@ -79,6 +80,7 @@ export interface LayoutOptions {
   /** How the market's other hosts reach this one, and its number among them. */
   readonly outside?: OutsideAddress | undefined;
   readonly shape: RunShape;
+  readonly output: HostOutput;
 }
 
 export interface OutsideAddress {
@@ -161,7 +163,7 @@ async function outsideAddress(
 }
 
 function planOf(
-  { directory, engine }: LayoutOptions,
+  { directory, engine, output }: LayoutOptions,
   run: string,
   role: ProcessPlan["role"],
   service: ServiceAddress,
@@ -179,7 +181,7 @@ function planOf(
   ];
   const kind = ["process", "--role", role, "--log", engine];
   const identity = ["--name", name, "--data", directory, "--run", run];
-  const log = new ProcessLog(join(directory, "logs", `${name}.log`), name);
+  const log = new ProcessLog(join(directory, "logs", `${name}.log`), name, output);
   return { ...service, role, command: [...program, ...kind, ...identity], log };
 }
 
@@ -233,7 +235,7 @@ export function configsOf(
   if (options.engine === "course") return courseConfigsOf(options, layout, configured);
   const { catalogs, frontends, outside, plainAddress } = layout;
   const orders = [...layout.orders, ...elsewhere];
-  const { cache, dialect, guardsSells, settings, allowedOrigins, keepAliveMs } = options.shape;
+  const { cache, dialect, guardsSells, settings, allowedOrigins, keepAliveMs, hasAccessLog } = options.shape;
   const { token, earlierTokenHash, localToken, secret, file } = configured;
   const start = {
     directory: options.directory,
@@ -254,7 +256,7 @@ export function configsOf(
     ...frontends.map((service): ProcessConfig => {
       const { id, name } = service;
       const reached = { orders, catalogs, listen: listen(service) };
-      const served = { market, cache, guardsSells, allowedOrigins, keepAliveMs, secret };
+      const served = { market, cache, guardsSells, allowedOrigins, keepAliveMs, hasAccessLog, secret };
       return {
         ...settings,
         ...{ role: "frontend" as const, name, id, cluster, ...reached, ...served, ...start },

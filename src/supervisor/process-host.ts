@@ -17,19 +17,26 @@ import type {
   ProcessConfig,
   ProcessEvent,
   ProcessHost,
+  RequestRecord,
   RunningProcess,
   StateDigest,
   ToProcess,
 } from "../wire/process.ts";
 import { monotonicMs } from "./event-clock.ts";
+import { logLine } from "./log-record.ts";
 import { openFilesMax } from "./open-files.ts";
 import { PendingRequests } from "./pending-requests.ts";
+import { RequestLines } from "./request-lines.ts";
+import { within } from "./waiting.ts";
 
 /** Starts the role that a configuration describes; resolves once it is ready. */
 export type StartRole = (config: ProcessConfig, host: ProcessHost) => Promise<RunningProcess>;
 
 /** How long to wait for a response of the supervisor. */
 const answerWithinMs = 2_000;
+
+/** A process that stops waits this long until the supervisor has the last lines of its access log. */
+const lastLinesWithinMs = 250;
 
 /** The supervisor repeats its verdict on a replica every second. If it stands still, an old one must not block the market. */
 const fitnessValidMs = 10_000;
@@ -59,7 +66,11 @@ export class SupervisedHost implements ProcessHost {
   readonly #start: StartRole;
   readonly #clusters = new PendingRequests<ClusterStatus>();
   readonly #metrics = new PendingRequests<readonly ProcessMetrics[]>();
+  readonly #requestLines = new RequestLines(
+    (lines, dropped) => new Promise((resolve) => this.#send({ kind: "requests", lines, dropped }, resolve)),
+  );
   certificate: Certificate | undefined;
+  #name = "";
   #highestPosition = 0;
   #verdict: { readonly fitness: Fitness; readonly untilMs: number } = { fitness: "fit", untilMs: 0 };
   #watched = false;
@@ -109,6 +120,11 @@ export class SupervisedHost implements ProcessHost {
     this.#send({ kind: "event", monotonicMs: monotonicMs(), event });
   }
 
+  logRequest(fields: RequestRecord): void {
+    const level = fields.status < 500 ? "info" : "warn";
+    this.#requestLines.add(logLine({ at: Date.now(), level, process: this.#name, event: "request", fields }));
+  }
+
   onReplicas(listener: (orders: readonly ServiceAddress[]) => void): void {
     this.#onReplicas = listener;
     if (this.#orders !== undefined) listener(this.#orders);
@@ -142,6 +158,7 @@ export class SupervisedHost implements ProcessHost {
     switch (message.kind) {
       case "start":
         this.#heardSignals = message.hearsSignals === true;
+        this.#name = message.config.name;
         void this.#run(message.config);
         return;
       case "links":
@@ -256,11 +273,12 @@ export class SupervisedHost implements ProcessHost {
     } catch (error) {
       this.fatal(error);
     }
+    await within(lastLinesWithinMs, this.#requestLines.sent());
     process.exit(0);
   }
 
-  #send(message: FromProcess): void {
+  #send(message: FromProcess, sent: () => void = () => undefined): void {
     // If the channel is closing, "disconnect" ends the process.
-    if (process.connected) process.send?.(message, undefined, undefined, () => undefined);
+    if (process.connected) process.send?.(message, undefined, undefined, () => sent());
   }
 }

@@ -1,30 +1,34 @@
 /**
- * The log file of one process, with its events and its output: one JSON object per line, with `time`, `level`,
- * `process`, `event` and the event's own fields. The supervisor writes it, because it receives all of this anyway and
- * still runs when the process has died. `time` is the first field and includes microseconds, so `sort` merges the
- * logs of all processes.
+ * The log file of one process, with its events and its output (log-record.ts). The supervisor writes it, because it
+ * receives all of this anyway and still runs when the process has died.
  *
  * The last lines of the process's output are kept in memory too, to be shown when the process fails.
  */
 import { LogFile } from "./log-file.ts";
-import { describeEvent, type TimelineEvent } from "./timeline.ts";
+import { type LogLevel, logLine } from "./log-record.ts";
+import { levelOf, type TimelineEvent } from "./timeline.ts";
 
 const tailBytesMax = 2_048;
 
-/** RFC 3339. */
-function timeText(unixMs: number): string {
-  const microseconds = Math.floor((unixMs % 1) * 1_000);
-  return `${new Date(unixMs).toISOString().slice(0, -1)}${String(microseconds).padStart(3, "0")}Z`;
+/** The standard output of `up`. No method blocks. */
+export interface HostOutput {
+  /** A record of something that a process has printed. */
+  printed(line: string): void;
+  /** Lines of the access log, and the number of those that their front-end has dropped. */
+  requests(lines: string, dropped: number): void;
+  readonly droppedLines: number;
 }
 
 export class ProcessLog {
   readonly path: string;
   readonly #process: string;
   readonly #file: LogFile;
+  readonly #output: HostOutput | undefined;
   #tail = "";
 
   /** `process`: the name of the process. */
-  constructor(path: string, process: string) {
+  constructor(path: string, process: string, output?: HostOutput) {
+    this.#output = output;
     this.path = path;
     this.#process = process;
     this.#file = new LogFile(path);
@@ -33,15 +37,20 @@ export class ProcessLog {
   /** Write an event. Commits are left out: they are reported only while someone watches, and then many times a second. */
   logEvent({ at, event }: TimelineEvent): void {
     const { kind, ...fields } = event;
-    if (kind !== "entries-committed")
-      this.#write(at, describeEvent(event)?.level?.(event) ?? "info", kind, fields);
+    if (kind !== "entries-committed") this.#write(at, levelOf(event), kind, fields);
   }
 
   /** Write output of the process. Its level is `error`, because processes print only when something is wrong. */
   logOutput(chunk: Buffer): void {
     const text = chunk.toString("utf8");
     this.#tail = (this.#tail + text).slice(-tailBytesMax);
-    this.#write(Date.now(), "error", "printed", { text: text.trimEnd() });
+    const line = this.#write(Date.now(), "error", "printed", { text: text.trimEnd() });
+    this.#output?.printed(line);
+  }
+
+  /** Requests are not written to the file: they would push the process's events out of it within seconds. */
+  logRequests(lines: string, dropped: number): void {
+    this.#output?.requests(lines, dropped);
   }
 
   /** Forget the output from before a restart. */
@@ -56,9 +65,11 @@ export class ProcessLog {
       .slice(-count);
   }
 
-  #write(at: number, level: string, event: string, fields: object): void {
-    const record = { time: timeText(at), level, process: this.#process, event, ...fields };
-    this.#file.append(Buffer.from(`${JSON.stringify(record)}\n`));
+  /** Returns the line. */
+  #write(at: number, level: LogLevel, event: string, fields: object): string {
+    const line = logLine({ at, level, process: this.#process, event, fields });
+    this.#file.append(Buffer.from(line));
+    return line;
   }
 
   /** Output that is still in the pipes of a process that has exited is dropped. */

@@ -63,7 +63,13 @@ type RequestOf<Kind extends keyof Responses> = Omit<
 >;
 
 /** Messages that remain valid after the process that sent them has ended. */
-const validAfterExit: ReadonlySet<FromProcess["kind"]> = new Set(["event", "taken", "reached", "failed"]);
+const validAfterExit: ReadonlySet<FromProcess["kind"]> = new Set([
+  "event",
+  "requests",
+  "taken",
+  "reached",
+  "failed",
+]);
 
 const respondWithinMs = 300;
 /**
@@ -299,6 +305,9 @@ export class SupervisedProcess {
         return;
       case "event":
         this.#emitAt(message.monotonicMs, message.event);
+        return;
+      case "requests":
+        this.plan.log.logRequests(message.lines, message.dropped);
         return;
       case "status":
         this.#lastStatus = message.status;

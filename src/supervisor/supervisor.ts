@@ -33,6 +33,9 @@ const stopWithinMs = { frontend: 4_500, catalog: 1_000, order: 2_500 } as const;
  */
 const killedWithinMs = 1_000;
 
+/** Somebody on this host, somebody on another one, or the output of `up`. */
+type Watcher = "here" | "elsewhere" | "output";
+
 export type HostFindings = Pick<ClusterStatus, "engineProblem" | "clockOffsets">;
 
 /** What this supervisor knows of the processes on other hosts. */
@@ -58,7 +61,7 @@ export class Supervisor {
   readonly #started: PromiseWithResolvers<void> = Promise.withResolvers();
   #links = noLinkRules;
   #watched = false;
-  readonly #watchers = new Set<"here" | "elsewhere">();
+  readonly #watchers = new Set<Watcher>();
   /** The order replicas of this host, if they have changed since the start, and of the others. */
   #orders: readonly ServiceAddress[] | undefined;
   #ordersElsewhere: readonly ServiceAddress[] = [];
@@ -191,8 +194,7 @@ export class Supervisor {
       if (process.plan.role === "frontend") process.set({ kind: "certificate", certificate });
   }
 
-  /** `by`: somebody on this host, or on another one. */
-  setWatched(watches: boolean, by: "here" | "elsewhere" = "here"): void {
+  setWatched(watches: boolean, by: Watcher = "here"): void {
     if (watches) this.#watchers.add(by);
     else this.#watchers.delete(by);
     const on = this.#watchers.size > 0;

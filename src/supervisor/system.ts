@@ -12,6 +12,7 @@ import type { MarketDefinition } from "../market/definition.ts";
 import { setStoreAside } from "../store/sqlite/damage.ts";
 import { type DirectoryLock, lockDirectory } from "../store/sqlite/directory-lock.ts";
 import type { Address } from "../wire/address.ts";
+import type { Sample } from "../wire/metrics.ts";
 import { rememberedToken, rememberToken, settleTokens } from "./access-token.ts";
 import { replicasOf } from "./cluster-file.ts";
 import { type ControlledMarket, handleControlRequest } from "./control-requests.ts";
@@ -70,7 +71,8 @@ export interface SystemOptions extends LayoutOptions, SystemFormats {
   readonly settings: readonly SettingInForce[];
   /** `--no-token`. */
   readonly forgetsToken: boolean;
-  readonly timeline: (event: TimelineEvent) => void;
+  /** `isOwn`: it happened on this host. */
+  readonly timeline: (event: TimelineEvent, isOwn: boolean) => void;
   /** If the log is on an external engine: what this host has to do with the others. */
   readonly hosts?: HostSetup | undefined;
 }
@@ -219,7 +221,7 @@ export async function startSystem(options: SystemOptions, down: () => Promise<vo
       layout.plans,
       new HighestPosition(directory),
       (event) => {
-        options.timeline(event);
+        options.timeline(event, true);
         control?.publish(event);
         group?.publish(event);
       },
@@ -229,7 +231,10 @@ export async function startSystem(options: SystemOptions, down: () => Promise<vo
       disk: () => disk.usage(),
       samples: async () => {
         const usage = await disk.usage();
-        const samples = usage === undefined ? [] : diskSamples(usage);
+        const samples: readonly Sample[] = [
+          ...(usage === undefined ? [] : diskSamples(usage)),
+          { name: "bazaar_output_dropped_lines_total", value: options.output.droppedLines },
+        ];
         return samples.map((sample) => ({ ...sample, ...(host && { labels: { host: host.name } }) }));
       },
     };
@@ -277,7 +282,7 @@ export async function startSystem(options: SystemOptions, down: () => Promise<vo
         market: controlled,
         supervisor: started,
         publish: (event) => {
-          options.timeline(event);
+          options.timeline(event, false);
           control?.publish(event);
         },
       });

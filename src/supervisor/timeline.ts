@@ -3,6 +3,7 @@ import { bad, type EventKind, type EventOf, good, notable, quiet } from "../base
 import { featureEvents } from "../features/operation.ts";
 import type { ProcessEvent } from "../wire/process.ts";
 import { processEvents } from "../wire/process-events.ts";
+import type { LogLevel } from "./log-record.ts";
 
 interface Exit {
   readonly code: number | null;
@@ -54,6 +55,9 @@ const eventKinds = new Map<string, EventKind<object>>([
 /** `undefined` for an event of a newer version. */
 export const describeEvent = ({ kind }: { readonly kind: string }): EventKind<object> | undefined =>
   eventKinds.get(kind);
+
+export const levelOf = (event: { readonly kind: string }): LogLevel =>
+  describeEvent(event)?.level?.(event) ?? "info";
 
 /** For `watch --only`. */
 export const topics: readonly string[] = [

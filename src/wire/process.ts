@@ -108,6 +108,8 @@ export interface FrontendConfig {
   readonly isPublic?: boolean;
   /** Whether orders of type `sell` require the token too. */
   readonly guardsSells?: boolean;
+  /** Whether it passes a record of each request to `logRequest` of its `ProcessHost`. */
+  readonly hasAccessLog?: boolean;
   /** Origins whose web pages may use the API; `*`: any. */
   readonly allowedOrigins?: readonly string[];
   /** The cluster's secret, 64 hexadecimal digits: signs the keys that front-ends return to clients. */
@@ -237,6 +239,23 @@ export interface ClusterStatus {
 /** An event that a process reports, for the timeline of `watch`. */
 export type ProcessEvent = EventOf<typeof processEvents> | FeatureEvent;
 
+/** The fields of a line of the access log, which docs/operations.md explains. Undefined ones are left out. */
+export interface RequestRecord {
+  readonly id: string;
+  readonly method: string;
+  readonly route: string | undefined;
+  readonly status: number;
+  readonly reason: string | undefined;
+  readonly ms: number;
+  readonly position: number | undefined;
+  readonly order: number | undefined;
+  readonly orders?: readonly (readonly [first: number, last: number])[];
+  readonly moreOrders?: number;
+  readonly replayed: true | undefined;
+  readonly cache: string | undefined;
+  readonly keyId: number | undefined;
+}
+
 /** An added replica first receives the log as a learner. The leader makes it a voter when it has almost caught up. */
 export type MemberChange =
   | { readonly kind: "add"; readonly replica: ServiceAddress }
@@ -262,6 +281,8 @@ export type FromProcess =
   | { readonly kind: "ready" }
   /** `monotonicMs`: the time by the monotonic clock, which all processes of a machine share. */
   | { readonly kind: "event"; readonly monotonicMs: number; readonly event: ProcessEvent }
+  /** Whole lines of the access log, and the number of those that the front-end had to drop after them. */
+  | { readonly kind: "requests"; readonly lines: string; readonly dropped: number }
   | { readonly kind: "status"; readonly ticket: number; readonly status: ProcessStatus }
   /** The reply to `ping`, which shows that the event loop runs. `isFull`: the front-end would refuse another connection. */
   | { readonly kind: "pong"; readonly isFull?: true }
@@ -320,6 +341,8 @@ export type ToProcess =
 /** The services that the entry point (supervisor/process-host.ts) provides to a role, besides its configuration. */
 export interface ProcessHost {
   emit(event: ProcessEvent): void;
+  /** Adds a line to the access log, or drops it. Never blocks. */
+  logRequest?(record: RequestRecord): void;
   /** Whether someone watches. Events that occur more than once a second are emitted only then. */
   readonly watched: boolean;
   /** The whole cluster's status, from the supervisor. */

@@ -16,12 +16,9 @@ import type { HostSetup } from "../../supervisor/hosts/host-setup.ts";
 import type { RunShape } from "../../supervisor/layout.ts";
 import { openFilesMax } from "../../supervisor/open-files.ts";
 import { type RunningSystem, startSystem } from "../../supervisor/system.ts";
-import type { TimelineEvent } from "../../supervisor/timeline.ts";
 import { poll } from "../../supervisor/waiting.ts";
 import type { ServiceAddress } from "../../wire/address.ts";
-import { eventText } from "../event-text.ts";
 import { chooseMarket } from "../market-choice.ts";
-import { SharedWarnings } from "../shared-warnings.ts";
 import {
   killedCode,
   onDirectoryDeleted,
@@ -41,6 +38,7 @@ import {
   requireServes,
   requireTokenFlags,
 } from "../up-options.ts";
+import { UpOutput } from "../up-output.ts";
 import type { FlagsOf } from "../verbs.ts";
 
 const bytesPerMebibyte = 1024 * 1024;
@@ -55,31 +53,12 @@ const courseWarning =
   "without an order, gives two orders the same number and shows stale items. Try it with `kill leader` and\n" +
   "`pause order-3`; docs/course/published-protocol.md explains why. Do not keep real data in it.\n";
 
-const say = (line: string): boolean => process.stderr.write(`${line}\n`);
-
-/** Print events that an operator should know about. */
-function report({ process: name, event }: TimelineEvent): void {
-  switch (event.kind) {
-    case "process-exited":
-      if (!event.wanted) say(`${name} ${eventText(event)}`);
-      return;
-    case "process-failed":
-      say(`\n*** ${name} FAILED and is not restarted until \`start ${name}\`. ***\n${event.message}\n`);
-      return;
-    case "recovery-started":
-    case "recovery-finished":
-    case "snapshot-installed":
-    case "disk-full":
-    case "disk-freed":
-    case "warning":
-      say(`${name}: ${eventText(event)}`);
-      return;
-    default:
-    // `watch` shows the other events.
-  }
-}
-
-function describe({ cluster, layout }: RunningSystem, directory: string, flags: FlagsOf<"up">): void {
+function describe(
+  { cluster, layout }: RunningSystem,
+  directory: string,
+  flags: FlagsOf<"up">,
+  output: UpOutput,
+): void {
   const { market } = cluster.file;
   const count = market.itemCount ?? market.items.length;
   const items = count === 1 ? "1 item" : `${count} items`;
@@ -87,21 +66,28 @@ function describe({ cluster, layout }: RunningSystem, directory: string, flags: 
   const ports = (services: readonly ServiceAddress[]): string =>
     services.length === 0 ? "none" : services.map(({ name, port }) => `${name} ${port}`).join(", ");
   const each = frontends.length > 1 ? " at each front-end" : "";
-  process.stdout.write(
+  // The published protocol's front-end has no such limit.
+  const connectionsMax = flags.log.engine === "course" ? undefined : servedConnectionsMax(openFilesMax());
+  const text =
     `market      ${market.name}: ${market.sides.join(" and ")}, created with ${items}\n` +
-      (flags.dialect === undefined ? "" : `dialect     ${flags.dialect}; Bazaar's own API is under /api\n`) +
-      `data        ${directory}\n` +
-      `orders      ${ports(orders)}\n` +
-      `catalogs    ${ports(catalogs)}\n` +
-      `front-ends  ${ports(frontends)}\n` +
-      (plainAddress === undefined
-        ? ""
-        : `plain port  ${plainAddress.port} on ${plainAddress.host}, for the verbs and the console\n`) +
-      // The published protocol's front-end has no such limit.
-      (flags.log.engine === "course"
-        ? ""
-        : `connections ${servedConnectionsMax(openFilesMax())} at most${each}\n`),
-  );
+    (flags.dialect === undefined ? "" : `dialect     ${flags.dialect}; Bazaar's own API is under /api\n`) +
+    `data        ${directory}\n` +
+    `orders      ${ports(orders)}\n` +
+    `catalogs    ${ports(catalogs)}\n` +
+    `front-ends  ${ports(frontends)}\n` +
+    (plainAddress === undefined
+      ? ""
+      : `plain port  ${plainAddress.port} on ${plainAddress.host}, for the verbs and the console\n`) +
+    (connectionsMax === undefined ? "" : `connections ${connectionsMax} at most${each}\n`);
+  output.announce("starting", text.trimEnd(), {
+    message: `starting the market ${market.name}`,
+    market: market.name,
+    dialect: flags.dialect,
+    data: directory,
+    ports: Object.fromEntries([...orders, ...catalogs, ...frontends].map(({ name, port }) => [name, port])),
+    plainPort: plainAddress?.port,
+    connectionsMax,
+  });
 }
 
 /** What an operator should know about the started market. */
@@ -123,59 +109,72 @@ function warningsFor(
 }
 
 /** Wait until a replica leads, so that orders can be placed, or until `leaderWait` is over. */
-async function leaderKnown({ supervisor }: RunningSystem): Promise<void> {
+async function leaderKnown({ supervisor }: RunningSystem, output: UpOutput): Promise<void> {
   const { leader } = await poll(
     leaderWait,
     () => supervisor.wholeStatus(),
     (cluster) => cluster.leader !== null,
   );
-  if (leader === null) say("There is no leader yet; orders are refused until there is one.");
+  if (leader === null)
+    output.say("warn", "warning", "There is no leader yet; orders are refused until there is one.");
 }
 
 /** The market stores its kind of access, so that is known only once a front-end of this host runs. */
-async function announceAccess({ supervisor, cluster }: RunningSystem, flags: FlagsOf<"up">): Promise<void> {
+async function announceAccess(
+  { supervisor, cluster }: RunningSystem,
+  flags: FlagsOf<"up">,
+  output: UpOutput,
+): Promise<void> {
   const { market } = cluster.file;
   const guardsSells = flags["guard-sells"];
   // The published protocol has no tokens.
   const isCourse = flags.log.engine === "course";
   const { processes } = await supervisor.status();
   const kind = isCourse ? "open" : processes.find(({ access }) => access !== undefined)?.access;
-  process.stdout.write(`access      ${accessText(kind, isCourse ? {} : cluster, market, guardsSells)}\n`);
+  const message = accessText(kind, isCourse ? {} : cluster, market, guardsSells);
+  output.announce("access", `access      ${message}`, { message, access: kind });
   const warning = openSellsWarning(market, guardsSells, cluster.token !== undefined);
-  if (kind === "open" && warning !== undefined) say(warning);
+  if (kind === "open" && warning !== undefined) output.say("warn", "warning", warning);
 }
 
 /** Print the address of the console, whose process starts at the first visit. */
-async function announceConsole(directory: string, flags: FlagsOf<"up">): Promise<void> {
+async function announceConsole(directory: string, flags: FlagsOf<"up">, output: UpOutput): Promise<void> {
   if (flags.console === 0) return;
+  // Its address has a token, which must not get into collected logs.
+  if (output.isJson)
+    return output.say("info", "notice", "--print json opens no console; run `bazaar console` for one.");
   try {
     const { openConsole } = await import("../console-address.ts");
-    process.stdout.write(`console     ${await openConsole(directory, flags)}\n`);
+    output.announce("console", `console     ${await openConsole(directory, flags)}`, {});
   } catch (error) {
     // The market does not need it.
-    say(`There is no console: ${error instanceof Error ? error.message : error}`);
+    output.say("warn", "warning", `There is no console: ${error instanceof Error ? error.message : error}`);
   }
 }
 
-async function announceReady(system: RunningSystem, flags: FlagsOf<"up">): Promise<void> {
+async function announceReady(system: RunningSystem, flags: FlagsOf<"up">, output: UpOutput): Promise<void> {
   const { supervisor, url, cluster } = system;
   const namesOf = (isMeant: (life: string) => boolean): string =>
     supervisor.processes.flatMap(({ plan, life }) => (isMeant(life) ? plan.name : [])).join(", ");
   const slow = setTimeout(() => {
     const waiting = namesOf((life) => life !== "ready");
-    say(`Still waiting for ${waiting}; see their logs in the folder logs/ of the data directory.`);
+    output.say(
+      "warn",
+      "warning",
+      `Still waiting for ${waiting}; see their logs in the folder logs/ of the data directory.`,
+    );
   }, slowStartMs);
   await supervisor.started;
-  await leaderKnown(system);
+  await leaderKnown(system, output);
   clearTimeout(slow);
-  await announceAccess(system, flags);
+  await announceAccess(system, flags, output);
   const failed = namesOf((life) => life === "failed");
   const seconds = (performance.now() / 1_000).toFixed(1);
-  process.stdout.write(`ready in ${seconds} s${failed === "" ? "" : ` without ${failed}`}: ${url}\n`);
+  const message = `ready in ${seconds} s${failed === "" ? "" : ` without ${failed}`}: ${url}`;
   const { resource, items } = cluster.file.market;
   const [item] = items;
-  if (item !== undefined)
-    process.stdout.write(`try         curl ${url}/${resource}/${encodeURIComponent(item.name)}\n`);
+  const example = item && `\ntry         curl ${url}/${resource}/${encodeURIComponent(item.name)}`;
+  output.announce("ready", message + (example ?? ""), { message, url });
 }
 
 /** The settings of this start. Throws `CommandFailure` for flags that do not fit together. */
@@ -193,6 +192,7 @@ export function shapeOf(flags: FlagsOf<"up">): RunShape {
     settings: Object.fromEntries(featureSettings.map(({ name, flag }) => [name, Reflect.get(flags, flag)])),
     allowedOrigins: flags["allow-origin"],
     keepAliveMs: flags["keep-alive"] * 1_000,
+    hasAccessLog: flags["access-log"],
     keptLogBytes: Math.round(flags["log-keep"] * bytesPerMebibyte),
     segmentBytes: Math.round(flags["log-segment"] * bytesPerMebibyte),
   };
@@ -215,19 +215,19 @@ export async function run(
   _: readonly string[],
   settings: readonly SettingInForce[],
 ): Promise<ExitCode> {
+  const output = new UpOutput(flags);
   const { host, port, dialect, orders } = flags;
   const { engine, url: engineUrl } = flags.join ?? flags.log;
   const directory = resolve(flags.data);
   const market = flags.market === undefined ? undefined : await chooseMarket(flags.market, directory);
   if (engine === "course" && market !== undefined) requireCourseMarket(market);
   const shape = shapeOf(flags);
-  const warnings = new SharedWarnings();
   const certificates = await certificatesOf(flags);
   const ended = Promise.withResolvers<ExitCode>();
   let stopped: Promise<void> | undefined;
   const stop = (): Promise<void> => {
     stopped ??= (async () => {
-      say("stopping");
+      output.say("info", "stopping", "stopping");
       const running = await starting.catch(() => undefined);
       await running?.stop();
       // Send the reply to `down` before the socket is closed.
@@ -263,18 +263,18 @@ export async function run(
       writeFounding: (path, market) => writeDurably(path, encodeFounding(market)),
       settings,
       forgetsToken: flags["no-token"],
-      timeline: (event) => {
-        if (!warnings.isRepeated(event)) report(event);
-      },
+      timeline: (event, isOwn) => output.event(event, isOwn),
+      output,
       hosts: engineUrl === undefined ? undefined : await hostSetup(flags, engineUrl),
     },
     stop,
   );
   onStopSignals({
     stop: () => void stop(),
-    onStillStopping: () => say("still stopping; press Ctrl-C again to kill all processes"),
+    onStillStopping: () =>
+      output.say("warn", "warning", "still stopping; press Ctrl-C again to kill all processes"),
     kill: () => {
-      say("killing all processes");
+      output.say("warn", "warning", "killing all processes");
       process.exitCode = killedCode;
       // If the market is still starting, the processes end when their IPC channels close.
       void starting.then(
@@ -285,27 +285,42 @@ export async function run(
   });
   onOutputClosed(() => void stop());
   onShellExit(() => void stop());
-  const system = await starting;
+  const system = await starting.catch(async (error: unknown) => {
+    // The caller prints it as text on standard error.
+    if (output.isJson) output.say("error", "failed", error instanceof Error ? error.message : String(error));
+    await output.close();
+    throw error;
+  });
+  system.supervisor.setWatched(flags["log-level"] === "debug", "output");
   onDirectoryDeleted(directory, () => {
-    say(`${directory} was deleted while Bazaar ran: stopping. Orders since then are lost.`);
+    output.say(
+      "error",
+      "failed",
+      `${directory} was deleted while Bazaar ran: stopping. Orders since then are lost.`,
+    );
     process.exitCode = exitCodes.failure;
     void stop();
   });
   const { tokenFile, earlierTokenHash } = system.cluster;
   if (earlierTokenHash !== undefined)
-    say(
+    output.say(
+      "info",
+      "notice",
       "BAZAAR_TOKEN is not set, so the market stays protected by the token of an earlier start. To end that, start with --no-token.",
     );
   else if (tokenFile !== undefined) {
-    say(
+    output.say(
+      "info",
+      "notice",
       `Other machines can reach this market, so whoever changes items, or cancels or lists orders, needs the token in ${tokenFile} (or set BAZAAR_TOKEN).`,
     );
   }
-  describe(system, directory, flags);
-  for (const warning of warningsFor(system.cluster, directory, flags)) say(warning);
-  void announceReady(system, flags).then(() => announceConsole(directory, flags));
+  describe(system, directory, flags, output);
+  for (const warning of warningsFor(system.cluster, directory, flags)) output.say("warn", "warning", warning);
+  void announceReady(system, flags, output).then(() => announceConsole(directory, flags, output));
   const code = await ended.promise;
   await system.close();
-  say("stopped");
+  output.say("info", "stopped", "stopped");
+  await output.close();
   process.exit(process.exitCode ?? code);
 }

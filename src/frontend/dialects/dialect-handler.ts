@@ -9,14 +9,21 @@ import type { LeasedReads } from "../cache/leased-reads.ts";
 import { describeValue, malformed, type Problem } from "../common/problem.ts";
 import type { Gate } from "../http/caller.ts";
 import { openly } from "../http/caller.ts";
-import { admit, HttpExchange, respond, respondProblem, type Serve } from "../http/http-exchange.ts";
+import {
+  admit,
+  type ExchangeHost,
+  HttpExchange,
+  respond,
+  respondProblem,
+  type Serve,
+} from "../http/http-exchange.ts";
 import { readJson } from "../http/json-body.ts";
 import type { AnswerFromCache } from "../reads/cached-replies.ts";
 import { isFields } from "../schemas/reader.ts";
 import { readSegment, splitUrl, withoutTrailingSlash } from "../schemas/url.ts";
 import type { Action, ApiCall, Dialect } from "./dialect.ts";
 
-interface DialectHost extends Pick<HttpExchange, "metrics" | "now"> {
+interface DialectHost extends ExchangeHost {
   readonly resource: string;
   readonly gate: Gate;
   readonly renderer: Renderer;

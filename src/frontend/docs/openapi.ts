@@ -6,6 +6,7 @@ import { dialectNames } from "../../wire/dialects.ts";
 import type { ErrorKind, Reason } from "../common/problem.ts";
 import type { Dialect } from "../dialects/dialect.ts";
 import type { Allow } from "../http/caller.ts";
+import { requestIdPattern } from "../http/request-id.ts";
 import type { FeatureApi } from "../routes/feature-api.ts";
 import { errorKinds } from "../routes/feature-api.ts";
 import { mediaTypes, type Route } from "../routes/route.ts";
@@ -36,6 +37,7 @@ const headers = {
   "Idempotency-Key": "The key with which the request can be repeated.",
   "Idempotent-Replayed":
     "`true`: this is the stored answer to an earlier attempt, of the client or of the front-end.",
+  "X-Request-Id": "The request's own, also with an error. With `--access-log`, a new one if it had none.",
 } as const;
 
 function headersOf({ changes, query, hasPosition }: Route<never>): readonly (keyof typeof headers)[] {
@@ -49,6 +51,13 @@ const keyParameter = {
   in: "header",
   description: "Makes a retry safe. The reply returns it, or a new key if the request had none.",
   schema: { type: "string", minLength: 1, maxLength: requestLimits.keyCharacters },
+};
+
+const idParameter = {
+  name: "X-Request-Id",
+  in: "header",
+  description: `Names the request in its reply and in the access log. It is ignored unless it matches \`${requestIdPattern.source}\`.`,
+  schema: { type: "string" },
 };
 
 const capitalised = (name: string): string =>
@@ -126,7 +135,7 @@ function parameters({ path, parameter, query = {}, changes, body }: Route<never>
     required: true,
     schema: parameter.schema,
   };
-  return [...inQuery, ...(inPath ? [inPath] : []), ...((changes ?? body) ? [keyParameter] : [])];
+  return [...inQuery, ...(inPath ? [inPath] : []), ...((changes ?? body) ? [keyParameter] : []), idParameter];
 }
 
 const strangersMay = {
@@ -147,7 +156,10 @@ function describeAllow({ keys, buyers, strangers }: Allow): string {
 
 function operation(route: Route<never>, path: string, errors: Fields): Fields {
   const body = route.body ? mediaTypes(route.body) : route.unreadBody;
-  const sent = headersOf(route).map((name) => [name, { $ref: `#/components/headers/${name}` }]);
+  const sent = [...headersOf(route), "X-Request-Id"].map((name) => [
+    name,
+    { $ref: `#/components/headers/${name}` },
+  ]);
   return {
     // `getOrdersByNumber` for `GET /orders/:number`.
     operationId: route.method.toLowerCase() + capitalised(path.replace("/:", "/by-")),

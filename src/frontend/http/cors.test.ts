@@ -84,7 +84,7 @@ describe("a front-end that allows two origins", () => {
         const { status, headers } = await preflight(url, shop, method);
         assert.deepEqual([status, headers.get("access-control-allow-origin")], [200, shop]);
         assert.ok(headers.get("access-control-allow-methods")?.split(", ").includes(method), method);
-        const accepted = "Authorization, Content-Type, Idempotency-Key, Order-Secret";
+        const accepted = "Authorization, Content-Type, Idempotency-Key, Order-Secret, X-Request-Id";
         assert.equal(headers.get("access-control-allow-headers"), accepted);
         allowed++;
       }

@@ -15,7 +15,7 @@ import { type HttpExchange, header, respondData, respondProblem } from "./http-e
 const methods = "DELETE, GET, HEAD, PATCH, POST";
 
 /** `*` would not include Authorization. */
-const requestHeaders = "Authorization, Content-Type, Idempotency-Key, Order-Secret";
+const requestHeaders = "Authorization, Content-Type, Idempotency-Key, Order-Secret, X-Request-Id";
 
 /** Response headers that browsers hide from pages unless they are listed. */
 const replyHeaders = [
@@ -31,6 +31,7 @@ const replyHeaders = [
   "Server-Timing",
   "WWW-Authenticate",
   "X-Cache",
+  "X-Request-Id",
 ].join(", ");
 
 /** How long a browser may cache a preflight's answer. */

@@ -1,6 +1,7 @@
 /** A request that is answered without Node's HTTP server (http-connection.ts). */
 
 import { STATUS_CODES } from "node:http";
+import type { LoggedRequest } from "./access-log.ts";
 import type { Caller } from "./caller.ts";
 import type { SendReply } from "./http-connection.ts";
 import { cacheControl, type Exchange, jsonType, type WholeExchange } from "./http-exchange.ts";
@@ -18,6 +19,7 @@ export class DirectExchange implements WholeExchange {
   readonly translator = undefined;
   onAnswered: (() => void) | undefined;
   key: string | undefined;
+  logged: LoggedRequest | undefined;
   isAnswered = false;
   readonly #send: SendReply;
 

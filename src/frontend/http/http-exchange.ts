@@ -10,6 +10,7 @@ import type { Position } from "../../base/units.ts";
 import { decimal } from "../../market/money.ts";
 import { orderTimes } from "../../wire/request-deadlines.ts";
 import { changeFailed, internalError, type Problem, renderProblem } from "../common/problem.ts";
+import type { AccessLog, LoggedRequest } from "./access-log.ts";
 import type { Allow, Caller, Gate } from "./caller.ts";
 import { nobody } from "./caller.ts";
 import { countDuration, countError, type MeteredRoute, type Metrics } from "./metrics.ts";
@@ -35,6 +36,8 @@ export interface Exchange {
   readonly translator: DialectTranslator | undefined;
   /** The `Idempotency-Key` of a change, from the moment at which it may have been submitted. */
   key: string | undefined;
+  /** Set if there is an access log. */
+  readonly logged?: LoggedRequest | undefined;
   /** Whether the reply has begun. */
   readonly isAnswered: boolean;
   /** Whether a reply with so many bytes may be sent (unread-replies.ts). */
@@ -46,6 +49,11 @@ export interface Exchange {
 /** The same for a request whose body arrived together with its head. */
 export interface WholeExchange extends Exchange {
   readonly body: Buffer;
+}
+
+/** What the exchanges of a front-end share. */
+export interface ExchangeHost extends Pick<Exchange, "metrics" | "now"> {
+  readonly accessLog?: AccessLog | undefined;
 }
 
 /** With Node's own objects. */
@@ -61,17 +69,15 @@ export class HttpExchange implements Exchange {
   onAnswered: (() => void) | undefined;
   translator: DialectTranslator | undefined;
   key: string | undefined;
+  readonly logged: LoggedRequest | undefined;
 
-  constructor(
-    request: IncomingMessage,
-    response: ServerResponse,
-    { metrics, now }: Pick<HttpExchange, "metrics" | "now">,
-  ) {
+  constructor(request: IncomingMessage, response: ServerResponse, { metrics, now, accessLog }: ExchangeHost) {
     this.request = request;
     this.response = response;
     this.metrics = metrics;
     this.now = now;
     this.startedMs = now();
+    this.logged = accessLog?.of(request);
   }
 
   get isAnswered(): boolean {
@@ -262,6 +268,7 @@ function challenge({ reason }: Problem): string {
 
 export function respondProblem(exchange: Exchange, problem: Problem, headers: string[] = []): void {
   countError(exchange.metrics, problem);
+  if (exchange.logged !== undefined) exchange.logged.reason = problem.reason;
   if (problem.headers !== undefined) headers.push(...problem.headers);
   else if (problem.status === 503 || problem.status === 429) headers.push("retry-after", "1");
   if (problem.status === 401) headers.push("www-authenticate", challenge(problem));
@@ -348,6 +355,7 @@ export function admit(gate: Gate, exchange: HttpExchange, allow: Allow, then: ()
   gate.decide(request, request.socket, allow, (verdict) => {
     if ("status" in verdict) return respondProblem(exchange, verdict);
     exchange.caller = verdict;
+    exchange.logged?.admitted(verdict);
     // The client may have left while the gate waited. Its body would never end.
     return request.socket.destroyed ? undefined : then();
   });

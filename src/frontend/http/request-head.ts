@@ -4,12 +4,16 @@
  * then Node's parser decides.
  */
 
+import { requestIdHeader, usableRequestId } from "./request-id.ts";
+
 /** What follows the request line. */
 interface HeaderFields {
   /** As in Node's `rawHeaders`. */
   readonly rawHeaders: readonly string[];
   readonly bodyBytes: number;
-  /** False with an idempotency key, which makes the fields of each request different. */
+  /** Its `X-Request-Id`, if that is usable. */
+  readonly requestId: string | undefined;
+  /** False with an idempotency key or a request id, which makes the fields of each request different. */
   readonly isRepeated: boolean;
   /** Whether it has `Connection: close`. */
   readonly isLast: boolean;
@@ -37,7 +41,8 @@ const unrecognised: ReadonlySet<string> = new Set(["transfer-encoding", "expect"
 
 /**
  * Heads and fields that were read lately, by their text: clients send the same ones again and again, and reading one
- * anew would take longer than finding it. Those with an idempotency key are not kept, because each has another.
+ * anew would take longer than finding it. Those with an idempotency key or a request id are not kept, because each
+ * has another.
  */
 class Recent<T> {
   readonly #values = new Map<string, T>();
@@ -64,6 +69,7 @@ function readFields(text: string): HeaderFields | undefined {
   let isLast = false;
   let hosts = 0;
   let isRepeated = true;
+  let sentId: string | undefined;
   for (const line of text.split("\r\n")) {
     const [, name = "", sent = ""] = fieldLine.exec(line) ?? [];
     const value = sent.trimEnd();
@@ -80,12 +86,16 @@ function readFields(text: string): HeaderFields | undefined {
       isPlain &&= value.toLowerCase() === "keep-alive";
     } else if (folded === "idempotency-key") {
       isRepeated = false;
+    } else if (folded === requestIdHeader) {
+      isRepeated = false;
+      sentId = sentId === undefined ? value : `${sentId}, ${value}`;
     }
     rawHeaders.push(name, value);
   }
   const fields = {
     rawHeaders,
     bodyBytes: bodyBytes ?? 0,
+    requestId: usableRequestId(sentId),
     isRepeated,
     isLast,
     isPlain: isPlain && hosts === 1,

@@ -1,15 +1,17 @@
 /** What a front-end answers without Node's HTTP server (http-connection.ts): cached reads, and the most frequent changes. */
 
+import type { LoggedRequest } from "../http/access-log.ts";
 import type { Gate } from "../http/caller.ts";
 import type { Cors } from "../http/cors.ts";
 import { DirectExchange } from "../http/direct-exchange.ts";
 import type { AnswerDirectly, SendReply } from "../http/http-connection.ts";
-import { type Exchange, header, respondInternalError } from "../http/http-exchange.ts";
+import { type ExchangeHost, header, respondInternalError } from "../http/http-exchange.ts";
 import type { RequestHead } from "../http/request-head.ts";
+import { requestIdHeader } from "../http/request-id.ts";
 import type { FindCachedReply } from "../reads/cached-replies.ts";
 import type { Router } from "./router.ts";
 
-interface DirectHost extends Pick<Exchange, "metrics" | "now"> {
+interface DirectHost extends ExchangeHost {
   readonly router: Router;
   readonly gate: Gate;
   readonly cors: Cors | undefined;
@@ -22,14 +24,23 @@ interface DirectHost extends Pick<Exchange, "metrics" | "now"> {
 const bodyBytesMax = 1_024;
 
 export function createDirectAnswers(host: DirectHost, findCachedReply: FindCachedReply): AnswerDirectly {
-  const { router, cors, isTranslated } = host;
+  const { router, cors, isTranslated, accessLog } = host;
   const withCors = (head: RequestHead, send: SendReply): SendReply => {
     const lines = (cors?.headers(head) ?? []).map(([name, value]) => `${name}: ${value}\r\n`).join("");
     return (start, body, encoding) => send(start + lines, body, encoding);
   };
+  const withId = (head: RequestHead, send: SendReply, logged: LoggedRequest | undefined): SendReply => {
+    const id = logged?.id ?? head.requestId;
+    if (id === undefined) return send;
+    return (start, body, encoding) => {
+      send(`${start}${requestIdHeader}: ${id}\r\n`, body, encoding);
+      if (logged !== undefined) accessLog?.answered(logged, head.url, start);
+    };
+  };
   return (head, body, sendPlainly, peer) => {
     if (isTranslated?.(head.method, head.url)) return false;
-    const send = cors === undefined ? sendPlainly : withCors(head, sendPlainly);
+    const logged = accessLog?.begin(head.requestId, head.method);
+    const send = withId(head, cors === undefined ? sendPlainly : withCors(head, sendPlainly), logged);
     if (head.method === "GET") {
       const found = body.length === 0 ? findCachedReply(head.url, head, peer) : undefined;
       if (found === undefined) return false;
@@ -44,6 +55,9 @@ export function createDirectAnswers(host: DirectHost, findCachedReply: FindCache
     const caller = host.gate.pass(head, peer, found.route.allow);
     if (caller === undefined) return false;
     const exchange = new DirectExchange(send, head, body, found.route, caller, host);
+    exchange.logged = logged;
+    logged?.routed(found.route, found.segment);
+    logged?.admitted(caller);
     try {
       found.route.handle(exchange, found.segment, "");
     } catch (error) {

@@ -1,14 +1,16 @@
 /**
- * The HTTP server. Every request that is not answered directly passes the same steps: CORS, the check of its Host,
- * the dialect, the cache, and then its route. http-listener.ts handles the connections.
+ * The HTTP server. Every request that is not answered directly passes the same steps: its id, CORS, the check of
+ * its Host, the dialect, the cache, and then its route. http-listener.ts handles the connections.
  */
 
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Address } from "../../wire/address.ts";
+import type { RequestRecord } from "../../wire/process.ts";
 import type { LeasedReads } from "../cache/leased-reads.ts";
 import { describeValue, malformed, type Problem, problem } from "../common/problem.ts";
 import type { Dialect } from "../dialects/dialect.ts";
 import { createDialectHandler, translatedBy } from "../dialects/dialect-handler.ts";
+import { AccessLog } from "../http/access-log.ts";
 import { openly, visitors } from "../http/caller.ts";
 import type { ClientConnections } from "../http/client-connections.ts";
 import { answerPreflight, createCors } from "../http/cors.ts";
@@ -22,6 +24,7 @@ import {
   type Serve,
 } from "../http/http-exchange.ts";
 import { type HttpListener, type ListenerOptions, openHttpListener } from "../http/http-listener.ts";
+import { requestIdHeader, usableRequestId } from "../http/request-id.ts";
 import type { CacheContext, PreparedReply } from "../reads/cached-replies.ts";
 import { createCacheResponder, createReplyFinder } from "../reads/cached-replies.ts";
 import { splitUrl, withoutTrailingSlash } from "../schemas/url.ts";
@@ -39,6 +42,8 @@ interface HttpOptions extends CacheContext, Pick<ListenerOptions, "tls" | "keepA
   /** Answers requests of a published system's clients before the API does, except under `/api`. */
   readonly dialect: Dialect | undefined;
   readonly connections: ClientConnections;
+  /** Set if there is an access log. */
+  readonly logRequest: ((record: RequestRecord) => void) | undefined;
   answerUnknownPath(exchange: HttpExchange, path: string, showsPages: boolean): void;
   fatal(error: unknown): void;
 }
@@ -49,9 +54,12 @@ const missingHost = malformed("The request has no Host header, which HTTP/1.1 re
 const blankIcon = `<svg xmlns="http://www.w3.org/2000/svg"/>`;
 
 /** Rejects with `OperatingFailure` if the address cannot be listened on. */
-export function openHttpServer(options: HttpOptions): Promise<HttpListener> {
-  const { address, connections, tls, keepAliveMs, dialect, now } = options;
-  const router = new Router(options.routes);
+export function openHttpServer(given: HttpOptions): Promise<HttpListener> {
+  const { address, connections, tls, keepAliveMs, dialect, logRequest, now } = given;
+  const router = new Router(given.routes);
+  const routeOf = (url: string): string | undefined => router.find("GET", splitUrl(url).path)?.route.path;
+  const accessLog = logRequest && new AccessLog({ write: logRequest, routeOf, now });
+  const options = { ...given, accessLog };
   const serve = createServe(options, router);
   const findCachedReply = createReplyFinder(options);
   const answerFromCache = createCacheResponder(findCachedReply);
@@ -60,10 +68,19 @@ export function openHttpServer(options: HttpOptions): Promise<HttpListener> {
   const isTranslated = dialect && translatedBy(dialect);
   const answerDirectly = createDirectAnswers({ ...options, router, cors, isTranslated }, findCachedReply);
 
-  const refuse = (request: IncomingMessage, response: ServerResponse, why: Problem): void =>
+  const identify = (request: IncomingMessage, response: ServerResponse): void => {
+    const sent = usableRequestId(header(request, requestIdHeader));
+    const id = accessLog?.follow(request, response, sent).id ?? sent;
+    if (id !== undefined) response.setHeader(requestIdHeader, id);
+  };
+
+  const refuse = (request: IncomingMessage, response: ServerResponse, why: Problem): void => {
+    identify(request, response);
     respondProblem(new HttpExchange(request, response, options), why);
+  };
 
   const answer = (request: IncomingMessage, response: ServerResponse): void => {
+    identify(request, response);
     for (const [name, value] of cors?.headers(request) ?? []) response.setHeader(name, value);
     const preflight = cors?.preflight(request);
     if (preflight !== undefined) {
@@ -71,7 +88,8 @@ export function openHttpServer(options: HttpOptions): Promise<HttpListener> {
       return;
     }
     if (request.httpVersion === "1.1" && header(request, "host") === undefined) {
-      refuse(request, response.setHeader("Connection", "close"), missingHost);
+      response.setHeader("Connection", "close");
+      respondProblem(new HttpExchange(request, response, options), missingHost);
       return;
     }
     const url = withoutTrailingSlash(request.url ?? "");
@@ -113,6 +131,7 @@ function createServe({ gate, answerUnknownPath, fatal }: HttpOptions, router: Ro
       return admit(gate, exchange, visitors, () => answerUnrouted(exchange, method, path));
     const { route, segment } = found;
     exchange.route = route;
+    exchange.logged?.routed(route, segment);
     if (method === "GET") exchange.readers = route.allow;
     return admit(gate, exchange, route.allow, () => {
       try {

@@ -10,7 +10,7 @@ import { builtinMarkets } from "../../market/builtin-markets.ts";
 import type { ServiceAddress } from "../../wire/address.ts";
 import { choosePort } from "../../wire/choose-port.test-support.ts";
 import type { DialectName } from "../../wire/dialects.ts";
-import type { ProcessEvent, RunningProcess } from "../../wire/process.ts";
+import type { ProcessEvent, RequestRecord, RunningProcess } from "../../wire/process.ts";
 import type { Restoration } from "../../wire/restoration.ts";
 import { startFrontend } from "../main.ts";
 import { FakeCatalog } from "./fake-catalog.test-support.ts";
@@ -39,6 +39,8 @@ export interface World {
   readonly port: number;
   readonly url: string;
   readonly events: ProcessEvent[];
+  /** The access log, if `config` has `hasAccessLog`. */
+  readonly requests: RequestRecord[];
   /** `path`: from the front-end's root. */
   get(path: string, init?: RequestInit): Promise<Answer>;
   post(path: string, body: unknown, headers?: Record<string, string>): Promise<Answer>;
@@ -99,6 +101,7 @@ export async function startWorld(options: WorldOptions = {}): Promise<World> {
   if (options.prepare !== undefined) replicas.forEach(options.prepare);
   const port = await choosePort();
   const events: ProcessEvent[] = [];
+  const requests: RequestRecord[] = [];
   const url = `http://127.0.0.1:${port}`;
   const client: Pick<World, "get" | "post"> = {
     get: (path, init) => call(url + path, init),
@@ -129,6 +132,7 @@ export async function startWorld(options: WorldOptions = {}): Promise<World> {
     },
     {
       emit: (event) => events.push(event),
+      logRequest: (record) => requests.push(record),
       watched: true,
       metrics: async () => [
         { process: "frontend-1", role: "frontend", samples: (await started).metrics?.() ?? [] },
@@ -156,6 +160,7 @@ export async function startWorld(options: WorldOptions = {}): Promise<World> {
     port,
     url,
     events,
+    requests,
     ...client,
     close: async () => {
       await frontend.stop();

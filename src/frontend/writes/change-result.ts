@@ -55,6 +55,11 @@ export type ChangeResult = ChangeStatus &
     | { readonly kind: "problem"; readonly problem: Problem }
   );
 
+/** The number of the order that a change has placed, cancelled or returned. */
+export function orderNumberOf(result: ChangeResult): number | undefined {
+  return result.kind === "done" && "order" in result.reply ? result.reply.order.number : undefined;
+}
+
 function failed(problem: Problem): ChangeResult {
   return { kind: "problem", problem, replayed: false };
 }

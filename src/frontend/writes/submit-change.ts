@@ -20,6 +20,7 @@ import {
   countResult,
   determineResult,
   encode,
+  orderNumberOf,
   rejectChange,
   renderResult,
   settleSequences,
@@ -76,6 +77,7 @@ export function answerChange(
   const status = result.kind === "problem" ? result.problem.status : 200;
   const headers = changeHeaders(identity, status, result.position, result.replayed);
   headers.push("server-timing", serverTiming(context.now(), exchange.startedMs, { orderMs: orderMs }));
+  if (exchange.logged !== undefined) exchange.logged.order ??= orderNumberOf(result);
   if (result.kind === "problem") respondProblem(exchange, result.problem, headers);
   else runStep(exchange, () => respond(exchange, 200, renderResult(context, result), headers));
   // Only now: after a 500 the market must still know the answer.

@@ -13,6 +13,7 @@ import {
   type ChangeResult,
   type ChangeStatus,
   determineResult,
+  orderNumberOf,
   renderResult,
 } from "../../../frontend/writes/change-result.ts";
 import type { RequestIdentity } from "../../../frontend/writes/request-identity.ts";
@@ -28,6 +29,8 @@ export class BatchSubmission {
   readonly #by: Actor | undefined;
   readonly statuses: ChangeStatus[];
   readonly reply: BatchReply;
+  /** If it is set before `run`, it receives the numbers of the orders. */
+  numbers: number[] | undefined;
   #remaining: number;
   readonly #completed = Promise.withResolvers<void>();
   #submittedMs: number | undefined;
@@ -115,6 +118,8 @@ export class BatchSubmission {
   #complete(place: number, result: ChangeResult): void {
     const { position, replayed } = result;
     if (result.kind === "problem") return this.#record(place, result, renderProblem(result.problem));
+    const number = this.numbers && orderNumberOf(result);
+    if (number !== undefined) this.numbers?.push(number);
     // The order itself is not kept: with a hundred lines it is larger than its JSON.
     const status = position === undefined ? { replayed } : { position, replayed };
     this.#record(place, status, renderResult(this.#context, result));

@@ -66,6 +66,7 @@ export function placeBatch(call: Call): void {
     if ("status" in identity) return rejectChange(context, exchange, identity, outcomesOf(call), count);
     const admitted = context.batchWindow.begin(work, startedMs, turnMs);
     const submission = new BatchSubmission(context, identity, orders, admitted, actorOf(context, exchange));
+    submission.numbers = exchange.logged?.batch();
     await submission.run();
     // The next large body need not wait until this client has read its reply.
     void answerBatch(call, identity, submission).then(() => context.batchWindow.end(admitted), fail);
