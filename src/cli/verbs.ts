@@ -141,6 +141,23 @@ const ownVerbs = {
       "`up` prints the address of such a page too. The address contains a token: give it only to people who may see all orders.",
     ],
   }),
+  drain: verb({
+    summary: "prepare this host for a stop: report not ready, hand over the leadership, and let requests end",
+    flags: {
+      grace: integer("SECONDS", [0, 3_600], "time for load balancers to notice; wait at least this long", 10),
+      timeout: integer(
+        "SECONDS",
+        [0, 3_600],
+        "after that, wait at most this long for requests and the new leader",
+        10,
+      ),
+      undo: toggle("end the draining, as a restart does"),
+      data,
+    },
+    notes: [
+      "Requests that still arrive are served. After a timeout the exit code is 1, and the host goes on draining.",
+    ],
+  }),
   down: verb({
     summary: "stop the market and all its processes",
     flags: { data },

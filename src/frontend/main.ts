@@ -93,6 +93,7 @@ export async function startFrontend(config: FrontendConfig, host: ProcessHost): 
     waitingBodies: () => metrics.bodies.large.waiting,
   });
   let stopping = false;
+  let draining = false;
 
   const replicas: Replicas = new Replicas(config, randomInt(2 ** 47), {
     now,
@@ -163,6 +164,7 @@ export async function startFrontend(config: FrontendConfig, host: ProcessHost): 
     supervisor: host,
     resource,
     isStopping: () => stopping,
+    isDraining: () => draining,
     description: () => {
       description ??= import("./docs/openapi.ts").then(({ describeApi }) =>
         JSON.stringify(describeApi(apis, { resource, dialect })),
@@ -197,6 +199,11 @@ export async function startFrontend(config: FrontendConfig, host: ProcessHost): 
     replicas.close();
     throw error;
   });
+  host.onDraining?.((isDraining) => {
+    draining = isDraining;
+    http.setKeepAlive(!isDraining);
+    for (const { part } of started) part?.setDraining?.(isDraining);
+  });
   await conditions.until(
     () => sessionKeeper.session !== undefined && started.every(({ part }) => part?.isReady?.() ?? true),
   );
@@ -207,6 +214,7 @@ export async function startFrontend(config: FrontendConfig, host: ProcessHost): 
         ...(leader && { leader: leader.replica, term: leader.term }),
         ...Object.assign({}, ...started.map(({ part }) => part?.status?.())),
         reaches: replicas.reached,
+        ...(draining && { requests: http.requests() }),
         cache: { entries: leased.cache.entries, evictions: leased.cache.evictions, ...metrics.cache },
         rssBytes: process.memoryUsage.rss(),
       };

@@ -24,6 +24,7 @@ export function clusterStatus(
     return {
       ...{ name, role, id: plan.id, pid, address: plan.host, port: plan.port, up: life === "ready", life },
       ...(life === "ready" && !responded.has(process) && { silent: true }),
+      ...(process.isDraining && { draining: true }),
       restarts,
       ...(failure !== undefined && { failure }),
       // The last status of a process that has exited or is starting is out of date.

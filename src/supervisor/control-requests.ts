@@ -120,6 +120,13 @@ const handlers: { readonly [Verb in HandledVerb]: Handler<Verb> } = {
   "member-add": async ({ replicas }) => (await replicas?.add()) ?? refused(noMembers),
   "member-remove": forOne(async (name, { replicas }) => (await replicas?.remove(name)) ?? refused(noMembers)),
   repair: forOne((name, { repairs }) => repairs.repair(name)),
+  drain: async ({ supervisor }, { on }) => {
+    const message = on
+      ? "this host is draining"
+      : `this host ${supervisor.isDraining ? "is no longer" : "was not"} draining`;
+    supervisor.setDraining(on);
+    return done(message);
+  },
   metrics: async ({ supervisor }) => ({ kind: "metrics", processes: await supervisor.ownMetrics() }),
   links: async ({ supervisor }, { rules }) => {
     await supervisor.setLinks(rules);

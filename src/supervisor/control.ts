@@ -34,6 +34,8 @@ const requestFields = {
   "member-add": {},
   "member-remove": { name: text },
   repair: { name: text },
+  /** The reply comes at once. `status` shows the progress. */
+  drain: { on: flag },
   /** Between supervisors: the metrics of all processes. */
   metrics: {},
   /** Between supervisors: replace the rules for links. */

@@ -69,6 +69,8 @@ export class SupervisedHost implements ProcessHost {
   /** The order replicas, if they have changed since the start. */
   #orders: readonly ServiceAddress[] | undefined;
   #onReplicas: (orders: readonly ServiceAddress[]) => void = () => {};
+  #isDraining = false;
+  #onDraining: (isDraining: boolean) => void = () => {};
 
   constructor(start: StartRole) {
     this.#start = start;
@@ -114,6 +116,11 @@ export class SupervisedHost implements ProcessHost {
     if (this.#orders !== undefined) listener(this.#orders);
   }
 
+  onDraining(listener: (isDraining: boolean) => void): void {
+    this.#onDraining = listener;
+    listener(this.#isDraining);
+  }
+
   async cluster(): Promise<ClusterStatus> {
     return answered(
       await this.#clusters.share(answerWithinMs, (ticket) => this.#send({ kind: "ask-cluster", ticket })),
@@ -152,6 +159,10 @@ export class SupervisedHost implements ProcessHost {
         return;
       case "fitness":
         this.#verdict = { fitness: message.fitness, untilMs: performance.now() + fitnessValidMs };
+        return;
+      case "drain":
+        this.#isDraining = message.on;
+        this.#onDraining(message.on);
         return;
       case "ask-status":
         if (this.#running === undefined) return;

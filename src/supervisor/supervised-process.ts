@@ -45,7 +45,15 @@ export interface SupervisedEvents {
 }
 
 /** Messages with the settings of a process, in the order in which it receives them when it starts. */
-const settingKinds = ["links", "highest-position", "fitness", "certificate", "start", "watch"] as const;
+const settingKinds = [
+  "links",
+  "highest-position",
+  "fitness",
+  "certificate",
+  "drain",
+  "start",
+  "watch",
+] as const;
 type Setting = Extract<ToProcess, { readonly kind: (typeof settingKinds)[number] }>;
 
 /** Each request to a process with the kind of its response. */
@@ -125,6 +133,12 @@ export class SupervisedProcess {
     return this.#isLogLost;
   }
 
+  /** Whether it is a front-end of a host that is draining. */
+  get isDraining(): boolean {
+    const setting = this.#settings.get("drain");
+    return setting?.kind === "drain" && setting.on;
+  }
+
   /** The last status that the running process reported; a paused process keeps it. */
   get lastStatus(): ProcessStatus | undefined {
     return this.#lastStatus;
@@ -194,6 +208,9 @@ export class SupervisedProcess {
     const observed: readonly Sample[] = [
       { name: "bazaar_process_up", value: this.life === "ready" ? 1 : 0 },
       { name: "bazaar_process_restarts_total", value: this.restarts },
+      ...(this.role === "frontend"
+        ? [{ name: "bazaar_draining", value: Number(this.isDraining) } as const]
+        : []),
     ];
     return { process: this.plan.name, role: this.plan.role, samples: [...observed, ...(own?.samples ?? [])] };
   }

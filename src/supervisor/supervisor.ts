@@ -39,6 +39,8 @@ export type HostFindings = Pick<ClusterStatus, "engineProblem" | "clockOffsets">
 export interface Elsewhere {
   statuses(): Promise<readonly HostStatus[]>;
   findings(): HostFindings;
+  /** Whether a replica of another host could take over the leadership. */
+  readonly hasSuccessor: boolean;
   metrics(): Promise<readonly ProcessMetrics[]>;
 }
 
@@ -51,6 +53,7 @@ export class Supervisor {
   readonly #clock = new EventClock();
   readonly #started: PromiseWithResolvers<void> = Promise.withResolvers();
   #links = noLinkRules;
+  #drainingSinceMs: number | undefined;
   #watched = false;
   readonly #watchers = new Set<"here" | "elsewhere">();
   /** The order replicas of this host, if they have changed since the start, and of the others. */
@@ -182,6 +185,19 @@ export class Supervisor {
       if (process.plan.role === "frontend") process.set({ kind: "certificate", certificate });
   }
 
+  get isDraining(): boolean {
+    return this.#drainingSinceMs !== undefined;
+  }
+
+  /** Tells the front-ends. The replicas follow after the next exchanges with the other hosts (hosts/leader-advice.ts). */
+  setDraining(on: boolean): void {
+    if (on === this.isDraining) return;
+    this.#drainingSinceMs = on ? performance.now() : undefined;
+    for (const process of this.#processes)
+      if (process.role === "frontend") process.set({ kind: "drain", on });
+    this.emit("supervisor", { kind: "warning", message: `this host is ${on ? "" : "no longer "}draining` });
+  }
+
   /** `by`: somebody on this host, or on another one. */
   setWatched(watches: boolean, by: "here" | "elsewhere" = "here"): void {
     if (watches) this.#watchers.add(by);
@@ -217,7 +233,15 @@ export class Supervisor {
   /** The status of all hosts. */
   async wholeStatus(): Promise<ClusterStatus> {
     const [own, others = []] = await Promise.all([this.status(), this.elsewhere?.statuses()]);
-    return { ...joinedStatus(own, others), ...this.elsewhere?.findings() };
+    const sinceMs = this.#drainingSinceMs;
+    const hasSuccessor = this.elsewhere?.hasSuccessor ?? false;
+    return {
+      ...joinedStatus(own, others),
+      ...this.elsewhere?.findings(),
+      ...(sinceMs !== undefined && {
+        drain: { forMs: Math.round(performance.now() - sinceMs), hasSuccessor },
+      }),
+    };
   }
 
   /** The status of the processes on this host. */

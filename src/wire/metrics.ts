@@ -19,6 +19,7 @@ export const metricFamilies = {
     type: "counter",
     help: "Restarts after an unexpected exit of the process.",
   },
+  bazaar_draining: { type: "gauge", help: "1 for a front-end whose host is draining." },
   // A market on several hosts, as the supervisor of the host that is asked sees it.
   bazaar_host_up: { type: "gauge", help: "1 if the host answers. A host is listed until it is removed." },
   bazaar_host_clock_offset_seconds: {

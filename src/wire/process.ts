@@ -123,7 +123,7 @@ export type ReplicaState = Exclude<StateChange["state"], "pre-candidate">;
 
 /**
  * Whether an order replica should lead, in a market on several hosts. `last-resort`: only if no other does, because more
- * hosts reach another one. `unfit`: never, for example because its host's clock is wrong.
+ * hosts reach another one, or its host is draining. `unfit`: never, for example because its host's clock is wrong.
  */
 export type Fitness = "fit" | "last-resort" | "unfit";
 
@@ -166,6 +166,8 @@ export interface ProcessStatus {
   readonly engineProblem?: string;
   /** For a front-end, the ids of the order replicas to which it is connected. */
   readonly reaches?: readonly number[];
+  /** For a front-end that is draining, the number of connections with a request in progress. */
+  readonly requests?: number;
   readonly cache?: CacheCounts;
   readonly rssBytes: number;
 }
@@ -198,6 +200,8 @@ export interface ClusterStatus {
   readonly clockOffsets?: readonly { readonly host: string; readonly seconds: number }[];
   /** The words of the external engine, if the supervisor's requests to it keep failing. */
   readonly engineProblem?: string;
+  /** Present while the host that was asked is draining. `hasSuccessor`: a replica of another host could lead. */
+  readonly drain?: { readonly forMs: number; readonly hasSuccessor: boolean };
   readonly processes: readonly ({
     readonly name: string;
     readonly role: ProcessConfig["role"];
@@ -216,6 +220,8 @@ export interface ClusterStatus {
     readonly failure?: string;
     /** The process runs but did not respond in time, so its status may be out of date. */
     readonly silent?: true;
+    /** For a front-end: its host is draining. */
+    readonly draining?: true;
     readonly restarts: number;
   } & Partial<ProcessStatus>)[];
 }
@@ -283,6 +289,8 @@ export type ToProcess =
   /** To order replicas, before `start` and at every change: see `ProcessHost`. */
   | { readonly kind: "highest-position"; readonly position: number }
   | { readonly kind: "fitness"; readonly fitness: Fitness }
+  /** To front-ends, before `start` and at every change. */
+  | { readonly kind: "drain"; readonly on: boolean }
   | { readonly kind: "ask-status"; readonly ticket: number }
   | { readonly kind: "ask-digest"; readonly ticket: number }
   | { readonly kind: "ask-metrics"; readonly ticket: number }
@@ -321,6 +329,8 @@ export interface ProcessHost {
    * happen while the process is still starting, because it may be waiting for replicas that were removed.
    */
   onReplicas?(listener: (orders: readonly ServiceAddress[]) => void): void;
+  /** The listener is called at once, and whenever the host begins or ceases to drain. */
+  onDraining?(listener: (isDraining: boolean) => void): void;
   /** The highest position that any order replica has ever reported with `reached`, as far as the supervisor knows. */
   readonly highestPosition?: number;
   reached?(position: number, isLogLost?: boolean): void;

@@ -8,6 +8,8 @@ export async function openHttpListener({ address, answer }: ListenerOptions): Pr
   return {
     port: address.port,
     adopt: (socket) => socket.destroy(),
+    setKeepAlive: () => undefined,
+    requests: () => 0,
     drain: () => server.close(),
     close: () => Promise.resolve(),
   };

@@ -3,7 +3,7 @@
 import { join, resolve } from "node:path";
 import { type ExitCode, exitCodes } from "../../base/command-failure.ts";
 import { accessStatus } from "../../console/model/access-status.ts";
-import { clockText, distinctCuts, engineProblems } from "../../console/model/problems.ts";
+import { clockText, distinctCuts, drainingHosts, engineProblems } from "../../console/model/problems.ts";
 import { latestRules } from "../../features/schema.ts";
 import { askStatus } from "../../supervisor/control-client.ts";
 import { type LinkRules, noLinkRules } from "../../wire/link-faults.ts";
@@ -17,6 +17,7 @@ type ProcessRow = ClusterStatus["processes"][number];
 
 function stateOf(row: ProcessRow, leader: string | null): string {
   if (row.life !== "ready") return row.life;
+  if (row.draining) return "draining";
   if (row.name === leader) return "leader *";
   if (row.membership === "learner") return "learner";
   if (row.membership === "none") return "not a member";
@@ -125,6 +126,7 @@ function linkNotes({ cuts, slows }: LinkRules): readonly string[] {
 function hostNotes({ silentHosts = [], clockOffsets = [], ...cluster }: ClusterStatus): readonly string[] {
   return [
     ...engineProblems(cluster).map((words) => `requests to the engine that keeps the log fail: ${words}\n`),
+    ...drainingHosts(cluster).map((host) => `${host} is draining; to end that, run there: drain --undo\n`),
     ...silentHosts.map(
       (host) => `the host ${host} does not answer; if it is gone for good: member remove ${host}\n`,
     ),

@@ -124,6 +124,22 @@ function hostProblems({ silentHosts = [] }: ClusterStatus): readonly Problem[] {
   }));
 }
 
+/** Each as the subject of a sentence. */
+export function drainingHosts({ processes }: ClusterStatus): readonly string[] {
+  const rows = processes.filter(({ draining }) => draining);
+  return [...new Set(rows.map(({ host }) => (host === undefined ? "this host" : `the host ${host}`)))];
+}
+
+function drainProblems(cluster: ClusterStatus): readonly Problem[] {
+  const isEverywhere = cluster.processes.every(({ role, draining }) => role !== "frontend" || draining);
+  return drainingHosts(cluster).map((host) => ({
+    severity: isEverywhere ? "critical" : "warning",
+    title: `T${host.slice(1)} is draining`,
+    meaning: `Load balancers send it no clients${isEverywhere ? ", and no other host is ready" : ""}.`,
+    remedy: { advice: "When the maintenance is over, restart it, or run there: drain --undo." },
+  }));
+}
+
 /** What the death or pause of a process means for the others. */
 function effectOf({ role, name }: ProcessRow, cluster: ClusterStatus): string {
   const others = cluster.processes.filter((row) => row.role === role && row.name !== name);
@@ -254,6 +270,7 @@ export function problemsOf(cluster: ClusterStatus): readonly Problem[] {
     ...protocolProblem(cluster),
     ...accessProblems(cluster),
     ...hostProblems(cluster),
+    ...drainProblems(cluster),
     ...processes.flatMap((row) => lifeProblem(row, cluster)),
     ...processes.flatMap((row) => replicaProblem(row, leaderPosition)),
     ...linkProblems(cluster),

@@ -108,6 +108,8 @@ export const changeLimits = {
   concurrent: 200,
   /** For how long a reader may wait. */
   waitSeconds: 30,
+  /** The same while the host is draining. Without any wait, a reader that still comes here would ask without a pause. */
+  drainingWaitMs: 1_000,
   /** A replica may stop searching for the changes of an item. The front-end continues for this long. */
   continueMs: 1_000,
   /** A change that names a customer is passed on only this soon after it was read. The reply to an erasure waits as long. */

@@ -101,6 +101,19 @@ export class HttpConnection {
     return isAnswered && this.#isOpenBetweenRequests && this.#socket.writableLength === 0;
   }
 
+  /** Whether a request is in progress. Unlike `!isIdle`, false for a connection that was never used. */
+  get hasRequest(): boolean {
+    return !this.isIdle && this.#socket.bytesRead > 0;
+  }
+
+  /** Makes the newest request the last one, if its reply can still say so. */
+  closeAfterReply(): void {
+    const response = this.#replies.at(-1);
+    if (response === undefined || response.headersSent || this.#state.kind !== "open") return;
+    response.setHeader("Connection", "close");
+    this.#state = { kind: "closing" };
+  }
+
   /** Whether a head, or a whole request, has been arriving for longer than its limit. */
   isOverdue(headMs: number, requestMs: number): boolean {
     const nowMs = this.#host.now();

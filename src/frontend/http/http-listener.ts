@@ -18,6 +18,13 @@ export interface HttpListener {
   readonly port: number;
   /** Takes over a client's connection that another process accepted. */
   adopt(socket: Socket): void;
+  /**
+   * While this is off, each connection is closed after its next reply. Idle ones stay open, because their clients may be
+   * sending a request just now.
+   */
+  setKeepAlive(on: boolean): void;
+  /** The number of connections with a request in progress. */
+  requests(): number;
   /** Accepts no more connections and closes idle ones. Every further request is its connection's last. */
   drain(): void;
   /** After `drain`: closes all connections. Resolves when the port is closed. */
@@ -56,6 +63,7 @@ export async function openHttpListener(options: ListenerOptions): Promise<HttpLi
   /** The connections that Node's server knows, by their streams. One beyond the limit is not served. */
   const attached = new Map<Duplex, { readonly connection: HttpConnection; readonly isServed: boolean }>();
   let draining = false;
+  let keepsAlive = true;
 
   const refusing = (why: Problem): Answer => {
     return (request, response) => refuse(request, response, why);
@@ -63,7 +71,7 @@ export async function openHttpListener(options: ListenerOptions): Promise<HttpLi
   const serve = (request: IncomingMessage, response: ServerResponse, served: Answer): void => {
     const found = attached.get(request.socket);
     if (found === undefined) return;
-    if (draining || !found.isServed) response.setHeader("Connection", "close");
+    if (draining || !keepsAlive || !found.isServed) response.setHeader("Connection", "close");
     found.connection.serve(request, response, found.isServed ? served : refusing(tooManyConnections));
   };
 
@@ -82,7 +90,8 @@ export async function openHttpListener(options: ListenerOptions): Promise<HttpLi
   http.on("connect", (_request, stream) => attached.get(stream)?.connection.reject(connectReply));
 
   const offer: AnswerDirectly | undefined =
-    answerDirectly && ((head, body, send, peer) => !draining && answerDirectly(head, body, send, peer));
+    answerDirectly &&
+    ((head, body, send, peer) => !draining && keepsAlive && answerDirectly(head, body, send, peer));
   const speakHttp = (socket: Socket, isServed: boolean): void => {
     // A client may close its sending side and still wait for replies.
     socket.allowHalfOpen = true;
@@ -120,6 +129,11 @@ export async function openHttpListener(options: ListenerOptions): Promise<HttpLi
   return {
     port,
     adopt: accept,
+    setKeepAlive: (on) => {
+      keepsAlive = on;
+      if (!on) for (const connection of open) connection.closeAfterReply();
+    },
+    requests: () => Array.from(open).filter(({ hasRequest }) => hasRequest).length,
     drain: () => {
       draining = true;
       server.close();

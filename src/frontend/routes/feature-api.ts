@@ -23,6 +23,8 @@ export interface Background {
   /** The front-end has started when all features are ready. */
   isReady?(): boolean;
   status?(): Pick<ProcessStatus, "access" | "warnings">;
+  /** While the host is draining, requests are served, but none may last long. */
+  setDraining?(isDraining: boolean): void;
   /** Called when the front-end begins to stop. */
   stop?(): void;
   /** Values of the feature's `metrics`. */

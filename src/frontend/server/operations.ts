@@ -30,11 +30,14 @@ export interface Operations {
   readonly resource: string;
   /** Whether the process is stopping. */
   isStopping(): boolean;
+  /** Whether its host is draining. */
+  isDraining(): boolean;
   /** The API's description, as JSON. */
   description(): Promise<string>;
 }
 
 const supervisorUnavailable = problem("unavailable", "The supervisor does not answer. Try again shortly.");
+const draining = problem("unavailable", "This host is draining. Use another one.");
 const leaderStalled = problem(
   "unavailable",
   "The leader cannot write to the log, for example because disks are full. `bazaar status` says why.",
@@ -136,8 +139,9 @@ export const operationRoutes: readonly Route<Operations>[] = [
     allow: everybody,
     reply: health,
     errors: ["unavailable"],
-    handle({ exchange, host: { replicas, sessionKeeper } }, { isStopping }: Operations) {
+    handle({ exchange, host: { replicas, sessionKeeper } }, { isStopping, isDraining }: Operations) {
       if (isStopping()) respondProblem(exchange, problem("unavailable", "The front-end is stopping."));
+      else if (isDraining()) respondProblem(exchange, draining);
       else if (sessionKeeper.session === undefined) respondProblem(exchange, starting);
       else if (replicas.leader === undefined) respondProblem(exchange, noLeader.withoutKey);
       else if (replicas.isLeaderStalled) respondProblem(exchange, leaderStalled);

@@ -42,6 +42,7 @@ export interface World {
   /** `path`: from the front-end's root. */
   get(path: string, init?: RequestInit): Promise<Answer>;
   post(path: string, body: unknown, headers?: Record<string, string>): Promise<Answer>;
+  setDraining(isDraining: boolean): void;
   close(): Promise<void>;
 }
 
@@ -104,6 +105,7 @@ export async function startWorld(options: WorldOptions = {}): Promise<World> {
     get: (path, init) => call(url + path, init),
     post: (path, body, headers) => post(url + path, body, headers),
   };
+  let setDraining: World["setDraining"] = () => {};
   const started = startFrontend(
     {
       role: "frontend",
@@ -130,6 +132,9 @@ export async function startWorld(options: WorldOptions = {}): Promise<World> {
     {
       emit: (event) => events.push(event),
       watched: true,
+      onDraining: (listener) => {
+        setDraining = listener;
+      },
       metrics: async () => [
         { process: "frontend-1", role: "frontend", samples: (await started).metrics?.() ?? [] },
       ],
@@ -157,6 +162,7 @@ export async function startWorld(options: WorldOptions = {}): Promise<World> {
     url,
     events,
     ...client,
+    setDraining,
     close: async () => {
       await frontend.stop();
       await Promise.all([...replicas, ...catalogs].map((fake) => fake.close()));

@@ -16,11 +16,23 @@ export function isClockContradicted(offsetsMs: readonly number[]): boolean {
   );
 }
 
-/** Whether more hosts reach some other replica that could lead. `hosts`: all that run, this one included. */
-export function isPoorlyReached(
-  replica: number,
-  hosts: readonly Pick<HostRecord, "reaches" | "candidates">[],
-): boolean {
-  const reachedBy = (id: number): number => hosts.filter(({ reaches }) => reaches?.includes(id)).length;
-  return hosts.some(({ candidates = [] }) => candidates.some((id) => reachedBy(id) > reachedBy(replica)));
+/** All hosts that run, this one included. */
+type Hosts = readonly Pick<HostRecord, "reaches" | "candidates">[];
+
+const reachedBy = (id: number, hosts: Hosts): number =>
+  hosts.filter(({ reaches }) => reaches?.includes(id)).length;
+
+/** Whether more hosts reach some other replica that could lead. */
+export function isPoorlyReached(replica: number, hosts: Hosts): boolean {
+  return hosts.some(({ candidates = [] }) =>
+    candidates.some((id) => reachedBy(id, hosts) > reachedBy(replica, hosts)),
+  );
+}
+
+/** Whether a replica that is not among `own` could lead, and as many hosts reach it as any of those. */
+export function hasSuccessor(own: readonly number[], hosts: Hosts): boolean {
+  const needed = Math.max(0, ...own.map((id) => reachedBy(id, hosts)));
+  return hosts.some(({ candidates = [] }) =>
+    candidates.some((id) => !own.includes(id) && reachedBy(id, hosts) >= needed),
+  );
 }

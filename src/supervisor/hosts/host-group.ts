@@ -86,6 +86,10 @@ export class HostGroup implements Elsewhere {
     );
   }
 
+  get hasSuccessor(): boolean {
+    return this.#advice.hasSuccessor;
+  }
+
   statuses(): Promise<readonly HostStatus[]> {
     return this.#others.statuses();
   }
@@ -182,7 +186,8 @@ export class HostGroup implements Elsewhere {
       highestPosition: supervisor.highestPosition.value,
       isLogLost: processes.some((each) => supervisor.process(each.name)?.isLogLost),
       reaches: [...new Set(working.flatMap(({ reaches = [] }) => reaches))],
-      candidates: working.filter(canLead).map(({ id }) => id),
+      candidates: supervisor.isDraining ? [] : working.filter(canLead).map(({ id }) => id),
+      isDraining: supervisor.isDraining,
     };
   }
 

@@ -18,8 +18,9 @@ export interface HostRecord {
   readonly isLogLost?: boolean;
   /** The ids of the replicas, of any host, to which its front-ends are connected. */
   readonly reaches?: readonly number[];
-  /** The ids of its replicas that could lead. */
+  /** The ids of its replicas that could lead. A draining host has none. */
   readonly candidates?: readonly number[];
+  readonly isDraining?: boolean;
 }
 
 export const hostsPrefix = "hosts/";

@@ -68,6 +68,7 @@ export class ChangeReads {
   readonly #pages: PageRenderer;
   #reading = 0;
   #stopping = false;
+  #isDraining = false;
 
   constructor(services: ReadServices, lease: HeldLease, pages: PageRenderer) {
     this.#services = services;
@@ -78,6 +79,10 @@ export class ChangeReads {
   /** Readers that wait get their empty replies soon. */
   stop(): void {
     this.#stopping = true;
+  }
+
+  setDraining(isDraining: boolean): void {
+    this.#isDraining = isDraining;
   }
 
   list({ exchange, query }: Call<undefined, ValuesOf<typeof changeFilters>>): void {
@@ -113,7 +118,8 @@ export class ChangeReads {
   }
 
   #answer(read: ChangesRead, freshness: Freshness, found: ReadResult): void {
-    const { exchange, query, waitUntilMs } = read;
+    const { exchange, query } = read;
+    const waitUntilMs = this.#waitUntilMs(read);
     if (found.kind === "failed") return failRead(exchange, linearizable);
     if (found.next === undefined) {
       if (query.item === undefined) return failRead(exchange, linearizable);
@@ -137,14 +143,20 @@ export class ChangeReads {
     return this.#show(exchange, found.rows, next);
   }
 
+  #waitUntilMs({ exchange, waitUntilMs }: ChangesRead): number {
+    return this.#isDraining
+      ? Math.min(waitUntilMs, exchange.startedMs + changeLimits.drainingWaitMs)
+      : waitUntilMs;
+  }
+
   /** The log advances every second, so that nobody waits for long to find that nothing has changed. */
   #awaitNext(read: ChangesRead, seen: Position): void {
     const { replicas, now } = this.#services;
     const freshness = freshnessAt(position(seen + 1));
-    const deadlineMs = Math.min(read.waitUntilMs, now() + orderTimes.readDeadlineMs);
+    const deadlineMs = Math.min(this.#waitUntilMs(read), now() + orderTimes.readDeadlineMs);
     replicas.ask({ kind: "position" }, freshness, "replica", deadlineMs, ({ kind }) => {
       if (kind === "rows") this.#ask(read, freshness);
-      else if (now() < read.waitUntilMs && !this.#stopping) this.#awaitNext(read, seen);
+      else if (now() < this.#waitUntilMs(read) && !this.#stopping) this.#awaitNext(read, seen);
       else this.#show(read.exchange, nothing, seen);
     });
   }

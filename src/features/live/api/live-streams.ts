@@ -89,6 +89,10 @@ export class LiveStreams implements Background {
     void this.#round(isUpdate);
   }
 
+  setDraining(isDraining: boolean): void {
+    this.#pages.endsStreams = isDraining;
+  }
+
   stop(): void {
     this.#isStopped = true;
     this.#pages.close(stopping);

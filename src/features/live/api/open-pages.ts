@@ -38,6 +38,8 @@ const heartbeat = Buffer.from(":\n\n");
 
 export class OpenPages {
   readonly counts = { events: 0, dropped: 0 };
+  /** While set, a stream ends once it was sent an event. A browser then reconnects, which it would not after a 503. */
+  endsStreams = false;
   readonly #now: () => number;
   readonly #pages = new Set<Page>();
   /** Pages that wait for their turn. Those that have nothing to show yet go first. */
@@ -89,7 +91,7 @@ export class OpenPages {
       if (isBlocked(page) && silentMs >= httpLimits.unreadReplyMs) {
         this.counts.dropped++;
         this.#drop(page);
-      } else if (page.sent !== page.source.event || silentMs >= liveLimits.heartbeatMs || !mayWatch(page))
+      } else if (page.sent !== page.source.event || silentMs >= liveLimits.heartbeatMs || this.#mustEnd(page))
         this.update(page);
     }
   }
@@ -127,7 +129,7 @@ export class OpenPages {
     const { exchange, source, headers } = page;
     const { request, response, caller } = exchange;
     if (headers === undefined) {
-      if (!mayWatch(page)) return this.#end(page);
+      if (this.#mustEnd(page)) return this.#end(page);
       if (isBlocked(page)) return undefined;
     } else {
       const lacking = caller.lacks(visitors);
@@ -146,6 +148,10 @@ export class OpenPages {
     if (source.event !== lastEvent && request.method !== "HEAD") return undefined;
     this.#remove(page);
     return void response.end();
+  }
+
+  #mustEnd(page: Page): boolean {
+    return this.endsStreams || !mayWatch(page);
   }
 
   #end(page: Page): void {

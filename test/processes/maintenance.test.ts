@@ -1,0 +1,66 @@
+/** `drain` and `doctor` on real processes. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { Market } from "../../lab/harness/market.ts";
+import { eventually } from "../../lab/harness/wait.ts";
+import { EtcdCluster, hasEtcd } from "../../src/log/engine/etcd/etcd-cluster.test-support.ts";
+import { firstHost, joinMarket, secretOf } from "./hosts.test-support.ts";
+import { cleanUp, succeed } from "./market.test-support.ts";
+
+const skip = hasEtcd ? false : "etcd is not installed";
+
+async function readiness({ url }: Market): Promise<number> {
+  const response = await fetch(`${url}/readyz`);
+  await response.text();
+  return response.status;
+}
+
+const drain = (host: Market): Promise<string> => succeed(host, "drain", "--grace", "0", "--timeout", "60");
+
+async function order({ url }: Market): Promise<number> {
+  const body = JSON.stringify({ name: "FishCo", quantity: 1, type: "buy" });
+  const response = await fetch(`${url}/api/orders`, {
+    method: "POST",
+    body,
+    headers: { "content-type": "application/json" },
+  });
+  await response.text();
+  return response.status;
+}
+
+test("a draining host is not ready, serves what arrives, and leads only while no other host can", {
+  skip,
+}, async (t) => {
+  const etcd = await EtcdCluster.start(1);
+  cleanUp(t, () => etcd.close());
+  const [endpoint] = etcd.options.endpoints;
+  const url = `etcd://${endpoint?.host}:${endpoint?.port}`;
+  const a = await firstHost(t, url);
+  assert.match(await drain(a), /drained: .* order-1 still leads, because no other host can/);
+  assert.deepEqual([await readiness(a), await order(a)], [503, 200]);
+
+  const { pid } = await a.process("frontend-1");
+  await a.kill("frontend-1");
+  const b = await joinMarket(t, "b", url, secretOf(a));
+  await eventually("the front-end to restart", async () => {
+    const row = await a.process("frontend-1");
+    return row.up && row.pid !== pid;
+  });
+  await eventually("a successor", async () => (await a.status()).drain?.hasSuccessor);
+  assert.match(await drain(a), /drained: .* order-11 on the host b leads/);
+  assert.deepEqual([await readiness(a), await order(a)], [503, 200]);
+  assert.match(
+    (await b.run("status")).stdout,
+    /^frontend-1 +a +frontend +draining .*^the host a is draining/ms,
+  );
+  const metrics = await (await fetch(`${b.url}/metrics`)).text();
+  assert.deepEqual(
+    metrics.match(/^bazaar_draining.*/gm)?.map((line) => line.at(-1)),
+    ["0", "1"],
+  );
+
+  assert.match(await drain(b), /drained: .* order-11 still leads, because no other host can/);
+  assert.equal(await succeed(a, "drain", "--undo"), "this host is no longer draining\n");
+  assert.equal(await b.leaderAfter("order-11"), "order-1");
+  await eventually("the host to be ready", async () => (await readiness(a)) === 200);
+});
