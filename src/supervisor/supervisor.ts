@@ -233,15 +233,13 @@ export class Supervisor {
   /** The status of all hosts. */
   async wholeStatus(): Promise<ClusterStatus> {
     const [own, others = []] = await Promise.all([this.status(), this.elsewhere?.statuses()]);
-    const sinceMs = this.#drainingSinceMs;
-    const hasSuccessor = this.elsewhere?.hasSuccessor ?? false;
-    return {
-      ...joinedStatus(own, others),
-      ...this.elsewhere?.findings(),
-      ...(sinceMs !== undefined && {
-        drain: { forMs: Math.round(performance.now() - sinceMs), hasSuccessor },
-      }),
-    };
+    return { ...joinedStatus(own, others), ...this.elsewhere?.findings() };
+  }
+
+  #drain(): Pick<ClusterStatus, "drain"> {
+    if (this.#drainingSinceMs === undefined) return {};
+    const forMs = Math.round(performance.now() - this.#drainingSinceMs);
+    return { drain: { forMs, hasSuccessor: this.elsewhere?.hasSuccessor ?? false } };
   }
 
   /** The status of the processes on this host. */
@@ -249,7 +247,7 @@ export class Supervisor {
     const processes = this.#processes;
     const answers = await Promise.all(processes.map((process) => process.ask("ask-status", {})));
     const responded = new Set(processes.filter((_, i) => answers[i] !== undefined));
-    return clusterStatus(this.#market, processes, responded, this.#links);
+    return { ...clusterStatus(this.#market, processes, responded, this.#links), ...this.#drain() };
   }
 
   async digests(): Promise<readonly NamedDigest[]> {
