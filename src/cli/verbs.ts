@@ -119,6 +119,13 @@ const ownVerbs = {
     summary: "show all processes, the leader, and how far each replica is",
     flags: { data, json },
   }),
+  doctor: verb({
+    summary: "check the market before a sale, and say what to do about each finding",
+    flags: { data, json },
+    notes: [
+      "It changes nothing. The exit code is 3 if it finds more than notices, and 1 if a check could not be made.",
+    ],
+  }),
   watch: verb({
     summary: "show events of all processes as they happen, such as elections and recoveries",
     flags: {

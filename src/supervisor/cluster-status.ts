@@ -20,11 +20,12 @@ export function clusterStatus(
   links: LinkRules,
 ): ClusterStatus {
   const rows = processes.map((process): Row => {
-    const { plan, name, role, life, pid = null, restarts, failure } = process;
+    const { plan, name, role, life, pid = null, restarts, failure, certificateProblem } = process;
     return {
       ...{ name, role, id: plan.id, pid, address: plan.host, port: plan.port, up: life === "ready", life },
       ...(life === "ready" && !responded.has(process) && { silent: true }),
       ...(process.isDraining && { draining: true }),
+      ...(certificateProblem !== undefined && { certificateProblem }),
       restarts,
       ...(failure !== undefined && { failure }),
       // The last status of a process that has exited or is starting is out of date.

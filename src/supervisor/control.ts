@@ -36,7 +36,6 @@ const requestFields = {
   repair: { name: text },
   /** The reply comes at once. `status` shows the progress. */
   drain: { on: flag },
-  /** Between supervisors: the metrics of all processes. */
   metrics: {},
   /** Between supervisors: replace the rules for links. */
   links: { rules: isLinkRules },

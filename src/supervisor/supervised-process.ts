@@ -88,6 +88,8 @@ export class SupervisedProcess {
   readonly role: ProcessPlan["role"];
   /** Passes connections of the public port to the process, if it is one of several front-ends. */
   readonly connections = new ConnectionTarget(() => this.#life.state === "ready");
+  /** See `ClusterStatus`. */
+  certificateProblem: string | undefined;
   readonly #events: SupervisedEvents;
   readonly #requests = new PendingRequests<FromProcess>();
   /** The last message of each kind. They are sent again after every start. */

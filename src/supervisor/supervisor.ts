@@ -84,10 +84,7 @@ export class Supervisor {
       onEvent: (event) => plan.log.logEvent(this.#publish(event)),
       changed: () => this.#changed(),
       cluster: () => this.wholeStatus(),
-      metrics: async () => {
-        const [own, others = []] = await Promise.all([this.ownMetrics(), this.elsewhere?.metrics()]);
-        return [...own, ...others];
-      },
+      metrics: () => this.wholeMetrics(),
     });
     this.#sendHighestPosition(process);
     return process;
@@ -167,10 +164,13 @@ export class Supervisor {
     return this.#processes.find(({ plan }) => plan.name === name);
   }
 
+  get #frontends(): readonly SupervisedProcess[] {
+    return this.#processes.filter(({ role }) => role === "frontend");
+  }
+
   /** One target for each front-end. */
   get connectionTargets(): readonly ConnectionTarget[] {
-    const frontends = this.#processes.filter(({ plan }) => plan.role === "frontend");
-    return frontends.map(({ connections }) => connections);
+    return this.#frontends.map(({ connections }) => connections);
   }
 
   configure(configs: readonly ProcessConfig[]): void {
@@ -181,8 +181,16 @@ export class Supervisor {
 
   /** For the front-ends' new connections. Call it before `configure`, and at every change. */
   setCertificate(certificate: Certificate): void {
-    for (const process of this.#processes)
-      if (process.plan.role === "frontend") process.set({ kind: "certificate", certificate });
+    for (const process of this.#frontends) {
+      process.certificateProblem = undefined;
+      process.set({ kind: "certificate", certificate });
+    }
+  }
+
+  /** The certificate's files cannot be used. The status shows that until `setCertificate`. */
+  setCertificateProblem(message: string): void {
+    for (const process of this.#frontends) process.certificateProblem = message;
+    this.emit("supervisor", { kind: "warning", message });
   }
 
   get isDraining(): boolean {
@@ -193,8 +201,7 @@ export class Supervisor {
   setDraining(on: boolean): void {
     if (on === this.isDraining) return;
     this.#drainingSinceMs = on ? performance.now() : undefined;
-    for (const process of this.#processes)
-      if (process.role === "frontend") process.set({ kind: "drain", on });
+    for (const process of this.#frontends) process.set({ kind: "drain", on });
     this.emit("supervisor", { kind: "warning", message: `this host is ${on ? "" : "no longer "}draining` });
   }
 
@@ -228,6 +235,12 @@ export class Supervisor {
       process.set({ kind: "links", self, rules: rulesFor(rules, self) });
     }
     await Promise.all(affected.map((process) => process.ask("ask-status", {})));
+  }
+
+  /** The metrics of all hosts. */
+  async wholeMetrics(): Promise<readonly ProcessMetrics[]> {
+    const [own, others = []] = await Promise.all([this.ownMetrics(), this.elsewhere?.metrics()]);
+    return [...own, ...others];
   }
 
   /** The status of all hosts. */

@@ -219,7 +219,7 @@ export async function startSystem(options: SystemOptions, down: () => Promise<vo
     publicPort?.serve(started.connectionTargets);
     certificates?.watch({
       use: (certificate) => started.setCertificate(certificate),
-      warn: (message) => started.emit("supervisor", { kind: "warning", message }),
+      warn: (message) => started.setCertificateProblem(message),
     });
     const controlled = (): ControlledMarket => ({ supervisor: started, repairs, replicas, stop: down });
     const repairs = new StoreRepair(started, (name) => setStoreAside(join(directory, name))?.file);

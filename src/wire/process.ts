@@ -131,6 +131,8 @@ export type Fitness = "fit" | "last-resort" | "unfit";
 export interface ProcessStatus {
   /** Of a front-end: the kind of access that it enforces. */
   readonly access?: string;
+  /** Of a front-end: other machines can reach it, and it has neither a certificate nor a trusted proxy. */
+  readonly isUnencrypted?: boolean;
   /** What the operator should look into. */
   readonly warnings?: readonly string[];
   /**
@@ -222,6 +224,8 @@ export interface ClusterStatus {
     readonly silent?: true;
     /** For a front-end: its host is draining. */
     readonly draining?: true;
+    /** For a front-end: why the files of its host's certificate cannot be used since they have changed. */
+    readonly certificateProblem?: string;
     readonly restarts: number;
   } & Partial<ProcessStatus>)[];
 }

@@ -93,8 +93,11 @@ test("a market is closed, started again and restored", async (t) => {
     });
     assert.equal(outcome(await call(`${restored.url}/stocks`)), "401 unauthorized");
     assert.equal(await holdOutcome(restored.url, key.secret), "401 invalid-token");
+    const warnings = async () => (await restored.process("frontend-1")).warnings?.join() ?? "";
+    assert.match(await warnings(), /^Keys are suspended/);
     await printed(restored, "key", "resume", `${key.id}`);
     assert.equal(await holdOutcome(restored.url, key.secret), "200");
+    assert.equal(await warnings(), "");
   });
 });
 

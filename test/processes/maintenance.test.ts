@@ -3,9 +3,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Market } from "../../lab/harness/market.ts";
 import { eventually } from "../../lab/harness/wait.ts";
+import type { Report } from "../../src/cli/doctor-checks.ts";
 import { EtcdCluster, hasEtcd } from "../../src/log/engine/etcd/etcd-cluster.test-support.ts";
 import { firstHost, joinMarket, secretOf } from "./hosts.test-support.ts";
-import { cleanUp, succeed } from "./market.test-support.ts";
+import { cleanUp, startMarket, succeed } from "./market.test-support.ts";
 
 const skip = hasEtcd ? false : "etcd is not installed";
 
@@ -63,4 +64,18 @@ test("a draining host is not ready, serves what arrives, and leads only while no
   assert.equal(await succeed(a, "drain", "--undo"), "this host is no longer draining\n");
   assert.equal(await b.leaderAfter("order-11"), "order-1");
   await eventually("the host to be ready", async () => (await readiness(a)) === 200);
+});
+
+test("a market on one machine drains, and `doctor` finds that among its faults", async (t) => {
+  const market = await startMarket(t, { orders: 1, catalogs: 0, openFilesMax: 1_024 });
+  assert.match(await drain(market), /drained: .* order-1 still leads/);
+  const { code, stdout } = await market.run("doctor", "--json");
+  const titles = (JSON.parse(stdout) as Report).findings.map(({ title }) => title);
+  assert.equal(code, 3);
+  for (const title of [
+    "This host is draining",
+    "The market is open",
+    "A front-end of this host serves only 896 connections",
+  ])
+    assert.ok(titles.includes(title), stdout);
 });

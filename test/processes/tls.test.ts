@@ -44,7 +44,9 @@ for (const frontends of [1, 2]) {
 
     copyFileSync(renewed.cert, files.cert);
     await eventually("a warning", () => /is not the key of .* stays in use/.test(market.said));
-    const { pid } = await market.process("frontend-1");
+    const { pid, certificateProblem } = await market.process("frontend-1");
+    assert.match(certificateProblem ?? "", /is not the key of/);
+    assert.doesNotMatch((await callSecurely(`${url}/cluster`, { ca: first })).body, /certificateProblem/);
     await market.kill("frontend-1");
     await eventually("the restart", async () => {
       const row = await market.process("frontend-1");
@@ -53,6 +55,7 @@ for (const frontends of [1, 2]) {
     await orderEverywhere(first);
     copyFileSync(renewed.key, files.key);
     await eventually("the new certificate", () => orderEverywhere(second).catch(() => false));
+    assert.equal((await market.process("frontend-1")).certificateProblem, undefined);
 
     await succeed(market, "shop", "--clients", "1", "--iterations", "3");
     if (frontends > 1) await market.hold("frontend-1");

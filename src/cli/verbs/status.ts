@@ -3,7 +3,13 @@
 import { join, resolve } from "node:path";
 import { type ExitCode, exitCodes } from "../../base/command-failure.ts";
 import { accessStatus } from "../../console/model/access-status.ts";
-import { clockText, distinctCuts, drainingHosts, engineProblems } from "../../console/model/problems.ts";
+import {
+  clockText,
+  distinctCuts,
+  drainingHosts,
+  engineProblems,
+  failedRenewals,
+} from "../../console/model/problems.ts";
 import { latestRules } from "../../features/schema.ts";
 import { askStatus } from "../../supervisor/control-client.ts";
 import { type LinkRules, noLinkRules } from "../../wire/link-faults.ts";
@@ -97,7 +103,7 @@ function notes(row: ProcessRow): readonly string[] {
 }
 
 /** Which processes must be upgraded before the market adopts the newest rules; empty if it has adopted them. */
-function rulesNote({ processes, leader }: ClusterStatus): string {
+export function rulesNote({ processes, leader }: ClusterStatus): string {
   const rules = processes.find(({ name }) => name === leader)?.rules;
   if (rules === undefined || rules >= latestRules) return "";
   const earlier = processes.filter(({ role, life, knownRules = 1 }) => {
@@ -127,6 +133,7 @@ function hostNotes({ silentHosts = [], clockOffsets = [], ...cluster }: ClusterS
   return [
     ...engineProblems(cluster).map((words) => `requests to the engine that keeps the log fail: ${words}\n`),
     ...drainingHosts(cluster).map((host) => `${host} is draining; to end that, run there: drain --undo\n`),
+    ...failedRenewals(cluster).map(([host, why]) => `the certificate of ${host} was not renewed: ${why}\n`),
     ...silentHosts.map(
       (host) => `the host ${host} does not answer; if it is gone for good: member remove ${host}\n`,
     ),

@@ -63,6 +63,11 @@ test("a warning that several front-ends report is one problem", () => {
   const warnings = ["The market is open. Anybody can order. Close it."];
   const cluster = clusterOf({ "frontend-1": { warnings }, "catalog-1": { role: "frontend", warnings } });
   assert.deepEqual(problemsOf(cluster), [
-    { severity: "warning", title: "The market is open", meaning: "Anybody can order. Close it." },
+    {
+      topic: "access",
+      severity: "warning",
+      title: "The market is open",
+      meaning: "Anybody can order. Close it.",
+    },
   ]);
 });

@@ -5,7 +5,22 @@ import { accessStatus } from "./access-status.ts";
 import type { FaultRequest } from "./faults.ts";
 import { keepsLog, type ProcessRow, strengthOf } from "./majority.ts";
 
+export const topics = [
+  "processes",
+  "access",
+  "tls",
+  "clocks",
+  "disks",
+  "limits",
+  "engine",
+  "archive",
+  "webhooks",
+] as const;
+export type Topic = (typeof topics)[number];
+
 export interface Problem {
+  /** Absent: `processes`. */
+  readonly topic?: Topic;
   /** `critical`: clients notice it. `notice`: it ends by itself. */
   readonly severity: "critical" | "warning" | "notice";
   readonly title: string;
@@ -70,7 +85,7 @@ function protocolProblem({ engine }: ClusterStatus): readonly Problem[] {
 function accessProblems(cluster: ClusterStatus): readonly Problem[] {
   return accessStatus(cluster).warnings.map((warning) => {
     const [title = "", ...others] = warning.split(". ");
-    return { severity: "warning", title, meaning: others.join(". ") };
+    return { topic: "access", severity: "warning", title, meaning: others.join(". ") };
   });
 }
 
@@ -95,6 +110,7 @@ function engineAndClockProblems(cluster: ClusterStatus): readonly Problem[] {
   return [
     ...engineProblems(cluster).map(
       (words): Problem => ({
+        topic: "engine",
         severity: cluster.leader === null ? "critical" : "warning",
         title: "Requests to the engine that keeps the log fail",
         meaning: words,
@@ -103,6 +119,7 @@ function engineAndClockProblems(cluster: ClusterStatus): readonly Problem[] {
     ),
     ...(cluster.clockOffsets ?? []).map(
       (offset): Problem => ({
+        topic: "clocks",
         severity: "warning",
         title: "The clocks of the hosts differ",
         meaning: `The leader's clock decides sale dates, and ${clockText(offset)}.`,
@@ -124,10 +141,30 @@ function hostProblems({ silentHosts = [] }: ClusterStatus): readonly Problem[] {
   }));
 }
 
+export const hostText = ({ host }: { readonly host?: string }): string =>
+  host === undefined ? "this host" : `the host ${host}`;
+
 /** Each as the subject of a sentence. */
 export function drainingHosts({ processes }: ClusterStatus): readonly string[] {
-  const rows = processes.filter(({ draining }) => draining);
-  return [...new Set(rows.map(({ host }) => (host === undefined ? "this host" : `the host ${host}`)))];
+  return [...new Set(processes.filter(({ draining }) => draining).map(hostText))];
+}
+
+/** For each host whose certificate was not renewed, the reason. */
+export function failedRenewals({ processes }: ClusterStatus): readonly (readonly [string, string])[] {
+  const all = processes.flatMap((row) =>
+    row.certificateProblem === undefined ? [] : [[hostText(row), row.certificateProblem] as const],
+  );
+  return [...new Map(all)];
+}
+
+function renewalProblems(cluster: ClusterStatus): readonly Problem[] {
+  return failedRenewals(cluster).map(([host, meaning]) => ({
+    topic: "tls",
+    severity: "warning",
+    title: `The certificate of ${host} was not renewed`,
+    meaning,
+    remedy: { advice: "Mend the files before the next start, which would refuse them." },
+  }));
 }
 
 function drainProblems(cluster: ClusterStatus): readonly Problem[] {
@@ -189,6 +226,7 @@ function replicaProblem(row: ProcessRow, leaderPosition: number): readonly Probl
   }
   if (diskFull) {
     problems.push({
+      topic: "disks",
       severity: "warning",
       title: `The disk of ${name} is full`,
       meaning: "It accepts no new entries until there is free space, and then continues by itself.",
@@ -197,6 +235,7 @@ function replicaProblem(row: ProcessRow, leaderPosition: number): readonly Probl
   }
   if (diskHangsMs !== undefined) {
     problems.push({
+      topic: "disks",
       severity: "warning",
       title: `The disk of ${name} hangs`,
       meaning: `It has completed no write for ${Math.floor(diskHangsMs / 1_000)} s.`,
@@ -261,6 +300,8 @@ function linkProblems({ links }: ClusterStatus): readonly Problem[] {
 
 const weight = { critical: 0, warning: 1, notice: 2 } as const;
 
+export const bySeverity = (a: Problem, b: Problem): number => weight[a.severity] - weight[b.severity];
+
 export function problemsOf(cluster: ClusterStatus): readonly Problem[] {
   const { processes, leader } = cluster;
   const leaderPosition = processes.find(({ name }) => name === leader)?.position ?? 0;
@@ -269,11 +310,12 @@ export function problemsOf(cluster: ClusterStatus): readonly Problem[] {
     ...majorityProblem(cluster),
     ...protocolProblem(cluster),
     ...accessProblems(cluster),
+    ...renewalProblems(cluster),
     ...hostProblems(cluster),
     ...drainProblems(cluster),
     ...processes.flatMap((row) => lifeProblem(row, cluster)),
     ...processes.flatMap((row) => replicaProblem(row, leaderPosition)),
     ...linkProblems(cluster),
   ];
-  return found.toSorted((a, b) => weight[a.severity] - weight[b.severity]);
+  return found.toSorted(bySeverity);
 }

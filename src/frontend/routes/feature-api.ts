@@ -22,7 +22,7 @@ export interface Background {
   readonly gate?: Gate;
   /** The front-end has started when all features are ready. */
   isReady?(): boolean;
-  status?(): Pick<ProcessStatus, "access" | "warnings">;
+  status?(): Pick<ProcessStatus, "access" | "isUnencrypted" | "warnings">;
   /** While the host is draining, requests are served, but none may last long. */
   setDraining?(isDraining: boolean): void;
   /** Called when the front-end begins to stop. */

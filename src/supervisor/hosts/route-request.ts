@@ -36,6 +36,8 @@ export async function routeRequest(
   switch (request.verb) {
     case "status":
       return { kind: "status", cluster: await supervisor.wholeStatus() };
+    case "metrics":
+      return { kind: "metrics", processes: await supervisor.wholeMetrics() };
     case "digests": {
       const digests = await Promise.all([supervisor.digests(), others.digests()]);
       return { kind: "digests", digests: digests.flat() };

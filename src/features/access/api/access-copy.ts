@@ -46,6 +46,7 @@ export class AccessCopy {
   readonly #host: CopyHost;
   /** The limits may be older than `kind`. */
   access: AccessRow = defaultAccess;
+  hasSuspendedKeys = false;
   #keys: ReadonlyMap<number, KeyRow> = new Map();
   /** When the read was sent that the copy came from, and the position that it was read at. */
   #readMs = Number.NEGATIVE_INFINITY;
@@ -140,6 +141,7 @@ export class AccessCopy {
 
   #store({ access, keys }: Described<typeof accessState>, position: number, sentMs: number): void {
     if (access.changed !== this.access.changed) this.#keys = new Map(keys.map((key) => [key.id, key]));
+    this.hasSuspendedKeys = keys.some(({ status }) => status === "suspended");
     this.access = access;
     this.#position = position;
     this.#readMs = sentMs;

@@ -20,14 +20,16 @@ export class Gatekeeper implements Background {
   readonly #host: Host;
   /** In the data directory: the kind that this host last saw. */
   readonly #file: string | undefined;
+  readonly #isUnencrypted: boolean;
   #isApplying = false;
   #isWriting = false;
   #reported: readonly string[] = [];
 
   constructor(host: Host) {
-    const { directory, run } = host.config;
-    const { access } = settingsOf(accessSettings, host.config);
+    const { directory, run, isPublic, tls } = host.config;
+    const { access, trustedProxies } = settingsOf(accessSettings, host.config);
     this.#host = host;
+    this.#isUnencrypted = isPublic === true && tls === undefined && trustedProxies.length === 0;
     this.copy = new AccessCopy(host);
     this.gate = new AccessGate(host, this.copy);
     if (access !== undefined) this.copy.requested = { level: accessKinds.indexOf(access), run: run ?? 0 };
@@ -59,7 +61,11 @@ export class Gatekeeper implements Background {
     this.#reported = warnings;
   }
 
-  status(): { readonly access: string; readonly warnings: readonly string[] } {
+  status(): {
+    readonly access: string;
+    readonly isUnencrypted: boolean;
+    readonly warnings: readonly string[];
+  } {
     const { kind, requested } = this.copy;
     const { seen } = this.gate;
     const isOpen = kind === "open" && this.copy.isKnown;
@@ -75,8 +81,14 @@ export class Gatekeeper implements Background {
         requested !== undefined &&
         this.#lacksRules &&
         `--access ${kind} holds only on this host: processes of an older version still serve the market openly. Upgrade them.`,
+      this.copy.hasSuspendedKeys &&
+        "Keys are suspended since a restore, so their programs are refused. See `bazaar key list`, and resume or revoke each.",
     ];
-    return { access: kind, warnings: warnings.filter((warning) => warning !== false) };
+    return {
+      access: kind,
+      isUnencrypted: this.#isUnencrypted,
+      warnings: warnings.filter((warning) => warning !== false),
+    };
   }
 
   samples(): readonly FeatureSample[] {
