@@ -4,9 +4,9 @@ import { resolve } from "node:path";
 import { CommandFailure, type ExitCode, exitCodes } from "../../base/command-failure.ts";
 import type { ControlReply, ControlRequest } from "../../supervisor/control.ts";
 import { askSupervisor } from "../../supervisor/control-client.ts";
-import { pendingDrain } from "../../supervisor/drain-progress.ts";
 import { poll } from "../../supervisor/waiting.ts";
 import type { ClusterStatus } from "../../wire/process.ts";
+import { pendingDrain } from "../drain-progress.ts";
 import type { FlagsOf } from "../verbs.ts";
 
 /** Shorter than for other verbs: whoever stops the host waits only for so long. */
