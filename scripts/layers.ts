@@ -74,8 +74,11 @@ export const layers: Readonly<Record<string, Layer | "anything">> = {
   "store/sqlite": { imports: ["features/schema", "store", "threads", "base", "market"] },
   wire: { imports: ["features/operation", "base"] },
   reads: { imports: ["features/schema", "market", "wire", "base"] },
+  // The archive's storage, and what order replicas write into it. backup/archive keeps it up, and restores it.
+  archive: { imports: ["features/schema", "log", "wire", "base"] },
   order: {
     imports: [
+      "archive",
       "features/schema",
       "reads",
       "log",
@@ -93,7 +96,10 @@ export const layers: Readonly<Record<string, Layer | "anything">> = {
   backup: {
     imports: [
       "features/schema",
+      "archive",
       "order/copy",
+      "order/entry-input",
+      "log",
       "log/embedded",
       "log/engine",
       "store",

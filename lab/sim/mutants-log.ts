@@ -59,7 +59,7 @@ export const logMutants: MutantTable = {
   "compacted-beyond-the-store": {
     rule: "the log keeps all entries that are not durable in the store",
     file: "order/applier.ts",
-    from: "log.compact(store.flushed);",
+    from: "log.compact(this.#host.compactable(store.flushed));",
     to: "log.compact(this.#host.applied.index);",
   },
   "index-behind-the-rows": {

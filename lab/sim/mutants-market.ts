@@ -23,7 +23,7 @@ export const marketMutants: MutantTable = {
   },
   "keys-not-looked-up": {
     rule: "the same key is applied once, also after a failover",
-    file: "order/applier.ts",
+    file: "order/entry-input.ts",
     from: "if (answer !== undefined) known.rememberAnswer(answer);",
     to: ";",
   },

@@ -9,7 +9,6 @@
  * file. An altered, missing or moved chunk is detected where it is, and a truncated file has no end chunk.
  */
 import { createHash } from "node:crypto";
-import type { FileHandle } from "node:fs/promises";
 import { constants, deflateRawSync, inflateRawSync } from "node:zlib";
 import { assert } from "../base/assert.ts";
 import { OperatingFailure } from "../base/failure.ts";
@@ -32,6 +31,17 @@ export type ChunkKind = (typeof kinds)[number];
 export interface Chunk {
   readonly kind: ChunkKind;
   readonly bytes: Uint8Array;
+}
+
+/** The part of a `FileHandle` that reading needs. */
+export interface BackupFile {
+  stat(): Promise<{ readonly size: number }>;
+  read(
+    into: Uint8Array,
+    offset: number,
+    length: number,
+    position: number,
+  ): Promise<{ readonly bytesRead: number }>;
 }
 
 /** The file is truncated or altered, or is not a backup. */
@@ -71,7 +81,7 @@ export class ChunkEncoder {
 }
 
 /** Returns `length` bytes from `offset` on, or fewer at the end of the file, which has `size` bytes. */
-async function readAt(file: FileHandle, size: number, offset: number, length: number): Promise<Buffer> {
+async function readAt(file: BackupFile, size: number, offset: number, length: number): Promise<Buffer> {
   const bytes = Buffer.allocUnsafe(Math.min(length, size - offset));
   for (let have = 0; have < bytes.length; ) {
     const { bytesRead } = await file.read(bytes, have, bytes.length - have, offset + have);
@@ -99,7 +109,7 @@ function checkFirstLine(start: Buffer): Buffer {
  * Yields every chunk of the file after verifying it. Ends after the `end` chunk. Throws `BackupDamaged` if that chunk
  * is missing or is followed by more bytes.
  */
-export async function* readChunks(file: FileHandle): AsyncGenerator<Chunk, void> {
+export async function* readChunks(file: BackupFile): AsyncGenerator<Chunk, void> {
   const { size } = await file.stat();
   const line = checkFirstLine(await readAt(file, size, 0, firstLineBytesMax));
   let last = hashOf(line);

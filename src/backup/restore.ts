@@ -1,6 +1,5 @@
 /** Restores a backup in two passes: the first checks the file, the second fills a store from it. */
 
-import type { FileHandle } from "node:fs/promises";
 import { ByteReader, DecodeError } from "../base/bytes.ts";
 import { OperatingFailure } from "../base/failure.ts";
 import { logIndex, term } from "../base/units.ts";
@@ -9,7 +8,7 @@ import type { MarketState } from "../market/state.ts";
 import { readState } from "../market/state-codec.ts";
 import type { Store } from "../store/port.ts";
 import type { Restoration } from "../wire/restoration.ts";
-import { BackupDamaged, readChunks } from "./chunks.ts";
+import { BackupDamaged, type BackupFile, readChunks } from "./chunks.ts";
 import { type Contents, type Origin, readContents, readOrigin } from "./metadata.ts";
 import { restoredState } from "./restored-state.ts";
 
@@ -24,7 +23,7 @@ export interface CheckedBackup {
  * Reads and verifies the whole file. Throws `BackupDamaged`, or `OperatingFailure("wrong-data")` for a backup that
  * this version cannot restore.
  */
-export async function checkBackup(file: FileHandle): Promise<CheckedBackup> {
+export async function checkBackup(file: BackupFile): Promise<CheckedBackup> {
   let origin: Origin | undefined;
   const parts: Uint8Array[] = [];
   for await (const { kind, bytes } of readChunks(file)) {
@@ -45,20 +44,21 @@ export async function checkBackup(file: FileHandle): Promise<CheckedBackup> {
 }
 
 /**
- * Fills an empty store from a verified backup. The store then holds the initial state of the restored market. Throws
+ * Fills an empty store from a verified backup. The store then holds the initial state of the restored market, or without
+ * `restoration` the state as it was. Throws
  * `OperatingFailure("wrong-data")` if the rows do not match that state.
  */
 export async function fillStore(
-  file: FileHandle,
+  file: BackupFile,
   { contents, state: original }: CheckedBackup,
-  restoration: Restoration,
+  restoration: Restoration | undefined,
   store: Pick<Store, "beginCopy">,
 ): Promise<MarketState> {
   const copy = await store.beginCopy();
   for await (const { kind, bytes } of readChunks(file)) {
     if (kind !== "state" && kind !== "description" && kind !== "end") await copy.add(kind, bytes);
   }
-  const state = restoredState(original, restoration);
+  const state = restoration === undefined ? original : restoredState(original, restoration);
   await copy.install(logIndex(contents.index), term(contents.term), state);
   return state;
 }

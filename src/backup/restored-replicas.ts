@@ -3,19 +3,26 @@
  * the backup and copied for the others. Each log is empty and continues after the last entry that the database
  * includes, as after a compaction.
  */
-import type { FileHandle } from "node:fs/promises";
 import { join } from "node:path";
 import { present } from "../base/assert.ts";
-import type { OperatingFailure } from "../base/failure.ts";
-import { logIndex, replicaId, term } from "../base/units.ts";
+import { replicaId } from "../base/units.ts";
 import { EmbeddedLog } from "../log/embedded/embedded-log.ts";
 import { foundLog } from "../log/engine/found-log.ts";
 import { openEngine } from "../log/engine/open-engine.ts";
-import type { MarketDefinition } from "../market/definition.ts";
+import type { EntryId } from "../log/port.ts";
+import type { MarketState } from "../market/state.ts";
+import type { Store } from "../store/port.ts";
 import { duplicateStore } from "../store/sqlite/duplicate-store.ts";
-import { openSqliteStore } from "../store/sqlite/open-sqlite-store.ts";
 import type { Restoration } from "../wire/restoration.ts";
-import { type CheckedBackup, fillStore } from "./restore.ts";
+import { withNewStore } from "./new-store.ts";
+
+/** What a store was filled with. */
+export interface Filled {
+  readonly state: MarketState;
+  /** The last log entry that it includes. */
+  readonly base: EntryId;
+  readonly restoration: Restoration;
+}
 
 export interface RestoredReplica {
   readonly cluster: string;
@@ -26,36 +33,20 @@ export interface RestoredReplica {
 }
 
 /**
- * The files are durable when this resolves, to the market's definition. `onFull` is called with true when the disk is
- * full and the restore waits for free space, and with false when it continues. `engineUrl`: the external engine that will
+ * The files are durable when this resolves. `onFull`: see `withNewStore`. `engineUrl`: the external engine that will
  * keep the log.
  */
 export async function buildReplicas(
-  file: FileHandle,
-  backup: CheckedBackup,
-  restoration: Restoration,
   replicas: readonly RestoredReplica[],
+  fill: (store: Store) => Promise<Filled>,
   onFull: (full: boolean) => void,
   engineUrl?: string,
-): Promise<MarketDefinition> {
+): Promise<Filled> {
   const [first, ...others] = replicas;
   const { directory, cluster, replica } = present(first, "a replica");
-  const failed = Promise.withResolvers<never>();
-  const { store } = await openSqliteStore({
-    dir: directory,
-    identity: { cluster, replica },
-    create: true,
-    onFatal: (failure: OperatingFailure) => failed.reject(failure),
-    onFull,
-  });
-  let market: MarketDefinition;
-  try {
-    market = (await Promise.race([fillStore(file, backup, restoration, store), failed.promise])).definition;
-  } finally {
-    await store.close();
-  }
+  const filled = await withNewStore(directory, { cluster, replica }, onFull, fill);
   for (const other of others) await duplicateStore(directory, other.directory, other.replica);
-  const base = { index: logIndex(backup.contents.index), term: term(backup.contents.term) };
+  const { base } = filled;
   if (engineUrl !== undefined) {
     const engine = openEngine(engineUrl);
     try {
@@ -63,12 +54,12 @@ export async function buildReplicas(
     } finally {
       await engine.close();
     }
-    return market;
+    return filled;
   }
   for (const each of replicas) {
     const identity = { cluster, replica: replicaId(each.replica) };
     const founders = each.founders.map(replicaId);
     await EmbeddedLog.format(join(each.directory, "log"), identity, { founders, base });
   }
-  return market;
+  return filled;
 }

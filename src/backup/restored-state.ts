@@ -8,6 +8,7 @@ import { assert } from "../base/assert.ts";
 import { HashSum } from "../base/hash128.ts";
 import { position } from "../base/units.ts";
 import { schema } from "../features/schema.ts";
+import type { Counters } from "../market/counters.ts";
 import type { MarketState } from "../market/state.ts";
 import { rowsIn, tablesWith } from "../market/table.ts";
 import type { Restoration } from "../wire/restoration.ts";
@@ -33,6 +34,12 @@ export function positionAfterRestore(backupPosition: number, wallClockMs: number
   const restored = byClock > backupPosition ? byClock : backupPosition + minimumGap;
   assert(restored < positionMax, () => `position ${restored} is too high to continue from`);
   return restored;
+}
+
+/** For a market that is restored now from a state with these counters. */
+export function restorationOf({ position: backupPosition, nextOrder: backupOrders }: Counters): Restoration {
+  const resumedAfter = positionAfterRestore(backupPosition, performance.timeOrigin + performance.now());
+  return { backupPosition, backupOrders, resumedAfter };
 }
 
 /** Returns the same market at its new position. Each table says what becomes of its rows. */

@@ -2,8 +2,8 @@
 
 import { once } from "node:events";
 import { CommandFailure, type ExitCode, exitCodes, usageFailure } from "../base/command-failure.ts";
-import { parseIsoTime } from "../base/iso-time.ts";
 import { messageOf, requestAsOperator } from "../supervisor/running-market.ts";
+import { timeOf } from "./time-flag.ts";
 import type { FlagsOf } from "./verbs.ts";
 
 const paths: ReadonlyMap<string, string> = new Map([
@@ -14,29 +14,6 @@ const paths: ReadonlyMap<string, string> = new Map([
 
 export function isTable(name: string): boolean {
   return paths.has(name);
-}
-
-const dayMs = 24 * 60 * 60 * 1_000;
-
-/** A day without a time is meant in the local time zone. As the end of a period it is included. */
-function timeOf(flag: "from" | "to", text: string): string {
-  const exact = parseIsoTime(text);
-  if (exact !== undefined) return new Date(exact).toISOString();
-  const isDay = /^\d{4}-\d\d-\d\d$/.test(text);
-  const start =
-    isDay || /^\d{4}-\d\d-\d\d[Tt ]\d\d:\d\d/.test(text)
-      ? new Date(isDay ? `${text}T00:00` : text.replace(/[t ]/, "T"))
-      : undefined;
-  if (start === undefined || Number.isNaN(start.getTime()))
-    throw usageFailure(
-      `--${flag} must be a day such as 2027-03-01, or a time such as 2027-03-01T09:00, not ${text}.`,
-    );
-  // A day has 23 to 25 hours, so its end is found from the middle of the next one.
-  if (isDay && flag === "to") {
-    start.setTime(start.getTime() + 1.5 * dayMs);
-    start.setHours(0, 0, 0, 0);
-  }
-  return start.toISOString();
 }
 
 export async function exportTable(flags: FlagsOf<"export">, name: string): Promise<ExitCode> {

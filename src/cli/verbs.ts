@@ -43,6 +43,14 @@ const anyNumber = Number.MAX_SAFE_INTEGER;
 const portMax = 65_535;
 const mebibytesMax = 1024 * 1024;
 
+const archiveFlags = {
+  archive: text(
+    "DIR|URL",
+    "keep a continuous backup in this directory, or in s3://BUCKET/PATH; it has the market's secret, see docs/backups.md",
+  ),
+  "archive-keep": number("DAYS", [0.0001, 3_650], "how far back the archive can be restored", 7),
+};
+
 const ownVerbs = {
   up: verb({
     summary: "start a market, and run until Ctrl-C",
@@ -109,6 +117,7 @@ const ownVerbs = {
         256,
       ),
       "log-segment": number("MIB", [0.0625, 1_024], "maximum size of a log file", 64),
+      ...archiveFlags,
       data,
     },
     notes: [
@@ -455,10 +464,14 @@ const ownVerbs = {
   }),
   restore: verb({
     settings: ["log", "join", "orders", "host-name"],
-    summary: "check a backup, and create a new market from it in an empty data directory",
-    operands: ["FILE"],
+    summary: "check a backup or an archive, and create a new market from it in an empty data directory",
+    operands: ["FILE|ARCHIVE"],
     flags: {
-      check: toggle("only check the file and show what it contains; exit code 3 if it is damaged"),
+      check: toggle("only check it and show what it contains; exit code 3 if it is damaged"),
+      until: text(
+        "TIME",
+        "restore an archive to this moment, such as 2027-03-01T09:00 in local time, instead of its newest",
+      ),
       orders: choice(
         replicaCounts,
         "number of order replicas (default: as many as the market was created with)",
@@ -468,6 +481,11 @@ const ownVerbs = {
       data,
     },
     notes: ["Start the new market with `up --data DIR`, and the same --log if you gave one."],
+  }),
+  "archive-upkeep": verb({
+    summary: "take a full copy for the archive if one is due, and delete what is too old",
+    flags: { ...archiveFlags, data },
+    internal: true,
   }),
   process: verb({
     summary: "run one process under its supervisor",

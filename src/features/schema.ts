@@ -144,4 +144,7 @@ function readBatch(reader: ByteReader): Batch<Command> {
   return { at, commands };
 }
 
+/** The leader's time of an encoded batch. */
+export const batchTime = (bytes: Uint8Array): number => new ByteReader(bytes, 1).varint();
+
 export const decodeBatch = (bytes: Uint8Array): Batch<Command> => decode({ read: readBatch }, bytes);

@@ -1,7 +1,7 @@
-/** What the status and the metrics of a replica show of its log, besides what the order service needs. */
+/** What the status, the metrics and the archive of a replica need of its log, besides what the order service needs. */
 import type { DurationCounts } from "../base/duration-histogram.ts";
 import type { LogIndex, ReplicaId } from "../base/units.ts";
-import type { ReplicatedLog } from "./port.ts";
+import type { LogEntry, ReplicatedLog } from "./port.ts";
 
 export interface OperatedLog extends ReplicatedLog {
   /** Different at every start of this member. */
@@ -23,4 +23,9 @@ export interface OperatedLog extends ReplicatedLog {
   readonly writePendingMs: number;
   /** The size of the log, and how long its writes took. */
   readonly stats: { readonly bytes: number; readonly writes: DurationCounts };
+  /**
+   * Reads delivered entries again, from `from` on: about `maxBytes`, and at least one unless the engine has none now.
+   * `undefined`: `from` was compacted. Rejects if the disk or the engine fails.
+   */
+  read(from: LogIndex, maxBytes: number): Promise<readonly LogEntry[] | undefined>;
 }

@@ -24,9 +24,12 @@ export interface EntryId {
   readonly term: Term;
 }
 
-export interface CommittedEntry extends EntryId {
+export interface LogEntry extends EntryId {
   /** Empty for entries of the log itself, which readers ignore. */
   readonly payload: Uint8Array;
+}
+
+export interface CommittedEntry extends LogEntry {
   /**
    * The token that this member passed to `append` for this entry, unless it has restarted since. Only the
    * first reader that is given the entry gets it.

@@ -67,6 +67,16 @@ export interface Feature {
   };
   /** Called when the market has adopted newer rules. `before`: those that it had. */
   adopted?(entry: Entry, before: Rules): void;
+  /**
+   * What must not be undone when a market is restored to an earlier moment. Both return commands that the restored market
+   * begins with; they need no id. `market` is the state at that moment.
+   */
+  readonly rewind?: {
+    /** Compares with the newest state. */
+    carryOver?(market: Market, newest: Market): readonly AnyCommand[];
+    /** Called with each command that came after the moment. */
+    repeat?(market: Market, later: AnyCommand): AnyCommand | undefined;
+  };
   /** Metrics of order replicas, by their names. */
   readonly gauges?: Readonly<Record<string, { readonly help: string; of(market: Market): number }>>;
   readonly gate?: GateRules;

@@ -6,24 +6,20 @@
 
 import { setImmediate } from "node:timers/promises";
 import { assert } from "../base/assert.ts";
-import { DecodeError } from "../base/bytes.ts";
-import { OperatingFailure } from "../base/failure.ts";
-import type { Hash128 } from "../base/hash128.ts";
 import { type LogIndex, logIndex, type Term } from "../base/units.ts";
 import type { Command, Reply } from "../features/schema.ts";
-import { apply, commandWork, decodeBatch, schema } from "../features/schema.ts";
+import { apply, commandWork } from "../features/schema.ts";
 import type { CommittedEntry, ReplicatedLog } from "../log/port.ts";
 import type { Batch } from "../market/apply.ts";
-import { batchKeysToLookUp, keysToLookUp } from "../market/idempotency-keys.ts";
 import { type Market, replaceMarket } from "../market/market.ts";
-import type { RequestId } from "../market/request-id.ts";
 import type { ItemRow } from "../market/rows.ts";
-import { NeededRows, StoredRowCache } from "../market/stored-rows.ts";
+import type { StoredRowCache } from "../market/stored-rows.ts";
 import { EventLoopTurn } from "../market/work.ts";
 import type { Store } from "../store/port.ts";
 import type { AppliedProgress } from "./applied-progress.ts";
 import type { ApplyPace } from "./apply-pace.ts";
 import type { CopiedState } from "./copy-state.ts";
+import { loadKnownRows, readBatch } from "./entry-input.ts";
 import type { ProposedEntry } from "./proposals.ts";
 
 /**
@@ -35,6 +31,7 @@ const compactEntries = 64;
 export interface AppliedEntry {
   readonly index: LogIndex;
   readonly term: Term;
+  readonly commands: readonly Command[];
   /**
    * The replies to its commands (none for an entry of the log itself), and who waits for them if this replica
    * proposed it.
@@ -60,6 +57,8 @@ export interface ApplierHost {
   onEntry(entry: AppliedEntry): void;
   /** Called when another replica's state, at least as new, has replaced the market. */
   onCopied(): void;
+  /** How far the log may be compacted if the store has everything up to `flushed`. */
+  compactable(flushed: LogIndex): LogIndex;
   /** Called when these entries are applied. */
   onBatch(from: LogIndex, to: LogIndex): void;
 }
@@ -153,7 +152,7 @@ export class Applier {
         decoded.push(one);
         if (one.proposed === undefined && decoding.shouldYieldAfter(one.work)) await setImmediate();
       }
-      const known = await this.#loadKnownRows(decoded);
+      const known = await loadKnownRows(this.#host, decoded);
       for (const entry of decoded) {
         this.#apply(entry, known);
         if (applying.shouldYieldAfter(entry.work)) await setImmediate();
@@ -178,68 +177,24 @@ export class Applier {
     return { index, term, batch, proposed, work };
   }
 
-  /** Loads from the store what it knows of all client keys, and all rows that the commands read, in these entries. */
-  async #loadKnownRows(entries: readonly Decoded[]): Promise<StoredRowCache> {
-    const { store, market } = this.#host;
-    const ids: RequestId[] = [];
-    const needed = new NeededRows();
-    for (const { batch } of entries) {
-      for (const command of batch?.commands ?? []) {
-        if ("id" in command) ids.push(command.id);
-        needed.add(schema.kindOf(command).loads(command));
-      }
-    }
-    const known = new StoredRowCache(schema, needed);
-    // Orders from `nextOrder` on are not in the store: these entries create them, or they do not exist.
-    const placed = [...needed.orders].filter((number) => number < market.nextOrder);
-    const learnAnswers = async (keys: readonly Hash128[]): Promise<void> => {
-      if (keys.length === 0) return;
-      for (const answer of await store.answers(keys)) if (answer !== undefined) known.rememberAnswer(answer);
-    };
-    const [orders] = await Promise.all([
-      placed.length === 0 ? [] : store.ordersNumbered(placed),
-      learnAnswers(keysToLookUp(ids)),
-    ]);
-    await learnAnswers(batchKeysToLookUp(ids, known));
-    if (needed.journal.size > 0)
-      for (const row of await store.journalRows([...needed.journal]))
-        if (row !== undefined) known.rememberJournalRow(row);
-    for (const order of orders) if (order !== undefined) known.rememberOrder(order);
-    return known;
-  }
-
   #apply({ index, term, batch, proposed }: Decoded, known: StoredRowCache): void {
     const { market, store, applied, onEntry } = this.#host;
     if (batch === undefined) {
       applied.advance(index, market.position);
-      onEntry({ index, term, replies: nothing, proposed, items: nothing });
+      onEntry({ index, term, commands: nothing, replies: nothing, proposed, items: nothing });
       return;
     }
     const { replies, rows, items } = apply(market, batch, known);
     known.remember(rows);
     store.append(index, term, rows);
     applied.advance(index, market.position);
-    onEntry({ index, term, replies, proposed, items });
+    onEntry({ index, term, commands: batch.commands, replies, proposed, items });
   }
 
   #compact(): void {
     const { log, store } = this.#host;
     if (store.flushed < this.#compacted + compactEntries) return;
     this.#compacted = store.flushed;
-    log.compact(store.flushed);
-  }
-}
-
-/** The log verifies checksums, so an entry that cannot be decoded was written by a newer version. */
-function readBatch(payload: Uint8Array, index: LogIndex): Batch<Command> {
-  try {
-    return decodeBatch(payload);
-  } catch (error) {
-    if (!(error instanceof DecodeError)) throw error;
-    throw new OperatingFailure(
-      "wrong-data",
-      `Entry ${index} of the log was written by a newer version of the program (${error.message}). Install that version again.`,
-      { cause: error },
-    );
+    log.compact(this.#host.compactable(store.flushed));
   }
 }

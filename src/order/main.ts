@@ -9,6 +9,7 @@ import { present } from "../base/assert.ts";
 import { OperatingFailure } from "../base/failure.ts";
 import { formatHash } from "../base/hash128.ts";
 import { seededRandom } from "../base/random.ts";
+import type { LogIndex } from "../base/units.ts";
 import { latestRules } from "../features/schema.ts";
 import { LostLog } from "../log/lost-log.ts";
 import type { MarketDefinition } from "../market/definition.ts";
@@ -20,7 +21,13 @@ import type { SqliteStore } from "../store/sqlite/sqlite-store.ts";
 import type { Connection } from "../wire/connection.ts";
 import type { Hello } from "../wire/hello.ts";
 import { type Acceptor, Listener } from "../wire/listener.ts";
-import type { OrderConfig, ProcessHost, RunningProcess, StateDigest } from "../wire/process.ts";
+import type {
+  OrderConfig,
+  ProcessHost,
+  ProcessStatus,
+  RunningProcess,
+  StateDigest,
+} from "../wire/process.ts";
 import { acceptorFor } from "./acceptor.ts";
 import { rulesKnownBy } from "./copy-client.ts";
 import { CopySource } from "./copy-source.ts";
@@ -92,10 +99,7 @@ export async function startOrder(config: OrderConfig, host: ProcessHost): Promis
     ? storeRecovery(host, log.lastIndex, () => finishRefilling(store, directory))
     : undefined;
   const copier: Hello = { cluster, role: "copier", name, id: config.id, incarnation: log.incarnation };
-  const copy = async (
-    atLeast: Parameters<typeof log.compact>[0],
-    signal: AbortSignal,
-  ): Promise<CopiedState> => {
+  const copy = async (atLeast: LogIndex, signal: AbortSignal): Promise<CopiedState> => {
     try {
       const copied = await copyState({
         // Hosts may return with other addresses meanwhile.
@@ -118,6 +122,16 @@ export async function startOrder(config: OrderConfig, host: ProcessHost): Promis
       throw error;
     }
   };
+  let appliedIndex = (): LogIndex => stored.index;
+  const archiver =
+    config.archive &&
+    new (await import("../archive/archiver.ts")).Archiver(config.archive, {
+      cluster,
+      log,
+      keptBytes: config.keptLogBytes,
+      applied: () => ({ index: appliedIndex(), stateHash: formatHash(market.stateHash.value()) }),
+      warn: (message) => host.emit({ kind: "warning", message }),
+    });
   const replica = new Replica({
     log,
     store,
@@ -138,6 +152,7 @@ export async function startOrder(config: OrderConfig, host: ProcessHost): Promis
       const failure = lostLog(found);
       flushThen(() => (host.fail === undefined ? host.fatal(failure) : host.fail(failure.message)));
     },
+    shipper: archiver?.shipper,
     onFatal,
     onApplied: (from, to) => {
       reportCommit(from, to);
@@ -145,6 +160,7 @@ export async function startOrder(config: OrderConfig, host: ProcessHost): Promis
     },
     onEvent: (event) => host.emit(event),
   });
+  appliedIndex = () => replica.appliedIndex;
   // An earlier run may have completed the rebuild and ended before it could record that.
   if (stored.index > 0 && !stored.copying) refilled?.applied(stored.index);
   const copySource = new CopySource({ store, knownRules: () => replica.knownRules });
@@ -168,9 +184,13 @@ export async function startOrder(config: OrderConfig, host: ProcessHost): Promis
     opened.setReplicas(replicas);
   });
   const endWatch = watchDivergence(name, directory, host);
+  const status = (): ProcessStatus => ({
+    ...orderStatus(log, replica, refilled?.underWay === true),
+    ...(archiver && { archive: archiver.status }),
+  });
   return {
-    status: () => orderStatus(log, replica, refilled?.underWay === true),
-    metrics: () => orderSamples(orderStatus(log, replica, refilled?.underWay === true), log, replica, store),
+    status,
+    metrics: () => orderSamples(status(), log, replica, store),
     changeMembers: opened.changeMembers,
     leadOn: opened.leadOn,
     digest: async () => readable(await store.digest()),
@@ -178,6 +198,7 @@ export async function startOrder(config: OrderConfig, host: ProcessHost): Promis
       endWatch();
       await Promise.all(listeners.map((listener) => listener.close()));
       await copySource.close();
+      await archiver?.close();
       await replica.close();
     },
   };

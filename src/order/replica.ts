@@ -5,6 +5,7 @@
  * in them. It answers a command after applying it, so every answer is committed and durable on a majority.
  */
 
+import type { Shipper } from "../archive/shipper.ts";
 import { assert } from "../base/assert.ts";
 import { DecodeError } from "../base/bytes.ts";
 import { OperatingFailure } from "../base/failure.ts";
@@ -79,6 +80,8 @@ export interface ReplicaOptions {
   readonly highestPosition?: { get(): number; raise(position: number): void };
   /** The log ends before that position. This replica takes no more commands, and must exit. */
   readonly onLostLog?: (found: LostLog) => void;
+  /** Set if the market has an archive. */
+  readonly shipper?: Pick<Shipper, "add" | "compactable"> | undefined;
   readonly onFatal: (error: unknown) => void;
   readonly onApplied: (from: LogIndex, to: LogIndex) => void;
   readonly onEvent?: (
@@ -184,6 +187,7 @@ export class Replica {
       take: (token) => this.#proposals.take(token),
       onEntry: (entry) => this.#entryApplied(entry),
       onCopied: () => this.#stateCopied(),
+      compactable: (flushed) => options.shipper?.compactable(flushed) ?? flushed,
       onBatch: options.onApplied,
     });
     log.onLeadership(() => this.#leadershipChanged());
@@ -444,7 +448,8 @@ export class Replica {
     await this.#applied.whenIndex(await this.#log.barrier());
   }
 
-  #entryApplied({ index, term, replies, proposed, items }: AppliedEntry): void {
+  #entryApplied({ index, term, commands, replies, proposed, items }: AppliedEntry): void {
+    this.#options.shipper?.add(index, commands.some(isNoTick));
     if (this.#leaderTerm?.term === term) this.#leaderTerm.applied(index, this.#market.position, items);
     if (proposed !== undefined) {
       for (let i = 0; i < replies.length; i++) {
@@ -486,6 +491,8 @@ export class Replica {
     this.#announce();
   }
 }
+
+const isNoTick = ({ kind }: Command): boolean => kind !== "tick";
 
 function ignoreOperatingFailure(error: unknown): void {
   if (!(error instanceof OperatingFailure)) throw error;

@@ -3,6 +3,7 @@ import { schema } from "../features/schema.ts";
 import type { OperatedLog } from "../log/operated-log.ts";
 import { raftTimes } from "../raft/raft-times.ts";
 import type { Store } from "../store/port.ts";
+import type { ArchiveStatus } from "../wire/archive.ts";
 import type { Sample } from "../wire/metrics.ts";
 import type { ProcessStatus, ReplicaState } from "../wire/process.ts";
 import type { GroupMember } from "../wire/process-events.ts";
@@ -90,5 +91,22 @@ export function orderSamples(
     { name: "bazaar_leases", value: leases.holders },
     { name: "bazaar_invalidations_total", value: leases.invalidations },
     ...lists.samples,
+    ...(status.archive === undefined ? [] : archiveSamples(status.archive)),
+  ];
+}
+
+function archiveSamples({
+  lagMs,
+  problem,
+  isRestorable,
+  fullCopyAtMs = 0,
+  gaps = [],
+}: ArchiveStatus): readonly Sample[] {
+  return [
+    { name: "bazaar_archive_lag_seconds", value: lagMs / 1_000 },
+    { name: "bazaar_archive_failing", value: problem === undefined ? 0 : 1 },
+    { name: "bazaar_archive_restorable", value: isRestorable ? 1 : 0 },
+    { name: "bazaar_archive_full_copy_timestamp_seconds", value: fullCopyAtMs / 1_000 },
+    { name: "bazaar_archive_gaps", value: gaps.length },
   ];
 }

@@ -346,12 +346,13 @@ export async function createRestoredCluster(
   directory: string,
   properties: NewCluster,
   engine: Engine,
-  restorations: readonly Restoration[],
-  build: (replicas: readonly PlannedReplica[]) => Promise<MarketDefinition>,
+  build: (
+    replicas: readonly PlannedReplica[],
+  ) => Promise<{ readonly market: MarketDefinition; readonly restorations: readonly Restoration[] }>,
 ): Promise<void> {
   const text = "A backup is being restored here. If that was interrupted, restore it again.\n";
   await buildCluster(directory, { name: restoringMarker, text }, properties, async (replicas) => {
-    const market = await build(replicas);
+    const { market, restorations } = await build(replicas);
     return { format: dataFormat, engine, restorations, market, marketHash: marketHash(market) };
   });
 }

@@ -8,6 +8,7 @@ import { present } from "../base/assert.ts";
 import { programFolder } from "../base/module-url.ts";
 import { seededRandom } from "../base/random.ts";
 import type { Address, ServiceAddress } from "../wire/address.ts";
+import type { ArchiveConfig } from "../wire/archive.ts";
 import type { CourseConfig } from "../wire/course.ts";
 import type { DialectName } from "../wire/dialects.ts";
 import type { OrderConfig, ProcessConfig } from "../wire/process.ts";
@@ -63,6 +64,7 @@ export interface RunShape {
   /** See `OrderConfig`. */
   readonly keptLogBytes: number;
   readonly segmentBytes: number;
+  readonly archive?: ArchiveConfig | undefined;
 }
 
 export interface LayoutOptions {
@@ -208,13 +210,13 @@ export async function layOutReplica(
 }
 
 function orderConfig(
-  { directory, engineUrl, shape: { keptLogBytes, segmentBytes } }: LayoutOptions,
+  { directory, engineUrl, shape: { keptLogBytes, segmentBytes, archive } }: LayoutOptions,
   { file: { cluster, market }, founding }: ConfiguredCluster,
   orders: readonly ServiceAddress[],
   { id, name }: ServiceAddress,
   outside: Address | undefined,
 ): OrderConfig {
-  const own = { directory: join(directory, name), keptLogBytes, segmentBytes };
+  const own = { directory: join(directory, name), keptLogBytes, segmentBytes, ...(archive && { archive }) };
   const founded = founding === undefined ? { market } : { founding };
   const log = {
     ...(engineUrl !== undefined && { engine: engineUrl }),

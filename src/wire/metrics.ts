@@ -58,6 +58,23 @@ export const metricFamilies = {
     help: "Index of the last entry that the replica knows to be committed.",
   },
   bazaar_log_applied_index: { type: "gauge", help: "Index of the last entry that the replica has applied." },
+  bazaar_archive_lag_seconds: {
+    type: "gauge",
+    help: "Age of the oldest command that the replica has not seen in the archive.",
+  },
+  bazaar_archive_failing: {
+    type: "gauge",
+    help: "1 if the replica cannot write the archive, or its full copy.",
+  },
+  bazaar_archive_restorable: {
+    type: "gauge",
+    help: "1 if the archive has a full copy, and no gap after it.",
+  },
+  bazaar_archive_full_copy_timestamp_seconds: {
+    type: "gauge",
+    help: "Unix time of the newest full copy in the archive; 0 if none is known.",
+  },
+  bazaar_archive_gaps: { type: "gauge", help: "Periods between two full copies that cannot be restored." },
   bazaar_log_size_bytes: { type: "gauge", help: "Size of the replica's log on disk." },
   bazaar_log_write_duration_seconds: {
     type: "histogram",

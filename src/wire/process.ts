@@ -8,6 +8,7 @@ import type { Socket } from "node:net";
 import type { EventOf } from "../base/event.ts";
 import type { FeatureEvent } from "../features/operation.ts";
 import type { Address, ServiceAddress } from "./address.ts";
+import type { ArchiveConfig, ArchiveStatus } from "./archive.ts";
 import type { CourseConfig } from "./course.ts";
 import type { DialectName } from "./dialects.ts";
 import type { LinkRules } from "./link-faults.ts";
@@ -37,6 +38,7 @@ export interface OrderConfig {
   readonly segmentBytes: number;
   /** The address of the external engine that keeps the log (log/engine/engine-url.ts); absent: the log is embedded. */
   readonly engine?: string;
+  readonly archive?: ArchiveConfig;
   /** The address on which it also listens for processes of other hosts. */
   readonly outside?: Address;
   /**
@@ -166,6 +168,8 @@ export interface ProcessStatus {
   readonly diskHangsMs?: number;
   /** For an order replica, the words of the external engine, if some kind of request to it keeps failing. */
   readonly engineProblem?: string;
+  /** For an order replica of a market that has an archive. */
+  readonly archive?: ArchiveStatus;
   /** For a front-end, the ids of the order replicas to which it is connected. */
   readonly reaches?: readonly number[];
   /** For a front-end that is draining, the number of connections with a request in progress. */

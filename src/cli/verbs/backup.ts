@@ -3,49 +3,20 @@ import { randomBytes } from "node:crypto";
 import { constants, setPriority } from "node:os";
 import { resolve } from "node:path";
 import { backUpFiles } from "../../backup/back-up-files.ts";
-import type { Contents, Origin } from "../../backup/metadata.ts";
+import type { Contents } from "../../backup/metadata.ts";
 import { openFileOutput, openStandardOutput } from "../../backup/output.ts";
 import { namedSource, sourcesOf } from "../../backup/sources.ts";
 import { takeBackup } from "../../backup/take-backup.ts";
-import { CommandFailure, type ExitCode, exitCodes, usageFailure } from "../../base/command-failure.ts";
+import { CommandFailure, type ExitCode, exitCodes } from "../../base/command-failure.ts";
 import { seededRandom } from "../../base/random.ts";
 import { filesOf, type ReplicaFiles, runningReplica } from "../../inspection/replica-files.ts";
-import { rememberedToken } from "../../supervisor/access-token.ts";
 import { askStatus, NotRunning } from "../../supervisor/control-client.ts";
-import { holdsCluster, readClusterFile, readSecret } from "../../supervisor/data-directory.ts";
+import { holdsCluster } from "../../supervisor/data-directory.ts";
 import { readHighestPosition } from "../../supervisor/highest-position.ts";
 import type { ClusterStatus } from "../../wire/process.ts";
+import { readOrigin } from "../backup-origin.ts";
 import { killedCode, onStopSignals } from "../stop-signals.ts";
 import type { FlagsOf } from "../verbs.ts";
-
-/** The identity of the market, from its data directory. */
-function readOrigin(directory: string): Origin {
-  const parsed = readClusterFile(directory);
-  const secret = readSecret(directory);
-  if (parsed?.kind !== "valid" || secret === undefined) {
-    throw new CommandFailure(
-      exitCodes.failure,
-      `${directory} cannot be read: its cluster.json or secret is missing or damaged, or it is still being created.`,
-    );
-  }
-  const { cluster, engine, orders: replicas, market, restorations = [] } = parsed.file;
-  if (engine === "course") {
-    throw usageFailure(
-      "A market that was started with --log course cannot be backed up. Its logs are text files that you can copy.",
-    );
-  }
-  const begun = new Date().toISOString();
-  const tokenHash = rememberedToken(directory);
-  return {
-    begun,
-    market: market.name,
-    cluster,
-    replicas,
-    secret,
-    restorations,
-    ...(tokenHash !== undefined && { tokenHash }),
-  };
-}
 
 /** Leave the processor to the market's processes first. */
 function yieldToOrders(): void {

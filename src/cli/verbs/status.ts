@@ -3,6 +3,7 @@
 import { join, resolve } from "node:path";
 import { type ExitCode, exitCodes } from "../../base/command-failure.ts";
 import { accessStatus } from "../../console/model/access-status.ts";
+import { archiveStatus } from "../../console/model/archive-status.ts";
 import {
   clockText,
   distinctCuts,
@@ -150,6 +151,12 @@ function accessNotes(cluster: ClusterStatus): readonly string[] {
   return lines.map((line) => `${line}\n`);
 }
 
+function archiveNotes(cluster: ClusterStatus): readonly string[] {
+  const { lines, notes } = archiveStatus(cluster);
+  const warnings = notes.map(({ title, meaning, advice }) => `${title}: ${meaning} ${advice}`);
+  return [...lines, ...warnings].map((line) => `${line}\n`);
+}
+
 export function statusText(cluster: ClusterStatus): string {
   const leadership = cluster.leader === null ? "no leader" : `${cluster.leader} leads`;
   const term = cluster.engine === "course" ? " (log course: UNSAFE)" : ` in term ${cluster.term}`;
@@ -157,6 +164,7 @@ export function statusText(cluster: ClusterStatus): string {
   const links = linkNotes(cluster.links ?? noLinkRules);
   const below = [
     ...accessNotes(cluster),
+    ...archiveNotes(cluster),
     ...hostNotes(cluster),
     ...cluster.processes.flatMap(notes),
     ...links,

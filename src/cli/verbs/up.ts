@@ -19,6 +19,7 @@ import { type RunningSystem, startSystem } from "../../supervisor/system.ts";
 import type { TimelineEvent } from "../../supervisor/timeline.ts";
 import { poll } from "../../supervisor/waiting.ts";
 import type { ServiceAddress } from "../../wire/address.ts";
+import { archiveOf } from "../archive-flags.ts";
 import { eventText } from "../event-text.ts";
 import { chooseMarket } from "../market-choice.ts";
 import { SharedWarnings } from "../shared-warnings.ts";
@@ -195,6 +196,7 @@ export function shapeOf(flags: FlagsOf<"up">): RunShape {
     keepAliveMs: flags["keep-alive"] * 1_000,
     keptLogBytes: Math.round(flags["log-keep"] * bytesPerMebibyte),
     segmentBytes: Math.round(flags["log-segment"] * bytesPerMebibyte),
+    archive: archiveOf(flags),
   };
 }
 

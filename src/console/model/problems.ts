@@ -2,6 +2,7 @@
 import type { LinkCut } from "../../wire/link-faults.ts";
 import type { ClusterStatus } from "../../wire/process.ts";
 import { accessStatus } from "./access-status.ts";
+import { archiveStatus } from "./archive-status.ts";
 import type { FaultRequest } from "./faults.ts";
 import { keepsLog, type ProcessRow, strengthOf } from "./majority.ts";
 
@@ -87,6 +88,15 @@ function accessProblems(cluster: ClusterStatus): readonly Problem[] {
     const [title = "", ...others] = warning.split(". ");
     return { topic: "access", severity: "warning", title, meaning: others.join(". ") };
   });
+}
+
+function archiveProblems(cluster: ClusterStatus): readonly Problem[] {
+  return archiveStatus(cluster).notes.map(({ advice, ...note }) => ({
+    topic: "archive",
+    severity: "warning",
+    ...note,
+    remedy: { advice },
+  }));
 }
 
 /** The different words with which the external engine fails, for any process. */
@@ -311,6 +321,7 @@ export function problemsOf(cluster: ClusterStatus): readonly Problem[] {
     ...protocolProblem(cluster),
     ...accessProblems(cluster),
     ...renewalProblems(cluster),
+    ...archiveProblems(cluster),
     ...hostProblems(cluster),
     ...drainProblems(cluster),
     ...processes.flatMap((row) => lifeProblem(row, cluster)),

@@ -2,11 +2,18 @@
 
 import { choice, list, optional, type RecordOf, record, varint } from "../../base/codec.ts";
 import type { Position } from "../../base/units.ts";
-import { allItemsAffected, command, noItems, nothing, outsideBody } from "../../market/command.ts";
+import {
+  type AnyCommand,
+  allItemsAffected,
+  command,
+  noItems,
+  nothing,
+  outsideBody,
+} from "../../market/command.ts";
 import { type Entry, putRow, recordChange, removeRows } from "../../market/entry.ts";
 import type { Feature } from "../../market/feature.ts";
 import { hash } from "../../market/field-codecs.ts";
-import { rowsOf } from "../../market/market.ts";
+import { type Market, rowsOf } from "../../market/market.ts";
 import { query } from "../../market/query.ts";
 import { smallWork } from "../../market/work.ts";
 import { buyersTable, forgetIdleBuyers } from "./buyer-holds.ts";
@@ -165,6 +172,25 @@ const accessQuery = query({
   run: (market) => [{ access: accessOf(market), keys: rowsOf(market, keysTable).all() }],
 });
 
+/** The newest kind of access and limits stay in force, and so do revocations. */
+function carryOver(market: Market, newest: Market): readonly AnyCommand[] {
+  const settingsOf = (of: Market): Partial<AccessRow> => {
+    const { id: _, changed: _changed, runs: _runs, ...settings } = accessOf(of);
+    return settings;
+  };
+  const changes = settingsOf(newest);
+  const isSame = JSON.stringify(changes) === JSON.stringify(settingsOf(market));
+  // Only revoked keys are forgotten.
+  const isRevoked = (id: Position): boolean =>
+    (rowsOf(newest, keysTable).get(id)?.status ?? "revoked") === "revoked";
+  const revoked = rowsOf(market, keysTable).all(({ id, status }) => status !== "revoked" && isRevoked(id));
+  const setting = { kind: "set-access", changes };
+  return [
+    ...(isSame ? [] : [setting]),
+    ...revoked.map(({ id: key }) => ({ kind: "change-key", key, status: "revoked" })),
+  ];
+}
+
 export const access = {
   name: "access",
   tables: [accessTable, keysTable, buyersTable],
@@ -175,6 +201,7 @@ export const access = {
   settings: accessSettings,
   events: accessEvents,
   tick: { changes: [], affects: noItems, run: forgetIdleBuyers },
+  rewind: { carryOver },
   gate: {
     state(market) {
       const { changed, kind } = accessOf(market);

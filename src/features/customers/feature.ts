@@ -1,6 +1,6 @@
 /** What the market knows of customers: how much each has bought of limited items, and how they are erased. */
 
-import { list, varint } from "../../base/codec.ts";
+import { list, type ValueOf, varint } from "../../base/codec.ts";
 import type { OrderNumber, Position } from "../../base/units.ts";
 import { command, noItems } from "../../market/command.ts";
 import { customerErased } from "../../market/erased-rows.ts";
@@ -51,6 +51,17 @@ export const customers = {
   adopted(entry, rules) {
     const [before, now] = [customerRules.of({ rules }), customerRules.of(entry.market)];
     if (now.comparesCustomerKeys && !before.comparesCustomerKeys) mergePurchases(entry);
+  },
+  rewind: {
+    repeat({ nextOrder, position }, later) {
+      if (later.kind !== forget.name) return undefined;
+      const { kind, customer, orders, changes } = later as ValueOf<typeof forget>;
+      const earlier = {
+        orders: orders.filter((number) => number < nextOrder),
+        changes: changes.filter((at) => at <= position),
+      };
+      return { kind, ...{ customer, ...earlier } };
+    },
   },
   gauges: {
     bazaar_purchase_counts: {

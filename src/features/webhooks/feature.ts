@@ -5,10 +5,10 @@
 
 import { checked, list, varint } from "../../base/codec.ts";
 import type { Position } from "../../base/units.ts";
-import { command, noItems, nothing } from "../../market/command.ts";
+import { type AnyCommand, command, noItems, nothing } from "../../market/command.ts";
 import { putRow, removeRows } from "../../market/entry.ts";
 import type { Feature } from "../../market/feature.ts";
-import { rowsOf } from "../../market/market.ts";
+import { type Market, rowsOf } from "../../market/market.ts";
 import { query } from "../../market/query.ts";
 import { refusal, reply } from "../../market/reply.ts";
 import { smallWork } from "../../market/work.ts";
@@ -147,6 +147,19 @@ const webhooksQuery = query({
   run: (market) => rowsOf(market, webhooksTable).all(),
 });
 
+/** A webhook that was removed stays removed, and a secret that was replaced is replaced again. */
+function carryOver(market: Market, newest: Market): readonly AnyCommand[] {
+  return rowsOf(market, webhooksTable)
+    .all()
+    .flatMap((row) => {
+      const now = rowsOf(newest, webhooksTable).get(row.id);
+      if (now === undefined) return [{ kind: "remove-webhook", webhook: row.id }];
+      return currentSecret(now) === currentSecret(row)
+        ? []
+        : [{ kind: "rotate-webhook", webhook: row.id, overlapSeconds: 0 }];
+    });
+}
+
 export const webhooks = {
   name: "webhooks",
   rules: webhookRules,
@@ -157,5 +170,6 @@ export const webhooks = {
   settings: webhookSettings,
   events: webhookEvents,
   tick: { changes: [], affects: noItems, run: endClaims },
+  rewind: { carryOver },
   needsFrontends: (market) => rowsOf(market, webhooksTable).size > 0,
 } as const satisfies Feature;

@@ -25,7 +25,7 @@ import type { Hello } from "../../wire/hello.ts";
 import type { Acceptor } from "../../wire/listener.ts";
 import { RestingTimer } from "../../wire/resting-timer.ts";
 import { PendingAppends } from "../pending-appends.ts";
-import type { CommittedEntry, Leadership, Leases, ReplicatedLog } from "../port.ts";
+import type { CommittedEntry, Leadership, Leases, LogEntry, ReplicatedLog } from "../port.ts";
 import type { EmbeddedEvent, EmbeddedLogOptions, MemberChange } from "./embedded-log-options.ts";
 import { addressText, Peers, peersToDial, type ReplicaAddress } from "./peers.ts";
 import { RaftStorage } from "./raft-storage.ts";
@@ -328,6 +328,10 @@ export class EmbeddedLog implements ReplicatedLog {
 
   committed(after: LogIndex): AsyncIterable<readonly CommittedEntry[]> {
     return this.#reader.committed(after);
+  }
+
+  read(from: LogIndex, maxBytes: number): Promise<readonly LogEntry[] | undefined> {
+    return this.#reader.read(from, maxBytes);
   }
 
   async restore(index: LogIndex, term: Term): Promise<void> {

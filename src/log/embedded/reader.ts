@@ -8,7 +8,7 @@ import { type LogIndex, logIndex } from "../../base/units.ts";
 import type { Entry } from "../../raft/message.ts";
 import type { Raft } from "../../raft/raft.ts";
 import type { PendingAppends } from "../pending-appends.ts";
-import type { CommittedEntry } from "../port.ts";
+import type { CommittedEntry, LogEntry } from "../port.ts";
 import { clearBehind, markBehind } from "./behind-mark.ts";
 import type { LogDirectory } from "./wal/log-directory.ts";
 import type { WriteAheadLog } from "./wal/write-ahead-log.ts";
@@ -19,6 +19,8 @@ const readerLag = { most: 1_000, again: 100 } as const;
 const deliverBytes = 1024 * 1024;
 /** The payload that a reader sees for membership entries. */
 const emptyPayload = new Uint8Array(0);
+
+const payloadOf = ({ kind, payload }: Entry): Uint8Array => (kind === "command" ? payload : emptyPayload);
 
 export interface ReaderHost {
   readonly raft: Raft;
@@ -89,10 +91,22 @@ export class Reader {
     }
   }
 
+  /** See `OperatedLog`. */
+  async read(from: LogIndex, maxBytes: number): Promise<readonly LogEntry[] | undefined> {
+    const {
+      raft: { delivered, log },
+      wal,
+    } = this.#host;
+    if (from <= log.base.index) return undefined;
+    const entries = log.slice(from, maxBytes) ?? (await wal.read(from, maxBytes));
+    return entries
+      ?.filter(({ index }) => index <= delivered)
+      .map((entry) => ({ index: entry.index, term: entry.term, payload: payloadOf(entry) }));
+  }
+
   #committedEntry(entry: Entry): CommittedEntry {
-    const { index, term, kind } = entry;
-    const payload = kind === "command" ? entry.payload : emptyPayload;
-    return { index, term, payload, token: this.#host.pendingAppends.takeToken(entry) };
+    const { index, term } = entry;
+    return { index, term, payload: payloadOf(entry), token: this.#host.pendingAppends.takeToken(entry) };
   }
 
   /** More entries can be delivered. */

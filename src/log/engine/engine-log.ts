@@ -13,7 +13,7 @@ import { type LogIndex, logIndex, type ReplicaId, type Term, term } from "../../
 import { LostLog } from "../lost-log.ts";
 import type { OperatedLog } from "../operated-log.ts";
 import { PendingAppends } from "../pending-appends.ts";
-import type { CommittedEntry, EntryId, Leadership, Leases } from "../port.ts";
+import type { CommittedEntry, EntryId, Leadership, Leases, LogEntry } from "../port.ts";
 import { checkHistory, isForeign } from "./check-history.ts";
 import type { Engine, LogRecord } from "./engine.ts";
 import { EngineLeader } from "./engine-leader.ts";
@@ -222,6 +222,10 @@ export class EngineLog implements OperatedLog {
 
   committed(after: LogIndex): AsyncIterable<readonly CommittedEntry[]> {
     return this.#reader.committed(after);
+  }
+
+  read(from: LogIndex, maxBytes: number): Promise<readonly LogEntry[] | undefined> {
+    return this.#reader.read(from, maxBytes);
   }
 
   /**

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { assert } from "../../base/assert.ts";
 import { type LogIndex, logIndex } from "../../base/units.ts";
 import type { PendingAppends } from "../pending-appends.ts";
-import type { CommittedEntry } from "../port.ts";
+import type { CommittedEntry, LogEntry } from "../port.ts";
 import type { Chunk, Engine } from "./engine.ts";
 import { engineLimits, engineTimes } from "./engine-times.ts";
 import type { RecordWriter } from "./record-writer.ts";
@@ -13,14 +13,12 @@ const lagMax = 1_000;
 /** The same for a reader that needs longer than this for one batch: its disk hangs, or is very slow. */
 const stuckMs = 1_000;
 
-type Appended = Omit<CommittedEntry, "token">;
-
 export class EngineReader {
   readonly #engine: Engine;
   readonly #writer: RecordWriter;
   readonly #pendingAppends: PendingAppends;
   /** What this member appended as leader and has not delivered yet, so that it need not read it back. */
-  #own: Appended[] = [];
+  #own: LogEntry[] = [];
   #next: LogIndex;
   #released = logIndex(0);
   #behind: LogIndex | undefined;
@@ -60,7 +58,7 @@ export class EngineReader {
   }
 
   /** This member has appended the entry as leader. */
-  add(entry: Appended): void {
+  add(entry: LogEntry): void {
     this.#own.push(entry);
   }
 
@@ -97,6 +95,15 @@ export class EngineReader {
     }
   }
 
+  /** See `OperatedLog`. */
+  async read(from: LogIndex, maxBytes: number): Promise<readonly LogEntry[] | undefined> {
+    const chunks = await this.#engine.chunks(logIndex(from - 1), Math.min(maxBytes, engineLimits.readBytes));
+    const entries = this.#releasedIn(chunks, from);
+    if (entries.length > 0) return entries;
+    await this.#writer.refresh();
+    return from > this.#writer.newest.base.index ? entries : undefined;
+  }
+
   /** The store now includes the entry at `index`. */
   restored(index: LogIndex): void {
     this.#pendingAppends.forgetThrough(index);
@@ -109,7 +116,7 @@ export class EngineReader {
     this.#wake();
   }
 
-  #takeOwn(): readonly Appended[] | undefined {
+  #takeOwn(): readonly LogEntry[] | undefined {
     const start = this.#own.findIndex(({ index }) => index === this.#next);
     if (start < 0) return undefined;
     const end = this.#own.findLastIndex(({ index }) => index <= this.#released) + 1;
@@ -119,12 +126,20 @@ export class EngineReader {
   }
 
   /** Released entries from `#next` on. Empty if the engine has none now: it may be unreachable, or has removed them. */
-  async #fetch(): Promise<readonly Appended[]> {
+  async #fetch(): Promise<readonly LogEntry[]> {
     const from = this.#next;
     const chunks = await this.#engine
       .chunks(logIndex(from - 1), engineLimits.readBytes)
       .catch((): readonly Chunk[] => []);
-    const entries: Appended[] = [];
+    const entries = this.#releasedIn(chunks, from);
+    if (entries.length > 0) return entries;
+    await this.#writer.refresh();
+    if (from > this.#writer.newest.base.index) await sleep(engineTimes.retryMs);
+    return entries;
+  }
+
+  #releasedIn(chunks: readonly Chunk[], from: LogIndex): readonly LogEntry[] {
+    const entries: LogEntry[] = [];
     for (const { first, term, payloads } of chunks) {
       for (const [i, payload] of payloads.entries()) {
         const index = logIndex(first + i);
@@ -132,9 +147,6 @@ export class EngineReader {
           entries.push({ index, term, payload });
       }
     }
-    if (entries.length > 0) return entries;
-    await this.#writer.refresh();
-    if (from > this.#writer.newest.base.index) await sleep(engineTimes.retryMs);
     return entries;
   }
 

@@ -1,0 +1,73 @@
+/** The archive's part in an order replica: it drives the shipper and the upkeep, and reports on both. */
+import { setTimeout as sleep } from "node:timers/promises";
+import type { ArchiveConfig, ArchiveStatus } from "../wire/archive.ts";
+import { openArchive } from "./location.ts";
+import { within } from "./objects.ts";
+import { Shipper, type ShipperHost } from "./shipper.ts";
+import { UpkeepProcess } from "./upkeep-process.ts";
+
+const pollMs = 200;
+/** How long a replica that stops waits for the archive. */
+const closeMs = 3_000;
+
+export interface ArchiverHost extends Pick<ShipperHost, "log" | "keptBytes" | "applied"> {
+  readonly cluster: string;
+  warn(message: string): void;
+}
+
+export class Archiver {
+  readonly shipper: Shipper;
+  readonly #config: ArchiveConfig;
+  readonly #host: ArchiverHost;
+  readonly #upkeep: UpkeepProcess;
+  readonly #timer: NodeJS.Timeout;
+  #wasFailing = false;
+
+  constructor(config: ArchiveConfig, host: ArchiverHost) {
+    this.#config = config;
+    this.#host = host;
+    this.#upkeep = new UpkeepProcess(config);
+    this.shipper = new Shipper({
+      ...host,
+      objects: within(openArchive(config.location, process.env), `${host.cluster}/`),
+      now: () => performance.now(),
+      onGap: (warning) => {
+        if (warning !== undefined) host.warn(warning);
+        this.#upkeep.hurry();
+      },
+    });
+    this.#timer = setInterval(() => this.#poll(), pollMs);
+  }
+
+  get status(): ArchiveStatus {
+    const problem = this.#problem;
+    const { survey } = this.#upkeep;
+    return {
+      location: this.#config.location,
+      lagMs: Math.round(this.shipper.lagMs),
+      ...survey,
+      ...(problem !== undefined && { problem }),
+    };
+  }
+
+  /** Ships what is left. To be called before the log is closed. */
+  async close(): Promise<void> {
+    clearInterval(this.#timer);
+    this.#upkeep.close();
+    await Promise.race([this.shipper.flush(), sleep(closeMs, undefined, { ref: false })]);
+  }
+
+  get #problem(): string | undefined {
+    return this.shipper.problem ?? this.#upkeep.problem;
+  }
+
+  #poll(): void {
+    void this.shipper.poll();
+    // A full copy of another history would spoil the archive.
+    if (this.shipper.isVerified) this.#upkeep.poll(this.#host.log.leadership.leading);
+    const problem = this.#problem;
+    if (problem !== undefined && !this.#wasFailing)
+      this.#host.warn(`The archive ${this.#config.location} is not written: ${problem}`);
+    this.#wasFailing = problem !== undefined;
+  }
+}

@@ -1,0 +1,21 @@
+/** For how long entries have waited for the archive. Times are monotonic milliseconds. */
+
+/** Entries within this time share a mark, and so do all beyond the last mark that fits. */
+const marks = { everyMs: 100, most: 600 } as const;
+
+export class Backlog {
+  #marks: { through: number; readonly sinceMs: number }[] = [];
+
+  add(index: number, nowMs: number): void {
+    const last = this.#marks.at(-1);
+    if (last !== undefined && (nowMs - last.sinceMs < marks.everyMs || this.#marks.length >= marks.most))
+      last.through = index;
+    else this.#marks.push({ through: index, sinceMs: nowMs });
+  }
+
+  /** How long ago the first entry after `archived` was added; 0: there is none. */
+  ageMs(archived: number, nowMs: number): number {
+    while ((this.#marks[0]?.through ?? Number.POSITIVE_INFINITY) <= archived) this.#marks.shift();
+    return nowMs - (this.#marks[0]?.sinceMs ?? nowMs);
+  }
+}

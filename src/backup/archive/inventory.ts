@@ -1,0 +1,60 @@
+/** What the archive of one market has, and which times can be restored from it, judged by the keys alone. */
+import type { MarketObjects } from "../../archive/objects.ts";
+import { chainAfter, listSegments, type Segment } from "../../archive/segment.ts";
+import type { ArchiveSurvey } from "../../wire/archive.ts";
+import { type CopyFolder, type FullCopy, hasAllParts, listCopies } from "./full-copy.ts";
+
+export interface Inventory {
+  /** Ascending by index. */
+  readonly copies: readonly FullCopy[];
+  readonly unfinished: readonly CopyFolder[];
+  /** Ascending by their last index. */
+  readonly segments: readonly Segment[];
+}
+
+/** Every moment from a full copy to the end of the segments that follow it. Times are Unix milliseconds. */
+export interface Span {
+  readonly fromMs: number;
+  readonly toMs: number;
+  readonly lastIndex: number;
+}
+
+export async function takeInventory(objects: MarketObjects): Promise<Inventory> {
+  return { ...(await listCopies(objects)), segments: await listSegments(objects) };
+}
+
+/** The index of the newest entry that anything in the archive includes. */
+export const endOf = ({ copies, segments }: Inventory): number =>
+  Math.max(copies.at(-1)?.index ?? 0, segments.at(-1)?.last ?? 0);
+
+/** Oldest first. There is a gap between any two. */
+export function spansOf({ copies, segments }: Inventory): readonly Span[] {
+  const spans: Span[] = [];
+  for (const { index, atMs } of copies.filter(hasAllParts)) {
+    const before = spans.at(-1);
+    if (before !== undefined && index <= before.lastIndex) {
+      spans[spans.length - 1] = { ...before, toMs: Math.max(before.toMs, atMs) };
+      continue;
+    }
+    const chain = chainAfter(segments, index);
+    const toMs = chain.reduce((latest, segment) => Math.max(latest, segment.atMs), atMs);
+    spans.push({ fromMs: atMs, toMs, lastIndex: chain.at(-1)?.last ?? index });
+  }
+  return spans;
+}
+
+export function surveyOf(inventory: Inventory): ArchiveSurvey {
+  const spans = spansOf(inventory);
+  const newest = inventory.copies.findLast(hasAllParts);
+  // The newest copy may be ahead of the segments for a moment. That is no gap unless later segments exist.
+  const end = inventory.segments.at(-1)?.last ?? 0;
+  const gaps = spans.flatMap((span, i) => {
+    const next = spans[i + 1];
+    return next === undefined || span.lastIndex >= end ? [] : [{ fromMs: span.toMs, toMs: next.fromMs }];
+  });
+  return {
+    isRestorable: spans.at(-1)?.lastIndex === endOf(inventory),
+    ...(newest !== undefined && { fullCopyAtMs: newest.atMs }),
+    gaps,
+  };
+}

@@ -1,0 +1,32 @@
+/** `up --archive`. */
+import { mkdirSync } from "node:fs";
+import { relative, resolve } from "node:path";
+import { bucketOf, isUrl } from "../archive/location.ts";
+import { usageFailure } from "../base/command-failure.ts";
+import type { ArchiveConfig } from "../wire/archive.ts";
+import type { FlagsOf } from "./verbs.ts";
+
+/** Throws `CommandFailure` for flags that can never work. An archive that cannot be reached does not stop a start. */
+export function archiveOf(flags: FlagsOf<"up">): ArchiveConfig | undefined {
+  const { archive, "archive-keep": keepDays } = flags;
+  if (archive === undefined) return undefined;
+  if (flags.log.engine === "course") throw usageFailure("--log course has no archive; leave --archive out.");
+  const data = resolve(flags.data);
+  if (isUrl(archive)) {
+    bucketOf(archive, process.env);
+    return { location: archive, keepDays, data };
+  }
+  const location = resolve(archive);
+  if (!/^\.\.(\/|$)/.test(relative(data, location))) {
+    throw usageFailure(
+      `--archive ${archive} is inside the data directory, and would be lost with it.`,
+      "Name a directory on another disk or machine, or s3://BUCKET/PATH.",
+    );
+  }
+  try {
+    mkdirSync(location, 0o700);
+  } catch {
+    // It exists, or the replicas report why it cannot be written.
+  }
+  return { location, keepDays, data };
+}

@@ -1,0 +1,34 @@
+/** The identity of a market, which every backup of it begins with. */
+import type { Origin } from "../backup/metadata.ts";
+import { CommandFailure, exitCodes, usageFailure } from "../base/command-failure.ts";
+import { rememberedToken } from "../supervisor/access-token.ts";
+import { readClusterFile, readSecret } from "../supervisor/data-directory.ts";
+
+/** Throws `CommandFailure` if the data directory cannot be backed up. */
+export function readOrigin(directory: string): Origin {
+  const parsed = readClusterFile(directory);
+  const secret = readSecret(directory);
+  if (parsed?.kind !== "valid" || secret === undefined) {
+    throw new CommandFailure(
+      exitCodes.failure,
+      `${directory} cannot be read: its cluster.json or secret is missing or damaged, or it is still being created.`,
+    );
+  }
+  const { cluster, engine, orders: replicas, market, restorations = [] } = parsed.file;
+  if (engine === "course") {
+    throw usageFailure(
+      "A market that was started with --log course cannot be backed up. Its logs are text files that you can copy.",
+    );
+  }
+  const begun = new Date().toISOString();
+  const tokenHash = rememberedToken(directory);
+  return {
+    begun,
+    market: market.name,
+    cluster,
+    replicas,
+    secret,
+    restorations,
+    ...(tokenHash !== undefined && { tokenHash }),
+  };
+}

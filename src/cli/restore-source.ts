@@ -1,0 +1,156 @@
+/** What `restore` makes a market from: a backup file or an archive. */
+import { rmSync, statSync } from "node:fs";
+import { type FileHandle, mkdtemp, open } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
+import { isUrl } from "../archive/location.ts";
+import { damageIn } from "../backup/archive/check-archive.ts";
+import { findMarket, readCurrent } from "../backup/archive/find-market.ts";
+import { spansOf } from "../backup/archive/inventory.ts";
+import { isoTime } from "../backup/archive/replay.ts";
+import {
+  type ArchiveRestore,
+  fillFromArchive,
+  inScratch,
+  newest,
+  replayToGoal,
+  startingCopy,
+} from "../backup/archive/restore-archive.ts";
+import { BackupDamaged } from "../backup/chunks.ts";
+import type { Origin } from "../backup/metadata.ts";
+import { checkBackup, fillStore } from "../backup/restore.ts";
+import type { Filled } from "../backup/restored-replicas.ts";
+import { restorationOf } from "../backup/restored-state.ts";
+import { CommandFailure, exitCodes, usageFailure } from "../base/command-failure.ts";
+import { systemCode } from "../base/failure.ts";
+import { logIndex, position, term } from "../base/units.ts";
+import { marketState } from "../market/market.ts";
+import type { Store } from "../store/port.ts";
+import { writeDroppedOrders } from "./dropped-orders.ts";
+import { describeState, keptLine } from "./restore-text.ts";
+import { timeOf } from "./time-flag.ts";
+import type { FlagsOf } from "./verbs.ts";
+
+/** Both `check` and `fill` print what the source has. All throw `CommandFailure` if it is damaged. */
+export interface RestoreSource {
+  readonly origin: Origin;
+  check(): Promise<void>;
+  fill(store: Store): Promise<Filled>;
+  close?(): Promise<void>;
+}
+
+const print = (text: string): boolean => process.stdout.write(text);
+const warn = (line: string): boolean => process.stderr.write(`Warning: ${line}\n`);
+
+export const fullDiskNotice =
+  (directory: string) =>
+  (full: boolean): void => {
+    if (full) process.stderr.write(`The disk of ${directory} is full: waiting for space.\n`);
+  };
+
+export function openSource(path: string, flags: FlagsOf<"restore">): Promise<RestoreSource> {
+  if (isUrl(path) || isDirectory(path)) return archiveSource(path, flags);
+  if (flags.until === undefined) return fileSource(path);
+  throw usageFailure(
+    `--until needs an archive, and ${path} is none.`,
+    "Name the place that `up --archive` was given.",
+  );
+}
+
+function isDirectory(path: string): boolean {
+  try {
+    return statSync(path).isDirectory();
+  } catch {
+    // Opening it as a file reports the error.
+    return false;
+  }
+}
+
+async function fileSource(path: string): Promise<RestoreSource> {
+  let file: FileHandle;
+  try {
+    file = await open(path, "r");
+  } catch (error) {
+    if (systemCode(error) === undefined) throw error;
+    throw usageFailure(`${path} cannot be read: ${(error as Error).message}.`);
+  }
+  const backup = await checkBackup(file).catch(async (error: unknown) => {
+    await file.close();
+    if (!(error instanceof BackupDamaged)) throw error;
+    throw new CommandFailure(exitCodes.verification, `${path}: ${error.message}`, [
+      "Nothing was changed. Restore an earlier backup, or another copy of this one.",
+    ]);
+  });
+  const { origin, contents, state } = backup;
+  print(describeState(origin, state, `begun       ${origin.begun}\n`, contents.cancellations));
+  return {
+    origin,
+    check: () => Promise.resolve(),
+    async fill(store) {
+      const restoration = restorationOf(state.counters);
+      const base = { index: logIndex(contents.index), term: term(contents.term) };
+      return { state: await fillStore(file, backup, restoration, store), base, restoration };
+    },
+    close: () => file.close(),
+  };
+}
+
+async function archiveSource(location: string, { until, data }: FlagsOf<"restore">): Promise<RestoreSource> {
+  const untilMs = until === undefined ? newest : momentOf(until);
+  const archive = await findMarket(location);
+  const directory = resolve(data);
+  let dropped = "";
+  const restore: ArchiveRestore = {
+    ...{ archive, untilMs, warn, scratch: join(directory, "newest.tmp"), onFull: fullDiskNotice(directory) },
+    onNewest({ market }) {
+      dropped = writeDroppedOrders(restore.scratch, market.position, directory);
+    },
+  };
+  for (const [i, { fromMs, toMs }] of spansOf(archive.inventory).entries())
+    print(`${i === 0 ? "archive    " : "after a gap"} from ${isoTime(fromMs)} to ${isoTime(toMs)}\n`);
+  const copy = await startingCopy(restore);
+  const { tokenHash, ...rest } = copy.backup.origin;
+  const origin = { ...rest, ...((await readCurrent(archive.objects)) ?? (tokenHash && { tokenHash })) };
+  const moment = (atMs: number): string => `as of       ${isoTime(atMs)}\n`;
+  return {
+    origin,
+    async check() {
+      const damage = await damageIn(archive);
+      for (const line of damage) print(`damaged     ${line}\n`);
+      const scratch = await mkdtemp(join(tmpdir(), "bazaar-check-"));
+      const trial = { ...restore, scratch, onFull: refuseFullDisk(scratch) };
+      const { market, atMs } = await inScratch(trial, (store) => replayToGoal(trial, copy, store));
+      print(describeState(origin, marketState(market), moment(atMs)));
+      if (damage.length === 0) return;
+      throw new CommandFailure(
+        exitCodes.verification,
+        "The archive is damaged. This state can be restored, but not every earlier one.",
+      );
+    },
+    async fill(store) {
+      const filled = await fillFromArchive(restore, copy, store);
+      const { state, restoration, atMs } = filled;
+      const counters = { ...state.counters, position: position(restoration.backupPosition) };
+      print(describeState(origin, { ...state, counters }, moment(atMs)) + keptLine(filled.kept) + dropped);
+      return filled;
+    },
+  };
+}
+
+/** Nobody watches a check, so it does not wait. */
+const refuseFullDisk = (scratch: string) => (): never => {
+  rmSync(scratch, { recursive: true, force: true });
+  process.stderr.write(
+    `The check needs room for the market's database in ${tmpdir()}. Name another directory in TMPDIR.\n`,
+  );
+  return process.exit(exitCodes.failure);
+};
+
+function momentOf(text: string): number {
+  const ms = Date.parse(timeOf("until", text));
+  if (ms <= Date.now()) return ms;
+  throw usageFailure(
+    `--until ${text} is ${isoTime(ms)}, which is in the future.`,
+    "Add the offset from UTC, as in 2027-03-01T09:00+01:00, or leave --until out for the newest state.",
+  );
+}

@@ -1,0 +1,65 @@
+/** What `restore` says about a backup or an archive. */
+import type { Origin } from "../backup/metadata.ts";
+import { accessTable, defaultAccess, keysTable } from "../features/access/tables.ts";
+import { salesTable } from "../features/sales/tables.ts";
+import type { MarketState } from "../market/state.ts";
+import { rowsIn } from "../market/table.ts";
+import type { Restoration } from "../wire/restoration.ts";
+
+const say = (line: string): boolean => process.stderr.write(`${line}\n`);
+
+function accessText(state: MarketState): string {
+  const [{ kind } = defaultAccess] = rowsIn(state, accessTable);
+  const keys = rowsIn(state, keysTable).filter(({ status }) => status !== "revoked").length;
+  if (keys === 0) return kind;
+  const counted = keys === 1 ? "1 key waits" : `${keys} keys wait`;
+  return `${kind}; after a restore, ${counted} for \`key resume ID\``;
+}
+
+function salesLine(state: MarketState): string {
+  const names = rowsIn(state, salesTable).flatMap((sale) => (sale.state === "ended" ? [] : [sale.name]));
+  if (names.length === 0) return "";
+  return `sales       ${names.join(", ")}; after a restore, paused until \`sale resume NAME\`\n`;
+}
+
+/** `time`: a line. */
+export function describeState(
+  origin: Origin,
+  state: MarketState,
+  time: string,
+  cancellations?: number,
+): string {
+  const { nextOrder, position, rules } = state.counters;
+  const cancelled = cancellations === undefined ? "" : `, ${cancellations} cancelled`;
+  return (
+    `market      ${origin.market}: ${state.items.length} items, ${nextOrder} orders${cancelled}\n` +
+    `access      ${accessText(state)}\n` +
+    salesLine(state) +
+    time +
+    `position    ${position}, rules ${rules}\n` +
+    `cluster     ${origin.cluster}\n`
+  );
+}
+
+/** `kinds`: of the later commands that a restore to an earlier moment has kept. */
+export function keptLine(kinds: readonly string[]): string {
+  const counted = Array.from(
+    Map.groupBy(kinds, (kind) => kind),
+    ([kind, { length }]) => `${length} × ${kind}`,
+  );
+  return kinds.length === 0 ? "" : `kept        from later times: ${counted.join(", ")}\n`;
+}
+
+/** Print what was lost since the backup, and what that means for clients. */
+export function describeLosses({ backupOrders, backupPosition, resumedAfter }: Restoration): void {
+  say(
+    `If the original market went on after the backup, that is lost: orders with number ${backupOrders} or higher, and positions above ${backupPosition}.`,
+  );
+  say(
+    `New orders get numbers from ${backupOrders} on, which lost orders may have had. Positions continue after ${resumedAfter}.`,
+  );
+  say("New items may get the ids of items that were added after the backup.");
+  say(
+    "Idempotency-Keys that clients chose after the backup are unknown: a client that repeats such a request places a new order.",
+  );
+}

@@ -1,0 +1,26 @@
+/** Days and times in flags. */
+import { usageFailure } from "../base/command-failure.ts";
+import { parseIsoTime } from "../base/iso-time.ts";
+
+const dayMs = 24 * 60 * 60 * 1_000;
+
+/** A day without a time is meant in the local time zone. As the end of a period it is included. */
+export function timeOf(flag: "from" | "to" | "until", text: string): string {
+  const exact = parseIsoTime(text);
+  if (exact !== undefined) return new Date(exact).toISOString();
+  const isDay = /^\d{4}-\d\d-\d\d$/.test(text);
+  const start =
+    isDay || /^\d{4}-\d\d-\d\d[Tt ]\d\d:\d\d/.test(text)
+      ? new Date(isDay ? `${text}T00:00` : text.replace(/[t ]/, "T"))
+      : undefined;
+  if (start === undefined || Number.isNaN(start.getTime()))
+    throw usageFailure(
+      `--${flag} must be a day such as 2027-03-01, or a time such as 2027-03-01T09:00, not ${text}.`,
+    );
+  // A day has 23 to 25 hours, so its end is found from the middle of the next one.
+  if (isDay && flag !== "from") {
+    start.setTime(start.getTime() + 1.5 * dayMs);
+    start.setHours(0, 0, 0, 0);
+  }
+  return start.toISOString();
+}

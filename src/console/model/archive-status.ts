@@ -1,0 +1,70 @@
+/** What the order replicas report about the archive. Each host is judged alone, because hosts need not share one. */
+import type { ArchiveStatus } from "../../wire/archive.ts";
+import type { ClusterStatus } from "../../wire/process.ts";
+
+/** The archive is meant to lack no more than this. */
+const lagMaxMs = 5_000;
+
+export interface ArchiveNote {
+  readonly title: string;
+  readonly meaning: string;
+  readonly advice: string;
+}
+
+const isoTime = (ms: number): string => new Date(ms).toISOString();
+
+/** Replicas look at the archive at different times, so the one that has seen most is right. */
+function combined(reports: readonly ArchiveStatus[]): ArchiveStatus | undefined {
+  const [best] = reports.toSorted(
+    (a, b) =>
+      (b.fullCopyAtMs ?? 0) - (a.fullCopyAtMs ?? 0) || Number(a.isRestorable) - Number(b.isRestorable),
+  );
+  const problem = reports.find((each) => each.problem !== undefined)?.problem;
+  const lagMs = Math.min(...reports.map((each) => each.lagMs));
+  return best && { ...best, lagMs, ...(problem !== undefined && { problem }) };
+}
+
+function notesOf(name: string, { lagMs, problem, isRestorable, gaps = [] }: ArchiveStatus): ArchiveNote[] {
+  const notes = gaps.map(({ fromMs, toMs }) => ({
+    title: `${name} has a gap`,
+    meaning: `Moments between ${isoTime(fromMs)} and ${isoTime(toMs)} cannot be restored.`,
+    advice: "To ride out longer failures of the archive, raise --log-keep.",
+  }));
+  const lack = `It lacks the last ${Math.round(lagMs / 1_000)} s. Orders do not wait for it.`;
+  if (problem !== undefined) {
+    const meaning = `${problem.replace(/\.$/, "")}. ${lack}`;
+    notes.push({ title: `${name} is not written`, meaning, advice: "It catches up once that is mended." });
+  } else if (lagMs > lagMaxMs)
+    notes.push({ title: `${name} is behind`, meaning: lack, advice: "Check the speed of its storage." });
+  else if (isRestorable !== true) {
+    notes.push({
+      title: `${name} cannot be restored yet`,
+      meaning: "It needs a full copy, which is being taken.",
+      advice: "Wait until this message is gone.",
+    });
+  }
+  return notes;
+}
+
+/** `lines`: one for each archive; none if the market has none. */
+export function archiveStatus({ processes }: ClusterStatus): {
+  readonly lines: readonly string[];
+  readonly notes: readonly ArchiveNote[];
+} {
+  const working = processes.filter(
+    ({ role, life, silent }) => role === "order" && life === "ready" && !silent,
+  );
+  const hosts = Map.groupBy(working, ({ host }) => host);
+  const archives = [...hosts].flatMap(([host, rows]) => {
+    const status = combined(rows.flatMap(({ archive }) => archive ?? []));
+    const of = hosts.size === 1 ? "" : ` of ${host === undefined ? "this host" : `the host ${host}`}`;
+    return status === undefined ? [] : [{ of, status }];
+  });
+  return {
+    lines: archives.map(({ of, status: { location, lagMs, fullCopyAtMs } }) => {
+      const copy = fullCopyAtMs === undefined ? "no full copy yet" : `full copy of ${isoTime(fullCopyAtMs)}`;
+      return `archive${of}: ${location}, ${(lagMs / 1_000).toFixed(1)} s behind, ${copy}`;
+    }),
+    notes: archives.flatMap(({ of, status }) => notesOf(`The archive${of}`, status)),
+  };
+}
