@@ -1,0 +1,34 @@
+/**
+ * Programs that suites of `npm run prove` need and Debian does not have. They come from conda-forge, through `micromamba`,
+ * into a folder of this checkout.
+ */
+import { spawnSync } from "node:child_process";
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { root } from "./check.ts";
+import { findProgram } from "./debian-tools.ts";
+
+const packages = {
+  "docker-compose": "docker-compose=5.5.1",
+  helm: "kubernetes-helm=4.2.0",
+  weed: "seaweedfs=4.18",
+} as const;
+
+export type CondaProgram = keyof typeof packages;
+
+/** The path of a program. If it is not on the path, root installs it with `micromamba`, if that is there. */
+export function provideCondaProgram(command: CondaProgram): string | undefined {
+  const found = findProgram(command);
+  if (found !== undefined) return found;
+  const prefix = join(root, "node_modules/.cache/conda-forge", packages[command].replace("=", "-"));
+  const path = join(prefix, "bin", command);
+  if (!existsSync(path) && process.getuid?.() === 0) {
+    const words = ["create", "--yes", "--prefix", prefix, "--channel", "conda-forge", packages[command]];
+    spawnSync("micromamba", words, { stdio: "ignore" });
+  }
+  return existsSync(path) ? path : undefined;
+}
+
+/** Why a test that needs this program is skipped, and how to get it. */
+export const missingCondaProgram = (command: CondaProgram): string =>
+  `${command} is not on the path; conda-forge has it as ${packages[command]}`;
