@@ -64,6 +64,20 @@ groups:
         for: 5m
         annotations:
           summary: "One write in a hundred of {{ $labels.process }} takes {{ $value | humanizeDuration }}."
+      - alert: BazaarArchiveBehind
+        expr: bazaar_archive_lag_seconds > 60
+        for: 1m
+        annotations:
+          summary: "{{ $labels.process }} has not written the archive for {{ $value | humanizeDuration }}."
+      - alert: BazaarArchiveUnusable
+        expr: bazaar_archive_restorable == 0 or time() - bazaar_archive_full_copy_timestamp_seconds > 2 * 24 * 3600
+        for: 30m
+        annotations:
+          summary: "The archive of {{ $labels.process }} needs a full copy, and does not get one."
+      - alert: BazaarArchiveGap
+        expr: max(bazaar_archive_gaps) > 0
+        annotations:
+          summary: Some past moments cannot be restored from the archive.
       - alert: BazaarOrdersFail
         expr: sum(rate(bazaar_errors_total{reason=~"unavailable|outcome-unknown|internal"}[5m])) > 0.1
         for: 1m

@@ -15,7 +15,14 @@ import type { OperatedLog } from "../log/operated-log.ts";
 import type { LogEntry } from "../log/port.ts";
 import { Backlog } from "./backlog.ts";
 import type { MarketObjects } from "./objects.ts";
-import { chainAfter, encodeSegment, fingerprintOf, listSegments, type Segment, segmentOf } from "./segment.ts";
+import {
+  chainAfter,
+  encodeSegment,
+  fingerprintOf,
+  listSegments,
+  type Segment,
+  segmentOf,
+} from "./segment.ts";
 
 /** How long an entry waits before this replica writes it. A market at rest has only ticks, which wait `tickMs` longer. */
 const patience = { leaderMs: 1_000, followerMs: 2_500, tickMs: 60_000 } as const;
@@ -53,6 +60,8 @@ export class Shipper {
   #cursor: number;
   /** The segment that ends at the cursor. */
   #last: Segment | undefined;
+  /** The same at the time of the previous list, or else the first since. If the next list lacks it, the archive was emptied. */
+  #lastListed: Segment | undefined;
   /** Those that were listed beyond a gap. */
   #later: readonly Segment[] = [];
   #isLocated = false;
@@ -114,7 +123,9 @@ export class Shipper {
 
   #isDue(): boolean {
     const waitMs = this.#host.log.leadership.leading ? patience.leaderMs : patience.followerMs;
-    return this.lagMs >= waitMs || this.#ticks.ageMs(this.#cursor, this.#host.now()) >= waitMs + patience.tickMs;
+    return (
+      this.lagMs >= waitMs || this.#ticks.ageMs(this.#cursor, this.#host.now()) >= waitMs + patience.tickMs
+    );
   }
 
   #begin(isFlush: boolean): void {
@@ -149,7 +160,7 @@ export class Shipper {
   async #follow(): Promise<void> {
     const { objects, log, now, applied, onGap } = this.#host;
     let segments: readonly Segment[];
-    if (this.#isLocated) segments = await listSegments(objects, this.#cursor);
+    if (this.#isLocated) segments = await listSegments(objects, this.#lastListed?.last ?? this.#cursor);
     else {
       segments = await listSegments(objects, Math.max(0, log.lastIndex - recentEntries));
       if (segments.length === 0) segments = (await listSegments(objects)).slice(-1);
@@ -157,12 +168,15 @@ export class Shipper {
       this.#isLocated = true;
     }
     this.#listedMs = now();
-    if (segments.length === 0 && this.#last !== undefined) {
-      this.#last = undefined;
-      this.#cursor = applied().index;
+    const lacks = (known: Segment | undefined): boolean =>
+      known !== undefined && !segments.some(({ key }) => key === known.key);
+    if (lacks(this.#last) || lacks(this.#lastListed)) {
+      if (lacks(this.#last)) [this.#last, this.#cursor] = [undefined, applied().index];
+      this.#lastListed = undefined;
       onGap("The archive has lost its newest files. A new full copy is taken.");
     }
     await this.#advance(segments);
+    this.#lastListed = this.#last;
   }
 
   /** Also compares the archive's last entry with this replica's, if that has it. */
@@ -201,6 +215,7 @@ export class Shipper {
     const contents = { entries, stateHash: last.index === index ? stateHash : undefined };
     await objects.put(segment.key, await encodeSegment(contents));
     this.#last = segment;
+    this.#lastListed ??= segment;
     this.#cursor = segment.last;
   }
 

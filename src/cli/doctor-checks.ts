@@ -148,6 +148,19 @@ const certificates: Check = (facts) =>
       remedy: { advice: "Replace the files of --tls-cert and --tls-key. No restart is needed." },
     }));
 
+const archive: Check = ({ cluster }) => {
+  const lacking = cluster.processes.filter(
+    (row) => row.role === "order" && row.position !== undefined && row.life === "ready" && !row.archive,
+  );
+  return lacking.map((row) => ({
+    topic: "archive",
+    severity: "warning",
+    title: `T${hostText(row).slice(1)} writes no archive`,
+    meaning: "A lost market or a wrong import costs all orders since the last backup.",
+    remedy: { advice: "Start it with --archive (docs/backups.md)." },
+  }));
+};
+
 const fileSystem: Check = ({ fileSystemProblem }) => {
   if (fileSystemProblem === undefined) return [];
   return [
@@ -236,7 +249,7 @@ const laggingWebhooks: Check = (facts) =>
 const checks: readonly Check[] = [
   ({ cluster }) => problemsOf(cluster),
   ...[redundancy, rules, openAccess, checkoutKey, encryption, certificates, fileSystem, logWrites],
-  ...[openFiles, purchaseCounts, failingWebhooks, laggingWebhooks],
+  ...[archive, openFiles, purchaseCounts, failingWebhooks, laggingWebhooks],
 ];
 
 function asFinding({

@@ -94,6 +94,31 @@ tests:
         exp_alerts:
           - exp_annotations: { summary: "1.5 requests a second have a wrong key or token." }
 
+  - name: an archive that fails for so long that it gets a gap
+    interval: 1m
+    input_series:
+      - { series: 'bazaar_archive_lag_seconds{process="order-1"}', values: 1x5 60+60x10 1x40 }
+      - { series: 'bazaar_archive_restorable{process="order-1"}', values: 1x16 0x35 1x5 }
+      - { series: 'bazaar_archive_full_copy_timestamp_seconds{process="order-1"}', values: 1x57 }
+      - { series: 'bazaar_archive_gaps{process="order-1"}', values: 0x52 1x5 }
+    alert_rule_test:
+      - { eval_time: 5m, alertname: BazaarArchiveBehind, exp_alerts: [] }
+      - eval_time: 10m
+        alertname: BazaarArchiveBehind
+        exp_alerts:
+          - exp_labels: { process: order-1 }
+            exp_annotations: { summary: "order-1 has not written the archive for 5m 0s." }
+      - { eval_time: 40m, alertname: BazaarArchiveUnusable, exp_alerts: [] }
+      - eval_time: 50m
+        alertname: BazaarArchiveUnusable
+        exp_alerts:
+          - exp_labels: { process: order-1 }
+            exp_annotations: { summary: "The archive of order-1 needs a full copy, and does not get one." }
+      - eval_time: 55m
+        alertname: BazaarArchiveGap
+        exp_alerts:
+          - exp_annotations: { summary: "Some past moments cannot be restored from the archive." }
+
   - name: a certificate that is not renewed
     interval: 1m
     input_series:

@@ -25,6 +25,6 @@ export function joinMarket(
     catalogs: 0,
     ...options,
     words: ["--join", url, "--host-name", name, ...(options.words ?? [])],
-    environment: { BAZAAR_SECRET: secret },
+    environment: { ...options.environment, BAZAAR_SECRET: secret },
   });
 }

@@ -1,0 +1,77 @@
+/** The contract of `Objects`, for each kind of storage. */
+import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
+import type { TestContext } from "node:test";
+import { ArchiveFailure, type Objects } from "./objects.ts";
+
+export async function keysOf(objects: Pick<Objects, "list">, folder = "", after?: string): Promise<string[]> {
+  const keys: string[] = [];
+  for await (const key of objects.list(folder, after)) keys.push(key);
+  return keys;
+}
+
+/** `objects` must be empty. `many`: the number of keys in the longest list. */
+export async function testObjects(t: TestContext, objects: Objects, many: number): Promise<void> {
+  const none = new Uint8Array(0);
+  await t.test("an empty storage lists nothing", async () => {
+    assert.deepEqual([await keysOf(objects, "a/"), await objects.folders()], [[], []]);
+    await assert.rejects(objects.get("a/missing"), ArchiveFailure);
+    await objects.delete("a/missing");
+  });
+
+  await t.test("an object is read as it was written last", async () => {
+    for (const bytes of [randomBytes(9_000_000), none, randomBytes(3)]) {
+      await objects.put("a/b/c.gz", bytes);
+      assert.ok(Buffer.from(await objects.get("a/b/c.gz")).equals(bytes));
+    }
+    assert.deepEqual([await keysOf(objects, "a/"), await objects.folders()], [["a/b/c.gz"], ["a"]]);
+  });
+
+  const keys = Array.from({ length: many }, (_, i) => `${i}`.padStart(5, "0")).map(
+    (digits) => `m/log/${digits.slice(0, 3)}/${digits[3]}/${digits}-x.gz`,
+  );
+  await t.test("a list ascends across folders, from any key on", async () => {
+    for (const key of keys.toReversed()) await objects.put(key, none);
+    assert.deepEqual(await keysOf(objects, "m/log/"), keys);
+    for (const after of [
+      "m/log/000/0/00009",
+      "m/log/000/0/00009-x.gz",
+      "m/log/000/2/",
+      "m/log/9/0/9",
+      "m/",
+    ]) {
+      const later = keys.filter((key) => key > after);
+      assert.deepEqual(await keysOf(objects, "m/log/", after), later, after);
+    }
+  });
+
+  await t.test("a list passes over folders that were emptied", async () => {
+    const kept = keys.slice(-3);
+    for (const key of keys.slice(0, -3)) await objects.delete(key);
+    assert.deepEqual(await keysOf(objects, "m/log/"), kept);
+    assert.deepEqual(await keysOf(objects, "m/log/", keys[12]), kept);
+  });
+}
+
+/** For tests of what uses a storage. */
+export class MemoryObjects implements Omit<Objects, "folders"> {
+  readonly stored = new Map<string, Uint8Array>();
+
+  async put(key: string, bytes: Uint8Array): Promise<void> {
+    this.stored.set(key, Uint8Array.from(bytes));
+  }
+
+  async get(key: string): Promise<Uint8Array> {
+    const bytes = this.stored.get(key);
+    if (bytes === undefined) throw new ArchiveFailure(`no ${key}`);
+    return bytes;
+  }
+
+  async delete(key: string): Promise<void> {
+    this.stored.delete(key);
+  }
+
+  async *list(folder: string, after = ""): AsyncGenerator<string> {
+    yield* [...this.stored.keys()].filter((key) => key.startsWith(folder) && key > after).sort();
+  }
+}

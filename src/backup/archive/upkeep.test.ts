@@ -1,0 +1,77 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { MemoryObjects } from "../../archive/objects.test-support.ts";
+import { keyBefore } from "../../archive/segment.ts";
+import { type ArchiveSurvey, dayMs } from "../../wire/archive.ts";
+import { ChunkEncoder } from "../chunks.ts";
+import type { Origin } from "../metadata.ts";
+import { takeInventory } from "./inventory.ts";
+import { keepUp } from "./upkeep.ts";
+
+/** An archive with one entry in each segment. */
+class Archive {
+  readonly objects = new MemoryObjects();
+  survey: ArchiveSurvey | undefined;
+  index = 0;
+
+  async ship(): Promise<void> {
+    const key = `${keyBefore(++this.index)}-${this.index}-${Date.now()}-${"0".repeat(16)}.gz`;
+    await this.objects.put(key, new Uint8Array(0));
+  }
+
+  upkeep(): Promise<void> {
+    return keepUp({
+      ...{ objects: this.objects, keepDays: 3, origin: {} as Origin, now: Date.now },
+      takeBackup: async (output) => {
+        const encoder = new ChunkEncoder();
+        for (const bytes of [encoder.begin(), encoder.chunk({ kind: "end", bytes: new Uint8Array(1) })])
+          await output.write(bytes);
+        return { index: this.index };
+      },
+      report: (survey) => {
+        this.survey = survey;
+      },
+    });
+  }
+
+  async contents(): Promise<string> {
+    const { copies, segments } = await takeInventory(this.objects);
+    return `copies ${copies.map(({ index }) => index)}; log ${segments.map(({ last }) => last)}`;
+  }
+}
+
+test("there is a full copy of each day, and nothing older than the oldest moment needs", async (t) => {
+  t.mock.timers.enable({ apis: ["Date"], now: 1e12 });
+  const archive = new Archive();
+  const halfDays = async (count: number) => {
+    for (let i = 0; i < count; i++) {
+      t.mock.timers.tick(dayMs / 2);
+      await archive.ship();
+      await archive.upkeep();
+    }
+  };
+  await halfDays(12);
+  assert.equal(await archive.contents(), "copies 5,7,9,11; log 6,7,8,9,10,11,12");
+
+  const part = [...archive.objects.stored.keys()].filter((key) => key.includes("part-"))[1] ?? "";
+  (await archive.objects.get(part)).fill(0, 30, 40);
+  await halfDays(2);
+  assert.equal(await archive.contents(), "copies 5,9,11,13; log 6,7,8,9,10,11,12,13,14", "7 was damaged");
+});
+
+test("a gap is followed by a full copy, and stays in the report", async (t) => {
+  t.mock.timers.enable({ apis: ["Date"], now: 1_000 });
+  const archive = new Archive();
+  await archive.upkeep();
+  t.mock.timers.tick(1_000);
+  await archive.ship();
+  archive.index++;
+  await archive.ship();
+  t.mock.timers.tick(1_000);
+  await archive.upkeep();
+  assert.deepEqual(archive.survey, {
+    isRestorable: true,
+    fullCopyAtMs: 3_000,
+    gaps: [{ fromMs: 2_000, toMs: 3_000 }],
+  });
+});

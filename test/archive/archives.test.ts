@@ -1,0 +1,87 @@
+/** The archive in S3, and on three hosts. test/processes/archive.test.ts has it in a directory. */
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import { call } from "../../lab/harness/http.ts";
+import type { MarketOptions } from "../../lab/harness/market.ts";
+import { bazaar } from "../../lab/harness/processes.ts";
+import { eventually } from "../../lab/harness/wait.ts";
+import { openArchive } from "../../src/archive/location.ts";
+import { keysOf, testObjects } from "../../src/archive/objects.test-support.ts";
+import { EtcdCluster, skipWithoutEtcd } from "../../src/log/engine/etcd/etcd-cluster.test-support.ts";
+import { archiveOf, caughtUp, loseEverything } from "../processes/archive.test-support.ts";
+import { firstHost, joinMarket, secretOf } from "../processes/hosts.test-support.ts";
+import { cleanUp, startMarket, temporaryDirectory } from "../processes/market.test-support.ts";
+import { skipWithoutS3, startS3 } from "./seaweed.ts";
+
+async function threeHosts(t: TestContext, optionsOf: (name: string) => MarketOptions) {
+  const etcd = await EtcdCluster.start(1);
+  cleanUp(t, () => etcd.close());
+  const url = `etcd://${etcd.options.endpoints.map(({ host, port }) => `${host}:${port}`)}/shop`;
+  const a = await firstHost(t, url, optionsOf("a"));
+  const join = (name: string) => joinMarket(t, name, url, secretOf(a), optionsOf(name));
+  const hosts = [a, await join("b"), await join("c")] as const;
+  await eventually("all hosts", async () => (await a.processes("order")).length === 3);
+  return hosts;
+}
+
+test("S3", { skip: skipWithoutS3 }, async (t) => {
+  const { environment, server } = await startS3(t);
+  const archived = (location: string, ...more: string[]) => ({
+    catalogs: 0,
+    environment,
+    words: ["--archive", location, ...more],
+  });
+  // A page has 1,000 keys.
+  await testObjects(t, openArchive("s3://shop/some/objects", environment), 2_100);
+
+  await t.test("a wrong key and a missing bucket are named", async () => {
+    const wrong = openArchive("s3://shop/x", { ...environment, AWS_SECRET_ACCESS_KEY: "wrong" });
+    await assert.rejects(keysOf(wrong, "log/"), /403 SignatureDoesNotMatch/);
+    const { code, stderr } = await bazaar("restore", "s3://missing/x", "--check");
+    assert.equal(code, 1);
+    assert.match(stderr, /NoSuchBucket/);
+  });
+
+  await t.test("a market on one machine comes back from it", async (part) => {
+    await loseEverything(part, [await startMarket(part, archived("s3://shop/one"))], "s3://shop/one");
+  });
+
+  await t.test("so does one on three hosts", { skip: skipWithoutEtcd }, async (part) => {
+    await loseEverything(part, await threeHosts(part, () => archived("s3://shop/three")), "s3://shop/three");
+  });
+
+  await t.test("orders go on while it hangs, and --archive-keep removes what is old", async (part) => {
+    const market = await startMarket(part, archived("s3://shop/kept", "--archive-keep", "0.0001"));
+    const sell = async () =>
+      (await call(`${market.url}/orders`, { body: { name: "FishCo", quantity: 1, type: "sell" } })).status;
+    await caughtUp(market);
+    const keys = () => keysOf(openArchive("s3://shop/kept", environment), `${market.cluster}/`);
+    const first = (await keys()).filter((key) => !key.endsWith("market.json"));
+    server.kill("SIGSTOP");
+    try {
+      assert.equal(await sell(), 200);
+      await archiveOf(market, ({ problem }) => problem?.includes("does not answer"));
+      assert.equal(await sell(), 200);
+    } finally {
+      server.kill("SIGCONT");
+    }
+    await eventually(
+      "the first files to go",
+      async () => !(await keys()).some((key) => first.includes(key)),
+      90_000,
+    );
+    await caughtUp(market);
+    await market.stop();
+    const { code, stdout, stderr } = await bazaar("restore", "s3://shop/kept", "--check");
+    assert.equal(code, 0, stdout + stderr);
+    assert.match(stdout, /items, 2 orders/);
+  });
+});
+
+test("of three hosts with a directory each, any one restores the market", {
+  skip: skipWithoutEtcd,
+}, async (t) => {
+  const root = temporaryDirectory(t);
+  const hosts = await threeHosts(t, (name) => ({ words: ["--archive", `${root}/${name}`] }));
+  await loseEverything(t, hosts, `${root}/b`, "b");
+});

@@ -1,0 +1,127 @@
+/** What every kind of archive must survive. */
+import assert from "node:assert/strict";
+import { renameSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import type { TestContext } from "node:test";
+import { call, dataOf } from "../../lab/harness/http.ts";
+import type { Market, MarketOptions } from "../../lab/harness/market.ts";
+import { bazaar } from "../../lab/harness/processes.ts";
+import { eventually } from "../../lab/harness/wait.ts";
+import type { ArchiveStatus } from "../../src/wire/archive.ts";
+import { isFullDepth, startMarket, temporaryDirectory } from "./market.test-support.ts";
+
+/** Waits until the report of the leader, or of the replica of `host`, satisfies `holds`. */
+export function archiveOf(
+  market: Market,
+  holds: (status: ArchiveStatus) => unknown,
+  host?: string,
+): Promise<ArchiveStatus> {
+  const report = async (): Promise<ArchiveStatus | undefined> => {
+    const { processes, leader } = await market.status();
+    const status = processes.find(
+      (row) => row.archive && (host ? row.host === host : row.name === leader),
+    )?.archive;
+    return status && holds(status) ? status : undefined;
+  };
+  return eventually(`an archive with ${holds}`, report, 90_000);
+}
+
+export const caughtUp = (market: Market): Promise<ArchiveStatus> =>
+  archiveOf(market, ({ isRestorable, lagMs, problem }) => isRestorable && lagMs === 0 && !problem);
+
+/** Restores, and starts the result. `said`: the output of `restore`. */
+export async function startRestored(t: TestContext, words: readonly string[], options: MarketOptions = {}) {
+  const directory = join(temporaryDirectory(t), "data");
+  const { code, stdout, stderr } = await bazaar("restore", ...words, "--orders", "1", "--data", directory);
+  assert.equal(code, 0, stdout + stderr);
+  const market = await startMarket(t, {
+    catalogs: 0,
+    ...options,
+    prepare: (data) => renameSync(directory, data),
+  });
+  return { market, said: stdout + stderr };
+}
+
+/** Eight buyers. They repeat an order until it is acknowledged. */
+function buy(hosts: readonly Market[]) {
+  const acknowledged: { number: unknown; reference: string; atMs: number }[] = [];
+  let isOver = false;
+  const buyers = Array.from({ length: 8 }, async (_, buyer) => {
+    for (let i = 0; !isOver; ) {
+      const reference = `buyer-${buyer}-${i}`;
+      const body = { name: "FishCo", quantity: 1, type: "sell", reference };
+      const url = `${hosts[buyer % hosts.length]?.url}/orders`;
+      const answer = await call(url, { body, key: reference }).catch(() => undefined);
+      if (answer?.status !== 200) continue;
+      acknowledged.push({ number: dataOf(answer).number, reference, atMs: Date.now() });
+      i++;
+    }
+  });
+  const stop = (): Promise<unknown> => {
+    isOver = true;
+    return Promise.all(buyers);
+  };
+  return { acknowledged, stop };
+}
+
+/**
+ * Kills leaders under load, and then every process at once. Deletes the data, and restores from `location`. The result
+ * must have every order that `status` said was archived. The promised five seconds hold only on a machine that is not
+ * overloaded, so they are checked at full depth, where this runs alone. `host`: whose archive it is, if each has one.
+ */
+export async function loseEverything(
+  t: TestContext,
+  hosts: readonly [Market, ...Market[]],
+  location: string,
+  host?: string,
+) {
+  const [first] = hosts;
+  const { acknowledged, stop } = buy(hosts);
+  const more = (): Promise<unknown> => {
+    const goal = acknowledged.length + (isFullDepth ? 1_500 : 150);
+    return eventually("more orders", () => acknowledged.length >= goal, 60_000);
+  };
+  let [archivedMs, lostMs] = [0, 0];
+  try {
+    for (let kills = isFullDepth ? 3 : 1; kills > 0; kills--) {
+      await more();
+      await first.strikeLeader("kill");
+      await first.whole();
+    }
+    await more();
+    const sinceMs = Date.now();
+    await archiveOf(first, ({ isRestorable, lagMs }) => isRestorable && lagMs < Date.now() - sinceMs, host);
+    archivedMs = Date.now();
+    archivedMs -= (await archiveOf(first, () => true, host)).lagMs;
+    // The worst moment: what the leader had not shipped is left to the others.
+    await first.strikeLeader("kill");
+    await more();
+    const { processes } = await first.status();
+    lostMs = Date.now();
+    for (const host of hosts) {
+      host.supervisor.kill("SIGKILL");
+      host.signal("SIGKILL", processes);
+    }
+  } finally {
+    await stop();
+  }
+  for (const { data } of hosts) rmSync(data, { recursive: true, maxRetries: 5 });
+
+  const { market } = await startRestored(t, [location]);
+  const { stdout } = await market.run("export", "orders", "--format", "jsonl");
+  const rows = stdout
+    .trim()
+    .split("\n")
+    .map((line) => JSON.parse(line) as { number: number; reference: string });
+  const numbers = new Map(rows.map(({ reference, number }) => [reference, number]));
+  assert.equal(numbers.size, rows.length, "no order is there twice");
+  const lost = acknowledged.filter(({ reference, number }) => numbers.get(reference) !== number);
+  const oldestLostMs = lost[0]?.atMs ?? lostMs;
+  t.diagnostic(
+    `${lost.length} of ${acknowledged.length} orders were lost: the last ${lostMs - oldestLostMs} ms`,
+  );
+  assert.ok(oldestLostMs >= archivedMs, "an order is lost that was reported as archived");
+  if (isFullDepth) assert.ok(lostMs - oldestLostMs <= 5_000);
+  assert.equal(await market.differences("--deep"), "");
+  return market;
+}

@@ -1,0 +1,103 @@
+/** The archive in a directory. test/archive has it in S3, and on several hosts. */
+import assert from "node:assert/strict";
+import { globSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { call, dataOf, metric } from "../../lab/harness/http.ts";
+import { bazaar } from "../../lab/harness/processes.ts";
+import { eventually } from "../../lab/harness/wait.ts";
+import { archiveOf, caughtUp, loseEverything, startRestored } from "./archive.test-support.ts";
+import { startMarket, succeed, temporaryDirectory } from "./market.test-support.ts";
+
+test("a market whose data is deleted under load comes back from its archive", async (t) => {
+  const archive = temporaryDirectory(t);
+  const market = await startMarket(t, { catalogs: 0, words: ["--archive", archive] });
+  const original = market.cluster;
+  const restored = await loseEverything(t, [market], archive);
+
+  await restored.stop();
+  await restored.up({ catalogs: 0, words: ["--archive", archive] });
+  await caughtUp(restored);
+  assert.deepEqual(readdirSync(archive).sort(), [original, restored.cluster].sort());
+  const { code, stderr } = await bazaar("restore", archive, "--check");
+  assert.equal(code, 2);
+  assert.match(stderr, new RegExp(`has 2 markets.*\\n.*${restored.cluster} .*\\n.*${original} `));
+  const again = await bazaar("restore", join(archive, restored.cluster), "--check");
+  assert.equal(again.code, 0, again.stderr);
+});
+
+test("a restore to the moment before a wrong import has the old prices, and today's protection", async (t) => {
+  const archive = temporaryDirectory(t);
+  const market = await startMarket(t, { orders: 1, catalogs: 0, words: ["--archive", archive] });
+  const buy = async (customer: string) =>
+    dataOf(await call(`${market.url}/orders`, { body: { name: "FishCo", quantity: 1, customer } }));
+  const json = async (verb: string, ...words: string[]) =>
+    JSON.parse((await market.run(verb, ...words, "--json")).stdout);
+  await caughtUp(market);
+  await buy("ann");
+  await buy("bob");
+  const leaked = await json("key", "add", "leaked", "--scope", "admin");
+  const { price } = dataOf(await call(`${market.url}/stocks/FishCo`));
+  const moment = new Date().toISOString();
+
+  writeFileSync(market.file("wrong.csv"), "name,price\nFishCo,0.01\n");
+  await succeed(market, "import", market.file("wrong.csv"));
+  await buy("=cheap");
+  await buy("ann");
+  await call(`${market.url}/orders/1/cancel`, { body: {} });
+  await succeed(market, "forget-customer", "ann");
+  await succeed(market, "key", "revoke", `${leaked.id}`);
+  await succeed(market, "access", "private");
+  await market.stop();
+
+  const { market: earlier, said } = await startRestored(t, [archive, "--until", moment]);
+  assert.match(said, /2 orders\naccess +private\n.*dropped +2 later orders/s);
+  assert.equal((await call(`${earlier.url}/stocks/FishCo`)).status, 401);
+  assert.match((await earlier.run("key", "list")).stdout, /revoked.*leaked/);
+  assert.match((await earlier.run("export", "items")).stdout, new RegExp(`FishCo,.*\\b${price}`));
+  const orders = (await earlier.run("export", "orders")).stdout;
+  assert.match(orders, /filled.*bob/);
+  assert.doesNotMatch(orders, /ann|cheap/);
+  const dropped = readFileSync(join(earlier.data, "dropped-orders.csv"), "utf8");
+  assert.match(dropped, /^order_number.*\r\n2,.*'=cheap.*\r\n3,.*\r\n$/);
+  assert.doesNotMatch(dropped, /ann/);
+  assert.match(readFileSync(join(earlier.data, "dropped-returns.csv"), "utf8"), /\n1,.*cancelled/);
+  assert.equal(await earlier.differences("--deep"), "");
+
+  await t.test("damage is found, and the moment before it is named", async () => {
+    const last = globSync(join(archive, "*/log/*/*/*.gz")).sort().at(-1) ?? "";
+    writeFileSync(last, readFileSync(last).subarray(0, -1));
+    const { code, stdout, stderr } = await bazaar("restore", archive, "--check");
+    assert.equal(code, 3);
+    assert.match(stdout, /^damaged +log\//m);
+    const until = /--until (\S+Z)/.exec(stderr)?.[1] ?? assert.fail(stderr);
+    const partly = await bazaar("restore", archive, "--until", until, "--data", market.file("partly"));
+    assert.equal(partly.code, 0, partly.stderr);
+    assert.match(partly.stderr, /Warning: The archive cannot be read beyond/);
+  });
+});
+
+test("orders go on while the archive is missing, and it becomes whole again", async (t) => {
+  const archive = join(temporaryDirectory(t), "archive");
+  const market = await startMarket(t, { orders: 1, catalogs: 0, words: ["--archive", archive] });
+  const sell = async () =>
+    dataOf(await call(`${market.url}/orders`, { body: { name: "FishCo", quantity: 1, type: "sell" } }));
+  const restorable = async () =>
+    /(\d+) orders/.exec((await bazaar("restore", archive, "--check")).stdout)?.[1];
+  await caughtUp(market);
+  renameSync(archive, `${archive}.away`);
+  await sell();
+  await archiveOf(market, ({ problem }) => problem);
+  assert.match((await market.run("status")).stdout, /^The archive is not written: ENOENT/m);
+  assert.match((await market.run("doctor")).stdout, /The archive is not written/);
+  assert.equal(await metric(market.url, "bazaar_archive_failing"), 1);
+  await sell();
+  renameSync(`${archive}.away`, archive);
+  await caughtUp(market);
+  assert.equal(await restorable(), "2");
+
+  rmSync(join(archive, market.cluster), { recursive: true });
+  await market.kill("order-1");
+  await sell();
+  await eventually("a new full copy", async () => (await restorable()) === "3", 60_000);
+});
