@@ -51,6 +51,16 @@ groups:
         for: 1m
         annotations:
           summary: "{{ $labels.process }} is {{ $value }} entries behind."
+      - alert: BazaarDiskFillsUp
+        expr: min by (host) (predict_linear(bazaar_disk_free_bytes[6h], 4 * 24 * 3600)) < 0
+        for: 1h
+        annotations:
+          summary: "At the rate of the last hours, the disk{{ with $labels.host }} of {{ . }}{{ end }} is full within four days."
+      - alert: BazaarDiskLow
+        expr: min by (host) (bazaar_disk_free_bytes) < 1024 * 1024 * 1024
+        for: 1m
+        annotations:
+          summary: "The disk{{ with $labels.host }} of {{ . }}{{ end }} has only {{ $value | humanize1024 }}B left."
       - alert: BazaarDiskFull
         expr: bazaar_disk_full == 1
         annotations:

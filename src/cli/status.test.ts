@@ -37,6 +37,22 @@ test("status shows each process with its role, the positions of catalogs, and th
   assert.equal(lines.slice(7).join(""), "", "there is nothing to add");
 });
 
+test("status shows each host's disk, and advises when one is nearly full or fills fast", () => {
+  const disk = { dataBytes: 300 * mebibyte, freeBytes: 10_240 * mebibyte, totalBytes: 20_480 * mebibyte };
+  const disks = [
+    { ...disk, fullInSeconds: 30 * 86_400 },
+    { ...disk, host: "b", fullInSeconds: 86_400 },
+    { ...disk, host: "c", freeBytes: 900 * mebibyte },
+  ];
+  const market = { market: "stocks", resource: "stocks", engine: "etcd", leader: null, term: 7 };
+  const advice = "; free some space or enlarge the disk, because a full one stops orders";
+  assert.deepEqual(statusText({ ...market, disks, processes: [] }).match(/^disk.*/gm), [
+    "disk: 300 MiB of data, 10.0 GiB of 20.0 GiB free, full in about 30 days at the recent rate",
+    `disk of b: 300 MiB of data, 10.0 GiB of 20.0 GiB free, full in about 24 hours at the recent rate${advice}`,
+    `disk of c: 300 MiB of data, 900 MiB of 20.0 GiB free${advice}`,
+  ]);
+});
+
 test("status shows the access in force, and each warning once", () => {
   const open = { access: "open", warnings: ["Anybody can order."] };
   const below = (...rows: Row[]): string | undefined => text(...rows).split("\n\n")[2];

@@ -6,8 +6,8 @@
 import { present } from "../base/assert.ts";
 import type { ServiceAddress } from "../wire/address.ts";
 import { type LinkRules, noLinkRules } from "../wire/link-faults.ts";
-import type { ProcessMetrics } from "../wire/metrics.ts";
-import type { Certificate, ClusterStatus, ProcessConfig } from "../wire/process.ts";
+import type { ProcessMetrics, Sample } from "../wire/metrics.ts";
+import type { Certificate, ClusterStatus, DiskUsage, ProcessConfig } from "../wire/process.ts";
 import { clusterStatus, type NamedMarket } from "./cluster-status.ts";
 import type { ConnectionTarget } from "./connection-target.ts";
 import type { NamedDigest } from "./control.ts";
@@ -44,6 +44,12 @@ export interface Elsewhere {
   metrics(): Promise<readonly ProcessMetrics[]>;
 }
 
+/** What is measured of this host as a whole. */
+export interface HostGauges {
+  disk(): Promise<DiskUsage | undefined>;
+  samples(): Promise<readonly Sample[]>;
+}
+
 export class Supervisor {
   readonly highestPosition: HighestPosition;
   readonly #market: NamedMarket;
@@ -61,6 +67,7 @@ export class Supervisor {
   #ordersElsewhere: readonly ServiceAddress[] = [];
   /** Unset: the market runs on this host alone. */
   elsewhere: Elsewhere | undefined;
+  gauges: HostGauges | undefined;
 
   /** Starts every process. `run`: the token in every plan's command (see watchdog.ts). */
   constructor(
@@ -146,9 +153,11 @@ export class Supervisor {
     this.replicasChanged(this.#orders ?? own);
   }
 
-  /** The metrics of the processes on this host. */
-  ownMetrics(): Promise<readonly ProcessMetrics[]> {
-    return Promise.all(this.#processes.map((process) => process.askMetrics()));
+  /** The metrics of this host and its processes. */
+  async ownMetrics(): Promise<readonly ProcessMetrics[]> {
+    const asked = Promise.all(this.#processes.map((process) => process.askMetrics()));
+    const samples = (await this.gauges?.samples()) ?? [];
+    return [...(await asked), { process: "supervisor", role: "supervisor", samples }];
   }
 
   get processes(): readonly SupervisedProcess[] {
@@ -257,10 +266,16 @@ export class Supervisor {
 
   /** The status of the processes on this host. */
   async status(): Promise<ClusterStatus> {
+    // First, so that the processes' answers do not grow old while the disk is measured.
+    const disk = await this.gauges?.disk();
     const processes = this.#processes;
     const answers = await Promise.all(processes.map((process) => process.ask("ask-status", {})));
     const responded = new Set(processes.filter((_, i) => answers[i] !== undefined));
-    return { ...clusterStatus(this.#market, processes, responded, this.#links), ...this.#drain() };
+    return {
+      ...clusterStatus(this.#market, processes, responded, this.#links),
+      ...(disk && { disks: [disk] }),
+      ...this.#drain(),
+    };
   }
 
   async digests(): Promise<readonly NamedDigest[]> {

@@ -29,6 +29,7 @@ import {
   replicaIds,
   type SystemFormats,
 } from "./data-directory.ts";
+import { DiskMonitor, diskSamples, measureDisk } from "./disk-usage.ts";
 import { HighestPosition, newHostPosition } from "./highest-position.ts";
 import { HostGroup } from "./hosts/host-group.ts";
 import type { HostSetup } from "./hosts/host-setup.ts";
@@ -169,7 +170,12 @@ export async function startSystem(options: SystemOptions, down: () => Promise<vo
   let replicas: ReplicaChanges | undefined;
   let group: HostGroup | undefined;
   let stopped: Promise<void> | undefined;
+  const disk = new DiskMonitor(
+    () => measureDisk(directory),
+    () => performance.now(),
+  );
   const stop = async (): Promise<void> => {
+    disk.close();
     certificates?.close();
     publicPort?.close();
     replicas?.close();
@@ -219,6 +225,14 @@ export async function startSystem(options: SystemOptions, down: () => Promise<vo
       },
     );
     supervisor = started;
+    started.gauges = {
+      disk: () => disk.usage(),
+      samples: async () => {
+        const usage = await disk.usage();
+        const samples = usage === undefined ? [] : diskSamples(usage);
+        return samples.map((sample) => ({ ...sample, ...(host && { labels: { host: host.name } }) }));
+      },
+    };
     publicPort?.serve(started.connectionTargets);
     certificates?.watch({
       use: (certificate) => started.setCertificate(certificate),

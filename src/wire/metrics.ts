@@ -20,6 +20,10 @@ export const metricFamilies = {
     help: "Restarts after an unexpected exit of the process.",
   },
   bazaar_draining: { type: "gauge", help: "1 for a front-end whose host is draining." },
+  // Each host, measured by its supervisor.
+  bazaar_data_size_bytes: { type: "gauge", help: "Space that the host's data directory takes on disk." },
+  bazaar_disk_free_bytes: { type: "gauge", help: "Space that is left on the disk of the host's data." },
+  bazaar_disk_size_bytes: { type: "gauge", help: "Size of the disk of the host's data." },
   // A market on several hosts, as the supervisor of the host that is asked sees it.
   bazaar_host_up: { type: "gauge", help: "1 if the host answers. A host is listed until it is removed." },
   bazaar_host_clock_offset_seconds: {

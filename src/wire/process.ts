@@ -186,6 +186,18 @@ export interface CacheCounts {
   readonly lapses: number;
 }
 
+/** A host's data directory, and the disk that it is on. */
+export interface DiskUsage {
+  /** The name of the host; absent: the one that was asked. */
+  readonly host?: string;
+  readonly dataBytes: number;
+  /** Without the space that is reserved for root. */
+  readonly freeBytes: number;
+  readonly totalBytes: number;
+  /** At the rate of the last hours; absent: the disk does not fill, or the host has run for less than an hour. */
+  readonly fullInSeconds?: number;
+}
+
 /** The body of `GET /cluster` and of `status --json`. */
 export interface ClusterStatus {
   readonly market: string;
@@ -204,6 +216,8 @@ export interface ClusterStatus {
   readonly engineProblem?: string;
   /** Present while the host that was asked is draining. `hasSuccessor`: a replica of another host could lead. */
   readonly drain?: { readonly forMs: number; readonly hasSuccessor: boolean };
+  /** One for each host that has measured its disk. Older supervisors do not. */
+  readonly disks?: readonly DiskUsage[];
   readonly processes: readonly ({
     readonly name: string;
     readonly role: ProcessConfig["role"];

@@ -77,6 +77,32 @@ tests:
           - { labels: '{alertname="BazaarDiskFull"}', value: 2 }
           - { labels: '{alertname="BazaarCustomerCountsFull"}', value: 1 }
 
+  - name: of three disks, one lasts three days, one a month, and one does not fill
+    interval: 5m
+    input_series:
+      - { series: 'bazaar_disk_free_bytes{host="a",instance="a"}', values: 86400000000-100000000x24 }
+      - { series: 'bazaar_disk_free_bytes{host="a",instance="b"}', values: 86400000000-100000000x24 }
+      - { series: 'bazaar_disk_free_bytes{host="b",instance="a"}', values: 86400000000-10000000x24 }
+      - { series: 'bazaar_disk_free_bytes{host="c",instance="a"}', values: 2000000000x24 }
+    alert_rule_test:
+      - { eval_time: 30m, alertname: BazaarDiskFillsUp, exp_alerts: [] }
+      - eval_time: 90m
+        alertname: BazaarDiskFillsUp
+        exp_alerts:
+          - exp_labels: { host: a }
+            exp_annotations: { summary: "At the rate of the last hours, the disk of a is full within four days." }
+      - { eval_time: 90m, alertname: BazaarDiskLow, exp_alerts: [] }
+
+  - name: the disk of a single host that is nearly full, and stays so
+    interval: 1m
+    input_series:
+      - { series: 'bazaar_disk_free_bytes{process="supervisor"}', values: 524288000x5 }
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: BazaarDiskLow
+        exp_alerts:
+          - exp_annotations: { summary: "The disk has only 500MiB left." }
+
   - name: wrong credentials that go on, at two front-ends together
     interval: 1m
     input_series:

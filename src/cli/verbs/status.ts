@@ -12,8 +12,10 @@ import {
 } from "../../console/model/problems.ts";
 import { latestRules } from "../../features/schema.ts";
 import { askStatus } from "../../supervisor/control-client.ts";
+import { isDiskShort } from "../../supervisor/disk-usage.ts";
 import { type LinkRules, noLinkRules } from "../../wire/link-faults.ts";
-import type { ClusterStatus } from "../../wire/process.ts";
+import type { ClusterStatus, DiskUsage } from "../../wire/process.ts";
+import { count } from "../../wire/process-events.ts";
 import type { FlagsOf } from "../verbs.ts";
 
 const hashDigitsShown = 8;
@@ -150,6 +152,28 @@ function accessNotes(cluster: ClusterStatus): readonly string[] {
   return lines.map((line) => `${line}\n`);
 }
 
+function sizeText(bytes: number): string {
+  const mebibytes = Math.round(bytes / bytesPerMebibyte);
+  return mebibytes < 1024 ? `${mebibytes} MiB` : `${(mebibytes / 1024).toFixed(1)} GiB`;
+}
+
+function forecastText(seconds: number): string {
+  const hours = Math.ceil(seconds / 3_600);
+  if (hours > 365 * 24) return "";
+  const time = hours <= 48 ? count(hours, "hour") : count(Math.round(hours / 24), "day");
+  return `, full in about ${time} at the recent rate`;
+}
+
+function diskNote(disk: DiskUsage): string {
+  const { host, dataBytes, freeBytes, totalBytes, fullInSeconds } = disk;
+  const space = `${sizeText(dataBytes)} of data, ${sizeText(freeBytes)} of ${sizeText(totalBytes)} free`;
+  const forecast = fullInSeconds === undefined ? "" : forecastText(fullInSeconds);
+  const advice = isDiskShort(disk)
+    ? "; free some space or enlarge the disk, because a full one stops orders"
+    : "";
+  return `disk${host === undefined ? "" : ` of ${host}`}: ${space}${forecast}${advice}\n`;
+}
+
 export function statusText(cluster: ClusterStatus): string {
   const leadership = cluster.leader === null ? "no leader" : `${cluster.leader} leads`;
   const term = cluster.engine === "course" ? " (log course: UNSAFE)" : ` in term ${cluster.term}`;
@@ -157,6 +181,7 @@ export function statusText(cluster: ClusterStatus): string {
   const links = linkNotes(cluster.links ?? noLinkRules);
   const below = [
     ...accessNotes(cluster),
+    ...(cluster.disks ?? []).map(diskNote),
     ...hostNotes(cluster),
     ...cluster.processes.flatMap(notes),
     ...links,

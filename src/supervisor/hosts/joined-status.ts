@@ -27,12 +27,17 @@ export function joinedStatus(own: ClusterStatus, others: readonly HostStatus[]):
     ...answered.flatMap(({ host, cluster }) => cluster.processes.map((row) => ({ ...row, host }))),
   ].sort((a, b) => roles.indexOf(a.role) - roles.indexOf(b.role));
   const silent = others.filter(({ cluster }) => cluster === undefined).map(({ host }) => host);
+  const disks = [
+    ...(own.disks ?? []),
+    ...answered.flatMap(({ host, cluster }) => cluster.disks?.map((disk) => ({ ...disk, host })) ?? []),
+  ];
   const leader = leading?.processes.find(({ name }) => name === leading.leader);
   return {
     ...own,
     leader: leading?.leader ?? null,
     term: Math.max(own.term, ...answered.map(({ cluster }) => cluster.term)),
     ...(silent.length > 0 && { silentHosts: silent }),
+    ...(disks.length > 0 && { disks }),
     processes: withMemberships(processes, leader),
   };
 }
