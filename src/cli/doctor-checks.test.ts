@@ -7,11 +7,14 @@ import type { Sample } from "../wire/metrics.ts";
 import type { ClusterStatus } from "../wire/process.ts";
 import { diagnose, type Facts } from "./doctor-checks.ts";
 
+const disk = { dataBytes: 2 ** 20, freeBytes: 2 ** 30, totalBytes: 2 ** 32, fullInSeconds: 4 * 86_400 };
+const disks = [disk, { ...disk, host: "b" }];
+
 const frontendWith = (
   row: Partial<ProcessRow>,
   others: Partial<ClusterStatus> = {},
 ): Pick<Facts, "cluster"> => ({
-  cluster: clusterOf({ "frontend-1": { access: "shop", ...row } }, others),
+  cluster: clusterOf({ "frontend-1": { access: "shop", ...row } }, { disks, ...others }),
 });
 
 function measured(name: string, value: Sample["value"], labels = {}): Pick<Facts, "metrics"> {
@@ -76,6 +79,14 @@ test("each fault is found once, under its topic", () => {
       { fileSystemProblem: "it is in memory" },
       "warning disks: The file system of this host's data directory is unsuitable",
     ],
+    [
+      frontendWith({}, { disks: [{ ...disk, freeBytes: 2 ** 30 - 1 }] }),
+      "warning disks: The disk of this host is running out of space",
+    ],
+    [
+      frontendWith({}, { disks: [disk, { ...disk, host: "b", fullInSeconds: 86_400 }] }),
+      "warning disks: The disk of the host b is running out of space",
+    ],
     [writes(198, 2)],
     [writes(0, 199)],
     [writes(197, 3), "warning disks: frontend-1 writes the log slowly"],
@@ -132,4 +143,11 @@ test("a topic without its facts does not pass", () => {
     ["access", "tls", "limits", "webhooks"],
   );
   assert.deepEqual([findings, passed], [[], ["processes", "disks", "archive"]]);
+});
+
+test("the disks do not pass while that of one host is not measured", () => {
+  for (const facts of [frontendWith({ host: "c" }), frontendWith({}, { silentHosts: ["c"] })])
+    assert.deepEqual(diagnose({ ...healthy, ...facts }).unchecked, [
+      { topic: "disks", reason: "The free space of the host c is unknown." },
+    ]);
 });

@@ -13,10 +13,11 @@ import {
   type Topic,
   topics,
 } from "../console/model/problems.ts";
+import { isDiskShort } from "../supervisor/disk-usage.ts";
 import type { ProcessMetrics, Sample } from "../wire/metrics.ts";
 import type { ClusterStatus } from "../wire/process.ts";
 import { count } from "../wire/process-events.ts";
-import { rulesNote } from "./verbs/status.ts";
+import { diskText, rulesNote } from "./verbs/status.ts";
 
 export interface Facts {
   readonly cluster: ClusterStatus;
@@ -148,6 +149,15 @@ const certificates: Check = (facts) =>
       remedy: { advice: "Replace the files of --tls-cert and --tls-key. No restart is needed." },
     }));
 
+const diskSpace: Check = ({ cluster: { disks = [] } }) =>
+  disks.filter(isDiskShort).map((disk) => ({
+    topic: "disks",
+    severity: "warning",
+    title: `The disk of ${hostText(disk)} is running out of space`,
+    meaning: `It has ${diskText(disk)}. A full disk stops orders.`,
+    remedy: { advice: "Enlarge the disk, or free some space (docs/operations.md)." },
+  }));
+
 const fileSystem: Check = ({ fileSystemProblem }) => {
   if (fileSystemProblem === undefined) return [];
   return [
@@ -235,8 +245,8 @@ const laggingWebhooks: Check = (facts) =>
 
 const checks: readonly Check[] = [
   ({ cluster }) => problemsOf(cluster),
-  ...[redundancy, rules, openAccess, checkoutKey, encryption, certificates, fileSystem, logWrites],
-  ...[openFiles, purchaseCounts, failingWebhooks, laggingWebhooks],
+  ...[redundancy, rules, openAccess, checkoutKey, encryption, certificates, diskSpace, fileSystem],
+  ...[logWrites, openFiles, purchaseCounts, failingWebhooks, laggingWebhooks],
 ];
 
 function asFinding({
@@ -257,9 +267,14 @@ function uncheckedOf(facts: Facts): Report["unchecked"] {
   const measured = new Set(samplesOf(facts, "bazaar_connections_max").map(({ process }) => process));
   const mute = facts.cluster.processes.find(({ role, name }) => role === "frontend" && !measured.has(name));
   const withoutMetrics = mute && `${mute.name} has sent no metrics.`;
+  const { processes, disks = [], silentHosts = [] } = facts.cluster;
+  const unmeasured = [...processes, ...silentHosts.map((host) => ({ host }))].find(
+    ({ host }) => !disks.some((disk) => disk.host === host),
+  );
   const reasons = [
     ["access", facts.keys],
     ["tls", withoutMetrics],
+    ["disks", unmeasured && `The free space of ${hostText(unmeasured)} is unknown.`],
     ["limits", withoutMetrics],
     ["webhooks", facts.webhooks],
   ] as const;

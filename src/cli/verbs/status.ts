@@ -164,14 +164,16 @@ function forecastText(seconds: number): string {
   return `, full in about ${time} at the recent rate`;
 }
 
-function diskNote(disk: DiskUsage): string {
-  const { host, dataBytes, freeBytes, totalBytes, fullInSeconds } = disk;
+export function diskText({ dataBytes, freeBytes, totalBytes, fullInSeconds }: DiskUsage): string {
   const space = `${sizeText(dataBytes)} of data, ${sizeText(freeBytes)} of ${sizeText(totalBytes)} free`;
-  const forecast = fullInSeconds === undefined ? "" : forecastText(fullInSeconds);
+  return space + (fullInSeconds === undefined ? "" : forecastText(fullInSeconds));
+}
+
+function diskNote(disk: DiskUsage): string {
   const advice = isDiskShort(disk)
     ? "; free some space or enlarge the disk, because a full one stops orders"
     : "";
-  return `disk${host === undefined ? "" : ` of ${host}`}: ${space}${forecast}${advice}\n`;
+  return `disk${disk.host === undefined ? "" : ` of ${disk.host}`}: ${diskText(disk)}${advice}\n`;
 }
 
 export function statusText(cluster: ClusterStatus): string {
