@@ -1,12 +1,12 @@
 /** `drain` and `doctor` on real processes. */
 import assert from "node:assert/strict";
-import { test } from "node:test";
+import { type TestContext, test } from "node:test";
 import type { Market } from "../../lab/harness/market.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import type { Report } from "../../src/cli/doctor-checks.ts";
 import { EtcdCluster, hasEtcd } from "../../src/log/engine/etcd/etcd-cluster.test-support.ts";
 import { firstHost, joinMarket, secretOf } from "./hosts.test-support.ts";
-import { cleanUp, startMarket, succeed } from "./market.test-support.ts";
+import { cleanUp, isFullDepth, startMarket, succeed } from "./market.test-support.ts";
 
 const skip = hasEtcd ? false : "etcd is not installed";
 
@@ -19,7 +19,7 @@ async function readiness({ url }: Market): Promise<number> {
 const drain = (host: Market): Promise<string> => succeed(host, "drain", "--grace", "0", "--timeout", "60");
 
 async function order({ url }: Market): Promise<number> {
-  const body = JSON.stringify({ name: "FishCo", quantity: 1, type: "buy" });
+  const body = JSON.stringify({ name: "FishCo", quantity: 1, type: "sell" });
   const response = await fetch(`${url}/api/orders`, {
     method: "POST",
     body,
@@ -29,49 +29,100 @@ async function order({ url }: Market): Promise<number> {
   return response.status;
 }
 
-test("a draining host is not ready, serves what arrives, and leads only while no other host can", {
-  skip,
-}, async (t) => {
+async function startEngine(t: TestContext): Promise<string> {
   const etcd = await EtcdCluster.start(1);
   cleanUp(t, () => etcd.close());
   const [endpoint] = etcd.options.endpoints;
-  const url = `etcd://${endpoint?.host}:${endpoint?.port}`;
+  return `etcd://${endpoint?.host}:${endpoint?.port}`;
+}
+
+test("of three hosts under load, the leader's is drained and stopped, and no order fails", {
+  skip,
+}, async (t) => {
+  const url = await startEngine(t);
   const a = await firstHost(t, url);
-  assert.match(await drain(a), /drained: .* order-1 still leads, because no other host can/);
-  assert.deepEqual([await readiness(a), await order(a)], [503, 200]);
-
-  const { pid } = await a.process("frontend-1");
-  await a.kill("frontend-1");
-  const b = await joinMarket(t, "b", url, secretOf(a));
-  await eventually("the front-end to restart", async () => {
-    const row = await a.process("frontend-1");
-    return row.up && row.pid !== pid;
+  const [b, c] = await Promise.all([
+    joinMarket(t, "b", url, secretOf(a)),
+    joinMarket(t, "c", url, secretOf(a)),
+  ]);
+  await eventually("each front-end to reach all replicas", async () => {
+    const frontends = await a.processes("frontend");
+    return frontends.filter(({ reaches }) => reaches?.length === 3).length === 3;
   });
-  await eventually("a successor", async () => (await a.status()).drain?.hasSuccessor);
-  assert.match(await drain(a), /drained: .* order-11 on the host b leads/);
-  assert.deepEqual([await readiness(a), await order(a)], [503, 200]);
-  assert.match(
-    (await b.run("status")).stdout,
-    /^frontend-1 +a +frontend +draining .*^the host a is draining/ms,
-  );
-  const metrics = await (await fetch(`${b.url}/metrics`)).text();
-  assert.deepEqual(
-    metrics.match(/^bazaar_draining.*/gm)?.map((line) => line.at(-1)),
-    ["0", "1"],
-  );
+  assert.equal((await a.status()).leader, "order-1");
 
-  assert.match(await drain(b), /drained: .* order-11 still leads, because no other host can/);
-  assert.equal(await succeed(a, "drain", "--undo"), "this host is no longer draining\n");
-  assert.equal(await b.leaderAfter("order-11"), "order-1");
-  await eventually("the host to be ready", async () => (await readiness(a)) === 200);
+  const outcomes: unknown[] = [];
+  let isShopping = true;
+  const shop = async (host: Market, goesOn = async () => isShopping): Promise<void> => {
+    while (await goesOn()) outcomes.push(await order(host).catch(String));
+  };
+  // Like a load balancer, these clients leave a host that is not ready.
+  const leaving = [a, a].map((host) => shop(host, async () => isShopping && (await readiness(host)) === 200));
+  const staying = [b, b, c, c].map((host) => shop(host));
+  const moreOrders = (least = outcomes.length + 20) =>
+    eventually("more orders", () => outcomes.length >= least);
+  try {
+    await moreOrders();
+    assert.match(await drain(a), /drained: .* order-[12]1 on the host [bc] leads/);
+    await Promise.all(leaving);
+    assert.equal(await readiness(a), 503);
+    assert.match(
+      (await b.run("status")).stdout,
+      /^frontend-1 +a +frontend +draining .*^the host a is draining/ms,
+    );
+    const metrics = await (await fetch(`${b.url}/metrics`)).text();
+    assert.deepEqual(
+      metrics
+        .match(/^bazaar_draining.*/gm)
+        ?.map((line) => line.at(-1))
+        .sort(),
+      ["0", "0", "1"],
+    );
+    await succeed(a, "down");
+    await moreOrders();
+  } finally {
+    isShopping = false;
+    await Promise.allSettled([...leaving, ...staying]);
+  }
+  assert.deepEqual(new Set(outcomes), new Set([200]));
+  const { leader } = await b.status();
+  assert.equal((await b.process(leader ?? "")).orders, outcomes.length);
 });
+
+if (isFullDepth) {
+  test("a draining host is not ready, serves what arrives, and leads only while no other host can", {
+    skip,
+  }, async (t) => {
+    const url = await startEngine(t);
+    const a = await firstHost(t, url);
+    assert.match(await drain(a), /drained: .* order-1 still leads, because no other host can/);
+    assert.deepEqual([await readiness(a), await order(a)], [503, 200]);
+
+    const { pid } = await a.process("frontend-1");
+    await a.kill("frontend-1");
+    const b = await joinMarket(t, "b", url, secretOf(a));
+    await eventually("the front-end to restart", async () => {
+      const row = await a.process("frontend-1");
+      return row.up && row.pid !== pid;
+    });
+    await eventually("a successor", async () => (await a.status()).drain?.hasSuccessor);
+    assert.match(await drain(a), /drained: .* order-11 on the host b leads/);
+    assert.deepEqual([await readiness(a), await order(a)], [503, 200]);
+
+    assert.match(await drain(b), /drained: .* order-11 still leads, because no other host can/);
+    assert.equal(await succeed(a, "drain", "--undo"), "this host is no longer draining\n");
+    assert.equal(await b.leaderAfter("order-11"), "order-1");
+    await eventually("the host to be ready", async () => (await readiness(a)) === 200);
+  });
+}
 
 test("a market on one machine drains, and `doctor` finds that among its faults", async (t) => {
   const market = await startMarket(t, { orders: 1, catalogs: 0, openFilesMax: 1_024 });
   assert.match(await drain(market), /drained: .* order-1 still leads/);
   const { code, stdout } = await market.run("doctor", "--json");
-  const titles = (JSON.parse(stdout) as Report).findings.map(({ title }) => title);
-  assert.equal(code, 3);
+  const { findings, unchecked } = JSON.parse(stdout) as Report;
+  const titles = findings.map(({ title }) => title);
+  assert.deepEqual([code, unchecked], [3, []]);
   for (const title of [
     "This host is draining",
     "The market is open",
