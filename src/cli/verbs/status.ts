@@ -3,6 +3,7 @@
 import { join, resolve } from "node:path";
 import { type ExitCode, exitCodes } from "../../base/command-failure.ts";
 import { accessStatus } from "../../console/model/access-status.ts";
+import { archiveStatus } from "../../console/model/archive-status.ts";
 import {
   clockText,
   distinctCuts,
@@ -176,6 +177,12 @@ function diskNote(disk: DiskUsage): string {
   return `disk${disk.host === undefined ? "" : ` of ${disk.host}`}: ${diskText(disk)}${advice}\n`;
 }
 
+function archiveNotes(cluster: ClusterStatus): readonly string[] {
+  const { lines, notes } = archiveStatus(cluster);
+  const warnings = notes.map(({ title, meaning, advice }) => `${title}: ${meaning} ${advice}`);
+  return [...lines, ...warnings].map((line) => `${line}\n`);
+}
+
 export function statusText(cluster: ClusterStatus): string {
   const leadership = cluster.leader === null ? "no leader" : `${cluster.leader} leads`;
   const term = cluster.engine === "course" ? " (log course: UNSAFE)" : ` in term ${cluster.term}`;
@@ -184,6 +191,7 @@ export function statusText(cluster: ClusterStatus): string {
   const below = [
     ...accessNotes(cluster),
     ...(cluster.disks ?? []).map(diskNote),
+    ...archiveNotes(cluster),
     ...hostNotes(cluster),
     ...cluster.processes.flatMap(notes),
     ...links,
