@@ -90,7 +90,8 @@ tests:
         alertname: BazaarDiskFillsUp
         exp_alerts:
           - exp_labels: { host: a }
-            exp_annotations: { summary: "At the rate of the last hours, the disk of a is full within four days." }
+            exp_annotations:
+              { summary: "At the rate of the last hours, the disk of a is full within four days." }
       - { eval_time: 90m, alertname: BazaarDiskLow, exp_alerts: [] }
 
   - name: the disk of a single host that is nearly full, and stays so
