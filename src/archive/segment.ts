@@ -56,7 +56,7 @@ export function segmentOf(first: number, last: LogEntry, atMs: number): Segment 
 }
 
 /** The segments that end at `from` or later, ascending by their ends. */
-export async function listSegments(objects: MarketObjects, from = 0): Promise<Segment[]> {
+export async function listSegments(objects: Pick<MarketObjects, "list">, from = 0): Promise<Segment[]> {
   const segments: Segment[] = [];
   for await (const key of objects.list(segmentsFolder, keyBefore(from))) {
     const [, last, first, atMs, fingerprint] = /\/(\d{16})-(\d+)-(\d+)-(\w{16})\.gz$/.exec(key) ?? [];
@@ -103,7 +103,11 @@ export async function decodeSegment(segment: Segment, bytes: Uint8Array): Promis
     const entries: LogEntry[] = [];
     const first = reader.varint();
     for (const count = reader.varint(); entries.length < count; )
-      entries.push({ index: logIndex(first + entries.length), term: term(reader.varint()), payload: reader.bytes() });
+      entries.push({
+        index: logIndex(first + entries.length),
+        term: term(reader.varint()),
+        payload: reader.bytes(),
+      });
     const stateHash = reader.string() || undefined;
     const last = entries.at(-1);
     if (last === undefined || segmentOf(first, last, segment.atMs).key !== segment.key)

@@ -5,7 +5,7 @@ import { logIndex, term } from "../base/units.ts";
 import { encodeBatch } from "../features/schema.ts";
 import type { LogEntry } from "../log/port.ts";
 import { MemoryObjects } from "./objects.test-support.ts";
-import { ArchiveFailure, type MarketObjects } from "./objects.ts";
+import { ArchiveFailure } from "./objects.ts";
 import { chainAfter, decodeSegment, listSegments } from "./segment.ts";
 import { Shipper, type ShipperHost } from "./shipper.ts";
 
@@ -40,7 +40,7 @@ class Group {
     const check = (): void => {
       if (this.fails()) throw new ArchiveFailure("no answer");
     };
-    const objects = {
+    const objects: ShipperHost["objects"] = {
       async put(key, bytes) {
         check();
         await group.objects.put(key, bytes);
@@ -50,7 +50,7 @@ class Group {
         check();
         yield* group.objects.list(folder, after);
       },
-    } as MarketObjects;
+    };
     const shipper = new Shipper({
       ...{ objects, log, keptBytes: 1, now: () => this.nowMs },
       applied: () => ({ index: logIndex(state.applied), stateHash: `hash ${state.applied}` }),

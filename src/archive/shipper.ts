@@ -40,7 +40,7 @@ const otherHistory =
   "it has another history of this market, whose data directory was copied or put back. Give this one a new place with --archive";
 
 export interface ShipperHost {
-  readonly objects: MarketObjects;
+  readonly objects: Pick<MarketObjects, "put" | "list">;
   readonly log: Pick<OperatedLog, "read" | "leadership" | "lastIndex" | "stats">;
   /** The log keeps entries for the archive while it is smaller than this. */
   readonly keptBytes: number;

@@ -1,14 +1,28 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DurationHistogram } from "../base/duration-histogram.ts";
-import { clusterOf } from "../console/model/cluster.test-support.ts";
+import { clusterOf as plainCluster } from "../console/model/cluster.test-support.ts";
 import type { ProcessRow } from "../console/model/majority.ts";
+import type { ArchiveStatus } from "../wire/archive.ts";
 import type { Sample } from "../wire/metrics.ts";
 import type { ClusterStatus } from "../wire/process.ts";
 import { diagnose, type Facts } from "./doctor-checks.ts";
 
 const disk = { dataBytes: 2 ** 20, freeBytes: 2 ** 30, totalBytes: 2 ** 32, fullInSeconds: 4 * 86_400 };
 const disks = [disk, { ...disk, host: "b" }];
+
+const archive = { location: "/archive", lagMs: 900, isRestorable: true, fullCopyAtMs: 1, gaps: [] };
+
+/** With a sound archive, unless `changes` say otherwise. */
+const clusterOf: typeof plainCluster = (changes = {}, others = {}) => {
+  const replicas = [1, 2, 3].map((id) => [`order-${id}`, { archive, ...changes[`order-${id}`] }]);
+  return plainCluster({ ...changes, ...Object.fromEntries(replicas) }, others);
+};
+
+function archivedAs(report: Partial<ArchiveStatus> | undefined, ids = [1, 2, 3]): Pick<Facts, "cluster"> {
+  const rows = ids.map((id) => [`order-${id}`, { archive: report && { ...archive, ...report } }]);
+  return { cluster: clusterOf(Object.fromEntries(rows)) };
+}
 
 const frontendWith = (
   row: Partial<ProcessRow>,
@@ -87,6 +101,13 @@ test("each fault is found once, under its topic", () => {
       frontendWith({}, { disks: [disk, { ...disk, host: "b", fullInSeconds: 86_400 }] }),
       "warning disks: The disk of the host b is running out of space",
     ],
+    [archivedAs(undefined), "warning archive: This host writes no archive"],
+    [archivedAs({ lagMs: 5_001 }), "warning archive: The archive is behind"],
+    [archivedAs({ lagMs: 5_001 }, [1, 2])],
+    [archivedAs({ problem: "ENOSPC" }, [2]), "warning archive: The archive is not written"],
+    [archivedAs({ isRestorable: false }, [3]), "warning archive: The archive cannot be restored yet"],
+    [archivedAs({ isRestorable: false, fullCopyAtMs: 0 }, [1])],
+    [archivedAs({ gaps: [{ fromMs: 0, toMs: 1 }] }), "warning archive: The archive has a gap"],
     [writes(198, 2)],
     [writes(0, 199)],
     [writes(197, 3), "warning disks: frontend-1 writes the log slowly"],

@@ -1,0 +1,99 @@
+/**
+ * What an archive in a directory costs: the processor time of an order with and without one, measured in turn, and the
+ * time to restore a large market into three replicas.
+ *
+ *     npm run bench:archive [-- --orders 5000000 --rounds 5]
+ */
+import { globSync, rmSync, statSync } from "node:fs";
+import { join } from "node:path";
+import { parseArgs } from "node:util";
+import { Market } from "../lab/harness/market.ts";
+import { bazaar } from "../lab/harness/processes.ts";
+import { present } from "../src/base/assert.ts";
+import { caughtUp } from "../test/processes/archive.test-support.ts";
+import { ordersOf } from "../test/proof/large-market.ts";
+import { requireWrk } from "./load.ts";
+import { figure, round } from "./numbers.ts";
+import { processorTime, processTree } from "./processes.ts";
+import { spread } from "./report.ts";
+import { batches, itemCount, unitsOfEach } from "./workload.ts";
+import { closedLoop, keyedOrders, storedEverywhere, type Work } from "./works.ts";
+
+const { values } = parseArgs({
+  options: { orders: { type: "string", default: "5000000" }, rounds: { type: "string", default: "5" } },
+});
+const roundSeconds = 4;
+const inBatches = closedLoop({ requests: batches(500), connections: 4 });
+const items = Array.from({ length: itemCount }, (_, i) => ({
+  name: `item ${i}`,
+  priceMinor: 100,
+  quantity: unitsOfEach,
+}));
+const definition = { name: "stocks", resource: "stocks", items };
+
+function processorSeconds(market: Market): number {
+  const { userSeconds, systemSeconds } = processorTime(processTree(present(market.supervisor.pid, "a pid")));
+  return userSeconds + systemSeconds;
+}
+
+/** Microseconds of all the market's processes for one order. */
+async function costOf(market: Market, work: Work["measure"]): Promise<number> {
+  const [orders, seconds] = [await ordersOf(market), processorSeconds(market)];
+  await work({ url: market.url, parts: async () => new Map(), close: async () => {} }, roundSeconds);
+  await storedEverywhere(market);
+  return ((processorSeconds(market) - seconds) * 1e6) / ((await ordersOf(market)) - orders);
+}
+
+async function compare(name: string, work: Work["measure"], plain: Market, archived: Market): Promise<void> {
+  const rounds: (readonly [number, number])[] = [];
+  for (let i = 0; i <= Number(values.rounds); i++)
+    rounds.push([await costOf(plain, work), await costOf(archived, work)]);
+  // The first round warms up.
+  const of = (value: (without: number, kept: number) => number): number[] =>
+    rounds.slice(1).map(([a, b]) => value(a, b));
+  const [without, kept] = [
+    spread(
+      of((a) => a),
+      " µs",
+    ),
+    spread(
+      of((_, b) => b),
+      " µs",
+    ),
+  ];
+  console.log(`${name}: ${without} without, ${kept} with an archive: ${spread(of((a, b) => b / a))} times`);
+}
+
+async function timeRestore(name: string, market: Market, archive: string): Promise<void> {
+  await caughtUp(market);
+  const orders = await ordersOf(market);
+  await market.stop();
+  const bytes = globSync(join(archive, "**/*")).reduce((sum, path) => sum + statSync(path).size, 0);
+  const began = performance.now();
+  const { code, stdout, stderr } = await bazaar("restore", archive, "--data", market.file("restored"));
+  const seconds = (performance.now() - began) / 1_000;
+  if (code !== 0 || !stdout.includes(` ${orders} orders`)) throw new Error(stdout + stderr);
+  rmSync(market.file("restored"), { recursive: true });
+  console.log(`restore of ${round(orders)} orders ${name}, ${round(bytes / 1e6)} MB: ${figure(seconds)} s`);
+}
+
+await requireWrk();
+const plain = await Market.start({ definition });
+try {
+  const [first, second] = [plain.file("archive-1"), plain.file("archive-2")];
+  const archived = await Market.start({ definition, words: ["--archive", first] });
+  try {
+    await caughtUp(archived);
+    await compare("orders with keys", keyedOrders, plain, archived);
+    await compare("orders in batches", inBatches, plain, archived);
+    await plain.stop();
+    while ((await ordersOf(archived)) < Number(values.orders)) await costOf(archived, inBatches);
+    await timeRestore("from the archived log", archived, first);
+    await archived.up({ words: ["--archive", second] });
+    await timeRestore("from a full copy", archived, second);
+  } finally {
+    await archived.close();
+  }
+} finally {
+  await plain.close();
+}
