@@ -9,7 +9,7 @@ import type { DiskUsage } from "../wire/process.ts";
 import { within } from "./waiting.ts";
 
 /** The limits of the alerts DiskLow and DiskFillsUp in docs/alerts.yml. */
-export const diskLimits = { freeBytesMin: 1024 ** 3, fullInSecondsMin: 4 * 24 * 3_600 } as const;
+const diskLimits = { freeBytesMin: 1024 ** 3, fullInSecondsMin: 4 * 24 * 3_600 } as const;
 
 /** `stat` counts blocks of this size on every file system. */
 const statBlockBytes = 512;
