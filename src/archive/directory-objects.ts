@@ -3,7 +3,7 @@
  * mount that hangs occupies only one of the threads that the log's writes need too.
  */
 import { randomBytes } from "node:crypto";
-import { mkdir, open, readdir, readFile, rename, rm, rmdir, stat } from "node:fs/promises";
+import { type FileHandle, mkdir, open, readdir, readFile, rename, rm, rmdir, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { systemCode } from "../base/failure.ts";
 import { ArchiveFailure, type Objects } from "./objects.ts";
@@ -23,6 +23,15 @@ async function syncDirectory(path: string): Promise<void> {
   } catch (error) {
     // Some network file systems cannot sync a directory.
     if (systemCode(error) !== "EINVAL") throw error;
+  } finally {
+    await handle.close();
+  }
+}
+
+async function writeAndClose(handle: FileHandle, bytes: Uint8Array): Promise<void> {
+  try {
+    await handle.writeFile(bytes);
+    await handle.datasync();
   } finally {
     await handle.close();
   }
@@ -89,10 +98,7 @@ export class DirectoryObjects implements Objects {
       return open(temporary, "wx", modes.file);
     });
     try {
-      await handle
-        .writeFile(bytes)
-        .then(() => handle.datasync())
-        .finally(() => handle.close());
+      await writeAndClose(handle, bytes);
       await rename(temporary, path);
     } catch (error) {
       await rm(temporary, { force: true });

@@ -49,6 +49,8 @@ function bucketUrl(name: string, region: string, endpoint: string | undefined): 
   if (!endpoint && name.includes(".")) return `https://s3.${region}.amazonaws.com/${name}/`;
   if (!endpoint) return `https://${name}.s3.${region}.amazonaws.com/`;
   if (!/^https?:\/\/[^@?#]+$/.test(endpoint) || !URL.canParse(endpoint))
-    throw usageFailure("AWS_ENDPOINT_URL must be an address such as https://s3.example:9000, without a user.");
+    throw usageFailure(
+      "AWS_ENDPOINT_URL must be an address such as https://s3.example:9000, without a user.",
+    );
   return `${endpoint.replace(/\/+$/, "")}/${name}/`;
 }

@@ -69,7 +69,9 @@ export class UpkeepProcess {
     });
     if (child.stdout) createInterface(child.stdout).on("line", (line) => this.#reported(line));
     child.once("close", (code, signal) =>
-      this.#ended(code === 0 ? undefined : errors.trim().replaceAll("\n", " ") || `it ended with ${signal ?? code}`),
+      this.#ended(
+        code === 0 ? undefined : errors.trim().replaceAll("\n", " ") || `it ended with ${signal ?? code}`,
+      ),
     );
   }
 

@@ -58,6 +58,8 @@ test("flags are parsed by their kinds, and missing ones have their defaults", as
     lab: false,
     "log-keep": 256,
     "log-segment": 64,
+    archive: undefined,
+    "archive-keep": 7,
     data: "data",
   });
 });

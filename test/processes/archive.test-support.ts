@@ -49,7 +49,7 @@ function buy(hosts: readonly Market[]) {
   const buyers = Array.from({ length: 8 }, async (_, buyer) => {
     for (let i = 0; !isOver; ) {
       const reference = `buyer-${buyer}-${i}`;
-      const body = { name: "FishCo", quantity: 1, type: "sell", reference };
+      const body = { name: "FishCo", quantity: 1, type: i % 2 === 0 ? "sell" : "buy", reference };
       const url = `${hosts[buyer % hosts.length]?.url}/orders`;
       const answer = await call(url, { body, key: reference }).catch(() => undefined);
       if (answer?.status !== 200) continue;

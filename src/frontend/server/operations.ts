@@ -49,7 +49,9 @@ const notInstalled = problem(
 
 /** Anybody may read `/cluster`, and these fields have paths, addresses and lines of logs. */
 const withoutPrivateTexts = (name: string, value: unknown): unknown =>
-  ["failure", "warnings", "engineProblem", "certificateProblem"].includes(name) ? undefined : value;
+  ["failure", "warnings", "engineProblem", "certificateProblem", "archive", "disks"].includes(name)
+    ? undefined
+    : value;
 
 function respondPage(exchange: HttpExchange, { html, policy }: Page): void {
   respond(exchange, 200, html, ["content-security-policy", policy], "text/html; charset=utf-8");
