@@ -44,6 +44,14 @@ const anyNumber = Number.MAX_SAFE_INTEGER;
 const portMax = 65_535;
 const mebibytesMax = 1024 * 1024;
 
+const archiveFlags = {
+  archive: text(
+    "DIR|URL",
+    "keep a continuous backup in this directory, or in s3://BUCKET/PATH; it has the market's secret, see docs/backups.md",
+  ),
+  "archive-keep": number("DAYS", [0.0001, 3_650], "how far back the archive can be restored", 7),
+};
+
 const ownVerbs = {
   up: verb({
     summary: "start a market, and run until Ctrl-C",
@@ -117,6 +125,7 @@ const ownVerbs = {
         256,
       ),
       "log-segment": number("MIB", [0.0625, 1_024], "maximum size of a log file", 64),
+      ...archiveFlags,
       data,
     },
     notes: [
@@ -128,6 +137,13 @@ const ownVerbs = {
   status: verb({
     summary: "show all processes, the leader, and how far each replica is",
     flags: { data, json },
+  }),
+  doctor: verb({
+    summary: "check the market before a sale, and say what to do about each finding",
+    flags: { data, json },
+    notes: [
+      "It changes nothing. The exit code is 3 if it finds more than notices, and 1 if a check could not be made.",
+    ],
   }),
   config: verb({
     summary: "show the settings in force, and where each comes from",
@@ -158,6 +174,23 @@ const ownVerbs = {
     },
     notes: [
       "`up` prints the address of such a page too. The address contains a token: give it only to people who may see all orders.",
+    ],
+  }),
+  drain: verb({
+    summary: "prepare this host for a stop: report not ready, hand over the leadership, and let requests end",
+    flags: {
+      grace: integer("SECONDS", [0, 3_600], "time for load balancers to notice; wait at least this long", 10),
+      timeout: integer(
+        "SECONDS",
+        [0, 3_600],
+        "after that, wait at most this long for requests and the new leader",
+        10,
+      ),
+      undo: toggle("end the draining, as a restart does"),
+      data,
+    },
+    notes: [
+      "Requests that still arrive are served. After a timeout the exit code is 1, and the host goes on draining.",
     ],
   }),
   down: verb({
@@ -439,10 +472,14 @@ const ownVerbs = {
   }),
   restore: verb({
     settings: ["log", "join", "orders", "host-name"],
-    summary: "check a backup, and create a new market from it in an empty data directory",
-    operands: ["FILE"],
+    summary: "check a backup or an archive, and create a new market from it in an empty data directory",
+    operands: ["FILE|ARCHIVE"],
     flags: {
-      check: toggle("only check the file and show what it contains; exit code 3 if it is damaged"),
+      check: toggle("only check it and show what it contains; exit code 3 if it is damaged"),
+      until: text(
+        "TIME",
+        "restore an archive to this moment, such as 2027-03-01T09:00 in local time, instead of its newest",
+      ),
       orders: choice(
         replicaCounts,
         "number of order replicas (default: as many as the market was created with)",
@@ -452,6 +489,11 @@ const ownVerbs = {
       data,
     },
     notes: ["Start the new market with `up --data DIR`, and the same --log if you gave one."],
+  }),
+  "archive-upkeep": verb({
+    summary: "take a full copy for the archive if one is due, and delete what is too old",
+    flags: { ...archiveFlags, data },
+    internal: true,
   }),
   process: verb({
     summary: "run one process under its supervisor",

@@ -42,6 +42,8 @@ export type HostFindings = Pick<ClusterStatus, "engineProblem" | "clockOffsets">
 export interface Elsewhere {
   statuses(): Promise<readonly HostStatus[]>;
   findings(): HostFindings;
+  /** Whether a replica of another host could take over the leadership. */
+  readonly hasSuccessor: boolean;
   metrics(): Promise<readonly ProcessMetrics[]>;
 }
 
@@ -60,6 +62,7 @@ export class Supervisor {
   readonly #clock = new EventClock();
   readonly #started: PromiseWithResolvers<void> = Promise.withResolvers();
   #links = noLinkRules;
+  #drainingSinceMs: number | undefined;
   #watched = false;
   readonly #watchers = new Set<Watcher>();
   /** The order replicas of this host, if they have changed since the start, and of the others. */
@@ -91,10 +94,7 @@ export class Supervisor {
       onEvent: (event) => plan.log.logEvent(this.#publish(event)),
       changed: () => this.#changed(),
       cluster: () => this.wholeStatus(),
-      metrics: async () => {
-        const [own, others = []] = await Promise.all([this.ownMetrics(), this.elsewhere?.metrics()]);
-        return [...own, ...others];
-      },
+      metrics: () => this.wholeMetrics(),
     });
     this.#sendHighestPosition(process);
     return process;
@@ -176,10 +176,13 @@ export class Supervisor {
     return this.#processes.find(({ plan }) => plan.name === name);
   }
 
+  get #frontends(): readonly SupervisedProcess[] {
+    return this.#processes.filter(({ role }) => role === "frontend");
+  }
+
   /** One target for each front-end. */
   get connectionTargets(): readonly ConnectionTarget[] {
-    const frontends = this.#processes.filter(({ plan }) => plan.role === "frontend");
-    return frontends.map(({ connections }) => connections);
+    return this.#frontends.map(({ connections }) => connections);
   }
 
   configure(configs: readonly ProcessConfig[]): void {
@@ -190,8 +193,28 @@ export class Supervisor {
 
   /** For the front-ends' new connections. Call it before `configure`, and at every change. */
   setCertificate(certificate: Certificate): void {
-    for (const process of this.#processes)
-      if (process.plan.role === "frontend") process.set({ kind: "certificate", certificate });
+    for (const process of this.#frontends) {
+      process.certificateProblem = undefined;
+      process.set({ kind: "certificate", certificate });
+    }
+  }
+
+  /** The certificate's files cannot be used. The status shows that until `setCertificate`. */
+  setCertificateProblem(message: string): void {
+    for (const process of this.#frontends) process.certificateProblem = message;
+    this.emit("supervisor", { kind: "warning", message });
+  }
+
+  get isDraining(): boolean {
+    return this.#drainingSinceMs !== undefined;
+  }
+
+  /** Tells the front-ends. The replicas follow after the next exchanges with the other hosts (hosts/leader-advice.ts). */
+  setDraining(on: boolean): void {
+    if (on === this.isDraining) return;
+    this.#drainingSinceMs = on ? performance.now() : undefined;
+    for (const process of this.#frontends) process.set({ kind: "drain", on });
+    this.emit("supervisor", { kind: "warning", message: `this host is ${on ? "" : "no longer "}draining` });
   }
 
   setWatched(watches: boolean, by: Watcher = "here"): void {
@@ -225,10 +248,22 @@ export class Supervisor {
     await Promise.all(affected.map((process) => process.ask("ask-status", {})));
   }
 
+  /** The metrics of all hosts. */
+  async wholeMetrics(): Promise<readonly ProcessMetrics[]> {
+    const [own, others = []] = await Promise.all([this.ownMetrics(), this.elsewhere?.metrics()]);
+    return [...own, ...others];
+  }
+
   /** The status of all hosts. */
   async wholeStatus(): Promise<ClusterStatus> {
     const [own, others = []] = await Promise.all([this.status(), this.elsewhere?.statuses()]);
     return { ...joinedStatus(own, others), ...this.elsewhere?.findings() };
+  }
+
+  #drain(): Pick<ClusterStatus, "drain"> {
+    if (this.#drainingSinceMs === undefined) return {};
+    const forMs = Math.round(performance.now() - this.#drainingSinceMs);
+    return { drain: { forMs, hasSuccessor: this.elsewhere?.hasSuccessor ?? false } };
   }
 
   /** The status of the processes on this host. */
@@ -241,6 +276,7 @@ export class Supervisor {
     return {
       ...clusterStatus(this.#market, processes, responded, this.#links),
       ...(disk && { disks: [disk] }),
+      ...this.#drain(),
     };
   }
 

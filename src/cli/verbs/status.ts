@@ -3,7 +3,14 @@
 import { join, resolve } from "node:path";
 import { type ExitCode, exitCodes } from "../../base/command-failure.ts";
 import { accessStatus } from "../../console/model/access-status.ts";
-import { clockText, distinctCuts, engineProblems } from "../../console/model/problems.ts";
+import { archiveStatus } from "../../console/model/archive-status.ts";
+import {
+  clockText,
+  distinctCuts,
+  drainingHosts,
+  engineProblems,
+  failedRenewals,
+} from "../../console/model/problems.ts";
 import { latestRules } from "../../features/schema.ts";
 import { askStatus } from "../../supervisor/control-client.ts";
 import { isDiskShort } from "../../supervisor/disk-usage.ts";
@@ -19,6 +26,7 @@ type ProcessRow = ClusterStatus["processes"][number];
 
 function stateOf(row: ProcessRow, leader: string | null): string {
   if (row.life !== "ready") return row.life;
+  if (row.draining) return "draining";
   if (row.name === leader) return "leader *";
   if (row.membership === "learner") return "learner";
   if (row.membership === "none") return "not a member";
@@ -98,7 +106,7 @@ function notes(row: ProcessRow): readonly string[] {
 }
 
 /** Which processes must be upgraded before the market adopts the newest rules; empty if it has adopted them. */
-function rulesNote({ processes, leader }: ClusterStatus): string {
+export function rulesNote({ processes, leader }: ClusterStatus): string {
   const rules = processes.find(({ name }) => name === leader)?.rules;
   if (rules === undefined || rules >= latestRules) return "";
   const earlier = processes.filter(({ role, life, knownRules = 1 }) => {
@@ -127,6 +135,8 @@ function linkNotes({ cuts, slows }: LinkRules): readonly string[] {
 function hostNotes({ silentHosts = [], clockOffsets = [], ...cluster }: ClusterStatus): readonly string[] {
   return [
     ...engineProblems(cluster).map((words) => `requests to the engine that keeps the log fail: ${words}\n`),
+    ...drainingHosts(cluster).map((host) => `${host} is draining; to end that, run there: drain --undo\n`),
+    ...failedRenewals(cluster).map(([host, why]) => `the certificate of ${host} was not renewed: ${why}\n`),
     ...silentHosts.map(
       (host) => `the host ${host} does not answer; if it is gone for good: member remove ${host}\n`,
     ),
@@ -155,14 +165,22 @@ function forecastText(seconds: number): string {
   return `, full in about ${time} at the recent rate`;
 }
 
-function diskNote(disk: DiskUsage): string {
-  const { host, dataBytes, freeBytes, totalBytes, fullInSeconds } = disk;
+export function diskText({ dataBytes, freeBytes, totalBytes, fullInSeconds }: DiskUsage): string {
   const space = `${sizeText(dataBytes)} of data, ${sizeText(freeBytes)} of ${sizeText(totalBytes)} free`;
-  const forecast = fullInSeconds === undefined ? "" : forecastText(fullInSeconds);
+  return space + (fullInSeconds === undefined ? "" : forecastText(fullInSeconds));
+}
+
+function diskNote(disk: DiskUsage): string {
   const advice = isDiskShort(disk)
     ? "; free some space or enlarge the disk, because a full one stops orders"
     : "";
-  return `disk${host === undefined ? "" : ` of ${host}`}: ${space}${forecast}${advice}\n`;
+  return `disk${disk.host === undefined ? "" : ` of ${disk.host}`}: ${diskText(disk)}${advice}\n`;
+}
+
+function archiveNotes(cluster: ClusterStatus): readonly string[] {
+  const { lines, notes } = archiveStatus(cluster);
+  const warnings = notes.map(({ title, meaning, advice }) => `${title}: ${meaning} ${advice}`);
+  return [...lines, ...warnings].map((line) => `${line}\n`);
 }
 
 export function statusText(cluster: ClusterStatus): string {
@@ -173,6 +191,7 @@ export function statusText(cluster: ClusterStatus): string {
   const below = [
     ...accessNotes(cluster),
     ...(cluster.disks ?? []).map(diskNote),
+    ...archiveNotes(cluster),
     ...hostNotes(cluster),
     ...cluster.processes.flatMap(notes),
     ...links,

@@ -18,6 +18,7 @@ import { openFilesMax } from "../../supervisor/open-files.ts";
 import { type RunningSystem, startSystem } from "../../supervisor/system.ts";
 import { poll } from "../../supervisor/waiting.ts";
 import type { ServiceAddress } from "../../wire/address.ts";
+import { archiveOf } from "../archive-flags.ts";
 import { chooseMarket } from "../market-choice.ts";
 import {
   killedCode,
@@ -195,6 +196,7 @@ export function shapeOf(flags: FlagsOf<"up">): RunShape {
     hasAccessLog: flags["access-log"],
     keptLogBytes: Math.round(flags["log-keep"] * bytesPerMebibyte),
     segmentBytes: Math.round(flags["log-segment"] * bytesPerMebibyte),
+    archive: archiveOf(flags),
   };
 }
 

@@ -44,6 +44,7 @@ export interface World {
   /** `path`: from the front-end's root. */
   get(path: string, init?: RequestInit): Promise<Answer>;
   post(path: string, body: unknown, headers?: Record<string, string>): Promise<Answer>;
+  setDraining(isDraining: boolean): void;
   close(): Promise<void>;
 }
 
@@ -107,6 +108,7 @@ export async function startWorld(options: WorldOptions = {}): Promise<World> {
     get: (path, init) => call(url + path, init),
     post: (path, body, headers) => post(url + path, body, headers),
   };
+  let setDraining: World["setDraining"] = () => {};
   const started = startFrontend(
     {
       role: "frontend",
@@ -134,6 +136,9 @@ export async function startWorld(options: WorldOptions = {}): Promise<World> {
       emit: (event) => events.push(event),
       logRequest: (record) => requests.push(record),
       watched: true,
+      onDraining: (listener) => {
+        setDraining = listener;
+      },
       metrics: async () => [
         { process: "frontend-1", role: "frontend", samples: (await started).metrics?.() ?? [] },
       ],
@@ -162,6 +167,7 @@ export async function startWorld(options: WorldOptions = {}): Promise<World> {
     events,
     requests,
     ...client,
+    setDraining,
     close: async () => {
       await frontend.stop();
       await Promise.all([...replicas, ...catalogs].map((fake) => fake.close()));
