@@ -80,10 +80,10 @@ groups:
         annotations:
           summary: "{{ $labels.process }} has not written the archive for {{ $value | humanizeDuration }}."
       - alert: BazaarArchiveUnusable
-        expr: bazaar_archive_restorable == 0 or time() - bazaar_archive_full_copy_timestamp_seconds > 2 * 24 * 3600
+        expr: bazaar_archive_restorable == 0 or bazaar_archive_failing == 1 or time() - bazaar_archive_full_copy_timestamp_seconds > 2 * 24 * 3600
         for: 30m
         annotations:
-          summary: "The archive of {{ $labels.process }} needs a full copy, and does not get one."
+          summary: "The archive of {{ $labels.process }} gets no full copy, or cannot be cleaned up."
       - alert: BazaarArchiveGap
         expr: max(bazaar_archive_gaps) > 0
         annotations:

@@ -1,7 +1,9 @@
 /** The archive's part in an order replica: it drives the shipper and the upkeep, and reports on both. */
+import { mkdir, readFile, stat, writeFile } from "node:fs/promises";
+import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ArchiveConfig, ArchiveStatus } from "../wire/archive.ts";
-import { openArchive } from "./location.ts";
+import { isUrl, openArchive } from "./location.ts";
 import { within } from "./objects.ts";
 import { Shipper, type ShipperHost } from "./shipper.ts";
 import { UpkeepProcess } from "./upkeep-process.ts";
@@ -15,12 +17,28 @@ export interface ArchiverHost extends Pick<ShipperHost, "log" | "keptBytes" | "a
   warn(message: string): void;
 }
 
+/**
+ * Creates the archive's directory only when this host first uses it. If it is missing later, its volume probably is, and
+ * a new one would be on the wrong disk. Never rejects: the shipper reports why the directory cannot be written.
+ */
+async function createOnce({ location, data }: ArchiveConfig): Promise<void> {
+  const note = join(data, "archive");
+  if (isUrl(location) || (await readFile(note, "utf8").catch(() => "")) === location) return;
+  try {
+    await mkdir(location, 0o700).catch(() => stat(location));
+    await writeFile(note, location);
+  } catch {
+    // The next start tries again.
+  }
+}
+
 export class Archiver {
   readonly shipper: Shipper;
   readonly #config: ArchiveConfig;
   readonly #host: ArchiverHost;
   readonly #upkeep: UpkeepProcess;
   readonly #timer: NodeJS.Timeout;
+  #isPrepared = false;
   #wasFailing = false;
 
   constructor(config: ArchiveConfig, host: ArchiverHost) {
@@ -36,7 +54,10 @@ export class Archiver {
         this.#upkeep.hurry();
       },
     });
-    this.#timer = setInterval(() => this.#poll(), pollMs);
+    this.#timer = setInterval(() => this.#isPrepared && this.#poll(), pollMs);
+    void createOnce(config).then(() => {
+      this.#isPrepared = true;
+    });
   }
 
   get status(): ArchiveStatus {
@@ -55,6 +76,10 @@ export class Archiver {
     clearInterval(this.#timer);
     this.#upkeep.close();
     await Promise.race([this.shipper.flush(), sleep(closeMs, undefined, { ref: false })]);
+    if (this.shipper.lagMs > 0 && this.#host.log.leadership.leading)
+      this.#host.warn(
+        `The archive ${this.#config.location} lacks the newest commands. It gets them when the market runs again.`,
+      );
   }
 
   get #problem(): string | undefined {
@@ -64,7 +89,7 @@ export class Archiver {
   #poll(): void {
     void this.shipper.poll();
     // A full copy of another history would spoil the archive.
-    if (this.shipper.isVerified) this.#upkeep.poll(this.#host.log.leadership.leading);
+    if (this.shipper.isVerified) this.#upkeep.poll(this.#host.log.leadership.leading, this.shipper.cursor);
     const problem = this.#problem;
     if (problem !== undefined && !this.#wasFailing)
       this.#host.warn(`The archive ${this.#config.location} is not written: ${problem}`);

@@ -13,7 +13,7 @@ const modes = { file: 0o600, directory: 0o700 } as const;
 
 function failed(error: unknown): never {
   if (systemCode(error) === undefined) throw error;
-  throw new ArchiveFailure((error as Error).message, error);
+  throw new ArchiveFailure((error as Error).message, error, systemCode(error) === "ENOENT");
 }
 
 async function syncDirectory(path: string): Promise<void> {

@@ -15,7 +15,7 @@ export async function testObjects(t: TestContext, objects: Objects, many: number
   const none = new Uint8Array(0);
   await t.test("an empty storage lists nothing", async () => {
     assert.deepEqual([await keysOf(objects, "a/"), await objects.folders()], [[], []]);
-    await assert.rejects(objects.get("a/missing"), ArchiveFailure);
+    await assert.rejects(objects.get("a/missing"), { isMissing: true });
     await objects.delete("a/missing");
   });
 

@@ -18,8 +18,12 @@ export interface Objects {
 
 /** The storage cannot be reached, or refuses. Its contents may be sound. */
 export class ArchiveFailure extends OperatingFailure {
-  constructor(message: string, cause?: unknown) {
+  /** The storage has answered that there is no such object. */
+  readonly isMissing: boolean;
+
+  constructor(message: string, cause?: unknown, isMissing = false) {
     super("storage", message, { cause });
+    this.isMissing = isMissing;
   }
 }
 

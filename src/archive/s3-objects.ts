@@ -101,6 +101,7 @@ export class S3Objects implements Objects {
     const words = [...elements(xml, "Code"), ...elements(xml, "Message")].map(unescaped).join(": ");
     const region = response.headers.get("x-amz-bucket-region") ?? this.#bucket.region;
     const advice = region === this.#bucket.region ? "" : `; set AWS_REGION=${region}`;
-    throw new ArchiveFailure(`${url} answers ${request.method} with ${response.status} ${words}${advice}`);
+    const message = `${url} answers ${request.method} with ${response.status} ${words}${advice}`;
+    throw new ArchiveFailure(message, undefined, response.status === 404);
   }
 }

@@ -55,13 +55,24 @@ export function segmentOf(first: number, last: LogEntry, atMs: number): Segment 
   return { key, first, last: last.index, atMs, fingerprint };
 }
 
-/** The segments that end at `from` or later, ascending by their ends. */
-export async function listSegments(objects: Pick<MarketObjects, "list">, from = 0): Promise<Segment[]> {
+/**
+ * The segments that end at `from` or later, ascending by their ends. With `isMerged`, those without a gap between them
+ * count as one, with the key of the last: a busy market has 86,400 a day.
+ */
+export async function listSegments(
+  objects: Pick<MarketObjects, "list">,
+  from = 0,
+  isMerged = false,
+): Promise<Segment[]> {
   const segments: Segment[] = [];
   for await (const key of objects.list(segmentsFolder, keyBefore(from))) {
     const [, last, first, atMs, fingerprint] = /\/(\d{16})-(\d+)-(\d+)-(\w{16})\.gz$/.exec(key) ?? [];
-    if (fingerprint !== undefined)
-      segments.push({ key, first: Number(first), last: Number(last), atMs: Number(atMs), fingerprint });
+    if (fingerprint === undefined) continue;
+    const segment = { key, first: Number(first), last: Number(last), atMs: Number(atMs), fingerprint };
+    const before = segments.at(-1);
+    if (isMerged && before !== undefined && segment.first <= before.last + 1)
+      segments[segments.length - 1] = { ...segment, first: Math.min(before.first, segment.first) };
+    else segments.push(segment);
   }
   return segments;
 }

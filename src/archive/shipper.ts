@@ -77,6 +77,11 @@ export class Shipper {
     this.#commands.add(this.#cursor, host.now());
   }
 
+  /** Entries up to this index are not written any more. If the archive lacks one, it needs a full copy. */
+  get cursor(): number {
+    return this.#cursor;
+  }
+
   /** Whether the archive was reached, and was found to have the history of this replica's log. */
   get isVerified(): boolean {
     return this.#isVerified && !this.#hasOtherHistory;

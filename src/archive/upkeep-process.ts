@@ -32,11 +32,11 @@ export class UpkeepProcess {
     this.#config = config;
   }
 
-  /** Starts the process if it is due. */
-  poll(isLeading: boolean): void {
+  /** Starts the process if it is due. `through`: the archive must include this entry. */
+  poll(isLeading: boolean, through: number): void {
     this.#dueMs ??= performance.now();
     if (this.#child === undefined && performance.now() >= this.#dueMs + (isLeading ? 0 : times.followerMs))
-      this.#start();
+      this.#start(through);
   }
 
   /** The archive has a new gap. */
@@ -52,10 +52,19 @@ export class UpkeepProcess {
     this.#child?.stdin?.end();
   }
 
-  #start(): void {
+  #start(through: number): void {
     const { location, keepDays, data } = this.#config;
     const entry = fileURLToPath(new URL("bin/bazaar.mjs", programFolder));
-    const flags = ["--archive", location, "--archive-keep", `${keepDays}`, "--data", data];
+    const flags = [
+      "--archive",
+      location,
+      "--archive-keep",
+      `${keepDays}`,
+      "--through",
+      `${through}`,
+      "--data",
+      data,
+    ];
     const child = spawn(process.execPath, ["--no-warnings", entry, "archive-upkeep", ...flags]);
     this.#child = child;
     this.#isOutdated = false;

@@ -1,5 +1,4 @@
 /** `up --archive`. */
-import { mkdirSync } from "node:fs";
 import { relative, resolve } from "node:path";
 import { bucketOf, isUrl } from "../archive/location.ts";
 import { usageFailure } from "../base/command-failure.ts";
@@ -22,11 +21,6 @@ export function archiveOf(flags: FlagsOf<"up">): ArchiveConfig | undefined {
       `--archive ${archive} is inside the data directory, and would be lost with it.`,
       "Name a directory on another disk or machine, or s3://BUCKET/PATH.",
     );
-  }
-  try {
-    mkdirSync(location, 0o700);
-  } catch {
-    // It exists, or the replicas report why it cannot be written.
   }
   return { location, keepDays, data };
 }

@@ -102,7 +102,7 @@ test("each fault is found once, under its topic", () => {
       "warning disks: The disk of the host b is running out of space",
     ],
     [archivedAs(undefined), "warning archive: This host writes no archive"],
-    [archivedAs({ lagMs: 5_001 }), "warning archive: The archive is behind"],
+    [archivedAs({ lagMs: 5_001 }, [3]), "warning archive: The archive is behind"],
     [archivedAs({ lagMs: 5_001 }, [1, 2])],
     [archivedAs({ problem: "ENOSPC" }, [2]), "warning archive: The archive is not written"],
     [archivedAs({ isRestorable: false }, [3]), "warning archive: The archive cannot be restored yet"],

@@ -110,12 +110,17 @@ async function archiveSource(location: string, { until, data }: FlagsOf<"restore
     print(`${i === 0 ? "archive    " : "after a gap"} from ${isoTime(fromMs)} to ${isoTime(toMs)}\n`);
   const copy = await startingCopy(restore);
   const { tokenHash, ...rest } = copy.backup.origin;
-  const origin = { ...rest, ...((await readCurrent(archive.objects)) ?? (tokenHash && { tokenHash })) };
+  const current = await readCurrent(archive.objects);
+  if (current === undefined)
+    warn(
+      "The archive's market.json is missing or damaged, so a BAZAAR_TOKEN that was set or changed after the full copy is unknown. Start the restored market with it.",
+    );
+  const origin = { ...rest, ...(current ?? (tokenHash && { tokenHash })) };
   const moment = (atMs: number): string => `as of       ${isoTime(atMs)}\n`;
   return {
     origin,
     async check() {
-      const damage = await damageIn(archive);
+      const damage = [...(await damageIn(archive)), ...(current === undefined ? ["market.json"] : [])];
       for (const line of damage) print(`damaged     ${line}\n`);
       const scratch = await mkdtemp(join(tmpdir(), "bazaar-check-"));
       const trial = { ...restore, scratch, onFull: refuseFullDisk(scratch) };
@@ -124,7 +129,7 @@ async function archiveSource(location: string, { until, data }: FlagsOf<"restore
       if (damage.length === 0) return;
       throw new CommandFailure(
         exitCodes.verification,
-        "The archive is damaged. This state can be restored, but not every earlier one.",
+        "The archive is damaged. This state can be restored, but perhaps not every earlier one.",
       );
     },
     async fill(store) {

@@ -31,7 +31,7 @@ export interface Resolved {
 
 const upFlags = specOf("up").flags;
 /** Variables without a flag that `config` shows too. */
-const plainVariables = ["AWS_REGION", "AWS_ENDPOINT_URL"];
+const plainVariables = ["AWS_REGION", "AWS_DEFAULT_REGION", "AWS_ENDPOINT_URL", "AWS_ENDPOINT_URL_S3"];
 
 /** The settings that a verb takes from the environment and the file. */
 function settingsTakenBy(verb: string): readonly string[] {

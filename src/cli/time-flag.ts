@@ -13,7 +13,8 @@ export function timeOf(flag: "from" | "to" | "until", text: string): string {
     isDay || /^\d{4}-\d\d-\d\d[Tt ]\d\d:\d\d/.test(text)
       ? new Date(isDay ? `${text}T00:00` : text.replace(/[t ]/, "T"))
       : undefined;
-  if (start === undefined || Number.isNaN(start.getTime()))
+  // `Date` takes 31 November for 1 December.
+  if (start?.getDate() !== Number(text.slice(8, 10)))
     throw usageFailure(
       `--${flag} must be a day such as 2027-03-01, or a time such as 2027-03-01T09:00, not ${text}.`,
     );

@@ -492,7 +492,11 @@ const ownVerbs = {
   }),
   "archive-upkeep": verb({
     summary: "take a full copy for the archive if one is due, and delete what is too old",
-    flags: { ...archiveFlags, data },
+    flags: {
+      ...archiveFlags,
+      through: integer("INDEX", [0, anyNumber], "entry that it must include", 0),
+      data,
+    },
     internal: true,
   }),
   process: verb({

@@ -140,7 +140,7 @@ tests:
         alertname: BazaarArchiveUnusable
         exp_alerts:
           - exp_labels: { process: order-1 }
-            exp_annotations: { summary: "The archive of order-1 needs a full copy, and does not get one." }
+            exp_annotations: { summary: "The archive of order-1 gets no full copy, or cannot be cleaned up." }
       - eval_time: 55m
         alertname: BazaarArchiveGap
         exp_alerts:

@@ -65,16 +65,18 @@ test("S3", { skip: skipWithoutS3 }, async (t) => {
     } finally {
       server.kill("SIGCONT");
     }
-    await eventually(
-      "the first files to go",
-      async () => !(await keys()).some((key) => first.includes(key)),
-      90_000,
-    );
+    let orders = 2;
+    const areGone = async () => {
+      assert.equal(await sell(), 200);
+      orders++;
+      return !(await keys()).some((key) => first.includes(key));
+    };
+    await eventually("the first files to go", areGone, 90_000);
     await caughtUp(market);
     await market.stop();
     const { code, stdout, stderr } = await bazaar("restore", "s3://shop/kept", "--check");
     assert.equal(code, 0, stdout + stderr);
-    assert.match(stdout, /items, 2 orders/);
+    assert.match(stdout, new RegExp(`items, ${orders} orders`));
   });
 });
 

@@ -1,11 +1,10 @@
 /** The archive in a directory. test/archive has it in S3, and on several hosts. */
 import assert from "node:assert/strict";
-import { globSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, globSync, readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { call, dataOf, metric } from "../../lab/harness/http.ts";
 import { bazaar } from "../../lab/harness/processes.ts";
-import { eventually } from "../../lab/harness/wait.ts";
 import { archiveOf, caughtUp, loseEverything, startRestored } from "./archive.test-support.ts";
 import { startMarket, succeed, temporaryDirectory } from "./market.test-support.ts";
 
@@ -79,7 +78,13 @@ test("a restore to the moment before a wrong import has the old prices, and toda
 
 test("orders go on while the archive is missing, and it becomes whole again", async (t) => {
   const archive = join(temporaryDirectory(t), "archive");
-  const market = await startMarket(t, { orders: 1, catalogs: 0, words: ["--archive", archive] });
+  const market = await startMarket(t, {
+    orders: 1,
+    catalogs: 0,
+    logKeep: 0.0625,
+    logSegment: 0.0625,
+    words: ["--archive", archive],
+  });
   const sell = async () =>
     dataOf(await call(`${market.url}/orders`, { body: { name: "FishCo", quantity: 1, type: "sell" } }));
   const restorable = async () =>
@@ -97,8 +102,21 @@ test("orders go on while the archive is missing, and it becomes whole again", as
   await caughtUp(market);
   assert.equal(await restorable(), "2");
 
-  rmSync(join(archive, market.cluster), { recursive: true });
-  await market.kill("order-1");
-  await sell();
-  await eventually("a new full copy", async () => (await restorable()) === "3", 60_000);
+  // So many orders that the log cannot keep them, and then none.
+  renameSync(archive, `${archive}.away`);
+  const orders = Array.from({ length: 1_000 }, (_, i) => ({
+    name: "FishCo",
+    quantity: 1,
+    type: i % 2 ? "buy" : "sell",
+    reference: `${i}`.repeat(20),
+  }));
+  for (let i = 0; i < 4; i++) dataOf(await call(`${market.url}/orders/batch`, { body: { orders } }));
+  await market.stop();
+  assert.match(market.said, /lacks the newest commands/);
+  await market.up();
+  assert.equal(existsSync(archive), false);
+  renameSync(`${archive}.away`, archive);
+  await archiveOf(market, ({ gaps, isRestorable }) => isRestorable && gaps?.length === 1);
+  assert.equal(await restorable(), "4002");
+  assert.match((await market.run("status")).stdout, /^The archive has a gap/m);
 });

@@ -1,6 +1,6 @@
 /** Finds the market in an archive. Each identity has a folder, so a restored market never writes over the original. */
 import { openArchive } from "../../archive/location.ts";
-import { type MarketObjects, within } from "../../archive/objects.ts";
+import { ArchiveFailure, type MarketObjects, within } from "../../archive/objects.ts";
 import { CommandFailure, exitCodes, usageFailure } from "../../base/command-failure.ts";
 import { spansOf, takeInventory } from "./inventory.ts";
 import { type ArchivedMarket, isoTime } from "./replay.ts";
@@ -39,12 +39,13 @@ export async function findMarket(location: string): Promise<ArchivedMarket> {
   );
 }
 
-/** `undefined`: the object is missing or damaged, so the full copy's own facts hold. */
+/** `undefined`: the object is missing or damaged, so the full copy's own facts hold. Throws if the storage fails. */
 export async function readCurrent(objects: MarketObjects): Promise<Current | undefined> {
   try {
     const { market, tokenHash } = JSON.parse(Buffer.from(await objects.get(currentKey)).toString());
     return { market, ...(typeof tokenHash === "string" && { tokenHash }) };
-  } catch {
+  } catch (error) {
+    if (error instanceof ArchiveFailure && !error.isMissing) throw error;
     return undefined;
   }
 }

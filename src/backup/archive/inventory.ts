@@ -19,8 +19,9 @@ export interface Span {
   readonly lastIndex: number;
 }
 
-export async function takeInventory(objects: MarketObjects): Promise<Inventory> {
-  return { ...(await listCopies(objects)), segments: await listSegments(objects) };
+/** `isMerged`: see `listSegments`. */
+export async function takeInventory(objects: MarketObjects, isMerged = false): Promise<Inventory> {
+  return { ...(await listCopies(objects)), segments: await listSegments(objects, 0, isMerged) };
 }
 
 /** The index of the newest entry that anything in the archive includes. */
@@ -43,17 +44,18 @@ export function spansOf({ copies, segments }: Inventory): readonly Span[] {
   return spans;
 }
 
-export function surveyOf(inventory: Inventory): ArchiveSurvey {
+/** `through`: the index of an entry that must be included. No key tells of entries that a shipper had to skip. */
+export function surveyOf(inventory: Inventory, through: number): ArchiveSurvey {
   const spans = spansOf(inventory);
   const newest = inventory.copies.findLast(hasAllParts);
   // The newest copy may be ahead of the segments for a moment. That is no gap unless later segments exist.
-  const end = inventory.segments.at(-1)?.last ?? 0;
+  const end = Math.max(through, inventory.segments.at(-1)?.last ?? 0);
   const gaps = spans.flatMap((span, i) => {
     const next = spans[i + 1];
     return next === undefined || span.lastIndex >= end ? [] : [{ fromMs: span.toMs, toMs: next.fromMs }];
   });
   return {
-    isRestorable: spans.at(-1)?.lastIndex === endOf(inventory),
+    isRestorable: (spans.at(-1)?.lastIndex ?? -1) >= Math.max(end, endOf(inventory)),
     ...(newest !== undefined && { fullCopyAtMs: newest.atMs }),
     gaps,
   };

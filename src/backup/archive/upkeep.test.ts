@@ -21,7 +21,7 @@ class Archive {
 
   upkeep(): Promise<void> {
     return keepUp({
-      ...{ objects: this.objects, keepDays: 3, origin: {} as Origin, now: Date.now },
+      ...{ objects: this.objects, keepDays: 3, through: this.index, origin: {} as Origin, now: Date.now },
       takeBackup: async (output) => {
         const encoder = new ChunkEncoder();
         for (const bytes of [encoder.begin(), encoder.chunk({ kind: "end", bytes: new Uint8Array(1) })])
@@ -66,7 +66,6 @@ test("a gap is followed by a full copy, and stays in the report", async (t) => {
   t.mock.timers.tick(1_000);
   await archive.ship();
   archive.index++;
-  await archive.ship();
   t.mock.timers.tick(1_000);
   await archive.upkeep();
   assert.deepEqual(archive.survey, {
@@ -74,4 +73,29 @@ test("a gap is followed by a full copy, and stays in the report", async (t) => {
     fullCopyAtMs: 3_000,
     gaps: [{ fromMs: 2_000, toMs: 3_000 }],
   });
+});
+
+test("a clock that is far ahead deletes nothing, and neither a full nor a locked archive is stuck", async (t) => {
+  t.mock.timers.enable({ apis: ["Date"], now: 1e12 });
+  const archive = new Archive();
+  for (const days of [0, 1, 1]) {
+    t.mock.timers.tick(days * dayMs);
+    await archive.ship();
+    await archive.upkeep();
+  }
+  t.mock.timers.tick(365 * dayMs);
+  await archive.upkeep();
+  assert.equal(await archive.contents(), "copies 1,2,3,3; log 1,2,3");
+
+  t.mock.timers.tick(dayMs);
+  await archive.ship();
+  const refuse = (method: "put" | "delete") =>
+    t.mock.method(archive.objects, method, () => Promise.reject(new Error(method)));
+  const locked = refuse("delete");
+  await assert.rejects(archive.upkeep(), /delete/);
+  assert.equal(await archive.contents(), "copies 1,2,3,3,4; log 1,2,3,4");
+  locked.mock.restore();
+  refuse("put");
+  await assert.rejects(archive.upkeep(), /put/);
+  assert.equal(await archive.contents(), "copies 3,3,4; log 4");
 });

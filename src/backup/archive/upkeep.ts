@@ -18,20 +18,33 @@ export interface Upkeep {
   readonly objects: MarketObjects;
   readonly keepDays: number;
   readonly origin: Origin;
+  /** The archive must include the entry with this index. */
+  readonly through: number;
   /** Unix milliseconds. */
   now(): number;
   takeBackup(output: BackupOutput): Promise<Pick<Contents, "index">>;
   report(survey: ArchiveSurvey): void;
 }
 
-export async function keepUp({ objects, keepDays, origin, now, takeBackup, report }: Upkeep): Promise<void> {
+export async function keepUp(upkeep: Upkeep): Promise<void> {
+  const { objects, keepDays, now } = upkeep;
+  let inventory = await takeInventory(objects, true);
+  try {
+    // First, because a full archive needs the space.
+    if (await prune(objects, inventory, keepDays, now())) inventory = await takeInventory(objects, true);
+  } finally {
+    // Also if nothing may be deleted.
+    await renew(upkeep, inventory);
+  }
+}
+
+async function renew(
+  { objects, keepDays, origin, through, now, takeBackup, report }: Upkeep,
+  inventory: Inventory,
+): Promise<void> {
   const { market, tokenHash } = origin;
   await objects.put(currentKey, Buffer.from(JSON.stringify({ market, tokenHash })));
-  let inventory = await takeInventory(objects);
-  // First, because a full archive needs the space for the next copy.
-  if (await prune(objects, inventory, now() - keepDays * dayMs, now()))
-    inventory = await takeInventory(objects);
-  const survey = surveyOf(inventory);
+  const survey = surveyOf(inventory, through);
   report(survey);
   const isRecent = Math.abs(now() - (survey.fullCopyAtMs ?? 0)) < copyEveryMs(keepDays);
   if ((survey.isRestorable && isRecent) || inventory.unfinished.some((copy) => isAlive(copy, now()))) return;
@@ -42,17 +55,19 @@ export async function keepUp({ objects, keepDays, origin, now, takeBackup, repor
     await output.discard();
     throw error;
   }
-  report(surveyOf(await takeInventory(objects)));
+  report(surveyOf(await takeInventory(objects, true), through));
 }
 
-/** Deletes everything before the newest copy from which `oldestMs` can be restored. Returns whether there was a copy to delete. */
+/** Deletes everything before the newest copy from which the oldest kept moment can be restored. Returns whether there was a copy to delete. */
 async function prune(
   objects: MarketObjects,
   { copies, unfinished, segments }: Inventory,
-  oldestMs: number,
+  keepDays: number,
   nowMs: number,
 ): Promise<boolean> {
   for (const copy of unfinished) if (nowMs - copy.atMs > abandonedMs) await deleteCopy(objects, copy);
+  // Both this host's clock and the leader's must say so, because either may be wrong.
+  const oldestMs = Math.min(nowMs, segments.at(-1)?.atMs ?? 0) - keepDays * dayMs;
   const base = copies.findLast((copy) => copy.atMs <= oldestMs && hasAllParts(copy));
   if (base === undefined) return false;
   const older = copies.slice(0, copies.indexOf(base));

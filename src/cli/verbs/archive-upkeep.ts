@@ -18,6 +18,7 @@ const cleanUpMs = 1_000;
 export async function run({
   archive,
   "archive-keep": keepDays,
+  through,
   data,
 }: FlagsOf<"archive-upkeep">): Promise<ExitCode> {
   if (archive === undefined) throw usageFailure("`archive-upkeep` is internal: `up --archive` runs it.");
@@ -38,6 +39,7 @@ export async function run({
     await keepUp({
       objects: within(openArchive(archive, process.env), `${origin.cluster}/`),
       keepDays,
+      through,
       origin,
       now: Date.now,
       takeBackup: (output) =>

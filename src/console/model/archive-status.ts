@@ -13,14 +13,18 @@ export interface ArchiveNote {
 
 const isoTime = (ms: number): string => new Date(ms).toISOString();
 
-/** Replicas look at the archive at different times, so the one that has seen most is right. */
-function combined(reports: readonly ArchiveStatus[]): ArchiveStatus | undefined {
+/** Replicas look at the archive at different times, so the one that has seen the newest copy is right. */
+function combined(
+  reports: readonly ArchiveStatus[],
+  ofLeader: ArchiveStatus | undefined,
+): ArchiveStatus | undefined {
   const [best] = reports.toSorted(
     (a, b) =>
       (b.fullCopyAtMs ?? 0) - (a.fullCopyAtMs ?? 0) || Number(a.isRestorable) - Number(b.isRestorable),
   );
   const problem = reports.find((each) => each.problem !== undefined)?.problem;
-  const lagMs = Math.min(...reports.map((each) => each.lagMs));
+  // A follower learns late what the leader has written, and one that applies nothing has no lag.
+  const lagMs = ofLeader?.lagMs ?? Math.max(...reports.map((each) => each.lagMs));
   return best && { ...best, lagMs, ...(problem !== undefined && { problem }) };
 }
 
@@ -47,7 +51,7 @@ function notesOf(name: string, { lagMs, problem, isRestorable, gaps = [] }: Arch
 }
 
 /** `lines`: one for each archive; none if the market has none. */
-export function archiveStatus({ processes }: ClusterStatus): {
+export function archiveStatus({ processes, leader }: ClusterStatus): {
   readonly lines: readonly string[];
   readonly notes: readonly ArchiveNote[];
 } {
@@ -56,7 +60,10 @@ export function archiveStatus({ processes }: ClusterStatus): {
   );
   const hosts = Map.groupBy(working, ({ host }) => host);
   const archives = [...hosts].flatMap(([host, rows]) => {
-    const status = combined(rows.flatMap(({ archive }) => archive ?? []));
+    const status = combined(
+      rows.flatMap(({ archive }) => archive ?? []),
+      rows.find(({ name }) => name === leader)?.archive,
+    );
     const of = hosts.size === 1 ? "" : ` of ${host === undefined ? "this host" : `the host ${host}`}`;
     return status === undefined ? [] : [{ of, status }];
   });
