@@ -6,6 +6,7 @@ import { test } from "node:test";
 import { call, dataOf, metric } from "../../lab/harness/http.ts";
 import { bazaar } from "../../lab/harness/processes.ts";
 import { archiveOf, caughtUp, loseEverything, startRestored } from "./archive.test-support.ts";
+import { Ledger } from "./ledger.test-support.ts";
 import { startMarket, succeed, temporaryDirectory } from "./market.test-support.ts";
 
 test("a market whose data is deleted under load comes back from its archive", async (t) => {
@@ -104,19 +105,18 @@ test("orders go on while the archive is missing, and it becomes whole again", as
 
   // So many orders that the log cannot keep them, and then none.
   renameSync(archive, `${archive}.away`);
-  const orders = Array.from({ length: 1_000 }, (_, i) => ({
-    name: "FishCo",
-    quantity: 1,
-    type: i % 2 ? "buy" : "sell",
-    reference: `${i}`.repeat(20),
-  }));
-  for (let i = 0; i < 4; i++) dataOf(await call(`${market.url}/orders/batch`, { body: { orders } }));
+  const timeline = await market.watch();
+  const { lastIndex = 0 } = await market.process("order-1");
+  const ledger = new Ledger(market);
+  while (!timeline.of("order-1", "log-compacted").some(({ through }) => through > lastIndex + 1))
+    await ledger.place(5);
+  const { orders } = await market.process("order-1");
   await market.stop();
   assert.match(market.said, /lacks the newest commands/);
   await market.up();
   assert.equal(existsSync(archive), false);
   renameSync(`${archive}.away`, archive);
   await archiveOf(market, ({ gaps, isRestorable }) => isRestorable && gaps?.length === 1);
-  assert.equal(await restorable(), "4002");
+  assert.equal(await restorable(), `${orders}`);
   assert.match((await market.run("status")).stdout, /^The archive has a gap/m);
 });
