@@ -16,7 +16,7 @@ import type { FrontendLink } from "./frontend-link.ts";
 const limits = {
   /**
    * Entries that are appended and not yet returned as committed. A higher limit makes entries smaller and each order
-   * costlier.
+   * costlier. With 1 the disk idles while the next entry is formed. Under 64 connections, 1, 2 and 3 measure alike.
    */
   entriesInFlight: 2,
   /** Every replica applies an entry without a pause, so a large batch is split over several entries. */

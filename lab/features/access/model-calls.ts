@@ -1,6 +1,9 @@
 /**
  * Judges whom the front-ends let in, by what clients sent and were answered. It follows docs/access.md, and imports
  * nothing of the product.
+ *
+ * No front-end accepts a key or its tokens in a request that began after the revocation was answered. Expired tokens are
+ * refused, and valid credentials never. A buyer reaches only their own holds and orders.
  */
 
 /** A caller, as the feed names it. The operator has no `keyId`. */

@@ -1,6 +1,9 @@
 /**
  * A sequential model of linked items (lab/check/linked-history.ts), for both checkers. It decides each request by the
  * documented rules, and compares the whole answer: which units a line took, what a refusal names, what an item shows.
+ *
+ * Where several refusals apply, it accepts each. It stops at the first write whose outcome stays unknown, so the simulated
+ * clients repeat a request until it is answered.
  */
 import { isDeepStrictEqual } from "node:util";
 import type { FeatureModel } from "../../check/feature-model.ts";

@@ -1,4 +1,8 @@
-/** Judges that each payment ends as one order or one refund, however late and however often its callback comes. */
+/**
+ * Judges that each payment ends as one order or one refund, however late and however often its callback comes.
+ *
+ * An order has the held prices. A refund is due exactly if the stock, a limit or a waiting list requires it.
+ */
 import { isDeepStrictEqual } from "node:util";
 import type { Judge, Market } from "../sales/model-market.ts";
 import {

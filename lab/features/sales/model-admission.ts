@@ -1,4 +1,9 @@
-/** Judges who got the units of a sale, who was turned away, and how the leader moved the threshold. */
+/**
+ * Judges who got the units of a sale, who was turned away, and how the leader moved the threshold.
+ *
+ * Only an administrator takes a sale's units without an admission of their own. An admission is used once, and nobody who
+ * has one is turned away. The leader adds at most one `admit` a tick, and admits no more buyers than the free stock allows.
+ */
 import { addedLines, saleStocks, takesFrom } from "./model-goods.ts";
 import type { Judge, Market, Sale, Step } from "./model-market.ts";
 import { type Claim, callsOf, demand, type FeedChange, type Recording } from "./model-recording.ts";

@@ -1,4 +1,9 @@
-/** Judges what buyers were told in a queue: by the published seed, and by the thresholds that the log had by then. */
+/**
+ * Judges what buyers were told in a queue: by the published seed, and by the thresholds that the log had by then.
+ *
+ * Every rank follows from the seed. Buyers are admitted in the order of their ranks, and a rank changes only after a missed
+ * admission.
+ */
 import { createHmac, hash } from "node:crypto";
 import type { Judge, Market, Sale } from "./model-market.ts";
 import { type CallOf, callsOf, demand, type Recording } from "./model-recording.ts";

@@ -1,6 +1,10 @@
 /**
  * Some histories also sell scarce goods (model-goods.ts). Sales, waiting lists and late payments compete for the same units,
  * so the clients of all three features start here, and their models judge one recording.
+ *
+ * These histories differ from the others in three ways. The market forgets an ended hold almost at once, so that payments find
+ * their holds in the journal. Wall clocks are corrected regularly, so that sales open. And the usual shoppers act less often,
+ * which keeps the cost of a history.
  */
 import { seededRandom } from "../../../src/base/random.ts";
 import type { ItemDefinition } from "../../../src/market/definition.ts";

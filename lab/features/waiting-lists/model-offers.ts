@@ -1,4 +1,9 @@
-/** Judges who gets an offer and when, and that nobody else gets the units for which an entry waits. */
+/**
+ * Judges who gets an offer and when, and that nobody else gets the units for which an entry waits.
+ *
+ * The command that frees units offers them to the oldest entry that fits, within its customer's limit, unless a sale has a
+ * queue. Nobody overtakes an entry, and no unit is withheld without one.
+ */
 import { compete, takesFrom } from "../sales/model-goods.ts";
 import type { Judge, Market, Step } from "../sales/model-market.ts";
 import {

@@ -8,6 +8,8 @@
  * runs. One transaction then replaces them by the merged run, and their blocks are deleted gradually. The progress
  * of a merge is kept only in memory. After a restart or a failed transaction, the unfinished run is not live and is
  * deleted like the others.
+ *
+ * A search looks into each run: about twenty at five million orders, or fifty if the orders came one at a time.
  */
 import type Database from "better-sqlite3";
 import { assert } from "../../base/assert.ts";
