@@ -15,7 +15,10 @@ export type Consistency = "linearizable" | "session" | "stale";
 
 /** Options for connections and retries. */
 export interface ConnectionOptions {
-  /** `http://host:port` or `https://host:port`. A path is prepended to the path of every request. */
+  /**
+   * `http://host:port` or `https://host:port`. A path is prepended to the path of every request. For a certificate of your
+   * own authority, start Node with `NODE_EXTRA_CA_CERTS=FILE`.
+   */
   readonly url: string;
   /** The maximum number of connections; default 64. A browser chooses for itself. */
   readonly connections?: number;
@@ -23,7 +26,8 @@ export interface ConnectionOptions {
   readonly deadlineMs?: number;
   /**
    * If a connection is silent for this long, the request is sent again on a new connection; default 2 s. The timeout
-   * doubles with every retry of the request, so that a slow service does not get more and more requests.
+   * doubles with every retry of the request, so that a slow service does not get more and more requests. Raise it for
+   * batches of several megabytes, which make way for single orders.
    */
   readonly attemptTimeoutMs?: number;
   /** The source of random numbers for the jitter between retries. */
@@ -34,7 +38,8 @@ export interface ConnectionOptions {
 export interface ClientOptions extends ConnectionOptions {
   /**
    * A key's secret, a buyer's token, or `BAZAAR_TOKEN`. A function is called for the first request, and again when its token
-   * has expired or was refused. It must return tokens of the same buyer.
+   * has expired or was refused. It must return tokens of the same buyer. If it fails, or takes longer than `deadlineMs`,
+   * the call throws `not-authorised`.
    */
   readonly token?: string | (() => string | Promise<string>);
   /** The path of the market's items, such as `stocks`. Default: the client finds it. */

@@ -1,4 +1,4 @@
-/** The programs of docs/own-shop.md, exactly as they are written there, while the leader is killed. */
+/** The programs of docs/own-shop.md and examples/tea-shop, exactly as they are written there, while the leader is killed. */
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
@@ -110,6 +110,8 @@ test("the programs for a sale do what their page says, and every unit and change
   assert.equal((await fetch(`${url}/orders/0`)).status, 401);
   linkPackage(directory);
   for (const [name, { text }] of examples) writeFileSync(market.file(name), text.replaceAll(address, url));
+  const sale = readFileSync(new URL("../../examples/tea-shop/sale.mjs", import.meta.url), "utf8");
+  writeFileSync(market.file("sale.mjs"), sale.replaceAll(address, url));
   const start = (name: string) => {
     const child = spawn(process.execPath, ["--disable-warning=ExperimentalWarning", name], {
       cwd: directory,

@@ -1,7 +1,7 @@
 /**
  * The package as another project gets it: packed, installed into an empty folder outside the checkout, and run with
- * `npx`. There the examples of docs/client.md are compiled and run in their order at a new market. Dependencies that are
- * not in npm's cache come from its registry.
+ * `npx`. There the examples of docs/client.md and client-examples.md are compiled and run in their order at a new market.
+ * Dependencies that are not in npm's cache come from its registry.
  */
 import assert from "node:assert/strict";
 import { once } from "node:events";
@@ -53,9 +53,11 @@ test("the package holds documents, licence and notice, and neither tests nor del
   );
 });
 
-/** Each example of the client's guide, with what it prints. */
+/** Each example of the client's guide, and those of its other calls, with what it prints. */
 function examples(url: string): readonly { readonly file: string; readonly prints: string }[] {
-  const guide = readFileSync(join(root, "docs/client.md"), "utf8");
+  const guide = ["docs/client.md", "test/processes/client-examples.md"]
+    .map((path) => readFileSync(join(root, path), "utf8"))
+    .join("\n");
   const blocks = [...guide.matchAll(/^```ts\n([\s\S]*?)^```\n\n```text\n([\s\S]*?)^```/gm)];
   assert.equal(blocks.length, guide.split("```ts\n").length - 1, "every example says what it prints");
   return blocks.map(([, code = "", prints = ""], i) => {

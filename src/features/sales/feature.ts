@@ -1,6 +1,10 @@
 /**
  * A sale puts a waiting room before some items. Waiting buyers are not on the log: front-ends sign their tickets
  * (api/ticket.ts), the leader logs up to which rank they are admitted (pace.ts), and guards compare the two (gate.ts).
+ *
+ * Each front-end remembers who has asked lately (api/room.ts), and reports their ranks to the leader (census.ts). A buyer who
+ * stops asking counts as gone, but keeps their place. The leader passes as many present buyers as there are free units, less
+ * the admitted buyers who may still take some. Its threshold travels in the log entry of its tick.
  */
 import { list, optional, varint } from "../../base/codec.ts";
 import { ticks } from "../../base/units.ts";
