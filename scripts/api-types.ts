@@ -32,7 +32,7 @@ const used = [
   ...["Item", "NewItem", "ItemChange", "Order", "NewOrder", "NewReturn", "Hold", "NewHold", "Confirmation"],
   ...["Webhook", "Imported", "StockMovement", "Key", "NewKey", "Access", "AccessChange", "Actor"],
   ...["Product", "ProductChange", "Location", "NewLocation", "Transfer", "NewTransfer", "HoldRelease"],
-  ...["Sale", "NewSale", "Place", "WaitingListEntry", "NewWaitingListEntry"],
+  ...["Sale", "NewSale", "Place", "WaitingListEntry", "NewWaitingListEntry", "SalesReport"],
 ];
 
 export async function clientTypes(): Promise<string> {

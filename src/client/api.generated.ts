@@ -669,6 +669,33 @@ export interface components {
             /** @description For how many seconds the offer lasts. Only for keys. */
             readonly expiresIn?: number;
         } & (unknown | unknown);
+        readonly SalesReport: {
+            readonly currency: string;
+            /** Format: date-time */
+            readonly since: string;
+            /** Format: date-time */
+            readonly until: string;
+            readonly total: {
+                readonly revenueMinor: number;
+                readonly orders: number;
+                readonly units: number;
+                readonly returnedMinor: number;
+                readonly returnedUnits: number;
+            };
+            readonly periods: readonly {
+                /** Format: date-time */
+                readonly since: string;
+                readonly revenueMinor: number;
+                readonly orders: number;
+                readonly units: number;
+            }[];
+            readonly bestSellers: readonly {
+                readonly id: number;
+                readonly name: string;
+                readonly units: number;
+                readonly revenueMinor: number;
+            }[];
+        };
         readonly LocationStock: {
             readonly name: string;
             readonly quantity: number;

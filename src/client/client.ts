@@ -300,6 +300,16 @@ export class BazaarClient {
     return reply.order(await this.#api.read(`/orders/${number}`, {}, headers));
   }
 
+  /** What has happened to an order, and who did it. Requires the scope `read` or `checkout`. */
+  async orderHistory(number: number): Promise<T.OrderHistoryResult> {
+    return reply.orderHistory(await this.#api.readCurrent(`/orders/${number}/history`));
+  }
+
+  /** Revenue, orders and units of some days, and the best sellers (docs/reports.md). Requires the scope `read`. */
+  async salesReport(filter: S.SalesReportFilter = {}): Promise<S.SalesReport> {
+    return reply.salesReport(await this.#api.readCurrent("/-/reports/sales", { ...filter }));
+  }
+
   /** One page of orders, the newest first. Requires the scope `read`, or `checkout` with a `customer`. Buyers get their own. */
   async orders(filter: T.OrderFilter = {}): Promise<T.OrdersPage> {
     return reply.orders(await this.#api.read("/orders", { ...filter }));

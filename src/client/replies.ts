@@ -18,6 +18,7 @@ import {
 } from "./parse.ts";
 import { parseAccess, parseKey, parseKeys } from "./parse-access.ts";
 import { parseChanges } from "./parse-changes.ts";
+import { parseSalesReport } from "./parse-report.ts";
 import {
   parseEntries,
   parseEntry,
@@ -58,6 +59,7 @@ export const product = lookup("product-not-found", "product", parseProduct);
 export const hold = lookup("hold-not-found", "hold", parseHold);
 export const sale = lookup("sale-not-found", "sale", parseSaleState);
 export const order = lookup("order-not-found", "order", parseOrder);
+export const orderHistory = lookup("order-not-found", "changes", parseChanges);
 
 export const items = pageOf("items", parseItems);
 export const holds = pageOf("holds", parseHolds);
@@ -66,6 +68,7 @@ export const orders = pageOf("orders", parseOrders);
 
 export const locations = dataOf(parseLocations);
 export const sales = dataOf(parseSales);
+export const salesReport = dataOf(parseSalesReport);
 export const webhooks = dataOf(parseWebhooks);
 export const keys = dataOf(parseKeys);
 export const access = dataOf(parseAccess);

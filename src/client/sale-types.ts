@@ -1,4 +1,4 @@
-/** The types of the calls about sales, waiting lists, payments and live stock. types.ts has what the feed also shows. */
+/** The types of the calls about sales, waiting lists, payments, live stock and reports. types.ts has what the feed also shows. */
 import type { components } from "./api.generated.ts";
 import type { ClientFailure } from "./failure.ts";
 import type { Concluded, Hold, Order, Page, Refused, ReplyFacts, Sale, WaitingListEntry } from "./types.ts";
@@ -113,3 +113,15 @@ export interface LiveItem {
   /** Of a variant, such as `{ size: "42" }`. */
   readonly options?: Readonly<Record<string, string>>;
 }
+
+/** Days are written as `2027-03-01`, and both are included. The defaults: today, in UTC, by day. */
+export interface SalesReportFilter {
+  readonly from?: string;
+  readonly to?: string;
+  /** An IANA name, such as `Europe/Berlin`. */
+  readonly timeZone?: string;
+  readonly by?: "hour" | "day";
+}
+
+/** What the orders of some days have sold, net of what has been returned or cancelled of them since. */
+export type SalesReport = Api["SalesReport"];

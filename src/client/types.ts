@@ -345,6 +345,11 @@ export type OrderQueryResult =
   | { readonly kind: "found"; readonly order: Order; readonly facts: ReplyFacts }
   | { readonly kind: "missing"; readonly facts: ReplyFacts };
 
+/** `changes`: the order's placing, returns and cancellation, the oldest first. */
+export type OrderHistoryResult =
+  | { readonly kind: "found"; readonly changes: readonly Change[]; readonly facts: ReplyFacts }
+  | { readonly kind: "missing"; readonly facts: ReplyFacts };
+
 export type HoldQueryResult =
   | { readonly kind: "found"; readonly hold: Hold; readonly facts: ReplyFacts }
   | { readonly kind: "missing"; readonly facts: ReplyFacts };

@@ -13,6 +13,7 @@ import { locations } from "./locations/feature.ts";
 import { orders } from "./orders/feature.ts";
 import { payments } from "./payments/feature.ts";
 import { products } from "./products/feature.ts";
+import { reports } from "./reports/feature.ts";
 import { returns } from "./returns/feature.ts";
 import { sales } from "./sales/feature.ts";
 import { waitingLists } from "./waiting-lists/feature.ts";
@@ -34,4 +35,5 @@ export const features = [
   waitingLists,
   payments,
   live,
+  reports,
 ] as const;

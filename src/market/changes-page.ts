@@ -5,7 +5,7 @@
 
 import { ByteWriter } from "../base/bytes.ts";
 import { equalHash, type Hash128 } from "../base/hash128.ts";
-import { type ItemId, type Position, position } from "../base/units.ts";
+import { type ItemId, type OrderNumber, type Position, position } from "../base/units.ts";
 import { acted } from "./actor.ts";
 import type { AnyChange, ChangeRow, JournalRow } from "./change.ts";
 import { isSameCustomer } from "./customer-key.ts";
@@ -23,6 +23,8 @@ export interface ChangesFilter {
   readonly customer?: string;
   /** Only the changes with this `key` (change.ts). */
   readonly key?: Hash128;
+  /** Only the commands that placed or cancelled this order, or returned units of it. The order must exist. */
+  readonly order?: OrderNumber;
   /** The page ends once it has this many changes. All changes of a position are on the same page. */
   readonly limit: number;
 }
@@ -44,6 +46,24 @@ export interface ChangeSources {
   readonly journal: Iterable<JournalRow>;
   /** The order of a cancellation, and the returns before it. */
   orderOf(cancellation: CancellationRow): Pick<OrderState, "order" | "returns">;
+}
+
+/** The sources for a filter with `order`. They have only that order's rows after the position. */
+export function sourcesOfOrder(
+  state: OrderState,
+  after: Position,
+  journalAt: (position: Position) => JournalRow | undefined,
+): ChangeSources {
+  const isNew = (row: { readonly position: Position }): boolean => row.position > after;
+  const orders = [state.order].filter(isNew);
+  const cancellations = (state.cancellation === undefined ? [] : [state.cancellation]).filter(isNew);
+  function* journal(): Iterable<JournalRow> {
+    for (const { position } of [...orders, ...(state.returns ?? []).filter(isNew), ...cancellations]) {
+      const row = journalAt(position);
+      if (row !== undefined) yield row;
+    }
+  }
+  return { orders, cancellations, journal: journal(), orderOf: () => state };
 }
 
 /** The rows after `filter.after`. `isTimeUp` is asked after each of them. */

@@ -12,7 +12,7 @@ import { orderRow, returnedFields, returnRows } from "./rows.ts";
 
 /** The units of each line that the buyer still has. */
 export function remainingUnits(
-  { lines }: OrderRow,
+  { lines }: Pick<OrderRow, "lines">,
   { returns = [] }: Pick<OrderChanges, "returns">,
 ): number[] {
   const remaining = lines.map(({ quantity }) => quantity);

@@ -1,5 +1,5 @@
 /**
- * Answers front-ends' read requests from this replica's state: orders and changes from the store, all else from memory. Each answer
+ * Answers front-ends' read requests from this replica's state: orders, changes and reports from the store, all else from memory. Each answer
  * comes from a state that is fresh enough for the request, and never includes uncommitted changes.
  *
  * The store can hold more than the current state: rows of a copy that is not yet verified and installed, or of an
@@ -17,6 +17,7 @@ import { type Item, isFounded, itemRow, type Market } from "../market/market.ts"
 import { changesAsOf } from "../market/order-changes.ts";
 import type { OrderState } from "../market/rows.ts";
 import { orderStateRow } from "../market/rows.ts";
+import { salesReport } from "../market/sales-report.ts";
 import { queryItems } from "../reads/item-queries.ts";
 import type { ListQueue, ListTask } from "../reads/list-queue.ts";
 import { emptyPage, encodeRow, encodeRows, type Page } from "../reads/pages.ts";
@@ -66,10 +67,11 @@ export function runQuery({ market, store }: ReplicaReadHost, query: Query): Page
       return store.orders(filter, deadlineMs).then((page) => encodeOrders(page, withinMs !== undefined));
     }
     case "changes": {
-      const { after, customer, key, limit, withinMs } = query;
+      const { after, customer, key, order, limit, withinMs } = query;
       const item = query.item === undefined ? undefined : findNamed(market, query.item);
-      // Without `next`: there is no such item.
+      // Without `next`: there is no such item or order.
       if (query.item !== undefined && item === undefined) return emptyPage;
+      if (order !== undefined && order >= market.nextOrder) return emptyPage;
       const filter = {
         after: toPosition(after),
         through: position,
@@ -77,11 +79,16 @@ export function runQuery({ market, store }: ReplicaReadHost, query: Query): Page
         ...(item && { item: item.id }),
         ...(customer !== undefined && { customer }),
         ...(key && { key }),
+        ...(order !== undefined && { order }),
       };
       return store
         .changes(filter, performance.now() + withinMs)
         .then(({ rows, next }) => ({ rows, more: false, next }));
     }
+    case "sales-report":
+      return store
+        .sales(query.bounds, performance.now() + query.withinMs)
+        .then((report) => encodeRow(report, salesReport.write));
     default: {
       const { run, row } = present(
         schema.queries.find(({ name }) => name === query.kind),

@@ -4,7 +4,7 @@ import fc from "fast-check";
 import { ByteReader, ByteWriter, DecodeError } from "../base/bytes.ts";
 import { anyCharacter } from "../base/characters.test-support.ts";
 import { failures } from "../base/failure.ts";
-import { itemId, logIndex, position, replicaId, term } from "../base/units.ts";
+import { itemId, logIndex, orderNumber, position, replicaId, term } from "../base/units.ts";
 import { copyReplies, copyRequests } from "../wire/copy.ts";
 import type { Frame } from "../wire/frame.ts";
 import { readMessage } from "../wire/frame.ts";
@@ -89,6 +89,18 @@ const samples: readonly Sample[] = [
     read({ ...page, withinMs: 70, limit: 5 }).map(inFirstProtocol),
     17,
     "010204010169010163010172010101c80105",
+  ),
+  sample(
+    readRequests,
+    read({ kind: "changes", after: 3, limit: 5, withinMs: 70, order: orderNumber(0) }),
+    17,
+    "01027800000305460200",
+  ),
+  sample(
+    readRequests,
+    read({ kind: "sales-report", bounds: [4, 200], withinMs: 70 }),
+    17,
+    "01020e0204c80146",
   ),
   sample(
     service.readReplies,

@@ -14,12 +14,14 @@ import {
   untilEnd,
   varint,
 } from "../base/codec.ts";
-import type { Position } from "../base/units.ts";
+import type { OrderNumber, Position } from "../base/units.ts";
 import type { FeatureQuery } from "../features/schema.ts";
 import { schema } from "../features/schema.ts";
 import { hash } from "../market/field-codecs.ts";
 import type { OneOf } from "../market/reply.ts";
+import { periodBounds } from "../market/sales-report.ts";
 import { frame } from "../wire/frame.ts";
+import { protocolSince } from "../wire/service.ts";
 
 /**
  * How new the state must be from which a read is answered. `latest`: linearizable, it includes every write
@@ -113,13 +115,15 @@ const orderLists = [
 
 const storeQueries = [
   member("kind", "order", 3, { number: varint() }),
-  /** Changes after a position. Since version 4 of the rules. The reply has `next`, unless there is no such item. */
+  /** Changes after a position. Since version 4 of the rules. The reply has `next`, unless there is no such item or order. */
   later(
     member("kind", "changes", 9, { item: text, customer: text, after: varint(), limit: varint(), withinMs }),
     120,
-    // Since version 8 of the rules.
-    { key: optional(1, hash) },
+    // `key` since version 8 of the rules, `order` since version 4 of the protocol.
+    { key: optional(1, hash), order: optional(2, varint<OrderNumber>()) },
   ),
+  /** Since version 4 of the protocol. The reply has one row, a `salesReport`. */
+  member("kind", "sales-report", 14, { bounds: periodBounds, withinMs }),
 ] as const;
 
 export type Query = ItemQuery | OrdersQuery | OneOf<typeof storeQueries> | FeatureQuery;
@@ -143,6 +147,12 @@ const readRequest = record("a read request", {
 export type ReadRequest = Described<typeof readRequest>;
 
 export const readRequests = frame(17, untilEnd(readRequest));
+
+/** Whether a replica with this version of the protocol can decode the request, if need be after `inFirstProtocol`. */
+export function isUnderstood({ query }: ReadRequest, protocol: number): boolean {
+  const isNewest = query.kind === "sales-report" || (query.kind === "changes" && query.order !== undefined);
+  return !isNewest || protocol >= protocolSince.reports;
+}
 
 /** The same request for a replica that understands only version 1 of the protocol. */
 export function inFirstProtocol(request: ReadRequest): ReadRequest {

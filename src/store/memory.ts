@@ -12,20 +12,24 @@ import {
   logIndex,
   type OrderNumber,
   type Position,
+  position,
   type SessionId,
   type Term,
   term,
 } from "../base/units.ts";
 import { schema } from "../features/schema.ts";
 import type { JournalRow } from "../market/change.ts";
-import { type ChangesFilter, type ChangesPage, changesPage } from "../market/changes-page.ts";
+import { type ChangesFilter, type ChangesPage, changesPage, sourcesOfOrder } from "../market/changes-page.ts";
 import type { Counters } from "../market/counters.ts";
 import type { MarketDefinition } from "../market/definition.ts";
 import { erasuresIn, journalWithout, withoutCustomer } from "../market/erased-rows.ts";
 import { KeyedRows } from "../market/keyed-rows.ts";
-import { returnsIn } from "../market/order-changes.ts";
+import { changesAsOf, returnsIn } from "../market/order-changes.ts";
 import type { Answer } from "../market/reply.ts";
 import type { CancellationRow, OrderRow, OrderState, ReturnRow } from "../market/rows.ts";
+import { itemsTable } from "../market/rows.ts";
+import { type PeriodBounds, type SalesReport, SalesReportBuilder } from "../market/sales-report.ts";
+import { SalesSums } from "../market/sales-sums.ts";
 import type { MarketState, RowChanges } from "../market/state.ts";
 import { allTablesWith } from "../market/state.ts";
 import type { Table } from "../market/table.ts";
@@ -201,17 +205,33 @@ export class MemoryStore implements Store {
     const { orders, cancellations, journal } = this.#rows;
     const isNew = (row: { readonly position: Position }): boolean => row.position > filter.after;
     let steps = 0;
+    const stateOf = (order: OrderNumber): OrderState =>
+      this.#stateOf(present(orders[order], `order ${order}`));
     return changesPage(
       schema,
       filter,
-      {
-        orders: orders.filter(isNew),
-        cancellations: cancellations.filter(isNew),
-        journal: journal.filter(isNew),
-        orderOf: ({ order }) => this.#stateOf(present(orders[order], `order ${order}`)),
-      },
+      filter.order !== undefined
+        ? sourcesOfOrder(stateOf(filter.order), filter.after, (at) =>
+            journal.find((row) => row.position === at),
+          )
+        : {
+            orders: orders.filter(isNew),
+            cancellations: cancellations.filter(isNew),
+            journal: journal.filter(isNew),
+            orderOf: ({ order }) => stateOf(order),
+          },
       () => ++steps >= ordersScannedMax,
     );
+  }
+
+  async sales(bounds: PeriodBounds): Promise<SalesReport> {
+    const { nextOrder = 0, position: at = position(0) } = this.#counters ?? {};
+    const sums = new SalesSums();
+    for (const order of this.#rows.orders.slice(0, nextOrder))
+      sums.addState({ order, ...changesAsOf(this.#stateOf(order), at) });
+    const report = new SalesReportBuilder(bounds);
+    report.add(sums);
+    return report.finish(at, (id) => present(this.rowsOf(itemsTable).get(id), `item ${id}`).name);
   }
 
   ordersNumbered(numbers: readonly OrderNumber[]): Promise<readonly (OrderState | undefined)[]> {

@@ -19,6 +19,7 @@ import type { JournalRow } from "../market/change.ts";
 import type { ChangesFilter, ChangesPage } from "../market/changes-page.ts";
 import type { Answer } from "../market/reply.ts";
 import type { OrderState } from "../market/rows.ts";
+import type { PeriodBounds, SalesReport } from "../market/sales-report.ts";
 import type { MarketState, RowChanges } from "../market/state.ts";
 import type { AppendOnlyTable } from "./row-ranges.ts";
 
@@ -148,6 +149,12 @@ export interface Store {
    * cancellations are known since the market has kept a journal. Otherwise like `orders`.
    */
   changes(filter: ChangesFilter, deadlineMs?: number): Promise<ChangesPage>;
+
+  /**
+   * What was sold in these periods, in a state that includes everything appended before the call. Like `orders`, but it
+   * also rejects while the store is summing many orders that an older program or a copy has written.
+   */
+  sales(bounds: PeriodBounds, deadlineMs?: number): Promise<SalesReport>;
 
   /** The orders with these numbers, in the given order. Needed to apply entries that cancel orders. */
   ordersNumbered(numbers: readonly OrderNumber[]): Promise<readonly (OrderState | undefined)[]>;

@@ -129,9 +129,9 @@ const knownLeader: Codec<ReplicaId | undefined> = {
 };
 
 /** The first version of this protocol that has each of these. Programs that do not send a version use version 1. */
-export const protocolSince = { readDeadlines: 2, claims: 3 } as const;
+export const protocolSince = { readDeadlines: 2, claims: 3, reports: 4 } as const;
 
-export const latestProtocol = protocolSince.claims;
+export const latestProtocol = protocolSince.reports;
 
 /** Replica → front-end: sent after connecting and at every change. */
 const leadership = record("a message", {

@@ -305,6 +305,21 @@ export function apiTable(definition: MarketDefinition): readonly Row[] {
       status: 200,
       reply: { data: [{ kind: "order-placed", order: { number: 0 } }] },
     }),
+    rowsOf("GET /orders/{number}/history")(
+      "what happened to an order",
+      "/orders/0/history",
+      shows([{ kind: "order-placed" }, { kind: "order-cancelled" }]),
+    ),
+    rowsOf("GET /orders/{number}/history")(
+      "that of a missing order",
+      "/orders/999/history",
+      refuses(404, "order-not-found"),
+    ),
+    rowsOf("GET /reports/sales")(
+      "the sales since yesterday",
+      `/reports/sales?from=${new Date(Date.now() - 86_400_000).toISOString().slice(0, 10)}`,
+      shows({ currency: "USD", total: { orders: 2, units: 3, returnedMinor: total, returnedUnits: 2 } }),
+    ),
     rowsOf("POST /customers/forget")("a customer without orders", "/customers/forget", shows({ orders: 0 }), {
       body: { customer: "nobody" },
     }),

@@ -16,7 +16,10 @@ import { queryLimits } from "../common/limits.ts";
 import { TicketTable } from "./ticket-table.ts";
 import { noTimer, type TimerEntry, TimerWheel } from "./timer-wheel.ts";
 
-export type ListQuery = Extract<Query, { kind: "items" | "ranked-items" | "orders" | "changes" }>;
+export type ListQuery = Extract<
+  Query,
+  { kind: "items" | "ranked-items" | "orders" | "changes" | "sales-report" }
+>;
 
 export type ReadResult =
   | Extract<ReadReply, { kind: "rows" }>

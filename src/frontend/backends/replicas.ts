@@ -11,7 +11,7 @@ import { latestRules } from "../../features/schema.ts";
 import type { ItemReference } from "../../market/item-reference.ts";
 import type { ItemRow } from "../../market/rows.ts";
 import type { Freshness, Query, ReadRequest } from "../../reads/read-request.ts";
-import { inFirstProtocol, readRequests } from "../../reads/read-request.ts";
+import { inFirstProtocol, isUnderstood, readRequests } from "../../reads/read-request.ts";
 import type { ServiceAddress } from "../../wire/address.ts";
 import type { Outgoing } from "../../wire/frame.ts";
 import type { Hello } from "../../wire/hello.ts";
@@ -22,6 +22,7 @@ import { RestingTimer } from "../../wire/resting-timer.ts";
 import type { GateNotice } from "../../wire/service.ts";
 import {
   type LeadershipNotice,
+  latestProtocol,
   newerGate,
   openGate,
   protocolSince,
@@ -183,6 +184,13 @@ export class Replicas {
   /** The market's rules, as its leader reported them. Undefined until a leader has. */
   get rules(): RulesNotice | undefined {
     return this.#rules;
+  }
+
+  /** Whether all replicas that are connected, and have sent something, know this version of the protocol. */
+  understand(protocol: number): boolean {
+    return this.#links.peers.every(
+      ({ notice }) => notice === undefined || (notice.protocol ?? 1) >= protocol,
+    );
   }
 
   /** Who is served, by the newest notice of any replica. */
@@ -446,7 +454,10 @@ export class Replicas {
     const replica = this.#links.peer(link);
     if (replica === undefined) return this.#catalogs.send(link, readRequests, requests);
     const protocol = replica.notice?.protocol ?? 1;
-    const understood = protocol < protocolSince.readDeadlines ? requests.map(inFirstProtocol) : requests;
+    // An older replica may have connected since a read began. It would close the connection, so the read must time out.
+    const known =
+      protocol < latestProtocol ? requests.filter((request) => isUnderstood(request, protocol)) : requests;
+    const understood = protocol < protocolSince.readDeadlines ? known.map(inFirstProtocol) : known;
     return this.#links.send(link, readRequests, understood);
   };
 }

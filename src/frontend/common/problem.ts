@@ -136,6 +136,10 @@ export const tooManyLists = problem(
   "unavailable",
   "Too many lists are being requested, and orders have priority. Try again shortly, with one request at a time.",
 );
+export const olderReplicas = problem(
+  "unavailable",
+  "The market does not support this request yet. It will when all of its order replicas run this version. Try again then.",
+);
 export const readTimedOut = problem(
   "unavailable",
   "No replica could answer in time. Try again shortly, or read the last known value with ?consistency=stale.",

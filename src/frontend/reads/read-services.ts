@@ -6,6 +6,7 @@ import type { Position } from "../../base/units.ts";
 import type { FeatureQuery } from "../../features/schema.ts";
 import type { Renderer } from "../../market/renderer.ts";
 import type { Freshness } from "../../reads/read-request.ts";
+import { orderTimes } from "../../wire/request-deadlines.ts";
 import type { Restoration } from "../../wire/restoration.ts";
 import { tryReadRows } from "../backends/decoding.ts";
 import type { Replicas } from "../backends/replicas.ts";
@@ -50,6 +51,19 @@ export function freshnessAt(position: Position | undefined): Freshness {
 /** A state that includes both positions. */
 export function freshnessAtBoth(at: Position, atLeast: Position | undefined): Freshness {
   return freshnessAt(atLeast !== undefined && atLeast > at ? atLeast : at);
+}
+
+/**
+ * Finds the freshness that makes a read linearizable: by the lease if it is held, and otherwise by a barrier of the leader.
+ * Undefined if neither is possible in time.
+ */
+export function whenCurrent(
+  { barriers, now }: ReadServices,
+  lease: HeldLease,
+  then: (freshness: Freshness | undefined) => void,
+): void {
+  const reached = (at: Position | undefined): void => then(at === undefined ? undefined : freshnessAt(at));
+  lease.whenCurrent(now(), reached, () => barriers.getPosition(now() + orderTimes.readDeadlineMs, reached));
 }
 
 /** For answers that may be older than what others were told: for how long, at most. */
@@ -104,8 +118,13 @@ export function listBody<Row>(
 
 /** Nobody could answer in time. */
 export function failRead(exchange: HttpExchange, consistency: Consistency): void {
+  failWith(exchange, readProblem(consistency));
+}
+
+/** The same for a read that cannot be repeated with another consistency, and so gives other advice. */
+export function failWith(exchange: HttpExchange, unavailable: Problem): void {
   exchange.metrics.reads.unavailable++;
-  respondProblem(exchange, readProblem(consistency), orderTierTiming(exchange));
+  respondProblem(exchange, unavailable, orderTierTiming(exchange));
 }
 
 /**

@@ -24,7 +24,7 @@ import {
 import type { WebhookRow } from "../../features/webhooks/tables.ts";
 import { webhooksTable } from "../../features/webhooks/tables.ts";
 import type { JournalRow } from "../../market/change.ts";
-import { changesPage } from "../../market/changes-page.ts";
+import { changesPage, sourcesOfOrder } from "../../market/changes-page.ts";
 import { isSameCustomer } from "../../market/customer-key.ts";
 import type { MarketDefinition } from "../../market/definition.ts";
 import { erasuresIn, journalWithout, withoutCustomer } from "../../market/erased-rows.ts";
@@ -34,6 +34,8 @@ import { itemRow, rowsOf } from "../../market/market.ts";
 import { changesAsOf } from "../../market/order-changes.ts";
 import type { CancellationRow, ItemRow, OrderRow, OrderState } from "../../market/rows.ts";
 import { itemsTable, orderStateRow } from "../../market/rows.ts";
+import { SalesReportBuilder, salesReport } from "../../market/sales-report.ts";
+import { SalesSums } from "../../market/sales-sums.ts";
 import { StoredRowCache } from "../../market/stored-rows.ts";
 import { queryItems } from "../../reads/item-queries.ts";
 import type { Query, ReadRequest } from "../../reads/read-request.ts";
@@ -194,7 +196,18 @@ export class FakeMarket {
         );
         return write(known === undefined ? [] : [known.hold], holdRow.write);
       }
+      case "sales-report": {
+        const [sums, report] = [new SalesSums(), new SalesReportBuilder(query.bounds)];
+        for (const state of this.#states(this.#orders, at)) sums.addState(state);
+        report.add(sums);
+        return write(
+          [report.finish(at, (id) => present(this.#item(id)[0], "an item").name)],
+          salesReport.write,
+        );
+      }
       case "changes":
+        if (query.order !== undefined && query.order >= this.#orders.length)
+          return write([], itemsTable.row.write);
         return query.item !== undefined && this.#item(query.item).length === 0
           ? write([], itemsTable.row.write)
           : { ...this.#changes(query, at), more: false };
@@ -223,12 +236,16 @@ export class FakeMarket {
         ...(query.customer !== undefined && { customer: query.customer }),
         ...(query.key && { key: query.key }),
       },
-      {
-        orders: this.#orders.filter(isNew),
-        cancellations: this.#cancellations.filter(isNew),
-        journal: this.#journal.filter(isNew),
-        orderOf: ({ order }) => present(this.#known.order(order), `order ${order}`),
-      },
+      query.order !== undefined
+        ? sourcesOfOrder(present(this.#known.order(query.order), "the order"), after, (at) =>
+            this.#journal.find((row) => row.position === at),
+          )
+        : {
+            orders: this.#orders.filter(isNew),
+            cancellations: this.#cancellations.filter(isNew),
+            journal: this.#journal.filter(isNew),
+            orderOf: ({ order }) => present(this.#known.order(order), `order ${order}`),
+          },
       () => ++rows >= this.looksAt,
     );
   }
@@ -284,6 +301,8 @@ export class FakeReplica {
   readonly #connections = new Set<Connection>();
   #listener: Listener | undefined;
   #notice = { term: 0, leader: undefined as number | undefined, leading: false };
+  /** The version that its next notices name. */
+  protocol: number = latestProtocol;
   /** Accepts submissions and questions, and answers nothing. */
   silent = false;
   /** Applies submissions and answers nothing, like a leader that fails with the entry committed. */
@@ -375,7 +394,7 @@ export class FakeReplica {
       leader: leader as ReplicaId | undefined,
       leading,
       rules,
-      protocol: latestProtocol,
+      protocol: this.protocol,
       ...(this.#market.webhooks.length > 0 && { hasWork: true }),
       ...(gate.changed > 0 && { hasWork: this.#market.webhooks.length > 0, stalled: false, gate }),
     };

@@ -6,7 +6,13 @@ import { firstWhere } from "../../base/binary-search.ts";
 import type { Hash128 } from "../../base/hash128.ts";
 import { schema } from "../../features/schema.ts";
 import type { JournalRow } from "../../market/change.ts";
-import { type ChangesFilter, type ChangesPage, changesPage } from "../../market/changes-page.ts";
+import {
+  type ChangeSources,
+  type ChangesFilter,
+  type ChangesPage,
+  changesPage,
+  sourcesOfOrder,
+} from "../../market/changes-page.ts";
 import type { OrderState } from "../../market/rows.ts";
 import { type JournalColumns, journalFromColumns } from "./columns.ts";
 import { rowsFrom, type StateBounds } from "./tables.ts";
@@ -23,6 +29,7 @@ export function changeQueries(
 ): (filter: ChangesFilter) => ChangesPage {
   const positionOf = database.prepare("SELECT position FROM orders WHERE number = +?").pluck();
   const orderCount = database.prepare("SELECT next_order FROM state").pluck();
+  const journalRow = database.prepare("SELECT * FROM journal WHERE position = +?");
 
   /** The number of the first order after the position. Numbers and positions ascend together, so no index is needed. */
   const firstAfter = (position: number, nextOrder: number): number =>
@@ -38,27 +45,34 @@ export function changeQueries(
     return (database.prepare(select).all(word | 0, after) as JournalColumns[]).map(journalFromColumns);
   };
 
+  const journalAt = (position: number): JournalRow | undefined => {
+    const row = journalRow.get(position) as JournalColumns | undefined;
+    return row && journalFromColumns(row);
+  };
+
+  const stateOf = (order: number): OrderState => present(orderNumbered(order), `order ${order}`);
+
+  function sourcesOf({ order, key, after, through }: ChangesFilter): ChangeSources {
+    if (order !== undefined) return sourcesOfOrder(stateOf(order), after, journalAt);
+    const orderOf: ChangeSources["orderOf"] = (cancellation) => stateOf(cancellation.order);
+    if (key !== undefined) return { orders: [], cancellations: [], journal: withKey(key, after), orderOf };
+    const nextOrder = (orderCount.get() as number | undefined) ?? 0;
+    const bounds: StateBounds = { nextOrder, position: through };
+    return {
+      orders: rowsFrom(database, "orders", firstAfter(after, nextOrder), bounds),
+      cancellations: rowsFrom(database, "cancellations", after, bounds),
+      journal: rowsFrom(database, "journal", after, bounds),
+      orderOf,
+    };
+  }
+
   return database.transaction((filter: ChangesFilter) => {
     const untilMs = now() + pageTimeMs;
-    const nextOrder = (orderCount.get() as number | undefined) ?? 0;
-    const bounds: StateBounds = { nextOrder, position: filter.through };
     let rows = 0;
-    const { key, after } = filter;
-    const sources =
-      key === undefined
-        ? {
-            orders: rowsFrom(database, "orders", firstAfter(after, nextOrder), bounds),
-            cancellations: rowsFrom(database, "cancellations", after, bounds),
-            journal: rowsFrom(database, "journal", after, bounds),
-          }
-        : { orders: [], cancellations: [], journal: withKey(key, after) };
     return changesPage(
       schema,
       filter,
-      {
-        ...sources,
-        orderOf: ({ order }) => present(orderNumbered(order), `order ${order}`),
-      },
+      sourcesOf(filter),
       () => ++rows % rowsPerCheck === 0 && now() >= untilMs,
     );
   });

@@ -1,10 +1,11 @@
 /**
- * Reads lists of orders and of changes in a separate thread, one at a time, in the order of the requests. No other reads use that
- * thread, and it runs at a lower priority.
+ * Reads lists of orders and of changes, or reports, in a separate thread, one at a time, in the order of the requests. No
+ * other reads use that thread, and it runs at a lower priority.
  */
 
 import { OperatingFailure } from "../../base/failure.ts";
 import type { ChangesFilter, ChangesPage } from "../../market/changes-page.ts";
+import type { PeriodBounds, SalesReport } from "../../market/sales-report.ts";
 import type { OrderFilter, OrdersPage } from "../port.ts";
 import type { ReadThread } from "./store-thread.ts";
 import { Turns } from "./turns.ts";
@@ -35,6 +36,12 @@ export class ListReader {
 
   changes(filter: ChangesFilter, deadlineMs: number): Promise<ChangesPage> {
     return this.#inTurn(deadlineMs, (reader) => reader.call("changes", filter));
+  }
+
+  async sales(bounds: PeriodBounds, deadlineMs: number): Promise<SalesReport> {
+    const report = await this.#inTurn(deadlineMs, (reader) => reader.call("sales", bounds));
+    if (report === undefined) throw unavailable("earlier orders are still being summed");
+    return report;
   }
 
   /** Rejects without reading if `deadlineMs` has passed when the request's turn comes. */

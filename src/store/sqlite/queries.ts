@@ -20,6 +20,7 @@ import {
 import type { StoredKeys } from "./known-keys.ts";
 import { itemsAfter, loadState, loadWithoutItems } from "./load-state.ts";
 import { orderQueries } from "./order-queries.ts";
+import { salesQuery } from "./sales-query.ts";
 import {
   allOrderStates,
   countersFromColumns,
@@ -60,6 +61,7 @@ export function prepareQueries(database: Database.Database) {
     itemsAfter: (after: number) => itemsAfter(database, after),
     orders: orders.byFilter,
     changes: changeQueries(database, orders.byNumber),
+    sales: salesQuery(database),
     ordersNumbered: (numbers: readonly number[]) => numbers.map(orders.byNumber),
     journalRows: (positions: readonly number[]) =>
       positions.map((position) => {

@@ -112,6 +112,31 @@ CREATE TABLE IF NOT EXISTS customer_spellings (
 ) STRICT, WITHOUT ROWID;
 `;
 
+/** See sales-tables.ts. */
+const salesSums = `
+CREATE TABLE IF NOT EXISTS sales_mark (
+  one INTEGER PRIMARY KEY CHECK (one = 1),
+  next_order INTEGER NOT NULL,
+  returns INTEGER NOT NULL,
+  cancellations INTEGER NOT NULL
+) STRICT;
+CREATE TABLE IF NOT EXISTS sales_totals (
+  quarter INTEGER PRIMARY KEY,
+  revenue_minor ANY NOT NULL,
+  orders ANY NOT NULL,
+  units ANY NOT NULL,
+  returned_minor ANY NOT NULL,
+  returned_units ANY NOT NULL
+) STRICT;
+CREATE TABLE IF NOT EXISTS item_sales (
+  id INTEGER PRIMARY KEY,
+  level INTEGER NOT NULL,
+  span INTEGER NOT NULL,
+  sums BLOB NOT NULL
+) STRICT;
+CREATE INDEX IF NOT EXISTS item_sales_by_span ON item_sales (level, span);
+`;
+
 /** `batches` has the order's place in its batch, for answers stored under a batch's key. */
 export const laterTables = `
 CREATE TABLE IF NOT EXISTS rules (
@@ -127,7 +152,7 @@ CREATE TABLE IF NOT EXISTS batches (
   position INTEGER PRIMARY KEY,
   place INTEGER NOT NULL
 ) STRICT;
-${runs}${earlierOrders}${sales}${journalKeys}${orderIndexes}${schema.tables.map(createSql).join("")}`;
+${runs}${earlierOrders}${sales}${journalKeys}${orderIndexes}${salesSums}${schema.tables.map(createSql).join("")}`;
 
 /** Missing during a copy into an empty file. */
 export const answersByKey = "CREATE INDEX IF NOT EXISTS answers_by_key ON answers (substr(key, 1, 4))";

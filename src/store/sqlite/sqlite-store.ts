@@ -27,6 +27,7 @@ import type { ChangesFilter, ChangesPage } from "../../market/changes-page.ts";
 import type { Answer } from "../../market/reply.ts";
 import type { OrderState } from "../../market/rows.ts";
 import { itemsTable } from "../../market/rows.ts";
+import type { PeriodBounds, SalesReport } from "../../market/sales-report.ts";
 import type { RowChanges } from "../../market/state.ts";
 import { rowsIn } from "../../market/table.ts";
 import { takesEveryOrder } from "../orders-page.ts";
@@ -92,12 +93,9 @@ export class SqliteStore implements Store {
   readonly #reader: ReadThread;
   /** For reads that are needed to apply entries. It has its own thread, so that other queries do not delay it. */
   #applyReader: ReadThread | undefined;
-  readonly #lists = new ListReader((onFailure) =>
-    this.#startReader((failure) => {
-      onFailure();
-      this.#failIfDamaged(failure);
-    }, true),
-  );
+  readonly #lists = this.#listReader();
+  /** A report may take much longer than a list, so it must not hold up the feed. */
+  readonly #reports = this.#listReader();
   readonly #snapshots: SnapshotPool;
   /** Of searches in a large buffer. */
   readonly #searches = new Turns();
@@ -287,6 +285,13 @@ export class SqliteStore implements Store {
     return this.#lists.changes(filter, deadlineMs);
   }
 
+  /** Like `changes`, this reads only the file. */
+  async sales(bounds: PeriodBounds, deadlineMs = Number.POSITIVE_INFINITY): Promise<SalesReport> {
+    if (this.#full) throw unavailable("the disk is full");
+    await this.flush();
+    return this.#reports.sales(bounds, deadlineMs);
+  }
+
   ordersNumbered(numbers: readonly OrderNumber[]): Promise<readonly (OrderState | undefined)[]> {
     const read = (older: readonly OrderNumber[]) => this.#applyingReader().call("ordersNumbered", older);
     return readOrdersNumbered(this.#buffer, read, numbers);
@@ -317,6 +322,15 @@ export class SqliteStore implements Store {
 
   #knownKeys(): KnownKeys {
     return new KnownKeys((after) => this.#reader.call("keysAfter", after));
+  }
+
+  #listReader(): ListReader {
+    return new ListReader((onFailure) =>
+      this.#startReader((failure) => {
+        onFailure();
+        this.#failIfDamaged(failure);
+      }, true),
+    );
   }
 
   #applyingReader(): ReadThread {
@@ -400,7 +414,9 @@ export class SqliteStore implements Store {
       this.#failure ??= unavailable("the store is closed");
       // Close the readers first, so that the writer's connection is the last. It then merges the write-ahead log
       // into the database file.
-      const others = [this.#applyReader, this.#lists, this.#snapshots].map((reader) => reader?.close());
+      const others = [this.#applyReader, this.#lists, this.#reports, this.#snapshots].map((reader) =>
+        reader?.close(),
+      );
       await Promise.all([this.#reader.close(), ...others]);
       await this.#writer.close();
       this.#lock.release();

@@ -18,11 +18,13 @@ import type { NewState, SealedGroup } from "./entry-group.ts";
 import { eraser } from "./erase.ts";
 import type { OrderIndexWriter } from "./order-index-writer.ts";
 import { linesToJson } from "./order-lines-json.ts";
+import type { SalesWriter } from "./sales-writer.ts";
 
 /** Prepares all statements once. The returned function writes a group durably, or throws without any effect. */
 export function groupWriter(
   database: Database.Database,
   orderIndex: OrderIndexWriter,
+  sales: SalesWriter,
 ): (group: SealedGroup) => void {
   const tables = appendOnlyWriters(database, orderIndex);
   const sessionAnswers = sessionAnswersWriter(database);
@@ -33,8 +35,11 @@ export function groupWriter(
   );
   const erase = eraser(database);
   return database.transaction((group: SealedGroup) => {
-    for (let orders = new ByteReader(group.orders); orders.remaining > 0; )
-      tables.orders.add(orderRow.read(orders));
+    for (let orders = new ByteReader(group.orders); orders.remaining > 0; ) {
+      const order = orderRow.read(orders);
+      tables.orders.add(order);
+      sales.add(order);
+    }
     tables.orders.end();
     for (const row of group.cancellations) tables.cancellations.add(row);
     for (const row of group.journal) tables.journal.add(row);
@@ -53,6 +58,7 @@ export function groupWriter(
     tables.answers.end();
     sessionAnswers.end();
     writeState(group.state);
+    if (!sales.isBehind) sales.step();
   }).immediate;
 }
 

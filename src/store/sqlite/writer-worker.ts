@@ -21,6 +21,7 @@ import { type DatabaseOptions, openForWriting } from "./database.ts";
 import type { SealedGroup } from "./entry-group.ts";
 import { failedReport, fileFailure, isDiskFull } from "./file-failure.ts";
 import { orderIndexWriter } from "./order-index-writer.ts";
+import { type SalesWriter, salesWriter } from "./sales-writer.ts";
 import { readCopyMark, readState } from "./tables.ts";
 import type { Call, StateSize, ThreadReport } from "./thread-messages.ts";
 import { CopyMismatch, type CopyWriter, copyWriter, type InstalledState } from "./write-copy.ts";
@@ -49,10 +50,15 @@ const port = present(parentPort, "the thread that started the writer");
 const { data: options } = workerData as ThreadData<WriterOptions>;
 const report = (message: ThreadReport): void => port.postMessage(message);
 
+/** The pause between two steps while the sums of sales are behind, so that groups and other threads come first. */
+const salesPauseMs = 50;
+
 const waiting: Call[] = [];
 let database: Database.Database | undefined;
 let writeGroup: (group: SealedGroup) => void;
 let copy: CopyWriter;
+let sales: SalesWriter;
+let salesTimer: NodeJS.Timeout | undefined;
 let isFull = false;
 let retry: NodeJS.Timeout | undefined;
 
@@ -76,11 +82,31 @@ const calls = {
     // The write-ahead log still has the pages with an erased customer's texts.
     const [erasure] = erasuresIn(group.journal);
     if (erasure !== undefined && database !== undefined) checkpoint(database, "TRUNCATE");
+    planSalesStep();
   },
   beginCopy: () => copyStep(() => copy.begin()),
   addRows: (table: AppendOnlyTable, range: Uint8Array) => copyStep(() => copy.add(table, range)),
   install: (state: InstalledState) => copyStep(() => copy.install(state)),
 };
+
+/** With those that only this thread makes. */
+const allCalls = {
+  ...calls,
+  sumSales(): void {
+    present(database, "an open file").transaction(sales.step).immediate();
+    planSalesStep();
+  },
+};
+
+/** The step is queued as a call that nobody waits for, so that it is retried on a full disk like any other. */
+function planSalesStep(): void {
+  if (!sales.isBehind) return;
+  salesTimer ??= setTimeout(() => {
+    salesTimer = undefined;
+    waiting.push({ id: -1, name: "sumSales", args: [] });
+    if (retry === undefined) executeCalls();
+  }, salesPauseMs);
+}
 
 function copyStep(step: () => void): CopyStep {
   try {
@@ -97,7 +123,8 @@ function copyStep(step: () => void): CopyStep {
 function prepare(opened: Database.Database): void {
   // Shared by both writers, because it keeps the progress of merges in memory.
   const orderIndex = orderIndexWriter(opened);
-  writeGroup = groupWriter(opened, orderIndex);
+  sales = salesWriter(opened);
+  writeGroup = groupWriter(opened, orderIndex, sales);
   copy = copyWriter(opened, orderIndex);
 }
 
@@ -115,7 +142,7 @@ function executeCalls(): void {
     try {
       if (options.pagesMax !== undefined)
         database?.pragma(`max_page_count = ${Atomics.load(options.pagesMax, 0) || 0xffff_fffe}`);
-      const run = calls[call.name as keyof WriterCalls] as (...args: readonly unknown[]) => unknown;
+      const run = allCalls[call.name as keyof typeof allCalls] as (...args: readonly unknown[]) => unknown;
       const result = run(...call.args);
       setFull(false);
       report({ kind: "result", id: call.id, result });
@@ -154,6 +181,7 @@ function checkpoint(opened: Database.Database, mode: "PASSIVE" | "TRUNCATE" = "P
 }
 
 function close(): void {
+  clearTimeout(salesTimer);
   clearTimeout(retry);
   // Merges the write-ahead log into the database file, if there is space.
   database?.close();
@@ -162,6 +190,7 @@ function close(): void {
 
 function fail(error: unknown): void {
   waiting.length = 0;
+  clearTimeout(salesTimer);
   // Any other error is a broken invariant. Rethrowing it ends the thread with an error, which stops the replica.
   if (!(error instanceof OperatingFailure)) throw error;
   report(failedReport(error));

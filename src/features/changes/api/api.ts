@@ -4,9 +4,11 @@ import { operators } from "../../../frontend/http/caller.ts";
 import { period, withExport } from "../../../frontend/routes/exported.ts";
 import { featureApi } from "../../../frontend/routes/feature-api.ts";
 import { route } from "../../../frontend/routes/route.ts";
-import { anyChange, array, reply, string } from "../../../frontend/schemas/replies.ts";
+import { anyChange, array, data, reply, string } from "../../../frontend/schemas/replies.ts";
+import { orderInPath } from "../../orders/api/schemas.ts";
 import { ChangeReads, changeFilters } from "./change-reads.ts";
 import { exportMovements } from "./export-movements.ts";
+import { readOrderHistory } from "./order-history.ts";
 
 const list = route("GET /changes", {
   summary:
@@ -19,7 +21,18 @@ const list = route("GET /changes", {
   handle: (call, reads: ChangeReads) => reads.list(call),
 });
 
+const history = route("GET /orders/:number/history", {
+  summary:
+    "The changes of the feed that concern one order, oldest first: its placing, its returns and its cancellation.",
+  allow: operators("read", "checkout"),
+  parameter: orderInPath,
+  query: {},
+  reply: data(array(anyChange)),
+  errors: ["order-not-found"],
+  handle: readOrderHistory,
+});
+
 export const api = featureApi({
   start: (host) => new ChangeReads(host, host.lease, host.pages),
-  routes: [withExport(list, period, exportMovements)],
+  routes: [withExport(list, period, exportMovements), history],
 });

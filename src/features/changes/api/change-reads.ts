@@ -27,6 +27,7 @@ import {
   type HeldLease,
   type ReadServices,
   uncachedHeaders,
+  whenCurrent,
 } from "../../../frontend/reads/read-services.ts";
 import type { Call } from "../../../frontend/routes/route.ts";
 import { text } from "../../../frontend/schemas/fields.ts";
@@ -102,12 +103,10 @@ export class ChangeReads {
 
   /** The first page includes every change that was acknowledged before the request. */
   #readFirst(read: ChangesRead): void {
-    const { barriers, now } = this.#services;
-    const ask = (at: Position | undefined): void => {
-      if (at === undefined) failRead(read.exchange, linearizable);
-      else this.#ask(read, freshnessAt(at));
-    };
-    this.#lease.whenCurrent(now(), ask, () => barriers.getPosition(now() + orderTimes.readDeadlineMs, ask));
+    whenCurrent(this.#services, this.#lease, (freshness) => {
+      if (freshness === undefined) failRead(read.exchange, linearizable);
+      else this.#ask(read, freshness);
+    });
   }
 
   #ask(read: ChangesRead, freshness: Freshness): void {

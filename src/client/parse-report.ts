@@ -1,0 +1,30 @@
+/** Parses a report of sales, as parse.ts does other replies. Its sums may be too large for safe integers. */
+import { type Fields, fields, integer, listOf, number, text } from "./fields.ts";
+import type { SalesReport } from "./sale-types.ts";
+
+const sold = (from: Fields) => ({ revenueMinor: number(from, "revenueMinor"), units: number(from, "units") });
+
+export function parseSalesReport(value: unknown): SalesReport {
+  const report = fields(value, "a report");
+  const total = fields(report.total, `"total"`);
+  return {
+    currency: text(report, "currency"),
+    since: text(report, "since"),
+    until: text(report, "until"),
+    total: {
+      ...sold(total),
+      orders: integer(total, "orders"),
+      returnedMinor: number(total, "returnedMinor"),
+      returnedUnits: number(total, "returnedUnits"),
+    },
+    periods: listOf((period) => ({
+      since: text(period, "since"),
+      ...sold(period),
+      orders: integer(period, "orders"),
+    }))(report, "periods"),
+    bestSellers: listOf((item) => ({ id: integer(item, "id"), name: text(item, "name"), ...sold(item) }))(
+      report,
+      "bestSellers",
+    ),
+  };
+}

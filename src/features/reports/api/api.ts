@@ -1,0 +1,32 @@
+/** Reports over HTTP. */
+import { operators } from "../../../frontend/http/caller.ts";
+import { featureApi } from "../../../frontend/routes/feature-api.ts";
+import { route } from "../../../frontend/routes/route.ts";
+import { array, data, integer, named, reply, string, timestamp } from "../../../frontend/schemas/replies.ts";
+import { reportQuery } from "./report-query.ts";
+import { SalesReports } from "./sales-reports.ts";
+
+const sold = { revenueMinor: integer, orders: integer, units: integer };
+
+const report = reply({
+  currency: string,
+  since: timestamp,
+  until: timestamp,
+  total: reply({ ...sold, returnedMinor: integer, returnedUnits: integer }),
+  periods: array(reply({ since: timestamp, ...sold })),
+  bestSellers: array(reply({ id: integer, name: string, units: integer, revenueMinor: integer })),
+});
+
+export const api = featureApi({
+  start: () => ({ reports: new SalesReports() }),
+  routes: [
+    route("GET /reports/sales", {
+      summary:
+        "Revenue, orders and units of some days, by day or by hour, and the ten items with the most revenue. It counts the orders of type `buy` that were placed in these days, net of all that has been returned or cancelled of them since.",
+      allow: operators("read"),
+      query: reportQuery,
+      reply: data(named("SalesReport", report)),
+      handle: (call, { reports }: { readonly reports: SalesReports }) => reports.read(call),
+    }),
+  ],
+});

@@ -1,0 +1,67 @@
+/** `GET /reports/sales`. The front-end turns days into periods, and a follower sums them. */
+import { tryReadRows } from "../../../frontend/backends/decoding.ts";
+import { olderReplicas, problem, tooManyLists } from "../../../frontend/common/problem.ts";
+import { reject, respondData, respondProblem, withPosition } from "../../../frontend/http/http-exchange.ts";
+import { failWith, uncachedHeaders, whenCurrent } from "../../../frontend/reads/read-services.ts";
+import type { Call } from "../../../frontend/routes/route.ts";
+import type { ValuesOf } from "../../../frontend/schemas/reader.ts";
+import { type PeriodBounds, type SalesReport, salesReport } from "../../../market/sales-report.ts";
+import { addTotals, noSales, quarterMs } from "../../../market/sales-sums.ts";
+import { orderTimes } from "../../../wire/request-deadlines.ts";
+import { protocolSince } from "../../../wire/service.ts";
+import { type reportQuery, requestedPeriods } from "./report-query.ts";
+
+/** Reports that a front-end serves at once. Beyond this they get a 503. */
+const concurrentMax = 16;
+
+const noReport = problem(
+  "unavailable",
+  "No replica could make the report in time. After an upgrade or a restore, replicas first sum the earlier orders, which may take some minutes. Try again shortly.",
+);
+
+export class SalesReports {
+  #reading = 0;
+
+  read({ host, exchange, query }: Call<undefined, ValuesOf<typeof reportQuery>>): void {
+    if (this.#reading >= concurrentMax) return respondProblem(exchange, tooManyLists);
+    const bounds = requestedPeriods(query, Date.now());
+    if ("status" in bounds) return reject(exchange, bounds);
+    if (!host.replicas.understand(protocolSince.reports)) return reject(exchange, olderReplicas);
+    this.#reading++;
+    const answer = (report?: SalesReport): void => {
+      this.#reading--;
+      if (report === undefined) return failWith(exchange, noReport);
+      const headers = withPosition(uncachedHeaders(host, exchange, false), report.position);
+      return respondData(exchange, render(host.renderer.currency, bounds, report), headers);
+    };
+    return whenCurrent(host, host.lease, (freshness) => {
+      if (freshness === undefined) return answer();
+      const withinMs = orderTimes.readDeadlineMs;
+      const asked = { kind: "sales-report", bounds, withinMs } as const;
+      return host.replicas.askList(asked, freshness, host.now() + withinMs, (found) =>
+        answer(found.kind === "rows" ? tryReadRows(found.rows, salesReport)?.[0] : undefined),
+      );
+    });
+  }
+}
+
+/** A sum beyond 2^53 becomes the nearest number, as it would in most readers of JSON. */
+function render(currency: string, bounds: PeriodBounds, { periods, bestSellers }: SalesReport): string {
+  const times = bounds.map((quarter) => new Date(quarter * quarterMs).toISOString());
+  const total = noSales();
+  for (const period of periods) addTotals(total, period);
+  const shown = {
+    currency,
+    since: times[0],
+    until: times.at(-1),
+    total,
+    periods: periods.map(({ revenueMinor, orders, units }, i) => ({
+      since: times[i],
+      revenueMinor,
+      orders,
+      units,
+    })),
+    bestSellers,
+  };
+  return JSON.stringify(shown, (_, value: unknown) => (typeof value === "bigint" ? Number(value) : value));
+}

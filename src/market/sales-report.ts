@@ -1,0 +1,90 @@
+/** Builds a report of sales from sums by quarters of an hour (sales-sums.ts). */
+import { present } from "../base/assert.ts";
+import { firstWhere } from "../base/binary-search.ts";
+import { checked, type Described, list, record, string, varint } from "../base/codec.ts";
+import type { Position } from "../base/units.ts";
+import { exactSum } from "./exact-sum.ts";
+import {
+  addToItem,
+  addTotals,
+  decodeItemSums,
+  type ItemSum,
+  type ItemSums,
+  noSales,
+  type SalesSums,
+  type SalesTotals,
+  salesTotals,
+} from "./sales-sums.ts";
+
+const periodsMax = 10_000;
+const bestSellersMax = 10;
+
+/** The first quarter of each period, and then the quarter after the last period. */
+export const periodBounds = checked(list(varint(), 1, periodsMax + 1, "a number of bounds"), (bounds) =>
+  bounds.every((bound, i) => bound > (bounds[i - 1] ?? -1)) ? undefined : "bounds that do not ascend",
+);
+export type PeriodBounds = Described<typeof periodBounds>;
+
+export const salesReport = record("a report of sales", {
+  /** Of the state that was summed. */
+  position: varint<Position>(),
+  periods: list(salesTotals),
+  /** The items with the most revenue, then with the most units, then with the lowest id. Each has its current name. */
+  bestSellers: list(
+    record("a best seller", { id: varint(), name: string, units: exactSum, revenueMinor: exactSum }),
+  ),
+});
+export type SalesReport = Described<typeof salesReport>;
+
+export class SalesReportBuilder {
+  /** The report's first quarter, and the one after its last. */
+  readonly first: number;
+  readonly end: number;
+  readonly #bounds: PeriodBounds;
+  readonly #periods: readonly SalesTotals[];
+  readonly #items: ItemSums = new Map();
+
+  constructor(bounds: PeriodBounds) {
+    this.first = present(bounds[0], "a bound");
+    this.end = present(bounds.at(-1), "a bound");
+    this.#bounds = bounds;
+    this.#periods = bounds.slice(1).map(noSales);
+  }
+
+  /** The quarter must be one of the report's. */
+  addTotals(quarter: number, totals: SalesTotals): void {
+    const next = firstWhere(0, this.#bounds.length, (i) => (this.#bounds[i] as number) > quarter);
+    addTotals(present(this.#periods[next - 1], "a quarter's period"), totals);
+  }
+
+  addEncodedItems(encoded: Iterable<Uint8Array>): void {
+    decodeItemSums(encoded, this.#items);
+  }
+
+  /** Ignores the quarters outside the report. */
+  add({ quarters }: SalesSums): void {
+    for (const [quarter, { totals, items }] of quarters) {
+      if (quarter < this.first || quarter >= this.end) continue;
+      this.addTotals(quarter, totals);
+      for (const { id, units, revenueMinor } of items.values())
+        addToItem(this.#items, id, units, revenueMinor);
+    }
+  }
+
+  finish(position: Position, nameOf: (id: number) => string): SalesReport {
+    const best: ItemSum[] = [];
+    for (const sum of this.#items.values()) {
+      if (sum.units === 0) continue;
+      const place = best.findLastIndex((other) => sellsBetter(other, sum)) + 1;
+      if (place < bestSellersMax) best.splice(place, 0, sum);
+      if (best.length > bestSellersMax) best.pop();
+    }
+    const bestSellers = best.map((sum) => ({ ...sum, name: nameOf(sum.id) }));
+    return { position, periods: this.#periods, bestSellers };
+  }
+}
+
+function sellsBetter(a: ItemSum, b: ItemSum): boolean {
+  if (a.revenueMinor !== b.revenueMinor) return a.revenueMinor > b.revenueMinor;
+  return a.units === b.units ? a.id < b.id : a.units > b.units;
+}

@@ -1,0 +1,141 @@
+/**
+ * What was sold, summed by the quarter of an hour in which each order was placed. In every time zone, hours and days
+ * consist of whole quarters. Returns and cancellations are subtracted from the quarter of their order, so sums of any
+ * parts of the history can be added up, and the sums of a part may be negative.
+ */
+import { present } from "../base/assert.ts";
+import { ByteReader, ByteWriter } from "../base/bytes.ts";
+import { type Described, record } from "../base/codec.ts";
+import { type ExactSum, exactSum, plus } from "./exact-sum.ts";
+import { remainingUnits } from "./order-changes.ts";
+import type { Mutable, OrderRow, OrderState, ReturnRow } from "./rows.ts";
+
+/** Quarters are counted from the Unix epoch. */
+export const quarterMs = 15 * 60_000;
+
+export const salesTotals = record("totals of sales", {
+  revenueMinor: exactSum,
+  /** Without the cancelled ones. */
+  orders: exactSum,
+  units: exactSum,
+  /** What was returned or cancelled. It is not part of the revenue and the units. */
+  returnedMinor: exactSum,
+  returnedUnits: exactSum,
+});
+export type SalesTotals = Mutable<Described<typeof salesTotals>>;
+
+export function noSales(): SalesTotals {
+  return { revenueMinor: 0, orders: 0, units: 0, returnedMinor: 0, returnedUnits: 0 };
+}
+
+export function addTotals(to: SalesTotals, more: SalesTotals): void {
+  to.revenueMinor = plus(to.revenueMinor, more.revenueMinor);
+  to.orders = plus(to.orders, more.orders);
+  to.units = plus(to.units, more.units);
+  to.returnedMinor = plus(to.returnedMinor, more.returnedMinor);
+  to.returnedUnits = plus(to.returnedUnits, more.returnedUnits);
+}
+
+export interface ItemSum {
+  readonly id: number;
+  units: ExactSum;
+  revenueMinor: ExactSum;
+}
+
+/** Net sales by the ids of items. */
+export type ItemSums = Map<number, ItemSum>;
+
+export function addToItem(sums: ItemSums, id: number, units: ExactSum, revenueMinor: ExactSum): void {
+  const sum = sums.get(id);
+  if (sum === undefined) sums.set(id, { id, units, revenueMinor });
+  else {
+    sum.units = plus(sum.units, units);
+    sum.revenueMinor = plus(sum.revenueMinor, revenueMinor);
+  }
+}
+
+/** Stored in databases, so these bytes must never change. Items whose sums are 0 are left out. */
+export function encodeItemSums(sums: ItemSums): Uint8Array {
+  const writer = new ByteWriter(8 * sums.size + 8);
+  for (const { id, units, revenueMinor } of sums.values()) {
+    if (units === 0 && revenueMinor === 0) continue;
+    writer.varint(id);
+    exactSum.write(writer, units);
+    exactSum.write(writer, revenueMinor);
+  }
+  return writer.finish();
+}
+
+/** Adds up outputs of `encodeItemSums`. Throws `DecodeError`. */
+export function decodeItemSums(encoded: Iterable<Uint8Array>, sums: ItemSums = new Map()): ItemSums {
+  for (const bytes of encoded)
+    for (const reader = new ByteReader(bytes); reader.remaining > 0; )
+      addToItem(sums, reader.varint(), exactSum.read(reader), exactSum.read(reader));
+  return sums;
+}
+
+export interface QuarterSums {
+  readonly totals: SalesTotals;
+  readonly items: ItemSums;
+}
+
+export type SummedOrder = Pick<OrderRow, "side" | "at" | "lines">;
+
+/** Ignores orders that sell to the market. */
+export class SalesSums {
+  readonly quarters = new Map<number, QuarterSums>();
+
+  addOrder(order: SummedOrder): void {
+    if (order.side !== "buy") return;
+    const quarter = this.#quarterOf(order);
+    quarter.totals.orders = plus(quarter.totals.orders, 1);
+    for (const line of order.lines) addUnits(quarter, line, line.quantity);
+  }
+
+  addReturn(order: SummedOrder, { lines }: Pick<ReturnRow, "lines">): void {
+    const quarter = this.#quarterOf(order);
+    for (const { line, quantity } of lines)
+      takeUnitsBack(quarter, present(order.lines[line], "a returned line"), quantity);
+  }
+
+  /** `changes`: the order's returns, which are added separately. */
+  addCancellation(order: SummedOrder, changes: Pick<OrderState, "returns">): void {
+    if (order.side !== "buy") return;
+    const quarter = this.#quarterOf(order);
+    const remaining = remainingUnits(order, changes);
+    quarter.totals.orders = plus(quarter.totals.orders, -1);
+    for (const [i, line] of order.lines.entries()) takeUnitsBack(quarter, line, remaining[i] ?? 0);
+  }
+
+  /** The order and all that has happened to it. */
+  addState(state: OrderState): void {
+    this.addOrder(state.order);
+    for (const row of state.returns ?? []) this.addReturn(state.order, row);
+    if (state.cancellation !== undefined) this.addCancellation(state.order, state);
+  }
+
+  #quarterOf({ at }: SummedOrder): QuarterSums {
+    const quarter = Math.floor(at / quarterMs);
+    let sums = this.quarters.get(quarter);
+    if (sums === undefined) {
+      sums = { totals: noSales(), items: new Map() };
+      this.quarters.set(quarter, sums);
+    }
+    return sums;
+  }
+}
+
+type Line = SummedOrder["lines"][number];
+
+function addUnits({ totals, items }: QuarterSums, { id, priceMinor }: Line, units: number): void {
+  totals.units = plus(totals.units, units);
+  totals.revenueMinor = plus(totals.revenueMinor, units * priceMinor);
+  addToItem(items, id, units, units * priceMinor);
+}
+
+function takeUnitsBack(quarter: QuarterSums, line: Line, units: number): void {
+  const { totals } = quarter;
+  addUnits(quarter, line, -units);
+  totals.returnedUnits = plus(totals.returnedUnits, units);
+  totals.returnedMinor = plus(totals.returnedMinor, units * line.priceMinor);
+}

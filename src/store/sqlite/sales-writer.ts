@@ -1,0 +1,49 @@
+/**
+ * Keeps the stored sums of sales close behind the state. New orders are summed in memory while they are written, and the
+ * sums are stored only now and then. Whatever a crash loses, an older program writes or a copy brings lies beyond the
+ * mark, and is read from the file in steps.
+ */
+import Database from "better-sqlite3";
+import type { OrderRow } from "../../market/rows.ts";
+import { readFailure } from "./file-failure.ts";
+import { salesAdder, storedSales } from "./sales-tables.ts";
+import { addNextOrder, salesWork, unsummedFrom, unsummedReader } from "./unsummed-sales.ts";
+
+/** It must be replaced after a transaction has failed. */
+export interface SalesWriter {
+  /** An order that the current transaction writes. */
+  add(order: OrderRow): void;
+  /** Sums a bounded part of what the file's state has beyond the sums. Call it in a transaction. */
+  step(): void;
+  /** Whether the last step has left rows for further steps. */
+  readonly isBehind: boolean;
+}
+
+export function salesWriter(
+  database: Database.Database,
+  work: Readonly<Record<"stored" | "step", number>> = salesWork,
+): SalesWriter {
+  const read = unsummedReader(database);
+  const store = salesAdder(database);
+  let unsummed = unsummedFrom(storedSales(database).mark());
+  let isBehind = false;
+  return {
+    add(order) {
+      if (order.number === unsummed.mark.nextOrder) addNextOrder(unsummed, order);
+    },
+    step() {
+      try {
+        isBehind = !read(unsummed, work.step);
+        if (unsummed.work < work.stored) return;
+        store(unsummed.sums, unsummed.mark);
+        unsummed = unsummedFrom(unsummed.mark);
+      } catch (error) {
+        // SQLite's own errors may mean that the disk is full.
+        throw error instanceof Database.SqliteError ? error : readFailure(database.name, error, false);
+      }
+    },
+    get isBehind() {
+      return isBehind;
+    },
+  };
+}
