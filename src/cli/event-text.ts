@@ -13,7 +13,7 @@ const descriptionOf = (event: Event): EventKind<object> => present(describeEvent
 export const topicOf = (event: { readonly kind: string }): string | undefined => describeEvent(event)?.topic;
 
 /** An event as text, without its process and time. */
-export const eventText = (event: Event): string => descriptionOf(event).text(event);
+const eventText = (event: Event): string => descriptionOf(event).text(event);
 
 /** The name that a line begins with, and its text. */
 function lineOf({ process, event, orders, by = [] }: Summary): readonly [string, string] {
