@@ -20,7 +20,7 @@ trap 'exit 1' HUP INT TERM
 
 tsc -p tsconfig.dist.json --outDir "$new"
 tsc -p tsconfig.client.json --noCheck --outDir "$new"
-cp src/frontend/docs/reference.html "$new/src/frontend/docs/"
+cp src/frontend/docs/reference.html src/frontend/docs/manual.css "$new/src/frontend/docs/"
 cp src/console/page/page.css "$new/src/console/page/"
 node scripts/bundle.ts "$new/bundles/market"
 

@@ -19,12 +19,13 @@ const programs: Readonly<Record<string, readonly string[]>> = {
   "src/cli/programs/catalog.ts": [],
   "src/cli/programs/frontend.ts": [
     "src/frontend/pages/page-renderer-thread.ts",
+    "src/frontend/docs/manual-thread.ts",
     "src/spreadsheet/workbook-thread.ts",
   ],
 };
 
 /** Files that the programs read from their own folder. */
-const documents = ["src/frontend/docs/reference.html"];
+const documents = ["src/frontend/docs/reference.html", "src/frontend/docs/manual.css"];
 
 /** Of the command line only this part keeps running. It has the programs of few verbs: see src/cli/verb-program.ts. */
 const supervisor = "src/cli/verbs/up.ts";

@@ -4,6 +4,7 @@ import { existsSync, globSync, readFileSync } from "node:fs";
 import { dirname, join, normalize } from "node:path";
 import { test } from "node:test";
 import { type VerbSpec, verbs } from "../src/cli/verbs.ts";
+import { contentsPath, parseContents } from "../src/frontend/docs/contents.ts";
 import { root } from "./check.ts";
 import { layers } from "./layers.ts";
 
@@ -38,6 +39,11 @@ test("every link leads to a file, and every anchor to a heading", () => {
   }
   assert(paths.length > 20);
   assert.deepEqual(broken, []);
+});
+
+test("the manual's contents list every page, once", () => {
+  const listed = parseContents(read(contentsPath)).flatMap(({ entries }) => entries.map(({ path }) => path));
+  assert.deepEqual([contentsPath, ...listed.filter((path) => path.endsWith(".md"))].sort(), paths.toSorted());
 });
 
 test("every path of the repository that a document names exists", () => {

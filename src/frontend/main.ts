@@ -160,6 +160,7 @@ export async function startFrontend(config: FrontendConfig, host: ProcessHost): 
     emit: (event) => host.emit(event),
   };
   let description: Promise<string> | undefined;
+  let htmlPages: ReturnType<Operations["htmlPages"]> | undefined;
   const operations: Operations = {
     supervisor: host,
     resource,
@@ -170,6 +171,10 @@ export async function startFrontend(config: FrontendConfig, host: ProcessHost): 
         JSON.stringify(describeApi(apis, { resource, dialect })),
       );
       return description;
+    },
+    htmlPages: () => {
+      htmlPages ??= import("./docs/html-pages.ts").then(({ createHtmlPages }) => createHtmlPages());
+      return htmlPages;
     },
   };
   const started = featureApis.map(({ routes, start }) => ({

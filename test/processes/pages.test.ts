@@ -8,7 +8,12 @@ import { eventually } from "../../lab/harness/wait.ts";
 import { present } from "../../src/base/assert.ts";
 import { worldFor } from "../../src/frontend/testing/fake-world.test-support.ts";
 import { tokenOf } from "../../src/supervisor/running-market.ts";
-import { launchChromium, withoutChromium as skip, watchPage } from "./browser.test-support.ts";
+import {
+  assertAccessible,
+  launchChromium,
+  withoutChromium as skip,
+  watchPage,
+} from "./browser.test-support.ts";
 import { shareMarket } from "./market.test-support.ts";
 
 const market = shareMarket({
@@ -110,6 +115,31 @@ test("every page that the start page leads to opens without an error", { skip },
     assert.ok(seen.has(path), path);
 });
 
+test("the start page, the manual and the reference are accessible, also dark on a phone", {
+  skip,
+}, async (t) => {
+  const { url } = market();
+  const { page, wrong } = await open(t, url);
+  const check = async (path: string): Promise<void> => {
+    await page.goto(url + path);
+    await page.locator("h2").first().waitFor();
+    await assertAccessible(page, path);
+    assert.ok(
+      await page.evaluate("document.documentElement.scrollWidth <= innerWidth"),
+      `${path} is too wide`,
+    );
+  };
+  for (const path of ["/", "/docs/course/1-durable.md", "/openapi.html"]) await check(path);
+  await page.emulateMedia({ colorScheme: "dark" });
+  await page.setViewportSize({ width: 360, height: 700 });
+  for (const path of ["/", "/docs/measurements.md"]) await check(path);
+  assert.ok(await page.evaluate("document.images[0].naturalWidth > 0"));
+  await page.getByText("Contents", { exact: true }).click();
+  await page.getByRole("navigation").getByRole("link", { name: "HTTP API" }).click();
+  await page.getByRole("heading", { level: 1, name: "HTTP API" }).waitFor();
+  assert.deepEqual(wrong, []);
+});
+
 /** Opens the API's reference, which must have a section and a link for each operation of the description. */
 async function openReference(t: TestContext, base: string): Promise<Opened> {
   const { paths } = JSON.parse((await call(`${base}/openapi.json`)).body) as {
@@ -120,10 +150,12 @@ async function openReference(t: TestContext, base: string): Promise<Opened> {
   );
   const opened = await open(t, `${base}/openapi.html`);
   const { page, wrong } = opened;
-  await eventually("the reference", async () => wrong.length > 0 || (await page.locator("h2").count()) > 0);
+  await eventually("the reference", async () => wrong.length > 0 || (await page.locator("h3").count()) > 0);
   assert.deepEqual(wrong, []);
-  assert.deepEqual(await page.locator("h2").allTextContents(), operations);
-  assert.deepEqual(await page.getByRole("navigation").getByRole("link").allTextContents(), operations);
+  assert.deepEqual(await page.locator("h3").allTextContents(), operations);
+  assert.equal(operations[0], "POST /orders");
+  const links = page.getByRole("navigation", { name: "Requests" }).getByRole("link");
+  assert.deepEqual(await links.allTextContents(), operations);
   assert.doesNotMatch((await page.locator("main").textContent()) ?? "", /undefined|NaN|\[object /);
   return opened;
 }
@@ -144,7 +176,7 @@ test("the API's reference lists every operation, and each of its examples succee
   await formOf(page, "POST /webhooks")
     .getByLabel("Body")
     .fill(JSON.stringify({ url: `${market().url}/livez` }));
-  const names = await page.locator("h2").allTextContents();
+  const names = await page.locator("h3").allTextContents();
   for (const name of names.filter((each) => / \/(access|keys)/.test(each)))
     await formOf(page, name)
       .getByLabel("Authorization")

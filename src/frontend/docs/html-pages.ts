@@ -1,124 +1,117 @@
 /**
- * HTML pages for browsers: a start page that shows what runs and links to the API's reference, and the documents. They
- * are not part of the API: other clients get 404 for the same paths.
+ * HTML pages for browsers: a start page that shows what runs, the manual, and the API's reference. Only the last is part
+ * of the API: other clients get 404 for the paths of the others.
  */
-import { hash } from "node:crypto";
+import { once } from "node:events";
 import { readFile } from "node:fs/promises";
 import { escapeHtml } from "../../base/escape-html.ts";
+import { moduleUrl } from "../../base/module-url.ts";
+import { startThread } from "../../threads/start-thread.ts";
 import type { ClusterStatus, ProcessHost } from "../../wire/process.ts";
-import { type Document, findDocuments, readDocument } from "./documents.ts";
-
-const style = `:root { color-scheme: light dark }
-body { font: 16px/1.5 system-ui, sans-serif; max-width: 66rem; margin: 2rem auto; padding: 0 1rem }
-td, th { padding: 0.1rem 1.5rem 0.1rem 0; text-align: left }
-pre { font: 13px/1.5 ui-monospace, monospace; white-space: pre-wrap }`;
+import type { Section } from "./contents.ts";
+import { frame, link, pagePolicy } from "./frame.ts";
+import type { Manual } from "./render-manual.ts";
 
 export interface Page {
-  readonly html: string;
+  readonly html: string | Uint8Array;
   /** Its `Content-Security-Policy`. */
   readonly policy: string;
 }
 
-/** No scripts and no loaded resources: a second defence besides escaping. */
-const pagePolicy = `default-src 'none'; style-src 'sha256-${hash("sha256", style, "base64")}'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'`;
-
-function page(title: string, body: string): Page {
-  const html = `<!doctype html>
-<html lang="en">
-<head>
-<meta charset="utf-8">
-<meta name="viewport" content="width=device-width, initial-scale=1">
-<title>${escapeHtml(title)}</title>
-<style>${style}</style>
-</head>
-<body>
-${body}
-</body>
-</html>`;
-  return { html, policy: pagePolicy };
+/** The market that the start page shows. */
+export interface ShownMarket {
+  readonly resource: string;
+  /** Undefined if the caller may not see the processes. */
+  readonly supervisor: Pick<ProcessHost, "cluster"> | undefined;
 }
 
-function describeProcesses({ leader, processes }: ClusterStatus): string {
-  const rows = processes.map(({ name, role, life }) => {
-    const state = name === leader ? `${life}, leads` : life;
-    return `<tr><td>${escapeHtml(name)}</td><td>${escapeHtml(role)}</td><td>${escapeHtml(state)}</td></tr>\n`;
+const threadLimits = { maxYoungGenerationSizeMb: 16, maxOldGenerationSizeMb: 128 } as const;
+
+/** In the thread that serves orders, rendering would delay them by tenths of a second. */
+async function renderInThread(): Promise<Manual> {
+  const thread = startThread(moduleUrl("./manual-thread.ts", import.meta.url), undefined, threadLimits);
+  const [manual] = (await once(thread, "message")) as [Manual];
+  return manual;
+}
+
+export interface HtmlPages {
+  /** The page at this path, if there is one. Rejects if the manual cannot be rendered. */
+  pageAt(path: string, market: ShownMarket): Promise<Page | undefined>;
+  /** `GET /openapi.html`. `root`: the way from it to the start page. */
+  referencePage(root: string): Promise<Page>;
+}
+
+/** The manual is rendered when it is first needed, and then kept. */
+export function createHtmlPages(render = renderInThread): HtmlPages {
+  let rendered: Promise<Manual> | undefined;
+  const manual = (): Promise<Manual> => {
+    rendered ??= render().catch((error: unknown) => {
+      rendered = undefined;
+      throw error;
+    });
+    return rendered;
+  };
+  return {
+    async pageAt(path, market) {
+      if (path === "/" || path === "/api") {
+        const sections = await manual().then(
+          ({ sections }) => sections,
+          () => [],
+        );
+        // The server treats `/api/` as `/api`, but a browser resolves relative links differently for the two.
+        return { html: await startPage(market, sections, path === "/" ? "" : "/"), policy: pagePolicy };
+      }
+      const html = /\.\w+$/.test(path) ? (await manual()).pages.get(path.slice(1)) : undefined;
+      return html && { html, policy: pagePolicy };
+    },
+    referencePage,
+  };
+}
+
+function describeProcesses(cluster: ClusterStatus | undefined): string {
+  if (cluster === undefined)
+    return "<p>The supervisor does not answer, so the other processes are not known.</p>";
+  const rows = cluster.processes.map(({ name, role, life }) => {
+    const state = escapeHtml(name === cluster.leader ? `${life}, leads` : life);
+    return `<tr><td>${escapeHtml(name)}</td><td>${escapeHtml(role)}</td><td class="${life === "ready" ? "good" : "odd"}">${state}</td></tr>\n`;
   });
   return `<table>\n<tr><th>Process</th><th>Role</th><th>State</th></tr>\n${rows.join("")}</table>`;
 }
 
-/** Links on the start page are relative, so that they also work behind a proxy that puts the market under a path of its own. */
-function link(path: string, text: string): string {
-  return `<a href="${escapeHtml(path)}">${escapeHtml(text)}</a>`;
-}
-
-function startPage(
-  cluster: ClusterStatus | undefined,
-  resource: string,
-  documents: readonly Document[],
-  folder: "" | "/",
-): Page {
+async function startPage(
+  { supervisor, resource }: ShownMarket,
+  sections: readonly Section[],
+  root: string,
+): Promise<string> {
+  const cluster = await supervisor?.cluster().catch(() => undefined);
   const market = cluster === undefined ? "A market" : `The market “${escapeHtml(cluster.market)}”`;
-  const listed = documents.map(
-    ({ path, title }) => `<li>${link(folder + path, title)} <small>${escapeHtml(path)}</small></li>\n`,
-  );
-  return page(
-    "Bazaar",
-    `<h1>Bazaar</h1>
-<p>${market} runs here: ${link(`${folder}api/${resource}`, `its ${resource}`)}.</p>
-<ul>
-<li>${link(`${folder}openapi.html`, "The API")}: every call, to read and to try</li>
-<li>${link(`${folder}openapi.json`, "Its description")} in OpenAPI, for programs</li>
-<li>${link(`${folder}metrics`, "Metrics")} of all processes</li>
-</ul>
-${cluster === undefined ? "<p>The supervisor does not answer, so the other processes are not known.</p>" : describeProcesses(cluster)}
-${listed.length === 0 ? "" : `<h2>Documents</h2>\n<ul>\n${listed.join("")}</ul>`}`,
-  );
-}
-
-/** `[text](target)` in escaped Markdown, where the target is another document, a section or a web address. */
-const linkPattern =
-  /\[([^[\]\n]+)\]\(((?:https?:\/\/[^\s()]+)|(?:[\w./-]+\.(?:md|yml)(?:#[\w-]+)?)|(?:#[\w-]+))\)/g;
-
-/** The anchor that GitHub gives to a heading, so that the same links work in both places. */
-function anchorOf(heading: string): string {
-  return heading
-    .toLowerCase()
-    .replace(/[^\p{L}\p{N}\s_-]/gu, "")
-    .replaceAll(" ", "-");
-}
-
-function documentPage(text: string): Page {
-  const [, title = "Bazaar"] = /^# (.+)$/m.exec(text) ?? [];
-  const sections = text.split(/^(?=##+ )/m).map((section) => {
-    const [, heading] = /^##+ (.+)/.exec(section) ?? [];
-    const shown = escapeHtml(section).replace(linkPattern, '<a href="$2">$1</a>');
-    return heading === undefined ? shown : `<span id="${anchorOf(heading)}">${shown}</span>`;
+  const to = (path: string, text: string): string => link(root + path, text);
+  const lists = sections.map(({ title, entries }) => {
+    const items = entries.map(({ path, title }) => `<li>${to(path, title)}</li>\n`);
+    return `<section><h3>${escapeHtml(title)}</h3><ul>\n${items.join("")}</ul></section>\n`;
   });
-  return page(title, `<pre>${sections.join("")}</pre>`);
+  const processes = `<section class="card"><h2>Processes</h2>
+${describeProcesses(cluster)}
+<p>${to("metrics", "Metrics")} of all processes</p></section>`;
+  const body = `<main id="_main" class="start">
+<h1>Bazaar</h1>
+<p>${market} runs here: ${to(`api/${resource}`, `its ${resource}`)}.</p>
+<div class="columns">
+<section class="card"><h2>${to("office/", "Back office")}</h2><p>Today's sales, orders, items and stock.</p></section>
+<section class="card"><h2>${to("docs/README.md", "Manual")}</h2><p>How to sell with Bazaar, how to operate it, and how it works.</p></section>
+<section class="card"><h2>${to("openapi.html", "API")}</h2><p>Every request, to read and to try. For programs: ${to("openapi.json", "openapi.json")}.</p></section>
+</div>
+${supervisor === undefined ? "" : processes}
+${lists.length === 0 ? "" : `<section class="card"><h2>In the manual</h2><div class="columns lists">\n${lists.join("")}</div></section>`}
+</main>`;
+  return frame({ title: "Bazaar", root, body });
 }
 
-/** The page at this path, if there is one. */
-export async function pageAt(
-  path: string,
-  supervisor: Pick<ProcessHost, "cluster">,
-  resource: string,
-): Promise<Page | undefined> {
-  if (path === "/" || path === "/api") {
-    const cluster = await supervisor.cluster().catch(() => undefined);
-    // The server treats `/api/` as `/api`, but a browser resolves relative links differently for the two.
-    return startPage(cluster, resource, await findDocuments(), path === "/" ? "" : "/");
-  }
-  const text = await readDocument(path.slice(1));
-  return text === undefined ? undefined : documentPage(text);
-}
-
-/**
- * `GET /openapi.html`: the API reference for people. A browser builds the page from `openapi.json`. It may load
- * data only from this server, whatever a description contains.
- */
-export async function referencePage(): Promise<Page> {
-  const html = await readFile(new URL("./reference.html", import.meta.url), "utf8");
-  const policy =
-    "default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'; connect-src 'self'; base-uri 'none'; form-action 'none'";
-  return { html, policy };
+/** A browser builds this page from `openapi.json`. It may load data only from this server, whatever a description contains. */
+async function referencePage(root: string): Promise<Page> {
+  const body = await readFile(new URL("./reference.html", import.meta.url), "utf8");
+  return {
+    html: frame({ title: "API · Bazaar", root, area: "API", body }),
+    policy: `${pagePolicy}; script-src 'unsafe-inline'; connect-src 'self'`,
+  };
 }

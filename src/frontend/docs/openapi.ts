@@ -23,6 +23,7 @@ import {
   words,
 } from "../schemas/replies.ts";
 import { jsonSchema, type NamedSchemas } from "./json-schema.ts";
+import { byTopic } from "./topics.ts";
 
 export interface DescribedMarket {
   readonly resource: string;
@@ -204,6 +205,9 @@ function changeSchema(apis: readonly FeatureApi[]): Reader {
   return union("kind", members);
 }
 
+const introduction =
+  "Orders and stock of one market. Begin with `POST /orders`, which places an order: all of its lines or none.";
+
 function describeDialects(dialect: Dialect | undefined): string {
   const all = `A market that is started with \`--dialect NAME\` (${dialectNames.join(", ")}) also answers the clients of a published system, at the paths that they use. The whole API is then under \`/api\`.`;
   if (dialect === undefined) return all;
@@ -214,13 +218,17 @@ function describeDialects(dialect: Dialect | undefined): string {
 export function describeApi(apis: readonly FeatureApi[], { resource, dialect }: DescribedMarket): Fields {
   const kinds = errorKinds(apis);
   const paths: Record<string, Fields> = {};
-  for (const route of apis.flatMap(({ routes }) => routes)) {
+  const routes = [...byTopic(apis.flatMap(({ routes }) => routes))].flatMap(([topic, ofTopic]) =>
+    ofTopic.map((route) => ({ topic, route })),
+  );
+  for (const { topic, route } of routes) {
     const path = route.path.replace("{items}", resource);
     // The market's items have this word: see server/router.ts.
     const isTaken = path === route.path && path.split("/")[1] === resource;
     const key = (isTaken ? "/-" : "") + path.replace(/:(\w+)/, "{$1}");
     const made = operation(route, isTaken ? `/own${path}` : path, errorResponses(route, kinds));
-    paths[key] = { ...paths[key], [route.method.toLowerCase()]: made };
+    // With `tags`, generators would move the operation to a class of another name.
+    paths[key] = { ...paths[key], [route.method.toLowerCase()]: { ...made, "x-topic": topic } };
   }
   const schemas: NamedSchemas = {};
   jsonSchema([named("Error", errorReply([...kinds.values()])), named("Change", changeSchema(apis))], schemas);
@@ -229,7 +237,8 @@ export function describeApi(apis: readonly FeatureApi[], { resource, dialect }: 
   });
   return {
     openapi: "3.1.0",
-    info: { title: "Bazaar", version: "1", description: describeDialects(dialect) },
+    info: { title: "Bazaar", version: "1", description: `${introduction}\n\n${describeDialects(dialect)}` },
+    "x-items-path": `/${resource}`,
     servers: dialect === undefined ? [{ url: "/" }, { url: "/api" }] : [{ url: "/api" }],
     ...jsonSchema({ paths, webhooks: Object.assign({}, ...apis.map(({ sends }) => sends)) }, schemas),
     components: {

@@ -39,7 +39,7 @@ interface HttpOptions extends CacheContext, Pick<ListenerOptions, "tls" | "keepA
   /** Answers requests of a published system's clients before the API does, except under `/api`. */
   readonly dialect: Dialect | undefined;
   readonly connections: ClientConnections;
-  answerUnknownPath(exchange: HttpExchange, path: string, showsPages: boolean): void;
+  answerUnknownPath(exchange: HttpExchange, path: string, showsProcesses: boolean): void;
   fatal(error: unknown): void;
 }
 

@@ -5,7 +5,7 @@
 
 import type { ProcessHost } from "../../wire/process.ts";
 import { describeValue, noLeader, problem, starting } from "../common/problem.ts";
-import type { Page } from "../docs/html-pages.ts";
+import type { HtmlPages, Page } from "../docs/html-pages.ts";
 import { everybody, openly, visitors } from "../http/caller.ts";
 import { type HttpExchange, header, respond, respondData, respondProblem } from "../http/http-exchange.ts";
 import type { Route } from "../routes/route.ts";
@@ -34,6 +34,7 @@ export interface Operations {
   isDraining(): boolean;
   /** The API's description, as JSON. */
   description(): Promise<string>;
+  htmlPages(): Promise<HtmlPages>;
 }
 
 const supervisorUnavailable = problem("unavailable", "The supervisor does not answer. Try again shortly.");
@@ -179,9 +180,9 @@ export const operationRoutes: readonly Route<Operations>[] = [
     allow: visitors,
     reply: { "text/html": string },
     errors: ["not-found"],
-    handle({ exchange }) {
-      import("../docs/html-pages.ts")
-        .then(({ referencePage }) => referencePage())
+    handle({ exchange }, { htmlPages }: Operations) {
+      htmlPages()
+        .then(({ referencePage }) => referencePage(exchange.request.url?.includes("/-/openapi") ? "../" : ""))
         .then(
           (page) => respondPage(exchange, page),
           () => respondProblem(exchange, notInstalled),
@@ -192,16 +193,18 @@ export const operationRoutes: readonly Route<Operations>[] = [
 
 /** Answers a request for a path that the API does not have: a browser may get an HTML page. */
 export function answerUnknownPath(
-  { supervisor, resource }: Operations,
+  { supervisor, resource, htmlPages }: Operations,
   exchange: HttpExchange,
   path: string,
-  showsPages: boolean,
+  showsProcesses: boolean,
 ): void {
   const notFound = problem("not-found", `There is nothing at ${describeValue(path)}. See /openapi.json.`);
   const reads = exchange.request.method === "GET" || exchange.request.method === "HEAD";
-  if (!showsPages || !reads || !isBrowser(exchange)) return respondProblem(exchange, notFound);
-  return void import("../docs/html-pages.ts")
-    .then(({ pageAt }) => pageAt(path, supervisor, resource))
-    .catch(() => undefined)
-    .then((page) => (page === undefined ? respondProblem(exchange, notFound) : respondPage(exchange, page)));
+  if (!reads || !isBrowser(exchange)) return respondProblem(exchange, notFound);
+  return void htmlPages()
+    .then(({ pageAt }) => pageAt(path, { resource, supervisor: showsProcesses ? supervisor : undefined }))
+    .then(
+      (page) => (page === undefined ? respondProblem(exchange, notFound) : respondPage(exchange, page)),
+      () => respondProblem(exchange, notInstalled),
+    );
 }

@@ -1,0 +1,47 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { renderMarkdown } from "./markdown.ts";
+
+const render = (markdown: string) =>
+  renderMarkdown(markdown, {
+    isPage: (target) => target === "stock.md",
+    picture: (target) => (target === "plot.png" ? "data:image/png;base64,AA==" : undefined),
+  });
+
+test("headings get GitHub's anchors, also if they have code or are repeated", () => {
+  const { headings } = render("# Flags of `up`\n## What's new?\n## Limits\n### Limits");
+  assert.deepEqual(
+    headings.map(({ anchor }) => anchor),
+    ["flags-of-up", "whats-new", "limits", "limits-1"],
+  );
+});
+
+test("only links to pages and to the web are links, and only installed pictures are shown", () => {
+  for (const [markdown, html] of Object.entries({
+    "[a](stock.md#limits)": '<a href="stock.md#limits">a</a>',
+    "[a](#limits)": '<a href="#limits">a</a>',
+    "[a](https://shop.example/)": '<a href="https://shop.example/">a</a>',
+    "[`a`](../src/main.ts)": "<code>a</code>",
+    "[a](javascript:alert(1))": "a",
+    '![a "b"](plot.png)': '<img src="data:image/png;base64,AA==" alt="a &quot;b&quot;">',
+    "![a](https://shop.example/plot.png)": "a",
+  }))
+    assert.equal(render(markdown).html, `<p>${html}</p>\n`);
+});
+
+test("HTML stays text, except for folded answers", () => {
+  for (const markdown of [
+    "<script>a()</script>",
+    "GET /orders/<number>",
+    "a <code><img/src=x>",
+    "<details open>",
+  ])
+    assert.doesNotMatch(render(markdown).html, /<(?!\/?p>)/, markdown);
+  assert.equal(
+    render("<!-- note -->\n\n<details><summary>Answer</summary>\n\n*Yes*\n\n</details>").html.replaceAll(
+      "\n",
+      "",
+    ),
+    "<details><summary>Answer</summary><p><em>Yes</em></p></details>",
+  );
+});

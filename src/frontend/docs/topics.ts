@@ -1,0 +1,25 @@
+/** How the API's references group its requests. An order comes first, because most readers look for that. */
+
+/** The first words of the paths of each topic. */
+const topics: Readonly<Record<string, readonly string[]>> = {
+  Orders: ["orders", "customers"],
+  Holds: ["holds"],
+  "Items and stock": ["{items}", "product-groups", "locations", "transfers", "live"],
+  "Sales and waiting lists": ["sales", "waiting-list"],
+  "Reports and changes": ["reports", "changes", "webhooks"],
+  Access: ["access", "keys", "caller"],
+  Operation: ["leader", "cluster", "livez", "readyz", "metrics", "openapi.json", "openapi.html"],
+};
+
+/** Routes by topic. Those with a first word that is not listed above make a topic of their own, named after it. */
+export function byTopic<Route extends { readonly path: string }>(
+  routes: readonly Route[],
+): ReadonlyMap<string, readonly Route[]> {
+  const groups = new Map(Object.keys(topics).map((title): [string, Route[]] => [title, []]));
+  for (const route of routes) {
+    const [, word = ""] = route.path.split("/");
+    const [title] = Object.entries(topics).find(([, words]) => words.includes(word)) ?? [word];
+    groups.set(title, [...(groups.get(title) ?? []), route]);
+  }
+  return groups;
+}
