@@ -1,9 +1,8 @@
-/** The documents name files, sections, commands and flags that exist. */
+/** The documents name files and sections that exist, and the contents list them all. */
 import assert from "node:assert/strict";
 import { existsSync, globSync, readFileSync } from "node:fs";
 import { dirname, join, normalize } from "node:path";
 import { test } from "node:test";
-import { type VerbSpec, verbs } from "../src/cli/verbs.ts";
 import { contentsPath, parseContents } from "../src/frontend/docs/contents.ts";
 import { root } from "./check.ts";
 import { layers } from "./layers.ts";
@@ -54,19 +53,6 @@ test("every path of the repository that a document names exists", () => {
     )) {
       if (!existsSync(join(root, named))) missing.push(`${path}: ${named}`);
     }
-  }
-  assert.deepEqual(missing, []);
-});
-
-test("the command line's page names every command, and every flag is explained", () => {
-  const commandLine = read("docs/command-line.md");
-  const explained = commandLine + read("docs/configuration.md");
-  const missing: string[] = [];
-  for (const [verb, { internal, flags }] of Object.entries<VerbSpec>(verbs)) {
-    if (internal === true) continue;
-    if (!commandLine.includes(`\`${verb}`)) missing.push(verb);
-    for (const flag of Object.keys(flags))
-      if (!new RegExp(`--${flag}\\b`).test(explained)) missing.push(`${verb} --${flag}`);
   }
   assert.deepEqual(missing, []);
 });

@@ -12,6 +12,8 @@ export interface Flag<Value = unknown> {
   readonly placeholder?: string;
   /** May be given several times. The value is then a list. */
   readonly isRepeatable?: true;
+  /** For a number. */
+  readonly range?: Range;
   /** The value if the flag is not given. */
   readonly default: Value;
   /** How `config` shows a default that is an object. */
@@ -91,7 +93,7 @@ function numeric(kind: "whole number" | "number") {
       const off = mayBeOff ? ", or off" : "";
       throw usageFailure(`--${name} must be a ${kind} from ${min} to ${max}${off}, not ${shown(given)}.`);
     };
-    return { help, placeholder, default: byDefault as Default, parse };
+    return { help, placeholder, range: [min, max], default: byDefault as Default, parse };
   };
 }
 

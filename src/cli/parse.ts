@@ -28,7 +28,7 @@ const isVerb = (word: string): boolean => Object.hasOwn(verbs, word);
 export const specOf = (verb: string): VerbSpec => present(verbs[verb], verb);
 
 /** The flags in the verb's `--help`. */
-function listedFlags(verb: string): Flags {
+export function listedFlags(verb: string): Flags {
   const { flags, internal } = specOf(verb);
   return flags.data === undefined || internal ? flags : { ...flags, config };
 }
@@ -154,7 +154,7 @@ const otherWords: ReadonlyMap<string, string> = new Map([
   ["run", "up"],
 ]);
 
-const publicVerbs = Object.entries(verbs).filter(([, { internal }]) => internal !== true);
+export const publicVerbs = Object.entries(verbs).filter(([, { internal }]) => internal !== true);
 
 function columns(rows: readonly (readonly [string, string])[]): string {
   const width = Math.max(...rows.map(([left]) => left.length));

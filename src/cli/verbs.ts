@@ -96,7 +96,12 @@ const ownVerbs = {
         "ADDRESS",
         "address at which the market's other hosts reach this one (default: the one towards the engine)",
       ),
-      frontends: integer("N", [1, 8], "number of front-ends", 1),
+      frontends: integer(
+        "N",
+        [1, 8],
+        "number of front-ends; they share the public port, and each also has one of its own",
+        1,
+      ),
       catalogs: integer("N", [0, 8], "number of catalogs", 2),
       cache: integer(
         "N|off",
@@ -106,7 +111,7 @@ const ownVerbs = {
       console: integer(
         "N|off",
         [0, portMax],
-        "port of the console on 127.0.0.1, a page that shows the market (default: 100 above --port, or any free one)",
+        "port of the console on 127.0.0.1, a page that shows the market; if it is taken, any free one (default: 100 above --port)",
       ),
       control: toggle("let the console place orders and change items"),
       lab: toggle("let the console break the market, and run shoppers"),
@@ -122,7 +127,7 @@ const ownVerbs = {
     },
     notes: [
       'Each flag --some-flag is also the variable BAZAAR_SOME_FLAG, and the key "some-flag" in the file of --config. A flag overrides a variable, and a variable the file. `config` shows the result.',
-      "The market and the number of order replicas are stored in the data directory (`member` changes the replicas). All other flags may differ at each start.",
+      "--market, --orders, --access, --no-token and --host-name are stored in the data directory (`member` changes the replicas). All other flags may differ at each start.",
       "If the environment variable BAZAAR_TOKEN is set, requests that change items, cancel orders or list them must send it, or a key, as `Authorization: Bearer TOKEN`. The market stays protected at later starts without the variable, until --no-token.",
     ],
   }),
@@ -270,7 +275,7 @@ const ownVerbs = {
     flags: {
       url: text("URL", "address of the market (default: that of the data directory)"),
       clients: integer("N", [1, 10_000], "concurrent clients", 5),
-      p: number("P", [0, 1], "probability that a client orders an item that it found in stock", 0.8),
+      p: number("P", [0, 1], "probability of an order in the modes session and mixed", 0.8),
       iterations: integer("N", [1, 1e9], "number of rounds of each client (default 100)"),
       seconds: number("S", [0.1, 1e6], "run for this long instead of --iterations"),
       rate: number("R", [0.01, 1e6], "rounds per second of all clients together"),
@@ -291,13 +296,21 @@ const ownVerbs = {
       data,
       json,
     },
+    notes: [
+      "Modes: `session` looks up an item, and may order it if it is in stock. `mixed` either orders, or looks up or searches. `search`, `lookup` and `order` do only that. `query` places a few orders, then looks them up.",
+      "--record leaves out items that use others. --alone allows for restocks with --data or `--dialect toystore`; with --url alone, the market's rule for them is not known.",
+      "In a `shop` or `private` market it sends the token of its machine. With --url it sends only BAZAAR_TOKEN, which may be the secret of a key with the scope `checkout`.",
+    ],
   }),
   rehearse: verb({
     summary: "play a sale on a copy of the market; exit code 3 if a unit or a payment is not accounted for",
     flags: {
       market: text("NAME|FILE", "play on a new market, as for `up`, instead of a copy of --data"),
       sale: text("NAME", "sell the items of this sale (default: of the market's only sale)"),
-      item: texts("NAME", "sell this item; may be repeated (default without a sale: the first one in stock)"),
+      item: texts(
+        "NAME",
+        "sell this item; may be repeated (default: without a sale, the first one in stock)",
+      ),
       product: texts("NAME", "sell the variants of this product; may be repeated"),
       units: integer("N", [1, 1_000_000], "stock of each item in the copy (default: as in the market)"),
       buyers: integer("N", [1, 500_000], "number of buyers; each wants one unit", 2_000),
@@ -368,7 +381,9 @@ const ownVerbs = {
       linearizable: toggle(
         "search for a sequential order that explains all replies, even in a large history",
       ),
-      smallest: toggle("show only the first violation, reduced to as few operations as possible"),
+      smallest: toggle(
+        "show only the first violation, reduced to as few operations as possible, and draw it",
+      ),
       json,
     },
   }),
@@ -434,13 +449,13 @@ const ownVerbs = {
       through: integer(
         "POSITION",
         [0, anyNumber],
-        "state of the orders at this position, which is the same on every replica (default: the newest)",
+        "for NAME: state of the orders at this position, which is the same on every replica (default: the newest)",
       ),
       bom: toggle(
         "start with a byte order mark, so that spreadsheets recognise UTF-8 (otherwise some show Käse as KÃ¤se)",
       ),
       raw: toggle(
-        "print texts exactly as clients wrote them (default: put a ' before texts that a spreadsheet would read as a formula)",
+        "for NAME: print texts exactly as clients wrote them (default: put a ' before texts that a spreadsheet would read as a formula)",
       ),
       data,
     },

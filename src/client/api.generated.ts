@@ -9,8 +9,9 @@ export interface components {
             readonly currency: string;
             /** @description Units that can be bought now. */
             readonly quantity: number;
-            /** @description Units that are reserved. */
+            /** @description Units that holds reserve. */
             readonly held: number;
+            /** @description Units that all orders have traded. */
             readonly volume: number;
             /** @description Units that customers have bought, also through `uses`, less cancellations, returns and units sold to the market. */
             readonly unitsSold: number;
@@ -61,12 +62,17 @@ export interface components {
          *     }
          */
         readonly NewItem: {
+            /** @description Unique, and not all digits. Orders keep the name that they were placed under. */
             readonly name: string;
+            /** @description A longer name. */
             readonly title?: string;
+            /** @description A group, by which items can be listed. */
             readonly topic?: string;
+            /** @description Your own unique code, such as a barcode. */
             readonly sku?: string;
+            /** @description In the currency's smallest unit, such as cents. */
             readonly priceMinor: number;
-            /** @description It may be absent with `uses`: then the item has no stock of its own. */
+            /** @description The units at first. It may be absent with `uses`: then the item has no stock of its own. */
             readonly quantity?: number;
             /** @description Where `quantity` is. By default at `default`. */
             readonly location?: string;
@@ -93,13 +99,23 @@ export interface components {
                 /** @description By default 1. */
                 readonly units?: number;
             })[];
+            /** @description `true`: it cannot be ordered, and is missing from lists. Its orders and holds stay. `null` removes it. */
             readonly retired?: boolean | null;
+            /** @description Units that one order may have. `null` removes it. */
             readonly maxPerOrder?: number | null;
+            /** @description Units that one `customer` may buy or hold, over all orders that are not cancelled. Orders must then name their customer. Orders from before the limit was first set do not count. `null` removes it. */
             readonly maxPerCustomer?: number | null;
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description From when it can be bought. `null` removes it.
+             */
             readonly availableFrom?: string | null;
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description Until when it can be bought; not before `availableFrom`. `null` removes it.
+             */
             readonly availableUntil?: string | null;
+            /** @description What one unit is, such as `g`. Quantities are whole numbers: sell 300 g, not 0.3 kg. `null` removes it. */
             readonly unit?: string | null;
             /** @description Why the stock changes. The feed shows it. */
             readonly note?: string;
@@ -110,24 +126,30 @@ export interface components {
          *     }
          */
         readonly ItemChange: {
+            /** @description In the currency's smallest unit, such as cents. */
             readonly priceMinor?: number;
             /** @description Units to add to the stock, or to remove if negative. */
             readonly delta?: number;
+            /** @description A longer name. */
             readonly title?: string;
+            /** @description A group, by which items can be listed. */
             readonly topic?: string;
+            /** @description Your own unique code, such as a barcode. */
             readonly sku?: string;
+            /** @description Unique, and not all digits. Orders keep the name that they were placed under. */
             readonly name?: string;
-            /** @description Of a stocktake: the units that were counted. */
+            /** @description Of a stocktake: the units that were counted, held ones included. */
             readonly onHand?: number;
-            /** @description Of a stocktake: what the market had before it. */
+            /** @description Of a stocktake: what the market had at the location when you began: `quantity` + `held`, or with `uses`, `ownQuantity` + `held`. If that has changed since, the count is refused. */
             readonly expected?: number;
             /** @description Of `delta` or of a stocktake. By default `default`. */
             readonly location?: string;
+            /** @description The product of which it is a variant (docs/stock.md). `null` removes it. */
             readonly product?: string | null;
             readonly options?: {
                 readonly [key: string]: string;
             };
-            /** @description Each unit that is sold also takes these units of other items. */
+            /** @description Each unit that is sold also takes these units of other items. `null` removes it. */
             readonly uses?: readonly ({
                 readonly name: string;
                 /** @description By default 1. */
@@ -141,30 +163,44 @@ export interface components {
                 /** @description By default 1. */
                 readonly units?: number;
             })[] | null;
+            /** @description `true`: it cannot be ordered, and is missing from lists. Its orders and holds stay. `null` removes it. */
             readonly retired?: boolean | null;
+            /** @description Units that one order may have. `null` removes it. */
             readonly maxPerOrder?: number | null;
+            /** @description Units that one `customer` may buy or hold, over all orders that are not cancelled. Orders must then name their customer. Orders from before the limit was first set do not count. `null` removes it. */
             readonly maxPerCustomer?: number | null;
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description From when it can be bought. `null` removes it.
+             */
             readonly availableFrom?: string | null;
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description Until when it can be bought; not before `availableFrom`. `null` removes it.
+             */
             readonly availableUntil?: string | null;
+            /** @description What one unit is, such as `g`. Quantities are whole numbers: sell 300 g, not 0.3 kg. `null` removes it. */
             readonly unit?: string | null;
             /** @description Why the stock changes. The feed shows it. */
             readonly note?: string;
         };
         readonly Order: {
             readonly number: number;
+            /** @description The same as `number`. */
             readonly order_number: number;
             /** @enum {string} */
             readonly type: "buy" | "sell";
             /** @enum {string} */
             readonly status: "filled" | "cancelled";
             readonly lines: readonly components["schemas"]["OrderLine"][];
+            /** @description In the currency's main unit. */
             readonly total: number;
+            /** @description In the currency's smallest unit, such as cents. */
             readonly totalMinor: number;
             readonly currency: string;
             /** Format: date-time */
             readonly at: string;
+            /** @description `name`, `quantity` and `price` are absent if there are several lines. */
             readonly name?: string;
             readonly quantity?: number;
             readonly price?: number;
@@ -172,6 +208,7 @@ export interface components {
             readonly customer?: string;
             /** Format: date-time */
             readonly cancelledAt?: string;
+            /** @description The order stays `filled`. Cancelling it later returns only the rest. */
             readonly returns?: readonly components["schemas"]["OrderReturn"][];
             /** @description In the feed's `order-placed`: the hold that became this order. */
             readonly hold?: string;
@@ -189,7 +226,9 @@ export interface components {
             readonly from?: readonly string[];
             /** @description `false`: all units must come from one location. */
             readonly split?: boolean;
+            /** @description Your own label, by which orders can be listed. */
             readonly reference?: string;
+            /** @description Who orders, for lists, limits and erasure (docs/api.md#customers). */
             readonly customer?: string;
         } | {
             readonly sku: string;
@@ -204,9 +243,12 @@ export interface components {
             readonly from?: readonly string[];
             /** @description `false`: all units must come from one location. */
             readonly split?: boolean;
+            /** @description Your own label, by which orders can be listed. */
             readonly reference?: string;
+            /** @description Who orders, for lists, limits and erasure (docs/api.md#customers). */
             readonly customer?: string;
         } | {
+            /** @description Several items, each with its own limit of the price. */
             readonly lines: readonly components["schemas"]["LineToBuy"][];
             /** @enum {string} */
             readonly type?: "buy";
@@ -216,31 +258,49 @@ export interface components {
             readonly from?: readonly string[];
             /** @description `false`: all units must come from one location. */
             readonly split?: boolean;
+            /** @description Your own label, by which orders can be listed. */
             readonly reference?: string;
+            /** @description Who orders, for lists, limits and erasure (docs/api.md#customers). */
             readonly customer?: string;
         } | {
             readonly name: string;
             readonly quantity: number;
             /** @description The lowest acceptable price per unit. */
             readonly minPriceMinor?: number;
-            /** @enum {string} */
+            /**
+             * @description By default `buy`. `sell` brings units into the stock, where the market allows it.
+             * @enum {string}
+             */
             readonly type: "sell";
+            /** @description Your own label, by which orders can be listed. */
             readonly reference?: string;
+            /** @description Who orders, for lists, limits and erasure (docs/api.md#customers). */
             readonly customer?: string;
         } | {
             readonly sku: string;
             readonly quantity: number;
             /** @description The lowest acceptable price per unit. */
             readonly minPriceMinor?: number;
-            /** @enum {string} */
+            /**
+             * @description By default `buy`. `sell` brings units into the stock, where the market allows it.
+             * @enum {string}
+             */
             readonly type: "sell";
+            /** @description Your own label, by which orders can be listed. */
             readonly reference?: string;
+            /** @description Who orders, for lists, limits and erasure (docs/api.md#customers). */
             readonly customer?: string;
         } | {
+            /** @description Several items, each with its own limit of the price. */
             readonly lines: readonly components["schemas"]["LineToSell"][];
-            /** @enum {string} */
+            /**
+             * @description By default `buy`. `sell` brings units into the stock, where the market allows it.
+             * @enum {string}
+             */
             readonly type: "sell";
+            /** @description Your own label, by which orders can be listed. */
             readonly reference?: string;
+            /** @description Who orders, for lists, limits and erasure (docs/api.md#customers). */
             readonly customer?: string;
         };
         /**
@@ -274,7 +334,9 @@ export interface components {
             /** @description 1 at first. It rises with each change of the lines. */
             readonly version: number;
             readonly lines: readonly components["schemas"]["OrderLine"][];
+            /** @description In the currency's main unit. */
             readonly total: number;
+            /** @description In the currency's smallest unit, such as cents. */
             readonly totalMinor: number;
             readonly currency: string;
             /** Format: date-time */
@@ -284,6 +346,7 @@ export interface components {
              * @description Until when it can be confirmed.
              */
             readonly expiresAt: string;
+            /** @description `name`, `quantity` and `price` are absent if there are several lines. */
             readonly name?: string;
             readonly quantity?: number;
             readonly price?: number;
@@ -313,7 +376,9 @@ export interface components {
             readonly from?: readonly string[];
             /** @description `false`: all units must come from one location. */
             readonly split?: boolean;
+            /** @description Your own label, by which orders can be listed. */
             readonly reference?: string;
+            /** @description Who orders, for lists, limits and erasure (docs/api.md#customers). */
             readonly customer?: string;
             /** @description For how many seconds the units are held. */
             readonly expiresIn?: number;
@@ -330,11 +395,14 @@ export interface components {
             readonly from?: readonly string[];
             /** @description `false`: all units must come from one location. */
             readonly split?: boolean;
+            /** @description Your own label, by which orders can be listed. */
             readonly reference?: string;
+            /** @description Who orders, for lists, limits and erasure (docs/api.md#customers). */
             readonly customer?: string;
             /** @description For how many seconds the units are held. */
             readonly expiresIn?: number;
         } | {
+            /** @description Several items, each with its own limit of the price. */
             readonly lines: readonly components["schemas"]["LineToBuy"][];
             /** @enum {string} */
             readonly type?: "buy";
@@ -344,7 +412,9 @@ export interface components {
             readonly from?: readonly string[];
             /** @description `false`: all units must come from one location. */
             readonly split?: boolean;
+            /** @description Your own label, by which orders can be listed. */
             readonly reference?: string;
+            /** @description Who orders, for lists, limits and erasure (docs/api.md#customers). */
             readonly customer?: string;
             /** @description For how many seconds the units are held. */
             readonly expiresIn?: number;
@@ -364,7 +434,10 @@ export interface components {
         readonly Webhook: {
             readonly id: number;
             readonly url: string;
-            /** @enum {string} */
+            /**
+             * @description `failing`: the last attempt failed, and is repeated. `failed`: nothing is sent until `resume`. Both come with `error` and `failingSince`.
+             * @enum {string}
+             */
             readonly status: "active" | "failing" | "failed";
             /** @description The receiver has every change up to this position. */
             readonly delivered: number;
@@ -384,6 +457,7 @@ export interface components {
             readonly added: number;
             readonly changed: number;
             readonly unchanged: number;
+            /** @description Rows whose quantity was ignored. `setStock=true` uses them. */
             readonly keptStocks: number;
             readonly problemCount: number;
             /** @description Rows that are no items, such as those with only a picture. Warnings say why. */
@@ -409,6 +483,7 @@ export interface components {
             /** @description Whose file it is: `shopify-inventory`, `shopify-products`, `woocommerce`, `magento-catalog`, `magento-stock-sources`, `square`, `prestashop`, `vendure`, `bazaar` for an export, or `table` for any other. */
             readonly format: string;
             readonly encoding: string;
+            /** @description Which heading was read as which column. */
             readonly columns: {
                 readonly [key: string]: string;
             };
@@ -493,12 +568,21 @@ export interface components {
          *     }
          */
         readonly ProductChange: {
+            /** @description `true`: it cannot be ordered, and is missing from lists. Its orders and holds stay. `null` removes it. */
             readonly retired?: boolean | null;
+            /** @description Units that one order may have. `null` removes it. */
             readonly maxPerOrder?: number | null;
+            /** @description Units that one `customer` may buy or hold, over all orders that are not cancelled. Orders must then name their customer. Orders from before the limit was first set do not count. `null` removes it. */
             readonly maxPerCustomer?: number | null;
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description From when it can be bought. `null` removes it.
+             */
             readonly availableFrom?: string | null;
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description Until when it can be bought; not before `availableFrom`. `null` removes it.
+             */
             readonly availableUntil?: string | null;
         };
         readonly Location: {

@@ -6,8 +6,6 @@ export const customerVerbs = {
     summary: "erase a customer's name and references from their orders and holds",
     operands: ["CUSTOMER"],
     flags: { data, json },
-    notes: [
-      "Orders and sums stay. docs/operations.md says for how long logs and backups still have the name.",
-    ],
+    notes: ["Orders and sums stay. docs/backups.md says for how long logs and backups still have the name."],
   },
 } satisfies Record<string, Verb>;

@@ -9,7 +9,7 @@ export const holdSettings = {
     ...integer(
       "SECONDS",
       [1, holdRequestLimits.ticksMax],
-      "for how long a buyer can hold units, extensions included (up to 14 days; default: a day; 900 at most without BAZAAR_TOKEN, if it is set)",
+      "for how long a buyer can hold units, extensions included: up to 14 days, but 900 at most for buyers' tokens, and for strangers if the market has a token (default: a day)",
     ),
   },
   unitsPerHold: {

@@ -6,41 +6,73 @@ import * as v from "valibot";
 import { invisibleCharacter } from "../../market/invisible-characters.ts";
 import type { RulesNotice } from "../../wire/service.ts";
 
-const statuses = {
-  malformed: 400,
-  unauthorized: 401,
-  "invalid-token": 401,
-  forbidden: 403,
-  "not-found": 404,
-  "item-not-found": 404,
-  "order-not-found": 404,
-  "method-not-allowed": 405,
-  "request-timeout": 408,
-  "position-lost": 410,
-  "too-large": 413,
-  "unsupported-media-type": 415,
-  "expectation-failed": 417,
-  "idempotency-key-reused": 422,
-  "idempotency-key-expired": 422,
-  "too-many-requests": 429,
-  "headers-too-large": 431,
-  internal: 500,
-  unavailable: 503,
-  "outcome-unknown": 504,
-} as const satisfies Record<string, number>;
+export const commonKinds = {
+  malformed: { status: 400, meaning: "The request is not valid. `message` says what to change." },
+  unauthorized: { status: 401, meaning: "The token or key is missing." },
+  "invalid-token": { status: 401, meaning: "The token or key is wrong, expired or revoked." },
+  forbidden: {
+    status: 403,
+    meaning:
+      "This key or buyer may not make the call, the order's secret is wrong, or a web page's origin is not allowed.",
+  },
+  "not-found": { status: 404, meaning: "There is no such path." },
+  "item-not-found": { status: 404, meaning: "There is no such item." },
+  "order-not-found": { status: 404, meaning: "There is no such order." },
+  "method-not-allowed": {
+    status: 405,
+    meaning: "The path does not have this method. `Allow` lists those that it has.",
+  },
+  "request-timeout": { status: 408, meaning: "The request did not arrive completely in time." },
+  "position-lost": {
+    status: 410,
+    meaning:
+      "The position or order number is from after the backup that the market was restored from. For `/changes`, `next` is the position to continue after.",
+  },
+  "too-large": { status: 413, meaning: "The body is larger than the call allows." },
+  "unsupported-media-type": { status: 415, meaning: "The body is not `application/json`." },
+  "expectation-failed": { status: 417, meaning: "`Expect` is not `100-continue`." },
+  "idempotency-key-reused": { status: 422, meaning: "The key belongs to another request." },
+  "idempotency-key-expired": {
+    status: 422,
+    meaning:
+      "The key, which Bazaar issued, is too old. Nobody knows any more whether its request took effect.",
+  },
+  "too-many-requests": {
+    status: 429,
+    meaning:
+      "Too much is in progress, or the caller is too fast. Repeat the request after `Retry-After` seconds.",
+  },
+  "headers-too-large": { status: 431, meaning: "The headers are too large." },
+  internal: {
+    status: 500,
+    meaning:
+      "The front-end failed, and its log says why. If a change may have been executed, the reply has its `Idempotency-Key`: repeat the request with it.",
+  },
+  unavailable: {
+    status: 503,
+    meaning:
+      "There is no leader or no majority, or too many lists are requested. Repeat the request after `Retry-After` seconds.",
+  },
+  "outcome-unknown": {
+    status: 504,
+    meaning: "The outcome was not learned in time. Repeat the request with its key.",
+  },
+} as const satisfies Record<string, Pick<ErrorKind, "status" | "meaning">>;
 
-export type Reason = keyof typeof statuses;
+export type Reason = keyof typeof commonKinds;
 
 export interface ErrorKind {
   readonly reason: string;
   readonly status: number;
+  /** For the reference: when it occurs, in whole sentences. */
+  readonly meaning: string;
   /** The schemas of its further fields. */
   readonly facts?: v.ObjectEntries | undefined;
 }
 
-export const commonErrors: readonly ErrorKind[] = Object.entries(statuses).map(([reason, status]) => {
+export const commonErrors: readonly ErrorKind[] = Object.entries(commonKinds).map(([reason, kind]) => {
   const facts = reason === "position-lost" ? { next: v.exactOptional(v.string()) } : undefined;
-  return { reason, status, facts };
+  return { reason, ...kind, facts };
 });
 
 export interface Problem {
@@ -55,8 +87,13 @@ export interface Problem {
 
 export type Facts = Readonly<Record<string, string | number | readonly object[]>>;
 
-export function problem(kind: Reason | ErrorKind, message: string, facts?: Facts): Problem {
-  const { reason, status } = typeof kind === "string" ? { reason: kind, status: statuses[kind] } : kind;
+export function problem(
+  kind: Reason | Pick<ErrorKind, "reason" | "status">,
+  message: string,
+  facts?: Facts,
+): Problem {
+  const { reason, status } =
+    typeof kind === "string" ? { reason: kind, status: commonKinds[kind].status } : kind;
   return facts === undefined ? { status, reason, message } : { status, reason, message, facts };
 }
 

@@ -33,8 +33,9 @@ export interface DescribedMarket {
 const headers = {
   "Server-Timing": "Milliseconds that each tier took: `frontend`, `order`, `catalog`.",
   "Bazaar-Position": "The log position of the state that the answer shows.",
-  "X-Cache": "`hit`, `miss`, or `bypass` if the cache was not used.",
-  "Idempotency-Key": "The key with which the request can be repeated.",
+  "X-Cache": "`hit`, `miss`, or `bypass` if the cache was not used. A hit is as fresh as a miss.",
+  "Idempotency-Key":
+    "The key with which the request can be repeated. After a 200 (for a batch: without a 503 or 504 among its orders), a key that Bazaar issued expires within a second, sometimes at once. Your own key stays valid.",
   "Idempotent-Replayed":
     "`true`: this is the stored answer to an earlier attempt, of the client or of the front-end.",
 } as const;
@@ -63,10 +64,10 @@ const union = (property: string, members: readonly Reader[]): Reader =>
   described({ oneOf: members, description: `\`${property}\` tells which. Later versions may add more.` });
 
 function errorReply(kinds: readonly ErrorKind[]): Reader {
-  const members = kinds.map(({ reason, facts }) =>
+  const members = kinds.map(({ reason, meaning, facts }) =>
     named(
       `${capitalised(reason)}Error`,
-      reply({ code: integer, reason: words(reason), message: string, ...facts }),
+      describe(meaning, reply({ code: integer, reason: words(reason), message: string, ...facts })),
     ),
   );
   return reply({ error: union("reason", members) });

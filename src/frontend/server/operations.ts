@@ -138,7 +138,8 @@ export const operationRoutes: readonly Route<Operations>[] = [
     handle: ({ exchange }) => respondData(exchange, `{"status":"live"}`),
   }),
   route("GET /readyz", {
-    summary: "Whether it can take orders now: it has a session, and a leader is known that commits.",
+    summary:
+      "Whether it can take orders now: it has a session, a leader is known that commits, and its host is not draining.",
     allow: everybody,
     reply: health,
     errors: ["unavailable"],
@@ -164,7 +165,7 @@ export const operationRoutes: readonly Route<Operations>[] = [
     },
   }),
   route("GET /openapi.json", {
-    summary: "This description.",
+    summary: "The API's description in OpenAPI 3.1, for programs.",
     allow: visitors,
     reply: described({ type: "object" }),
     errors: ["not-found"],
@@ -176,7 +177,7 @@ export const operationRoutes: readonly Route<Operations>[] = [
     },
   }),
   route("GET /openapi.html", {
-    summary: "This description, for people.",
+    summary: "The same as a page, on which requests can be sent.",
     allow: visitors,
     reply: { "text/html": string },
     errors: ["not-found"],

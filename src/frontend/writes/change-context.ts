@@ -15,6 +15,8 @@ import type { SessionKeeper } from "./session-keeper.ts";
 /** How clients are told of a refusal. */
 export interface RefusalView<R> {
   readonly status: number;
+  /** For the reference: when it occurs, in whole sentences. */
+  readonly meaning: string;
   readonly message: string | { of(refusal: R, context: ViewContext): string }["of"];
   /** The schemas of the error's further fields. Their values are the refusal's fields of the same names. */
   readonly facts?: Entries;

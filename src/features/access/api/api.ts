@@ -3,7 +3,7 @@
 import { randomFillSync } from "node:crypto";
 import type { Position } from "../../../base/units.ts";
 import { position } from "../../../base/units.ts";
-import { describeValue, malformed } from "../../../frontend/common/problem.ts";
+import { commonKinds, describeValue, malformed } from "../../../frontend/common/problem.ts";
 import type { Allow } from "../../../frontend/http/caller.ts";
 import type { ChangeCounter } from "../../../frontend/http/metrics.ts";
 import { readCurrent } from "../../../frontend/reads/read-services.ts";
@@ -183,25 +183,29 @@ export const api = featureApi({
   },
   refusals: {
     unauthorized: {
-      status: 401,
+      ...commonKinds.unauthorized,
       message:
         "The key was revoked, or the market was closed to strangers, while this request was under way. Nothing happened.",
     },
     "key-not-found": {
       status: 404,
+      meaning: "There is no such key.",
       message: "There is no such key. `GET /keys` and `bazaar key list` show them.",
     },
     "key-revoked": {
       status: 409,
+      meaning: "A revoked key cannot be resumed.",
       isFinal: true,
       message: "This key was revoked, and cannot be resumed. Add a new one.",
     },
     "too-many-keys": {
       status: 409,
+      meaning: "A market has at most 200 keys.",
       message: `The market has ${keysMax} keys, as many as it can have. Revoke one first.`,
     },
     "buyer-limit": {
       status: 429,
+      meaning: "The buyer holds as many units, or has held the item for as long, as is allowed.",
       facts: { limit: words("units", "seconds", "items"), allowed: integer, available: integer },
       message: ({ limit, allowed, available, ticks }) =>
         ({

@@ -20,7 +20,7 @@ import { featureApi } from "../../../frontend/routes/feature-api.ts";
 import type { Host } from "../../../frontend/routes/host.ts";
 import { actorOf, route } from "../../../frontend/routes/route.ts";
 import { text } from "../../../frontend/schemas/fields.ts";
-import { annotate, field, mustBe, object, optional } from "../../../frontend/schemas/reader.ts";
+import { annotate, describe, field, mustBe, object, optional } from "../../../frontend/schemas/reader.ts";
 import { array, data, integer, reply, string } from "../../../frontend/schemas/replies.ts";
 import { allDigits } from "../../../frontend/schemas/url.ts";
 import { submitCommand } from "../../../frontend/writes/submit-command.ts";
@@ -73,7 +73,12 @@ export const api = featureApi({
         void forget(host, exchange, { customer, after }),
     }),
   ],
-  changes: { "customer-erased": { orders: array(integer), changes: array(integer) } },
+  changes: {
+    "customer-erased": {
+      orders: describe("The numbers of the orders that no longer name their customer.", array(integer)),
+      changes: describe("The positions of the changes of holds that no longer do.", array(integer)),
+    },
+  },
 });
 
 async function forget(context: Host, exchange: HttpExchange, { customer, after }: Request): Promise<void> {

@@ -140,7 +140,7 @@ const routes: readonly Route<Limits>[] = [
   }),
   route("POST /holds/release", {
     summary:
-      "Release the active holds that match all given conditions, oldest first. If some remain, send the request again, with a new key.",
+      "Release the active holds that match all given conditions, oldest first, up to 2,000 lines at once. If some remain, send the request again, with a new key.",
     allow: operators("checkout"),
     since: stockSince,
     body: bulkRelease,
@@ -231,30 +231,36 @@ export const api = featureApi({
   refusals: {
     "hold-not-found": {
       status: 404,
+      meaning: "There is no such hold, or it ended too long ago to be remembered: after up to a day.",
       message: "There is no such hold. It never existed, or it ended a while ago.",
     },
     "hold-expired": {
       ...ended,
+      meaning: "The hold has expired, and nothing was ordered.",
       message:
         "This hold has expired: its units are back in stock, and nothing was ordered. Make a new hold.",
     },
     "hold-released": {
       ...ended,
+      meaning: "The hold was released, and nothing was ordered.",
       message: "This hold was released: its units are back in stock, and nothing was ordered.",
     },
     "hold-confirmed": {
       ...ended,
+      meaning: "The hold has already become this `order`.",
       facts: { order: integer },
       message: ({ order }) => `This hold was confirmed before, as order ${order}. Nothing was ordered again.`,
     },
     "hold-changed": {
       status: 409,
+      meaning: "The hold has another `version` or `totalMinor` than the request expects.",
       facts: { version: integer, totalMinor: integer },
       message: ({ version, totalMinor }) =>
         `This hold has version ${version} and totalMinor ${totalMinor}. The request expects another, or lacks version although the lines were changed. Nothing happened. Look at the hold, and name its version only if it is what was agreed and paid.`,
     },
     "hold-too-long": {
       status: 409,
+      meaning: "The units cannot be held for so long. `secondsLeft` says for how long they can.",
       facts: { secondsLeft: integer },
       values: ({ ticks }) => ({ secondsLeft: ticks }),
       message({ ticks }, { hasToken }) {
@@ -266,12 +272,14 @@ export const api = featureApi({
     },
     "hold-too-large": {
       status: 409,
+      meaning: "A hold cannot have so many units.",
       facts: ofUnits,
       message: ({ requested, available }) =>
         `A hold can have ${available} units at most in this market, not ${requested}.`,
     },
     "too-many-holds": {
       status: 409,
+      meaning: "The market's active holds have reached their limit of 100,000 parts (docs/stock.md#limits).",
       message: "There are too many holds at present. Try again later, or order without a hold.",
     },
   },

@@ -24,7 +24,11 @@ const summary = named(
   reply(
     {
       dryRun: boolean,
-      ...{ added: integer, changed: integer, unchanged: integer, keptStocks: integer, problemCount: integer },
+      added: integer,
+      changed: integer,
+      unchanged: integer,
+      keptStocks: describe("Rows whose quantity was ignored. `setStock=true` uses them.", integer),
+      problemCount: integer,
       skipped: describe(
         "Rows that are no items, such as those with only a picture. Warnings say why.",
         integer,
@@ -49,7 +53,11 @@ const summary = named(
         string,
       ),
       encoding: string,
-      columns: described({ type: "object", additionalProperties: string }),
+      columns: described({
+        description: "Which heading was read as which column.",
+        type: "object",
+        additionalProperties: string,
+      }),
       ignoredColumns: describe("Headings of the columns that were not read.", array(string)),
     },
     { example: string, sheet: describe("The sheet of a workbook that was read.", string) },
@@ -81,11 +89,13 @@ export const api = featureApi({
   refusals: {
     "import-in-progress": {
       status: 409,
+      meaning: "Items are being imported. Try again in a few seconds.",
       message:
         "An import of items is in progress, and nobody else can edit items until it ends. Nothing happened; try again in a few seconds.",
     },
     "import-dropped": {
       status: 409,
+      meaning: "The import took too long, and nothing was imported.",
       message: "The import took too long and was dropped. Nothing was imported; try again.",
     },
   },

@@ -70,6 +70,7 @@ export const lineProblem = named("FileProblem", reply({ problem: string }, { lin
 export const fileRefused: ErrorKind = {
   reason: "file-refused",
   status: 422,
+  meaning: "The file cannot be imported. `problems` says why.",
   facts: { problemCount: integer, problems: array(lineProblem) },
 };
 

@@ -22,17 +22,30 @@ import { options, readLinks, readStocks, stocks, uses } from "./link-fields.ts";
 
 const { stockMax } = requestLimits;
 const stock = whole(0, stockMax);
-const removable = <T>(schema: Reader<T>) => optional(nullable(schema));
+const removable = <T>(meaning: string, schema: Reader<T>) =>
+  optional(describe(`${meaning} \`null\` removes it.`, nullable(schema)));
 
 /** `null` removes a term, and so does `retired: false`. */
 export const saleTermFields = {
-  retired: removable(flag),
-  maxPerOrder: removable(whole(1, stockMax)),
-  maxPerCustomer: removable(whole(1, stockMax)),
-  availableFrom: removable(time),
-  availableUntil: removable(time),
+  retired: removable(
+    "`true`: it cannot be ordered, and is missing from lists. Its orders and holds stay.",
+    flag,
+  ),
+  maxPerOrder: removable("Units that one order may have.", whole(1, stockMax)),
+  maxPerCustomer: removable(
+    "Units that one `customer` may buy or hold, over all orders that are not cancelled. Orders must then name their customer. Orders from before the limit was first set do not count.",
+    whole(1, stockMax),
+  ),
+  availableFrom: removable("From when it can be bought.", time),
+  availableUntil: removable("Until when it can be bought; not before `availableFrom`.", time),
 };
-const termFields = { ...saleTermFields, unit: removable(newText) };
+const termFields = {
+  ...saleTermFields,
+  unit: removable(
+    "What one unit is, such as `g`. Quantities are whole numbers: sell 300 g, not 0.3 kg.",
+    newText,
+  ),
+};
 
 /** What is wrong with the two dates of one request or row, as a sentence without its full stop. */
 export function periodProblem({
@@ -67,13 +80,25 @@ interface TextSchemas {
   readonly other: Reader<string>;
 }
 
+const nameMeaning = "Unique, and not all digits. Orders keep the name that they were placed under.";
+const itemPrice = describe("In the currency's smallest unit, such as cents.", price);
+
+const labels = (other: Reader<string>) => ({
+  title: optional(describe("A longer name.", other)),
+  topic: optional(describe("A group, by which items can be listed.", other)),
+  sku: optional(describe("Your own unique code, such as a barcode.", sku)),
+});
+
 function newItem({ name, other }: TextSchemas): Reader<ItemDefinition & Noted> {
-  const texts = { name, title: optional(other), topic: optional(other), sku: optional(sku) };
   const body = object("an item", {
-    ...texts,
-    priceMinor: price,
+    name: describe(nameMeaning, name),
+    ...labels(other),
+    priceMinor: itemPrice,
     quantity: optional(
-      describe("It may be absent with `uses`: then the item has no stock of its own.", stock),
+      describe(
+        "The units at first. It may be absent with `uses`: then the item has no stock of its own.",
+        stock,
+      ),
     ),
     location: optional(describe("Where `quantity` is. By default at `default`.", text)),
     locations: optional(stocks),
@@ -121,20 +146,25 @@ export type ItemChange =
 
 function itemChange({ other }: TextSchemas): Reader<ItemChange & Noted> {
   const fields = {
-    priceMinor: optional(price),
+    priceMinor: optional(itemPrice),
     delta: optional(
       describe("Units to add to the stock, or to remove if negative.", whole(-stockMax, stockMax)),
     ),
-    title: optional(other),
-    topic: optional(other),
-    sku: optional(sku),
-    name: optional(newName),
-    onHand: optional(describe("Of a stocktake: the units that were counted.", whole(0, stockMax))),
-    expected: optional(describe("Of a stocktake: what the market had before it.", whole(0))),
+    ...labels(other),
+    name: optional(describe(nameMeaning, newName)),
+    onHand: optional(
+      describe("Of a stocktake: the units that were counted, held ones included.", whole(0, stockMax)),
+    ),
+    expected: optional(
+      describe(
+        "Of a stocktake: what the market had at the location when you began: `quantity` + `held`, or with `uses`, `ownQuantity` + `held`. If that has changed since, the count is refused.",
+        whole(0),
+      ),
+    ),
     location: optional(describe("Of `delta` or of a stocktake. By default `default`.", text)),
-    product: removable(newText),
+    product: removable("The product of which it is a variant (docs/stock.md).", newText),
     options: optional(options),
-    uses: removable(uses),
+    uses: removable("Each unit that is sold also takes these units of other items.", uses),
     ...termFields,
   };
   const read = (body: ValuesOf<typeof fields>): ItemChange | Invalid => {

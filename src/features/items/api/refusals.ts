@@ -1,6 +1,6 @@
 /** What clients are told of the refusals that concern an item's name or stock. */
 
-import { itemNotFound } from "../../../frontend/common/problem.ts";
+import { commonKinds, itemNotFound } from "../../../frontend/common/problem.ts";
 import { describe, optional } from "../../../frontend/schemas/reader.ts";
 import { integer, string } from "../../../frontend/schemas/replies.ts";
 import type { Views } from "../../../frontend/writes/change-context.ts";
@@ -39,12 +39,14 @@ function shortageMessage(refusal: Extract<Refusal, { reason: "insufficient-stock
 
 export const itemRefusals: Views["refusals"] = {
   "item-not-found": {
-    status: 404,
+    ...commonKinds["item-not-found"],
     facts: { item: string, line: optional(integer) },
     message: ({ item }) => itemNotFound(item).message,
   },
   "insufficient-stock": {
     status: 409,
+    meaning:
+      "There are too few units of `name`. `available` says how many there are, `held` how many may come back, and `usedBy` which of the line's items uses it.",
     facts: {
       ...ofItem,
       ...ofUnits,
@@ -55,43 +57,54 @@ export const itemRefusals: Views["refusals"] = {
   },
   "no-own-stock": {
     status: 409,
+    meaning: "The item has no stock besides that of the items that it uses.",
     facts: ofItem,
     message: ({ name }) =>
       `${quote(name)} has no stock of its own. Change the stock of the items that it uses.`,
   },
   "uses-nested": {
     status: 409,
+    meaning: "An item would both use others and be used.",
     facts: { name: string },
     message: ({ name }) =>
       `${quote(name)} cannot both use other items and be used. Name the items that have the stock directly.`,
   },
   "uses-repeated": {
     status: 422,
+    meaning: "`uses` names an item twice.",
     facts: { name: string },
     message: ({ name }) => `uses has ${quote(name)} twice. Add its units up in one entry.`,
   },
   "max-quantity-exceeded": {
     status: 409,
+    meaning: "The item would have more units than the market's rules allow.",
     facts: { ...ofItem, ...ofUnits, ...ofProduct },
     message: ({ name, product = name, requested, available }) =>
       `${requested} of ${quote(product)} are more than the market's rules allow at present: ${available} at most.`,
   },
   "stock-changed": {
     status: 409,
+    meaning: "The stock is not what the stocktake expected. `onHand` says what it is.",
     facts: { name: string, onHand: integer, location: optional(string) },
     message: ({ name, onHand, location }) =>
       location !== undefined
         ? `The location ${quote(location)} has ${onHand} of ${quote(name)}, other than expected. A stocktake counts one location: name it with location. If this is the one, something was bought, sold or held since; count again.`
         : `The market has ${onHand} of ${quote(name)} now, other than expected: something was bought, sold or held since. Count again, or correct your count by the difference.`,
   },
-  "out-of-range": { status: 422, message: ({ what }) => rangeMessage(what) },
+  "out-of-range": {
+    status: 422,
+    meaning: "A stock or a total would exceed its limit.",
+    message: ({ what }) => rangeMessage(what),
+  },
   "name-taken": {
     status: 409,
+    meaning: "Another item has this name.",
     facts: { name: string },
     message: ({ name }) => `There is an item ${quote(name)} already. Choose another name.`,
   },
   "sku-taken": {
     status: 409,
+    meaning: "Another item has this sku.",
     facts: { sku: string },
     message: ({ sku }) =>
       `Another item has the sku ${quote(sku)}. Choose another, or change that item's first.`,

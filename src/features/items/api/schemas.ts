@@ -38,8 +38,8 @@ export const itemReply = named(
       priceMinor: integer,
       currency: string,
       quantity: describe("Units that can be bought now.", integer),
-      held: describe("Units that are reserved.", integer),
-      volume: integer,
+      held: describe("Units that holds reserve.", integer),
+      volume: describe("Units that all orders have traded.", integer),
       unitsSold: describe(
         "Units that customers have bought, also through `uses`, less cancellations, returns and units sold to the market.",
         integer,

@@ -107,12 +107,14 @@ export const api = featureApi({
     "location-not-found": {
       ...ofLocation,
       status: 404,
+      meaning: "There is no such location.",
       message: ({ location }) =>
         `There is no location ${quote(location)}. Correct the name, or add it with POST /locations.`,
     },
     "location-not-selling": {
       ...ofLocation,
       status: 422,
+      meaning: "`from` names a location that does not sell.",
       isFinal: true,
       message: ({ location }) =>
         `The location ${quote(location)} does not sell. Name another, or transfer its units to one that does.`,
@@ -120,6 +122,7 @@ export const api = featureApi({
     "location-taken": {
       ...ofLocation,
       status: 409,
+      meaning: "A location has this name already.",
       isFinal: true,
       message: ({ location }) =>
         `There is a location ${quote(location)} already. Use it, or choose another name.`,

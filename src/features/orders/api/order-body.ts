@@ -36,7 +36,10 @@ const itemFields = {
   minPriceMinor: optional(price),
 };
 const lineFields = { ...itemFields, id: optional(itemNames.id) };
-const orderTexts = { reference: optional(text), customer: optional(text) };
+const orderTexts = {
+  reference: optional(describe("Your own label, by which orders can be listed.", text)),
+  customer: optional(describe("Who orders, for lists, limits and erasure (docs/api.md#customers).", text)),
+};
 
 const purchaseFields = {
   ...ticketField,
@@ -153,9 +156,17 @@ export function lineForms(side: Side): Reader {
 
 /** The combinations of fields that an order of this side may have, each with the `more` fields. */
 export function orderForms(side: Side, more: Entries = {}): readonly Reader[] {
-  const ofSide = side === "buy" ? { type: optional(word(side)), ...purchaseFields } : { type: word(side) };
+  const selling = "By default `buy`. `sell` brings units into the stock, where the market allows it.";
+  const ofSide =
+    side === "buy"
+      ? { type: optional(word(side)), ...purchaseFields }
+      : { type: describe(selling, word(side)) };
   const common = { ...ofSide, ...orderTexts, ...more };
-  const forms = [namedBy(side, "name"), namedBy(side, "sku"), { lines: lineForms(side) }];
+  const forms = [
+    namedBy(side, "name"),
+    namedBy(side, "sku"),
+    { lines: describe("Several items, each with its own limit of the price.", lineForms(side)) },
+  ];
   return forms.map((form) => object("an order", { ...form, ...common }));
 }
 

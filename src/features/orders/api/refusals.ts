@@ -1,6 +1,6 @@
 /** What clients are told of the refusals of orders and cancellations. */
 
-import { orderNotFound } from "../../../frontend/common/problem.ts";
+import { commonKinds, orderNotFound } from "../../../frontend/common/problem.ts";
 import { optional } from "../../../frontend/schemas/reader.ts";
 import { integer, string, timestamp } from "../../../frontend/schemas/replies.ts";
 import type { Views } from "../../../frontend/writes/change-context.ts";
@@ -11,9 +11,15 @@ const iso = (ms: number | undefined): string | undefined =>
   ms === undefined ? undefined : new Date(ms).toISOString();
 
 export const orderRefusals: Views["refusals"] = {
-  "item-retired": { status: 409, facts: ofItem, message: ({ name }) => `${quote(name)} is no longer sold.` },
+  "item-retired": {
+    status: 409,
+    meaning: "The item is no longer sold.",
+    facts: ofItem,
+    message: ({ name }) => `${quote(name)} is no longer sold.`,
+  },
   "not-on-sale": {
     status: 409,
+    meaning: "The item cannot be bought at this time.",
     facts: { ...ofItem, availableFrom: optional(timestamp), availableUntil: optional(timestamp) },
     values: ({ name, line, from, until }) => ({
       name,
@@ -28,36 +34,41 @@ export const orderRefusals: Views["refusals"] = {
   },
   "customer-required": {
     status: 422,
+    meaning: "The item is limited for each customer: add `customer`.",
     facts: ofItem,
     message: ({ name }) =>
       `${quote(name)} is limited for each customer. Say for whom the order is: add customer.`,
   },
   "customer-limit": {
     status: 409,
+    meaning: "The customer has as many units as are allowed.",
     facts: { ...ofItem, ...ofUnits, ...ofProduct },
     message: ({ name, product = name, requested, available }) =>
       `This customer can have ${available} more of ${quote(product)}, not ${requested}.`,
   },
   "price-changed": {
     status: 409,
+    meaning: "The price is beyond the order's limit.",
     facts: { ...ofItem, priceMinor: integer, limitMinor: integer },
     message: ({ name, priceMinor, limitMinor }, { renderer: { digits, currency } }) =>
       `${quote(name)} costs ${decimal(priceMinor, digits)} ${currency}, beyond the limit of ${decimal(limitMinor, digits)}.`,
   },
   "side-not-allowed": {
     status: 422,
+    meaning: "The market takes no orders of this type.",
     isFinal: true,
     facts: { type: string },
     values: ({ side }) => ({ type: side }),
     message: ({ side }) => `This market takes no orders of type ${side}.`,
   },
   "order-not-found": {
-    status: 404,
+    ...commonKinds["order-not-found"],
     facts: { order: optional(integer) },
     message: ({ order }) => orderNotFound(order).message,
   },
   "already-cancelled": {
     status: 409,
+    meaning: "The order was cancelled before.",
     isFinal: true,
     facts: { order: integer },
     message: ({ order }) => `Order ${order} was cancelled before. There is nothing left to do.`,

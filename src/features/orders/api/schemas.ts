@@ -55,13 +55,13 @@ const line = named(
 /** What `Renderer.purchase` writes: always, and where it applies. */
 export const purchaseFacts = {
   lines: array(line),
-  total: decimal,
-  totalMinor: integer,
+  total: describe("In the currency's main unit.", decimal),
+  totalMinor: describe("In the currency's smallest unit, such as cents.", integer),
   currency: string,
   at: timestamp,
 };
 export const purchaseDetails = {
-  name: string,
+  name: describe("`name`, `quantity` and `price` are absent if there are several lines.", string),
   quantity: integer,
   price: decimal,
   reference: string,
@@ -71,7 +71,7 @@ export const purchaseDetails = {
 /** The order's number stands under each name that it is known by. */
 const orderFacts = {
   number: integer,
-  order_number: integer,
+  order_number: describe("The same as `number`.", integer),
   type: words("buy", "sell"),
   status: words("filled", "cancelled"),
   ...purchaseFacts,
@@ -79,7 +79,16 @@ const orderFacts = {
 
 export const placedOrder = named(
   "PlacedOrder",
-  reply({ ...orderFacts, transaction_number: integer }, { ...purchaseDetails, secret }),
+  reply(
+    { ...orderFacts, transaction_number: describe("The same as `number`.", integer) },
+    {
+      ...purchaseDetails,
+      secret: describe(
+        "Lets its owner see the order's `customer` and `reference` without the token.",
+        secret,
+      ),
+    },
+  ),
 );
 
 export const returnedUnits = {
@@ -96,7 +105,10 @@ export const orderReply = named(
   reply(orderFacts, {
     ...purchaseDetails,
     cancelledAt: timestamp,
-    returns: array(orderReturn),
+    returns: describe(
+      "The order stays `filled`. Cancelling it later returns only the rest.",
+      array(orderReturn),
+    ),
     hold: describe("In the feed's `order-placed`: the hold that became this order.", secret),
   }),
 );

@@ -15,6 +15,7 @@ export const api = featureApi({
   refusals: {
     "refund-due": {
       status: 409,
+      meaning: "A late payment cannot become an order: refund it (docs/payments.md).",
       isFinal: true,
       facts: { cause },
       message: (refusal) =>
@@ -22,6 +23,7 @@ export const api = featureApi({
     },
     "hold-unloaded": {
       status: 503,
+      meaning: "The hold has just moved to the disk. Repeat the request.",
       message:
         "The market moved this hold to its disk while the request was under way. Nothing happened; send it again.",
     },

@@ -79,6 +79,7 @@ export const api = featureApi({
   refusals: {
     "product-not-found": {
       status: 404,
+      meaning: "There is no such product.",
       facts: { product: string },
       message: ({ product }) =>
         `No item has the product ${quote(product)}. Give its variants that product first.`,

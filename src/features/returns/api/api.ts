@@ -68,6 +68,7 @@ export const api = featureApi({
   refusals: {
     "return-too-large": {
       status: 409,
+      meaning: "The buyer has fewer units of this line. `available` says how many.",
       facts: { line: integer, ...ofUnits },
       message: ({ line, requested, available }) =>
         `Only ${available} units of line ${line} can still be returned, not ${requested}.`,

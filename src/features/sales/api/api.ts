@@ -212,32 +212,38 @@ export const api = featureApi({
   refusals: {
     "not-admitted": {
       status: 403,
+      meaning: "The items are in a sale, and `why` says what the request lacks (docs/waiting-room.md).",
       facts: { ...ofSale, why: words(...Object.keys(advice)) },
       message: ({ sale, why }) => `The sale ${quote(sale)} has a waiting room. ${advice[why]}`,
     },
     "sale-exists": {
       status: 409,
+      meaning: "A running sale has this name.",
       facts: ofSale,
       message: ({ sale }) => `There is a sale ${quote(sale)} already. End it, or choose another name.`,
     },
     "sale-overlaps": {
       status: 409,
+      meaning: "A running sale has one of the items.",
       facts: { ...ofSale, name: string },
       message: ({ sale, name }) =>
         `${quote(name)} would need a ticket of this sale and one of ${quote(sale)}. End that first, or put everything into one sale.`,
     },
     "too-many-sales": {
       status: 409,
+      meaning: "100 sales are running.",
       message: `A market has at most ${saleLimits.running} sales at a time. End one first.`,
     },
     "sale-not-found": {
       status: 404,
+      meaning: "There is no such sale.",
       facts: ofSale,
       message: ({ sale }) =>
         `There is no sale ${quote(sale)}. GET /sales and \`bazaar sale list\` show them.`,
     },
     "sale-ended": {
       status: 409,
+      meaning: "A sale that has ended cannot be resumed.",
       facts: ofSale,
       message: ({ sale }) =>
         `The sale ${quote(sale)} has ended. Create a new one; it may have the same name.`,

@@ -24,7 +24,11 @@ export const ticketField = { ticket: optional(describe("From the queue of a sale
 
 export type Ticketed<T> = T & { readonly ticket?: string };
 
-export const invalidTicket: ErrorKind = { reason: "invalid-ticket", status: 403 };
+export const invalidTicket: ErrorKind = {
+  reason: "invalid-ticket",
+  status: 403,
+  meaning: "The ticket is forged, or another customer's.",
+};
 
 export const forged = problem(
   invalidTicket,

@@ -215,21 +215,25 @@ export const api = featureApi({
   refusals: {
     "item-available": {
       status: 409,
+      meaning: "The item is not sold out, so it can be bought at once.",
       facts: { name: string },
       message: ({ name }) => `${quote(name)} is not sold out. Order it, or make a hold.`,
     },
     "already-waiting": {
       status: 409,
+      meaning: "The customer is waiting for this item already, or has it in a hold.",
       facts: { name: string },
       message: ({ name }) =>
         `This customer waits for ${quote(name)} already, or has its units in a hold. GET /waiting-list and GET /holds show which.`,
     },
     "waiting-list-full": {
       status: 409,
+      meaning: "The waiting lists have reached their limit (docs/waiting-lists.md).",
       message: `A customer can wait for ${listLimits.perCustomer} items, and the market keeps ${listLimits.entries.toLocaleString("en-US")} entries. Remove some first.`,
     },
     "entry-not-found": {
       status: 404,
+      meaning: "The waiting list has no such entry.",
       message:
         "There is no such entry: it has left the list, or has become an offer. To decline an offer, release the hold with the same id.",
     },

@@ -53,7 +53,10 @@ const withSecret = {
 const facts = {
   id: integer,
   url: string,
-  status: words("active", "failing", "failed"),
+  status: describe(
+    "`failing`: the last attempt failed, and is repeated. `failed`: nothing is sent until `resume`. Both come with `error` and `failingSince`.",
+    words("active", "failing", "failed"),
+  ),
   delivered: describe("The receiver has every change up to this position.", integer),
   addedAt: timestamp,
 };
@@ -219,9 +222,14 @@ export const api = featureApi({
   refusals: {
     "too-many-webhooks": {
       status: 409,
+      meaning: "A market has at most 20 webhooks.",
       message: "The market has as many webhooks as it can have. Remove one first.",
     },
-    "webhook-not-found": { status: 404, message: "There is no such webhook. `GET /webhooks` lists them." },
+    "webhook-not-found": {
+      status: 404,
+      meaning: "There is no such webhook.",
+      message: "There is no such webhook. `GET /webhooks` lists them.",
+    },
   },
   metrics: {
     bazaar_webhook_attempts_total: {

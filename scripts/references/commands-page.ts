@@ -1,0 +1,50 @@
+/** The reference of verbs and flags, from the table that `--help` prints. */
+import type { Flag } from "../../src/base/flags.ts";
+import { config, data } from "../../src/base/verb.ts";
+import { listedFlags, publicVerbs } from "../../src/cli/parse.ts";
+import { type Blocks, code, figure, prose, table } from "./blocks.ts";
+
+/** Larger bounds only keep numbers exact, and would tell a reader nothing. */
+const shownBoundMax = 10_000_000;
+
+function flagRow([name, flag]: [string, Flag]): readonly string[] {
+  const { placeholder, help, range, isRepeatable, defaultText } = flag;
+  const value = defaultText ?? flag.default;
+  // A default that is not a plain value ends the help text.
+  const [, meaning = help, described = ""] = /^(.*) \(default:? (.*)\)$/.exec(help) ?? [];
+  const plain = typeof value === "number" || typeof value === "string" ? code(String(value)) : undefined;
+  const bounds =
+    range && (range[1] > shownBoundMax ? `from ${figure(range[0])}` : range.map(figure).join(" to "));
+  return [
+    code(placeholder === undefined ? `--${name}` : `--${name} ${placeholder}`),
+    prose(meaning) +
+      (isRepeatable && !help.includes("repeated") ? "; may be repeated" : "") +
+      (bounds === undefined ? "" : ` (${bounds})`),
+    plain ?? prose(described),
+  ];
+}
+
+const flagTable = (flags: readonly [string, Flag][]): string =>
+  table(["flag", "meaning", "default"], flags.map(flagRow));
+
+export function commandsPage(): Blocks {
+  const withoutData = publicVerbs
+    .filter(([, { flags }]) => flags.data === undefined)
+    .map(([name]) => code(name));
+  return [
+    "# Commands and flags",
+    "`bazaar --help` and `bazaar COMMAND --help` print the same. [Command line](../command-line.md) says how to run commands, and explains their exit codes and output.",
+    table(
+      ["command", "does"],
+      publicVerbs.map(([name, { summary }]) => [`[${code(name)}](#${name})`, prose(summary)]),
+    ),
+    `All commands have these flags, except ${withoutData.join(", ")}:`,
+    flagTable(Object.entries({ data, config })),
+    ...publicVerbs.flatMap(([name, { summary, operands = [], notes = [] }]) => [
+      `## ${name}`,
+      `${code(["bazaar", name, ...operands].join(" "))}: ${prose(summary)}.`,
+      flagTable(Object.entries(listedFlags(name)).filter(([, flag]) => flag !== data && flag !== config)),
+      ...notes.map(prose),
+    ]),
+  ];
+}
