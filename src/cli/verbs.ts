@@ -118,10 +118,14 @@ const ownVerbs = {
       lab: toggle("let the console break the market, and run shoppers"),
       print: choice(
         ["text", "json"],
-        "json: print the logs of all processes, one object on each line",
+        "json: print the logs of all processes, one object on each line, and open no console",
         "text",
       ),
-      "log-level": choice(logLevels, "print only what has at least this level", "info"),
+      "log-level": choice(
+        logLevels,
+        "print only what has at least this level; the access log and the files in logs/ are not filtered",
+        "info",
+      ),
       "access-log": toggle("print one line of JSON for each request, without secrets or customers"),
       "log-keep": number(
         "MIB",

@@ -494,8 +494,11 @@ export interface components {
             readonly sheet?: string;
         };
         readonly StockMovement: {
+            /** @description The item's. */
             readonly id: number;
+            /** @description The change of the units that can be bought. */
             readonly quantity: number;
+            /** @description The change of the units that holds reserve. */
             readonly held?: number;
             /** @description Absent: `default`. */
             readonly location?: string;

@@ -189,9 +189,12 @@ function changeSchema(apis: readonly FeatureApi[]): Reader {
     named(
       "StockMovement",
       reply(
-        { id: integer, quantity: integer },
         {
-          held: integer,
+          id: describe("The item's.", integer),
+          quantity: describe("The change of the units that can be bought.", integer),
+        },
+        {
+          held: describe("The change of the units that holds reserve.", integer),
           location: describe("Absent: `default`.", string),
           aside: describe("The change of the units at a location that does not sell.", integer),
         },

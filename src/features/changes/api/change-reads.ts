@@ -46,7 +46,10 @@ export const changeFilters = {
     `The page ends once it has this many changes, by default ${requestLimits.pageDefault}; a single command may bring more.`,
     digits(1, requestLimits.pageMax),
   ),
-  name: parameter("Only changes of this item's stock.", text),
+  name: parameter(
+    "Only changes of this item's stock; `stock` still has an order's other lines. 404 if no item has the name now.",
+    text,
+  ),
   wait: parameter(
     "Seconds to wait for the next change if there is none.",
     digits(0, changeLimits.waitSeconds),
