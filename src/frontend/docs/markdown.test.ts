@@ -45,3 +45,9 @@ test("HTML stays text, except for folded answers", () => {
     "<details><summary>Answer</summary><p><em>Yes</em></p></details>",
   );
 });
+
+test("a table of text has the labels that a phone shows, and one of figures has none", () => {
+  const table = (cell: string): string => render(`| | a "b" | c |\n|---|--:|---|\n| x | 1 | ${cell} |`).html;
+  assert.match(table("2"), /"table".*<tr><td><\/td><th align="right">.*<td align="right">1<\/td>/s);
+  assert.match(table("word ".repeat(20)), /"table text".*<td align="right" data-label="a &quot;b&quot;">1</s);
+});

@@ -1,5 +1,5 @@
 /** Turns a page of the manual into HTML, with the same anchors as GitHub gives it. */
-import { Marked, Renderer, type RendererObject } from "marked";
+import { Marked, type Parser, type RendererObject, type Tokens } from "marked";
 import { escapeHtml } from "../../base/escape-html.ts";
 
 export interface Heading {
@@ -35,6 +35,27 @@ function renderHtml(source: string): string {
   return escapeHtml(source).replace(/&lt;(\/?(?:details|summary))&gt;/g, "<$1>");
 }
 
+/** A table with a longer cell is text rather than figures. A phone shows its cells one below the other. */
+const figureCharactersMax = 80;
+
+function renderTable({ header, rows }: Tokens.Table, parser: Parser): string {
+  const cell = (tag: string, { tokens, align }: Tokens.TableCell, more = ""): string =>
+    `<${tag}${align === null ? "" : ` align="${align}"`}${more}>${parser.parseInline(tokens)}</${tag}>`;
+  const isText = rows.flat().some(({ text }) => text.length > figureCharactersMax);
+  const labels = header.map(({ tokens }, column) => {
+    const label = parser.parseInline(tokens, parser.textRenderer);
+    return isText && header.length > 2 && column > 0 && label ? ` data-label="${escapeHtml(label)}"` : "";
+  });
+  // A screen reader would announce an empty heading with every cell below it.
+  const head = header.map((each) => cell(each.text === "" ? "td" : "th", each)).join("");
+  const body = rows.map(
+    (row) => `<tr>${row.map((each, column) => cell("td", each, labels[column])).join("")}</tr>\n`,
+  );
+  return `<div class="table${isText ? " text" : ""}" tabindex="0"><table>
+<thead><tr>${head}</tr></thead>
+<tbody>${body.join("")}</tbody></table></div>\n`;
+}
+
 export function renderMarkdown(markdown: string, { isPage, picture }: Surroundings): Article {
   const headings: Heading[] = [];
   const uses = new Map<string, number>();
@@ -65,10 +86,8 @@ export function renderMarkdown(markdown: string, { isPage, picture }: Surroundin
     // What may scroll sideways must be reachable by keyboard.
     code: ({ text }) => `<pre tabindex="0"><code>${escapeHtml(text)}</code></pre>\n`,
     table(token) {
-      return `<div class="table" tabindex="0">${Renderer.prototype.table.call(this, token)}</div>\n`;
+      return renderTable(token, this.parser);
     },
-    // A screen reader would announce an empty heading with every cell below it.
-    tablecell: ({ header, text }) => header && text === "" && "<td></td>",
   };
   return { html: new Marked({ renderer }).parse(markdown, { async: false }), headings };
 }
