@@ -99,12 +99,17 @@ test("every screen of the console shows a market without an error, and so does a
   assert.deepEqual(saved.wrong, []);
 });
 
-test("every page that the start page leads to opens without an error", { skip }, async (t) => {
+test("every page that the start page leads to opens without an error, and fits a phone", {
+  skip,
+}, async (t) => {
   const { url } = market();
   const { page, wrong } = await open(t, url);
+  await page.setViewportSize({ width: 360, height: 700 });
   const seen = new Set(["/", "/api"]);
   for (const path of seen) {
-    await page.goto(url + path);
+    const reply = await page.goto(url + path);
+    if (reply?.headers()["content-type"]?.startsWith("text/html"))
+      assert.ok(await page.evaluate("document.documentElement.scrollWidth <= 360"), `${path} is too wide`);
     for (const link of await page.evaluate<string[]>("Array.from(document.links, ({ href }) => href)")) {
       const { origin, pathname } = new URL(link);
       if (origin === url) seen.add(pathname);
@@ -124,10 +129,6 @@ test("the start page, the manual and the reference are accessible, also dark on 
     await page.goto(url + path);
     await page.locator("h2").first().waitFor();
     await assertAccessible(page, path);
-    assert.ok(
-      await page.evaluate("document.documentElement.scrollWidth <= innerWidth"),
-      `${path} is too wide`,
-    );
   };
   for (const path of ["/", "/docs/course/1-durable.md", "/openapi.html"]) await check(path);
   await page.emulateMedia({ colorScheme: "dark" });

@@ -6,8 +6,7 @@ import assert from "node:assert/strict";
 import { hash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { local, sending } from "../../features/access/api/access.test-support.ts";
-import { shareWorld } from "../testing/fake-world.test-support.ts";
+import { shareWorld, worldFor } from "../testing/fake-world.test-support.ts";
 import { createHtmlPages } from "./html-pages.ts";
 
 /** As Firefox and Chrome begin their `Accept`. */
@@ -149,14 +148,12 @@ test("the pages have the console's colours", () => {
 });
 
 test("strangers see the manual of a shop but not its processes, and nothing of a private market", async (t) => {
-  const close = async (kind: string): Promise<void> =>
-    assert.equal((await world.get("/access", sending("PATCH", local, { kind }))).status, 200);
-  t.after(() => close("open"));
-  await close("shop");
-  const start = await (await open("/")).text();
+  const closed = (access: "shop" | "private") => worldFor(t, { config: { access, run: 1 } });
+  const [shop, hidden] = await Promise.all([closed("shop"), closed("private")]);
+  const start = await (await open(shop.url)).text();
   assert.match(start, /A market runs here.*href="office\/"/s);
   assert.doesNotMatch(start, /Processes|“stocks”/);
-  assert.equal((await open("/docs/client.md")).status, 200);
-  await close("private");
-  for (const path of ["/", "/docs/client.md"]) assert.equal((await open(path)).status, 401, path);
+  assert.equal((await open(`${shop.url}/docs/client.md`)).status, 200);
+  for (const path of ["/", "/docs/client.md"])
+    assert.equal((await open(hidden.url + path)).status, 401, path);
 });
