@@ -24,6 +24,7 @@ import {
   words,
 } from "../schemas/replies.ts";
 import { jsonSchema, type NamedSchemas } from "./json-schema.ts";
+import { byTopic } from "./topics.ts";
 
 export interface DescribedMarket {
   readonly resource: string;
@@ -33,8 +34,9 @@ export interface DescribedMarket {
 const headers = {
   "Server-Timing": "Milliseconds that each tier took: `frontend`, `order`, `catalog`.",
   "Bazaar-Position": "The log position of the state that the answer shows.",
-  "X-Cache": "`hit`, `miss`, or `bypass` if the cache was not used.",
-  "Idempotency-Key": "The key with which the request can be repeated.",
+  "X-Cache": "`hit`, `miss`, or `bypass` if the cache was not used. A hit is as fresh as a miss.",
+  "Idempotency-Key":
+    "The key with which the request can be repeated. After a 200 (for a batch: without a 503 or 504 among its orders), a key that Bazaar issued expires within a second, sometimes at once. Your own key stays valid.",
   "Idempotent-Replayed":
     "`true`: this is the stored answer to an earlier attempt, of the client or of the front-end.",
   "X-Request-Id": "The request's own, also with an error. With `--access-log`, a new one if it had none.",
@@ -71,10 +73,10 @@ const union = (property: string, members: readonly Reader[]): Reader =>
   described({ oneOf: members, description: `\`${property}\` tells which. Later versions may add more.` });
 
 function errorReply(kinds: readonly ErrorKind[]): Reader {
-  const members = kinds.map(({ reason, facts }) =>
+  const members = kinds.map(({ reason, meaning, facts }) =>
     named(
       `${capitalised(reason)}Error`,
-      reply({ code: integer, reason: words(reason), message: string, ...facts }),
+      describe(meaning, reply({ code: integer, reason: words(reason), message: string, ...facts })),
     ),
   );
   return reply({ error: union("reason", members) });
@@ -187,9 +189,12 @@ function changeSchema(apis: readonly FeatureApi[]): Reader {
     named(
       "StockMovement",
       reply(
-        { id: integer, quantity: integer },
         {
-          held: integer,
+          id: describe("The item's.", integer),
+          quantity: describe("The change of the units that can be bought.", integer),
+        },
+        {
+          held: describe("The change of the units that holds reserve.", integer),
           location: describe("Absent: `default`.", string),
           aside: describe("The change of the units at a location that does not sell.", integer),
         },
@@ -216,6 +221,9 @@ function changeSchema(apis: readonly FeatureApi[]): Reader {
   return union("kind", members);
 }
 
+const introduction =
+  "Orders and stock of one market. Begin with `POST /orders`, which places an order: all of its lines or none.";
+
 function describeDialects(dialect: Dialect | undefined): string {
   const all = `A market that is started with \`--dialect NAME\` (${dialectNames.join(", ")}) also answers the clients of a published system, at the paths that they use. The whole API is then under \`/api\`.`;
   if (dialect === undefined) return all;
@@ -226,13 +234,17 @@ function describeDialects(dialect: Dialect | undefined): string {
 export function describeApi(apis: readonly FeatureApi[], { resource, dialect }: DescribedMarket): Fields {
   const kinds = errorKinds(apis);
   const paths: Record<string, Fields> = {};
-  for (const route of apis.flatMap(({ routes }) => routes)) {
+  const routes = [...byTopic(apis.flatMap(({ routes }) => routes))].flatMap(([topic, ofTopic]) =>
+    ofTopic.map((route) => ({ topic, route })),
+  );
+  for (const { topic, route } of routes) {
     const path = route.path.replace("{items}", resource);
     // The market's items have this word: see server/router.ts.
     const isTaken = path === route.path && path.split("/")[1] === resource;
     const key = (isTaken ? "/-" : "") + path.replace(/:(\w+)/, "{$1}");
     const made = operation(route, isTaken ? `/own${path}` : path, errorResponses(route, kinds));
-    paths[key] = { ...paths[key], [route.method.toLowerCase()]: made };
+    // With `tags`, generators would move the operation to a class of another name.
+    paths[key] = { ...paths[key], [route.method.toLowerCase()]: { ...made, "x-topic": topic } };
   }
   const schemas: NamedSchemas = {};
   jsonSchema([named("Error", errorReply([...kinds.values()])), named("Change", changeSchema(apis))], schemas);
@@ -241,7 +253,8 @@ export function describeApi(apis: readonly FeatureApi[], { resource, dialect }: 
   });
   return {
     openapi: "3.1.0",
-    info: { title: "Bazaar", version: "1", description: describeDialects(dialect) },
+    info: { title: "Bazaar", version: "1", description: `${introduction}\n\n${describeDialects(dialect)}` },
+    "x-items-path": `/${resource}`,
     servers: dialect === undefined ? [{ url: "/" }, { url: "/api" }] : [{ url: "/api" }],
     ...jsonSchema({ paths, webhooks: Object.assign({}, ...apis.map(({ sends }) => sends)) }, schemas),
     components: {

@@ -44,7 +44,7 @@ interface HttpOptions extends CacheContext, Pick<ListenerOptions, "tls" | "keepA
   readonly connections: ClientConnections;
   /** Set if there is an access log. */
   readonly logRequest: ((record: RequestRecord) => void) | undefined;
-  answerUnknownPath(exchange: HttpExchange, path: string, showsPages: boolean): void;
+  answerUnknownPath(exchange: HttpExchange, path: string, showsProcesses: boolean): void;
   fatal(error: unknown): void;
 }
 
