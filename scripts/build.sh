@@ -21,7 +21,8 @@ trap 'exit 1' HUP INT TERM
 tsc -p tsconfig.dist.json --outDir "$new"
 tsc -p tsconfig.client.json --noCheck --outDir "$new"
 cp src/frontend/docs/reference.html src/frontend/docs/manual.css "$new/src/frontend/docs/"
-cp src/console/page/page.css "$new/src/console/page/"
+cp src/console/page/*.css "$new/src/console/page/"
+node scripts/office-page.ts "$new/office.html"
 node scripts/bundle.ts "$new/bundles/market"
 
 # A process that starts between the two moves finds no files, so an equal directory stays.

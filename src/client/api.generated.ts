@@ -552,6 +552,14 @@ export interface components {
             readonly keyId?: number;
             readonly buyer?: string;
         };
+        readonly Caller: {
+            readonly key: string;
+            readonly scopes: readonly ("read" | "checkout" | "stock" | "admin")[];
+            readonly market: string;
+            readonly currency: string;
+            readonly decimals: number;
+            readonly keyId?: number;
+        };
         readonly Product: {
             readonly name: string;
             /** @description Their number. */

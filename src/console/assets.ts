@@ -37,6 +37,7 @@ const html = `<!doctype html>
 <title>Bazaar console</title>
 <link rel="icon" href="data:,">
 <link rel="stylesheet" href="/src/console/page/page.css">
+<link rel="stylesheet" href="/src/console/page/sell.css">
 <script type="importmap">${imports}</script>
 <script type="module" src="${main}"></script>
 </head>
@@ -80,7 +81,7 @@ async function load(path: string): Promise<Asset | undefined> {
 
 /** The file at a path of the page's address; `undefined`: there is none. Each screen has a path of its own. */
 export function assetAt(path: string): Promise<Asset | undefined> {
-  if (/^\/[a-z-]*(\/\d+)?$/.test(path)) return Promise.resolve({ type: "text/html", content: html });
+  if (/^(\/sell)?\/[a-z-]*(\/\d+)?$/.test(path)) return Promise.resolve({ type: "text/html", content: html });
   const found = known.get(path) ?? load(path);
   // Unknown paths are not remembered: there is no limit to their number.
   void found.then(

@@ -94,7 +94,7 @@ test("no right lends the market's token to keys, access, webhooks or erasure", a
     ...["GET -/keys", "POST -/keys", "DELETE keys/7", "POST keys/7/resume", "GET orders/../-/keys"],
     ...[
       "GET access",
-      "POST -/sales",
+      "POST -/customers/forget",
       "PATCH access",
       "PATCH %61ccess",
       "GET webhooks",
@@ -112,6 +112,7 @@ test("no right lends the market's token to keys, access, webhooks or erasure", a
       "DELETE holds/1f",
       "GET changes",
       "GET -/sales",
+      "POST -/sales/drop/pause",
       "GET -/waiting-list?name=a",
     ];
     for (const call of [...managing, ...ofKeys, ...own]) {

@@ -151,6 +151,22 @@ export class LiveMarket {
     if (events.length > 0) this.publish({ kind: "events", at: events.at(-1)?.at ?? 0, events });
   }
 
+  /** The rate of orders while nobody looked, from a replica's database. Latencies are not stored. */
+  #showPastRate(): void {
+    const known = this.#kept.findLast(({ kind }) => kind === "sample")?.at ?? 0;
+    const now = Date.now();
+    const times = regularTimes(Math.max(known, now - keptSamples * statusEveryMs), now - 2 * statusEveryMs);
+    const [counts = []] = countOrders(this.#options.directory, [times]) ?? [];
+    for (const [i, { at, orders }] of counts.slice(1).entries()) {
+      const ordersPerSecond = orders - (counts[i]?.orders ?? 0);
+      this.publish({
+        kind: "sample",
+        at,
+        sample: { at, ordersPerSecond, p50Ms: null, p99Ms: null, gapMs: null },
+      });
+    }
+  }
+
   /** Follows the market while somebody looks, also when it stops and starts again. */
   async #follow(): Promise<void> {
     const stop = new AbortController();
@@ -172,7 +188,8 @@ export class LiveMarket {
       const cluster = await askStatus(directory);
       if (stop.aborted) return;
       // The past of a stopped market does not change, so it is read again only now.
-      if (!isFirst) this.#showPast();
+      if (isFirst) this.#showPastRate();
+      else this.#showPast();
       const reader = this.#options.readEvents(cluster);
       const flow = new OrderFlow();
       const ask = this.#asker(flow);

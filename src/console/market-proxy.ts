@@ -53,10 +53,10 @@ const withoutHoldIds = (text: string): string => text.replaceAll(/"([0-9a-f]{8})
  */
 export function isConsoleCall(method: string | undefined, path: string, resource: string): boolean {
   const calls: Readonly<Record<string, string>> = {
-    GET: `(${resource}|orders|holds)(/[^/]+)?|changes|-/(sales|waiting-list)|cluster|leader|metrics`,
-    POST: `${resource}(/import)?|orders(/batch|/\\d+/(cancel|return))?|holds(/[^/]+/confirm)?`,
-    PATCH: `(${resource}|holds)/[^/]+`,
-    DELETE: "holds/[^/]+",
+    GET: `(${resource}|(-/)?(orders|holds)|-/(items|sales|product-groups))(/[^/]+)?|(-/)?changes|-/(caller|locations|waiting-list|reports/sales|orders/\\d+/history)|cluster|leader|metrics`,
+    POST: `(${resource}|-/items)(/import)?|(-/)?orders(/batch|/\\d+/(cancel|return))?|holds(/[^/]+/confirm)?|-/(holds/release|locations|transfers|sales(/[^/]+/(pause|resume|end))?)`,
+    PATCH: `(${resource}|holds|-/(items|product-groups))/[^/]+`,
+    DELETE: "(holds|-/waiting-list)/[^/]+",
   };
   const allowed = calls[method ?? ""];
   const { pathname } = new URL(`http://market/api/${path}`);

@@ -4,6 +4,12 @@ export interface FileProblem {
   readonly line?: number;
   /** Complete sentences: what is wrong, and what to do. */
   readonly problem: string;
+  /** If another choice of columns may mend it: the file's headings. */
+  readonly headings?: readonly string[];
 }
+
+/** The first 200, without those that are too long to be meant as one. */
+export const offeredHeadings = (headings: readonly string[]): readonly string[] =>
+  headings.filter(({ length }) => length > 0 && length <= 100).slice(0, 200);
 
 export const saveAsCsv = "In the spreadsheet, choose Save as, then CSV UTF-8.";

@@ -12,7 +12,7 @@ import { listHeadings } from "./column-choice.ts";
 import { dataRecords, type InTurns, visitRecords } from "./data-records.ts";
 import { findDecimalMark } from "./decimal-mark.ts";
 import { FileNotes } from "./file-notes.ts";
-import type { FileProblem } from "./file-problem.ts";
+import { type FileProblem, offeredHeadings } from "./file-problem.ts";
 import { cellsOf, type FileRow, joinLocations, readRows } from "./file-rows.ts";
 import { findTable, type TableOptions } from "./found-table.ts";
 import { headerProblem } from "./header-problem.ts";
@@ -84,7 +84,7 @@ export async function openItemFile(
       ? withoutShelves(table.header)
       : table.header;
   const wrong = headerProblem(header, currency, namedColumns) ?? locationProblem(header, options);
-  if (wrong !== undefined) return wrong;
+  if (wrong !== undefined) return { ...wrong, headings: offeredHeadings(header.headings) };
   const mark = options.decimalMark ?? (await findDecimalMark(records(), header, options, pause));
   if (typeof mark === "object") return mark;
   const { shop, headings, stores } = header;

@@ -1,6 +1,6 @@
 /** Finds the row of column names, which may stand below a title, and what separates the cells. */
 import { type ColumnChoice, chooseColumns } from "./column-choice.ts";
-import type { FileProblem } from "./file-problem.ts";
+import { type FileProblem, offeredHeadings } from "./file-problem.ts";
 import { headingMeanings } from "./heading-meaning.ts";
 import type { ItemColumn } from "./item-columns.ts";
 import { columnFlag, type NamedColumns, placesOf } from "./named-columns.ts";
@@ -43,6 +43,7 @@ export function findHeader(
   const told = known ?? /^\s*"?sep=(.)"?\s*(?:\r|\n|$)/i.exec(start)?.[1];
   let best: Pick<TableHeader, "separator" | "line" | "headings"> | undefined;
   let most = 0;
+  let widest: readonly string[] = [];
   for (const separator of told === undefined ? separators : [told]) {
     let left = recordsSearched;
     for (const { line, cells } of readRecords([start], separator)) {
@@ -52,12 +53,14 @@ export function findHeader(
       const stores = headings.some((heading) => storeOf(heading) !== undefined) ? 1 : 0;
       const count = recognizeShop(headings) === undefined ? found.size + stores : Number.POSITIVE_INFINITY;
       if (count > most) [best, most] = [{ separator, line, headings }, count];
+      if (headings.length > widest.length) widest = headings;
       if (--left === 0) break;
     }
   }
   if (best === undefined)
     return {
       problem: `No row has column names. The first row should have names such as name, sku, price and quantity, one in each cell. If it has others, say which is which, as in ${columnFlag("name")}.`,
+      headings: offeredHeadings(widest),
     };
   const { separator, line, headings } = best;
   const rows: (readonly string[])[] = [];
@@ -69,7 +72,9 @@ export function findHeader(
   const meanings = headings.map(meaningOf);
   for (const { place } of stores) meanings[place] = undefined;
   const choice = chooseColumns({ headings, meanings, rows }, named, shop && knownPlaces(shop, named));
-  return typeof choice === "string" ? { line, problem: choice } : { ...best, ...choice, stores, shop };
+  return typeof choice === "string"
+    ? { line, problem: choice, headings: offeredHeadings(headings) }
+    : { ...best, ...choice, stores, shop };
 }
 
 /** A shop's variants are named after its own column of names. With another, the file is read as a plain table. */

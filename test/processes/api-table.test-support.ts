@@ -275,6 +275,7 @@ export function apiTable(definition: MarketDefinition): readonly Row[] {
   const keyPath = ({ data }: Reply): string => `/keys/${(data as { readonly id: number }).id}`;
   const access: readonly Row[] = [
     rowsOf("GET /access")("the access", "/access", shows({ kind: "open" })),
+    rowsOf("GET /caller")("the operator", "/caller", shows({ scopes: ["admin"], market: definition.name })),
     rowsOf("PATCH /access")("a limit", "/access", shows({ unitsPerBuyer: 4 }), {
       body: { unitsPerBuyer: 4 },
     }),

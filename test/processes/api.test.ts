@@ -187,6 +187,8 @@ describe("the API", { concurrency: true }, () => {
         assert.match(page.headers.get("content-type") ?? "", /^text\/html/);
         assert.match(page.body, /builds everything on this page from openapi\.json/);
         asker.calls.add("GET /openapi.html");
+        assert.match((await call(`${market.url}/office`)).body, /<title>Bazaar back office/);
+        asker.calls.add("GET /office");
       });
       await t.test("no call is left out", async () => {
         const { paths } = JSON.parse((await call(`${market.url}/openapi.json`)).body) as {

@@ -45,6 +45,8 @@ export function watchPage(
       note(`${message.text()} (${message.location().url})`);
   });
   page.on("dialog", (dialog) => {
+    // A test that expects a question answers it itself.
+    if (dialog.type() === "confirm") return;
     note(`a dialog: ${dialog.message()}`);
     void dialog.dismiss();
   });

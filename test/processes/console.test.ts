@@ -64,7 +64,12 @@ test("the page says who leads, and that nothing is wrong", { skip }, async () =>
 });
 
 test("of two buyers of the last unit one gets it", { skip }, async () => {
-  await show("Shop");
+  await show("Two buyers");
+  page().once("dialog", (dialog) => void dialog.dismiss());
+  await page().getByRole("button", { name: "Leave only one" }).click();
+  await page().getByRole("alert").getByText("Nothing was done.").waitFor();
+  assert.equal(dataOf(await call(`${market().url}/tickets/Ticket`)).quantity, 40);
+  page().once("dialog", (dialog) => void dialog.accept());
   await page().getByRole("button", { name: "Leave only one" }).click();
   await page().getByText("1 unit of Ticket left").waitFor();
   await page().getByRole("button", { name: "Both buy at the same moment" }).click();
@@ -78,14 +83,28 @@ test("of two buyers of the last unit one gets it", { skip }, async () => {
 });
 
 test("an item's name is shown as text, whatever it contains", { skip }, async () => {
-  await show("Stock");
-  await page().getByRole("button", { name: evil, exact: true }).click();
+  await show("Items");
+  await page().getByRole("link", { name: evil, exact: true }).click();
   await page().getByRole("heading", { name: evil, exact: true }).waitFor();
   assert.equal(await page().locator("img").count(), 0);
 });
 
+test("an order's page leads to its way through the cluster", { skip }, async () => {
+  await show("Orders");
+  await page().getByRole("link", { name: "#0" }).click();
+  await page().reload();
+  await page()
+    .getByRole("row", { name: /^Placed .* this machine/ })
+    .waitFor();
+  await page().getByRole("link", { name: "Its way through the cluster" }).click();
+  await page()
+    .getByText(/appended it to the log, as entry/)
+    .waitFor();
+});
+
 test("killing the leader shows the gap, the next leader and the recovery", { skip }, async () => {
   await show("Break it");
+  page().once("dialog", (dialog) => void dialog.accept());
   await page().getByRole("button", { name: "Let them shop" }).click();
   await page()
     .getByText(/^[1-9]\d* orders placed/)
@@ -101,7 +120,7 @@ test("killing the leader shows the gap, the next leader and the recovery", { ski
     .first()
     .waitFor();
   await page().locator(".mark.fault").first().waitFor({ state: "attached" });
-  await show("Cluster");
+  await show("Processes");
   await page()
     .getByRole("row", { name: new RegExp(`^${leader} (follows|leads).* 1$`) })
     .waitFor();
@@ -123,11 +142,11 @@ test("a cut link stays visible until it is healed", { skip }, async () => {
 test("while the front-end is paused, old data is called so, and the page can end that", {
   skip,
 }, async () => {
-  await show("Shop");
+  await show("Two buyers");
   await page().getByText("of Ticket left").waitFor();
   await succeed(market(), "pause", "frontend-1");
   await page().getByRole("alert").getByText("Not up to date").waitFor();
-  await show("Cluster");
+  await show("Processes");
   await page().getByRole("heading", { name: "frontend-1 is paused" }).waitFor();
   await page().getByRole("button", { name: "Do it" }).click();
   await page().getByRole("heading", { name: "Nothing is wrong" }).waitFor();
@@ -158,6 +177,7 @@ test("a broken promise is named, with the answers that show it", { skip }, async
   const choose = (name: string): Promise<void> =>
     other.getByRole("navigation").getByRole("link", { name, exact: true }).click();
   await choose("Break it");
+  other.once("dialog", (dialog) => void dialog.accept());
   await click("Let them shop");
   await other.getByText(/^[1-9]\d* orders placed/).waitFor();
   // Its orders reach no other replica from now on.
@@ -185,7 +205,7 @@ test("an order's way is told, from its client to the disks", { skip }, async () 
   await eventually("an order of which a lease holder was told", async () => {
     const body = { name: "Ticket", quantity: 1, type: "sell" };
     const { number } = dataOf(await call(`${market().url}/orders`, { body }));
-    await show("Orders");
+    await show("Trace an order");
     await page().getByLabel("Order number").fill(`${number}`);
     await page().getByRole("button", { name: "Show", exact: true }).click();
     await page()
@@ -214,7 +234,16 @@ test("replay shows the cluster and its orders at an earlier time", { skip }, asy
 });
 
 test("axe finds nothing on any screen, and nothing came from elsewhere", { skip }, async () => {
-  for (const screen of ["Cluster", "Promises", "Timeline", "Orders", "Shop", "Stock", "Replay", "Lessons"]) {
+  for (const screen of [
+    "Processes",
+    "Promises",
+    "Timeline",
+    "Trace an order",
+    "Two buyers",
+    "Overview",
+    "Replay",
+    "Lessons",
+  ]) {
     await show(screen);
     await page().getByRole("main").getByRole("heading", { level: 2 }).first().waitFor();
     await assertAccessible(page(), screen);

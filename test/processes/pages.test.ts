@@ -69,15 +69,15 @@ test("every screen of the console shows a market without an error, and so does a
   const show = async (title: string): Promise<void> => {
     await page.getByRole("navigation").getByRole("link", { name: title, exact: true }).click();
     await page.getByRole("heading", { level: 1, name: title }).waitFor();
-    await page.getByRole("main").getByRole("heading", { level: 2 }).first().waitFor();
+    await page.getByRole("main").locator(".card").first().waitFor();
     await settled();
   };
   const titles = await page.getByRole("navigation").getByRole("link").allTextContents();
   assert.ok(titles.length >= 9, String(titles));
   for (const title of titles) await show(title);
 
-  await show("Stock");
-  await page.getByRole("button", { name: "FishCo", exact: true }).click();
+  await show("Items");
+  await page.getByRole("link", { name: "FishCo", exact: true }).click();
   await page.getByRole("heading", { name: "FishCo", exact: true }).waitFor();
   await settled();
   await page.goto(address.replace("/#", `/orders/${number}#`));

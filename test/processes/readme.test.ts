@@ -1,5 +1,5 @@
 /**
- * The "Quick start" of README.md exactly as written: its commands go through npm, and do what the text around them
+ * The first sections of README.md exactly as written: its commands go through npm, and do what the text around them
  * says. Only `npm ci` is left out. Also what `npm start` refuses.
  */
 import assert from "node:assert/strict";
@@ -15,10 +15,10 @@ import { root, signalGroup, Terminal } from "./terminal.test-support.ts";
 const install = "npm ci && ";
 const recoveredWithinMs = 60_000;
 
-/** The lines of each `sh` block of the section. */
+/** The lines of each `sh` block of the first sections. */
 function commandBlocks(): readonly (readonly string[])[] {
   const readme = readFileSync(join(root, "README.md"), "utf8");
-  const section = /^## Quick start\n([\s\S]*?)^## /m.exec(readme)?.[1] ?? "";
+  const section = /^## Quick start\n([\s\S]*?)^## Promises/m.exec(readme)?.[1] ?? "";
   return [...section.matchAll(/^```sh\n([\s\S]*?)^```/gm)].map(([, block = ""]) => block.trim().split("\n"));
 }
 
@@ -34,8 +34,8 @@ async function assertFree(port: number): Promise<void> {
 test("the README's quick start does what it says", async (t) => {
   const blocks = commandBlocks();
   const counts = blocks.map((lines) => lines.length);
-  assert.deepEqual(counts, [1, 2, 3, 2, 2], "the README's commands are others: adapt this test to them");
-  const [[start = ""] = [], order = [], look = [], shop = [], refused = []] = blocks;
+  assert.deepEqual(counts, [1, 2, 3, 2], "the README's commands are others: adapt this test to them");
+  const [[start = ""] = [], order = [], look = [], shop = []] = blocks;
   const ports = new Set(blocks.flat().flatMap((line) => /http:\/\/127\.0\.0\.1:(\d+)/.exec(line)?.[1] ?? []));
   assert.equal(ports.size, 1);
   await assertFree(Number([...ports][0]));
@@ -69,9 +69,6 @@ test("the README's quick start does what it says", async (t) => {
 
   assert.match(await terminal.run(shop[0]), /^5 clients.*\n[\s\S]*verified/m);
   await terminal.run(shop[1]);
-
-  assert.equal((await terminal.curl(refused[0])).error?.code, 404);
-  assert.equal((await terminal.curl(refused[1])).error?.code, 409);
 
   await terminal.status();
   const ended = once(up.child, "close");

@@ -33,6 +33,7 @@ interface Reply {
 
 export class Terminal {
   readonly directory = mkdtempSync(join(tmpdir(), "bazaar-terminal-"));
+  readonly data: string;
   readonly #running = new Set<ChildProcess>();
   /** The ids of all processes that the market's status has shown. */
   readonly #seen = new Set<number>();
@@ -41,7 +42,9 @@ export class Terminal {
     process.kill(process.pid, signal);
   };
 
-  constructor(folder: "project" | "empty" = "project") {
+  /** `data`: the name of the market's data directory. */
+  constructor(folder: "project" | "empty" = "project", data = "data") {
+    this.data = join(this.directory, data);
     if (folder === "project") {
       copyFileSync(join(root, "package.json"), join(this.directory, "package.json"));
       for (const name of ["bin", "node_modules"]) symlinkSync(join(root, name), join(this.directory, name));
@@ -49,10 +52,6 @@ export class Terminal {
     // A test file that takes too long receives a signal, and its hooks do not run then.
     process.once("SIGTERM", this.#abandon);
     process.once("SIGINT", this.#abandon);
-  }
-
-  get data(): string {
-    return join(this.directory, "data");
   }
 
   /** Start a command as a process group of its own. */

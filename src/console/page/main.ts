@@ -2,23 +2,25 @@
 import { h, render } from "preact";
 import { emptyView, reduce } from "../model/view-state.ts";
 import { connect } from "./connection.ts";
+import { marketRequests } from "./market-requests.ts";
 import { serverActions } from "./server-actions.ts";
 import { App, type AppProps } from "./view/app.ts";
+import { startAtTop } from "./view/frame.ts";
 
 const root = document.getElementById("page");
-const headers = { authorization: `Bearer ${location.hash.slice(1)}` };
+const token = location.hash.slice(1);
+const headers = { authorization: `Bearer ${token}` };
+const request = marketRequests("/api/market/-/", token);
 
 let state = emptyView;
 let connection: AppProps["connection"] = "lost";
 let isDue = false;
-let shownPath = "";
 
 function go(path: string): void {
   // The fragment stays: a reloaded or copied address still has the token.
   history.pushState(null, "", `${path}${location.hash}`);
   draw();
-  scrollTo(0, 0);
-  document.getElementById("main")?.focus({ preventScroll: true });
+  startAtTop();
 }
 
 const actions = serverActions(headers, go);
@@ -29,16 +31,20 @@ function draw(): void {
   // Several frames in one period are drawn once. A hidden tab draws nothing.
   requestAnimationFrame(() => {
     isDue = false;
-    const path = location.pathname;
-    if (root !== null) render(h(App, { state, actions, path, connection }), root);
-    // On a phone, the names of the screens are wider than the page.
-    if (path !== shownPath)
-      document.querySelector("nav [aria-current]")?.scrollIntoView({ block: "nearest" });
-    shownPath = path;
+    const path = location.pathname + location.search;
+    if (root !== null) render(h(App, { state, actions, request, path, connection }), root);
   });
 }
 
 addEventListener("popstate", draw);
+// A link leads to another screen without loading the page again.
+root?.addEventListener("click", (event) => {
+  const link = (event.target as Element).closest("a");
+  if (link === null || link.hash !== location.hash || event.ctrlKey || event.metaKey || event.shiftKey)
+    return;
+  event.preventDefault();
+  go(link.pathname + link.search);
+});
 draw();
 void connect(headers, {
   frames: (frames) => {

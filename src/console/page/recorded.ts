@@ -15,7 +15,7 @@ const actions: Actions = {
   fault: nothing,
   market: nothing,
   ask: nothing,
-  save: () => undefined,
+  confirmSimulation: () => undefined,
 };
 
 if (root !== null) {

@@ -1,6 +1,10 @@
 /** Carries out what the screens ask for, by requests to the console's server. */
 import type { Actions } from "./view/actions.ts";
 
+const simulationWarning = `Simulated buyers place REAL orders in this market. They take its stock, count as its revenue, and reach its webhooks.
+
+Continue only if this market is for practice.`;
+
 async function messageOf(response: Response): Promise<string> {
   try {
     return ((await response.json()) as { error: { message: string } }).error.message;
@@ -10,6 +14,7 @@ async function messageOf(response: Response): Promise<string> {
 }
 
 export function serverActions(headers: Readonly<Record<string, string>>, go: Actions["go"]): Actions {
+  let isConfirmed = false;
   const ask: Actions["ask"] = async (path, body) => {
     const sent = body === undefined ? {} : { method: "POST", body: JSON.stringify(body) };
     const response = await fetch(`/api/${path}`, { headers, ...sent });
@@ -21,18 +26,14 @@ export function serverActions(headers: Readonly<Record<string, string>>, go: Act
     ask,
     fault: async (request) => ((await ask("lab/fault", request)) as { message: string }).message,
     market: async (method, path, body) => {
-      const isFile = body instanceof Blob;
-      const type = { "content-type": isFile ? "text/csv" : "application/json" };
-      const sent = body === undefined ? {} : { body: isFile ? body : JSON.stringify(body) };
+      const sent = body === undefined ? {} : { body: JSON.stringify(body) };
       const started = performance.now();
       const response = await fetch(`/api/market/${path}`, {
         method,
-        headers: { ...headers, ...(body !== undefined && type) },
+        headers: { ...headers, ...(body !== undefined && { "content-type": "application/json" }) },
         ...sent,
       });
-      const isJson = response.headers.get("content-type")?.startsWith("application/json");
-      // A table stays as it is, with its byte order mark.
-      const answer: unknown = isJson ? await response.json() : await response.blob();
+      const answer: unknown = await response.json();
       const position = response.headers.get("bazaar-position");
       return {
         status: response.status,
@@ -41,13 +42,9 @@ export function serverActions(headers: Readonly<Record<string, string>>, go: Act
         tookMs: performance.now() - started,
       };
     },
-    save: (name, content) => {
-      const url = URL.createObjectURL(content instanceof Blob ? content : new Blob([content]));
-      const link = document.createElement("a");
-      link.href = url;
-      link.download = name;
-      link.click();
-      URL.revokeObjectURL(url);
+    confirmSimulation: () => {
+      isConfirmed ||= confirm(simulationWarning);
+      if (!isConfirmed) throw new Error("Nothing was done.");
     },
   };
 }

@@ -7,7 +7,7 @@ const topics: Readonly<Record<string, readonly string[]>> = {
   "Items and stock": ["{items}", "product-groups", "locations", "transfers", "live"],
   "Sales and waiting lists": ["sales", "waiting-list"],
   "Reports and changes": ["reports", "changes", "webhooks"],
-  Access: ["access", "keys", "caller"],
+  Access: ["access", "keys", "caller", "office"],
   Operation: ["leader", "cluster", "livez", "readyz", "metrics", "openapi.json", "openapi.html"],
 };
 

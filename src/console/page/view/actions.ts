@@ -3,7 +3,7 @@ import type { FaultRequest } from "../../model/faults.ts";
 
 export interface MarketReply {
   readonly status: number;
-  /** Parsed JSON, or a `Blob`. */
+  /** Parsed JSON. */
   readonly body: unknown;
   /** The log position of the answer. */
   readonly position: number | undefined;
@@ -15,10 +15,10 @@ export interface Actions {
   go(path: string): void;
   /** Resolves to what was done. Rejects with a message for the user. */
   fault(request: FaultRequest): Promise<string>;
-  /** A request to the market's API. `path` follows `/api/`; `body` is sent as JSON, or as it is if it is a `Blob`. */
+  /** A request to the market's API. `path` follows `/api/`; `body` is sent as JSON. */
   market(method: string, path: string, body?: unknown): Promise<MarketReply>;
   /** Another request to the console. Rejects with a message for the user. */
   ask(path: string, body?: unknown): Promise<unknown>;
-  /** Save a text as a file of the user. */
-  save(name: string, content: string | Blob): void;
+  /** Asks once in each tab before anything simulated buys. Throws a message for the user if they refuse. */
+  confirmSimulation(): void;
 }

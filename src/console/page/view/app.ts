@@ -1,4 +1,4 @@
-/** The frame around the screens: the state of the market in one line, active faults, and the way to each screen. */
+/** The console: its three areas with their screens, and the state of the market in one line. */
 import { type FunctionComponent, h, type JSX } from "preact";
 import { accessStatus } from "../../model/access-status.ts";
 import { problemsOf } from "../../model/problems.ts";
@@ -7,13 +7,17 @@ import type { Actions } from "./actions.ts";
 import { BreakScreen } from "./break-screen.ts";
 import { ClusterScreen } from "./cluster-screen.ts";
 import { plural } from "./format.ts";
+import { type Area, Frame } from "./frame.ts";
 import { LessonsScreen } from "./lessons-screen.ts";
+import { useLoaded } from "./market-data.ts";
 import { OrderScreen } from "./order-screen.ts";
-import type { ScreenProps } from "./parts.ts";
+import { MissingRight, type ScreenProps } from "./parts.ts";
 import { PromisesScreen } from "./promises-screen.ts";
 import { ReplayScreen } from "./replay-screen.ts";
+import type { Addresses, Api, Request, Scope } from "./sell/office.ts";
+import { shown } from "./sell/pieces.ts";
+import { Sell, sellScreenAt, sellScreens } from "./sell/sell.ts";
 import { ShopScreen } from "./shop-screen.ts";
-import { StockScreen } from "./stock-screen.ts";
 import { TimelineScreen } from "./timeline-screen.ts";
 
 interface Screen {
@@ -22,21 +26,25 @@ interface Screen {
   readonly show: FunctionComponent<ScreenProps & { readonly detail: string | undefined }>;
 }
 
-const screens: readonly Screen[] = [
-  { path: "/", title: "Cluster", show: ClusterScreen },
+const clusterScreens: readonly Screen[] = [
+  { path: "/", title: "Processes", show: ClusterScreen },
+  { path: "/timeline", title: "Timeline", show: TimelineScreen },
+  { path: "/orders", title: "Trace an order", show: OrderScreen },
+  { path: "/replay", title: "Replay", show: ReplayScreen },
+];
+
+const learnScreens: readonly Screen[] = [
+  { path: "/lessons", title: "Lessons", show: LessonsScreen },
   { path: "/break", title: "Break it", show: BreakScreen },
   { path: "/promises", title: "Promises", show: PromisesScreen },
-  { path: "/timeline", title: "Timeline", show: TimelineScreen },
-  { path: "/orders", title: "Orders", show: OrderScreen },
-  { path: "/shop", title: "Shop", show: ShopScreen },
-  { path: "/stock", title: "Stock", show: StockScreen },
-  { path: "/lessons", title: "Lessons", show: LessonsScreen },
-  { path: "/replay", title: "Replay", show: ReplayScreen },
+  { path: "/shop", title: "Two buyers", show: ShopScreen },
 ];
 
 export interface AppProps {
   readonly state: ViewState;
   readonly actions: Actions;
+  readonly request: Request;
+  /** With the query. */
   readonly path: string;
   /** Whether frames still arrive. */
   readonly connection: "live" | "lost" | "refused";
@@ -56,50 +64,68 @@ function summaryOf(
   return isCritical ? ["bad", "Orders wait"] : ["odd", `${plural(problems.length, "thing")} to look at`];
 }
 
-export function App({ state, actions, path, connection }: AppProps): JSX.Element {
-  const [, first = "", detail] = /^\/([a-z-]*)(?:\/(.*))?$/.exec(path) ?? [];
-  const screen = screens.find((each) => each.path === `/${first}`) ?? screens[0];
-  const [tone, summary] = summaryOf(state, connection);
-  const kinds = state.cluster === undefined ? [] : accessStatus(state.cluster).kinds;
-  const link = ({ path: to, title }: Screen): JSX.Element =>
-    h(
-      "a",
-      {
-        key: to,
-        href: `${to}${globalThis.location?.hash ?? ""}`,
-        "aria-current": to === screen?.path ? "page" : undefined,
-        onClick: (event: MouseEvent) => {
-          if (event.ctrlKey || event.metaKey || event.shiftKey) return;
-          event.preventDefault();
-          actions.go(to);
-        },
-      },
-      title,
-    );
-  return h(
-    "div",
-    { class: "app" },
-    h("a", { class: "skip", href: "#main", onClick: skip }, "Skip to the content"),
-    h(
-      "header",
-      null,
-      h("span", { class: "brand" }, "Bazaar"),
-      h("span", { class: "market" }, state.cluster?.market ?? ""),
-      kinds.length > 0 && h("span", { class: "market" }, `access: ${kinds.join(" or ")}`),
-      h("span", { class: `summary ${tone}`, role: "status" }, summary),
-    ),
-    h("nav", { "aria-label": "Screens" }, screens.map(link)),
-    h(
-      "main",
-      { id: "main", tabIndex: -1 },
-      h("h1", null, screen?.title),
-      screen !== undefined && h(screen.show, { state, actions, detail }),
-    ),
-  );
+/** The token stays in the fragment. */
+const hrefOf = (path: string): string => path + location.hash;
+
+const sellPath = (place: string): string => `/sell${place.replace(/^\/(?=\?|$)/, "")}`;
+
+/** The place in Sell that a path of the console names, if any. */
+function placeOf(path: string): string | undefined {
+  if (path === "/stock") return "/items";
+  const [, rest] = /^\/sell(?:\/|(?=\?|$))(.*)/.exec(path) ?? [];
+  return rest === undefined ? undefined : `/${rest}`;
 }
 
-/** The fragment of the address is the token, so the link must not change it. */
-function skip(event: MouseEvent): void {
-  event.preventDefault();
-  (event.target as HTMLElement).ownerDocument.getElementById("main")?.focus();
+/** The console has the operator's token, so its own rights stand for the scopes of a key. */
+const scopesOf = ({ rights }: ViewState): readonly Scope[] =>
+  rights.control ? ["read", "checkout", "stock"] : ["read"];
+
+function LocalSell({ state, actions, request, place }: AppProps & { readonly place: string }): JSX.Element {
+  const loaded = useLoaded("caller", async () => (await request<Api["Caller"]>("GET", "caller")).data);
+  const addresses: Addresses = {
+    href: (to) => hrefOf(sellPath(to)),
+    go: (to) => actions.go(sellPath(to)),
+    trace: (order) => hrefOf(`/orders/${order}`),
+  };
+  return shown(loaded, (caller) => [
+    h(MissingRight, { state, right: "control", text: "Open another one that may change orders and items" }),
+    h(Sell, { place, addresses, request, caller: { ...caller, scopes: scopesOf(state) } }),
+  ]);
+}
+
+export function App(props: AppProps): JSX.Element {
+  const { state, actions, path, connection } = props;
+  const place = placeOf(path);
+  const [, first = "", detail] = /^\/([a-z-]*)(?:\/(\d+))?/.exec(path) ?? [];
+  const screen =
+    [...clusterScreens, ...learnScreens].find((each) => each.path === `/${first}`) ?? clusterScreens[0];
+  const current = place === undefined ? screen : sellScreenAt(place, scopesOf(state)).screen;
+  const [tone, summary] = summaryOf(state, connection);
+  const kinds = state.cluster === undefined ? [] : accessStatus(state.cluster).kinds;
+  const area = (
+    title: string,
+    screens: readonly Omit<Screen, "show">[],
+    pathOf = (to: string): string => to,
+  ): Area => ({
+    title,
+    links: screens.map((each) => ({ ...each, href: hrefOf(pathOf(each.path)), isCurrent: each === current })),
+  });
+  // A closed market sells real goods.
+  const isForLearning = state.rights.lab || kinds.includes("open");
+  const areas = [
+    area("Sell", sellScreens(scopesOf(state)), sellPath),
+    area("Cluster", clusterScreens),
+    ...(isForLearning ? [area("Learn", learnScreens)] : []),
+  ];
+  const status = [
+    kinds.length > 0 && h("span", { class: "market extra" }, `access: ${kinds.join(" or ")}`),
+    h("span", { class: `summary ${tone}`, role: "status" }, summary),
+  ];
+  return h(
+    Frame,
+    { market: state.cluster?.market ?? "", areas, status },
+    place === undefined
+      ? screen && [h("h1", null, screen.title), h(screen.show, { state, actions, detail })]
+      : h(LocalSell, { ...props, place }),
+  );
 }

@@ -46,6 +46,7 @@ function Lesson({ state, actions, lesson, number, progress, reload }: LessonProp
   const [predicted, setPredicted] = useState<number>();
   const [ran, setRan] = useState<LessonProgress>();
   const run = async (): Promise<void> => {
+    actions.confirmSimulation();
     const all = (await actions.ask("lab/lesson", { number })) as readonly LessonProgress[];
     setRan(all[number - 1]);
     reload();

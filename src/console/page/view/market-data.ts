@@ -1,5 +1,6 @@
 /** What the market's API returns, and how screens load it. */
 import { useEffect, useRef, useState } from "preact/hooks";
+import { type ApiError, plainMessage } from "../../model/plain-message.ts";
 import type { Actions, MarketReply } from "./actions.ts";
 
 export interface Item {
@@ -65,10 +66,10 @@ export const money = (amount: number, currency: string): string =>
 export function dataOf<Data>({ status, body }: MarketReply): Data {
   const { data, error } = (typeof body === "object" && body !== null ? body : {}) as {
     readonly data?: Data;
-    readonly error?: { readonly message: string };
+    readonly error?: ApiError;
   };
   if (data !== undefined) return data;
-  throw new Error(error?.message ?? `The market answered with status ${status}.`);
+  throw new Error(error ? plainMessage(error) : `The market answered with status ${status}.`);
 }
 
 export interface Loaded<Data> {

@@ -5,7 +5,7 @@ import { useState } from "preact/hooks";
 import { type OrderTrace, reasonFor, slowMs } from "../../model/trace.ts";
 import { duration, plural, timeOfDay, whole } from "./format.ts";
 import { money, type Order, useLoaded } from "./market-data.ts";
-import { ActionButton, Empty, LinkButton, type ScreenProps, Section, Table } from "./parts.ts";
+import { Empty, LinkButton, type ScreenProps, Section, Table } from "./parts.ts";
 import { eventRows } from "./timeline-screen.ts";
 
 const listed = 30;
@@ -46,7 +46,7 @@ function Slowest(props: ScreenProps): JSX.Element {
       ? h(
           Empty,
           null,
-          "The console knows only clients of its own: buy something under Shop, or let shoppers run.",
+          "The console knows only clients of its own: buy something under Two buyers, or let shoppers run.",
         )
       : h(
           Table,
@@ -110,7 +110,7 @@ function stepsOf(trace: OrderTrace, frontends: readonly string[]): readonly Step
 
 function Traced(props: ScreenProps & { readonly number: string }): JSX.Element {
   const { state, actions, number } = props;
-  const { data, failure, reload } = useLoaded(
+  const { data, failure } = useLoaded(
     number,
     async () => (await actions.ask(`trace/${number}`)) as OrderTrace,
   );
@@ -123,10 +123,6 @@ function Traced(props: ScreenProps & { readonly number: string }): JSX.Element {
   const order = data.order as Order;
   const frontends =
     state.cluster?.processes.filter(({ role }) => role === "frontend").map(({ name }) => name) ?? [];
-  const cancel = async (): Promise<void> => {
-    await actions.market("POST", `orders/${number}/cancel`);
-    reload();
-  };
   const lines = order.lines.map(({ quantity, name }) => `${quantity} ${name}`).join(", ");
   return h(
     "div",
@@ -140,9 +136,14 @@ function Traced(props: ScreenProps & { readonly number: string }): JSX.Element {
         `${order.type === "sell" ? "Sold to the market" : "Bought"}: ${lines}, for ${money(order.total, order.currency)}. It is ${order.status}.`,
       ),
       h("p", { class: "reason" }, reasonFor(data)),
-      state.rights.control &&
-        order.status === "filled" &&
-        h("div", { class: "remedy" }, h(ActionButton, { label: "Cancel it", run: cancel })),
+      h(
+        "p",
+        null,
+        h(LinkButton, {
+          text: "Its customer, lines and history",
+          click: () => actions.go(`/sell/orders/${number}`),
+        }),
+      ),
     ),
     h(
       Section,

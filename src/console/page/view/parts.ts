@@ -109,13 +109,19 @@ export function Table(props: {
   readonly columns: readonly string[];
   /** Columns of numbers are aligned at their end. */
   readonly numbers?: readonly string[];
+  /** Of each column, instead of `numbers`. */
+  readonly classes?: readonly string[];
   /** For long tables: limited in height. */
   readonly isTall?: boolean;
   readonly children?: ComponentChildren;
 }): JSX.Element {
-  const { label, columns, numbers = [], isTall = false, children } = props;
-  const head = columns.map((name) =>
-    h("th", { key: name, scope: "col", class: numbers.includes(name) ? "number" : "" }, name),
+  const { label, columns, numbers = [], classes, isTall = false, children } = props;
+  const head = columns.map((name, i) =>
+    h(
+      "th",
+      { key: name, scope: "col", class: classes?.[i] ?? (numbers.includes(name) ? "number" : "") },
+      name,
+    ),
   );
   return h(
     "div",

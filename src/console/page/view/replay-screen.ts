@@ -7,6 +7,7 @@ import { ClusterView } from "./cluster-screen.ts";
 import { rate, timeOfDay, whole } from "./format.ts";
 import { useLoaded } from "./market-data.ts";
 import { ActionButton, Empty, Outdated, type ScreenProps, Section } from "./parts.ts";
+import { saveFile } from "./save-file.ts";
 import { eventRows } from "./timeline-screen.ts";
 
 const eventsShown = 60;
@@ -127,7 +128,7 @@ export function ReplayScreen(props: ScreenProps): JSX.Element {
   if (data === undefined) return h(Empty, null, failure || "Reading the logs …");
   const save = async (): Promise<void> => {
     const { html } = (await actions.ask("recording-file")) as { readonly html: string };
-    actions.save(`bazaar-${data.market}.html`, new Blob([html], { type: "text/html" }));
+    saveFile(`bazaar-${data.market}.html`, new Blob([html], { type: "text/html" }));
   };
   return h(
     "div",

@@ -2,6 +2,7 @@
 
 import { h, type JSX } from "preact";
 import { useState } from "preact/hooks";
+import { type ApiError, plainMessage } from "../../model/plain-message.ts";
 import { duration, plural, whole } from "./format.ts";
 import {
   dataOf,
@@ -52,6 +53,7 @@ function BuyerWindow({ state, actions, buyer, item, results, buy, tell }: Window
   const [hold, setHold] = useState<Hold>();
   const mayBuy = state.rights.control;
   const reserve = async (): Promise<void> => {
+    actions.confirmSimulation();
     const requested = { name: item.name, quantity: 1, expiresIn: holdSeconds, customer: buyer };
     const reply = await actions.market("POST", "holds", requested);
     if (reply.status === 200) {
@@ -113,7 +115,7 @@ function BuyerWindow({ state, actions, buyer, item, results, buy, tell }: Window
 }
 
 const messageOf = (body: unknown): string =>
-  (body as { error?: { message?: string } } | null)?.error?.message ?? "The market did not answer.";
+  plainMessage((body as { error?: ApiError } | null)?.error ?? { message: "The market did not answer." });
 
 /** Units that "Leave only one" took out of the stock. */
 interface Removed {
@@ -141,6 +143,7 @@ export function ShopScreen(props: ScreenProps): JSX.Element {
     reload();
   };
   const buy = async (buyer: Buyer): Promise<void> => {
+    actions.confirmSimulation();
     const reply = await actions.market("POST", "orders", { name: item.name, quantity: 1, customer: buyer });
     if (reply.status !== 200) return tell(buyer, { isGood: false, text: messageOf(reply.body) });
     const { number } = dataOf<Order>(reply);
@@ -151,6 +154,7 @@ export function ShopScreen(props: ScreenProps): JSX.Element {
     reload();
   };
   const leaveOne = async (): Promise<void> => {
+    actions.confirmSimulation();
     const { id, name } = item;
     for (let tries = 0; ; tries++) {
       const current = (await loadItems(actions, resource, "")).find((each) => each.id === id) ?? item;
@@ -199,7 +203,10 @@ export function ShopScreen(props: ScreenProps): JSX.Element {
           label: "Both buy at the same moment",
           kind: "primary",
           disabled: !rights.control,
-          run: () => Promise.all(buyers.map(buy)),
+          run: async () => {
+            actions.confirmSimulation();
+            await Promise.all(buyers.map(buy));
+          },
         }),
       ),
       h(

@@ -31,7 +31,10 @@ export function ShopperControl({ state, actions }: ScreenProps): JSX.Element {
       h(ActionButton, {
         label: isRunning ? "Send them home" : "Let them shop",
         kind: isRunning ? "plain" : "primary",
-        run: () => actions.ask("lab/shoppers", { rate: isRunning ? 0 : usualRate }),
+        run: async () => {
+          if (!isRunning) actions.confirmSimulation();
+          await actions.ask("lab/shoppers", { rate: isRunning ? 0 : usualRate });
+        },
       }),
     ),
     notice !== undefined && h("p", { class: "failure" }, notice),

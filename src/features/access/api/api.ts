@@ -38,6 +38,7 @@ import { accessKinds, accessSince, keysMax, limitMax, scopes } from "../tables.t
 import { keysOutdatedMs } from "./access-copy.ts";
 import { keySecret } from "./credentials.ts";
 import { Gatekeeper } from "./gatekeeper.ts";
+import { officeRoutes } from "./office.ts";
 import { quotaHeaders } from "./rate-limit.ts";
 
 const admins: Allow = { keys: [], strangers: "never" };
@@ -175,6 +176,7 @@ export const api = featureApi({
       "POST /keys/:id/resume",
       changingKey("active", "Accept a key again that was restored from a backup."),
     ),
+    ...officeRoutes,
   ],
   replies: {
     "key-added": { show: ({ key }, { idempotencyKeys }) => renderKey(key, keySecret(idempotencyKeys, key)) },

@@ -22,7 +22,7 @@ import type { Call } from "../../../frontend/routes/route.ts";
 import { actorOf } from "../../../frontend/routes/route.ts";
 import { anyText, text, word } from "../../../frontend/schemas/fields.ts";
 import type { ValuesOf } from "../../../frontend/schemas/reader.ts";
-import { field, Invalid } from "../../../frontend/schemas/reader.ts";
+import { describe, field, Invalid } from "../../../frontend/schemas/reader.ts";
 import { array, integer, named, reply, string } from "../../../frontend/schemas/replies.ts";
 import { parameter, repeated, toggle } from "../../../frontend/schemas/url.ts";
 import { actorsSince } from "../../../market/actor.ts";
@@ -67,11 +67,16 @@ type ImportOptions = ValuesOf<typeof importOptions>;
 
 export const lineProblem = named("FileProblem", reply({ problem: string }, { line: integer }));
 
+const headings = describe(
+  "The file's headings, if another choice of columns may mend the problem.",
+  array(string),
+);
+
 export const fileRefused: ErrorKind = {
   reason: "file-refused",
   status: 422,
   meaning: "The file cannot be imported. `problems` says why.",
-  facts: { problemCount: integer, problems: array(lineProblem) },
+  facts: { problemCount: integer, problems: array(reply({ problem: string }, { line: integer, headings })) },
 };
 
 const busy = problem(

@@ -1,0 +1,14 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { plainMessage } from "./plain-message.ts";
+
+test("advice for programs is left out, and advice for people stays", () => {
+  const plain = (message: string, reason = "other") => plainMessage({ reason, message });
+  assert.doesNotMatch(plain("No leader; use ?consistency=stale.", "unavailable"), /consistency/);
+  assert.equal(plain("There is no such key. `GET /keys` shows them."), "There is no such key.");
+  assert.equal(plain('Which price? Say --column price="A". Or rename it.'), "Which price? Or rename it.");
+  assert.equal(
+    plain('Only 2 of "a --b" are left. Ask for fewer.'),
+    'Only 2 of "a --b" are left. Ask for fewer.',
+  );
+});

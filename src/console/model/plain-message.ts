@@ -1,0 +1,27 @@
+/** The API's errors advise programs. People get the part that concerns them. */
+
+export interface ApiError {
+  readonly reason?: string;
+  readonly message: string;
+}
+
+const unknownOutcome = "It is not known whether this was done. Try again: it will not be done twice.";
+const busy = "The market does not answer at the moment. Try again in a few seconds.";
+
+const byReason: Readonly<Record<string, string>> = {
+  unavailable: busy,
+  "too-many-requests": busy,
+  "outcome-unknown": unknownOutcome,
+  internal: unknownOutcome,
+  unauthorized: "The market does not accept this key. Check that it is complete, and was not revoked.",
+  "invalid-token": "The market does not accept this key. Check that it is complete, and was not revoked.",
+  "stock-changed": "The stock has changed since you began. Close this, and count again.",
+};
+
+/** Names a route, a parameter, a header, a flag or a command. */
+const forPrograms = /`|[?&]\w+=|\b(GET|POST|PATCH|DELETE) \/|Idempotency-Key|(^|\s)--[a-z]/;
+
+export function plainMessage({ reason = "", message }: ApiError): string {
+  const [first = "", ...others] = message.split(/(?<=[.?]) (?=[A-Z`])/);
+  return byReason[reason] ?? [first, ...others.filter((sentence) => !forPrograms.test(sentence))].join(" ");
+}

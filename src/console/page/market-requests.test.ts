@@ -1,0 +1,22 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { marketRequests } from "./market-requests.ts";
+
+test("a change keeps its key until its outcome is known", async (t) => {
+  const answers = [undefined, 504, 503, 200, 409, 200];
+  const keys: unknown[] = [];
+  t.mock.method(globalThis, "fetch", async (_: string, { headers }: { headers: Record<string, string> }) => {
+    keys.push(headers["idempotency-key"]);
+    const status = answers.shift();
+    if (status === undefined) throw new TypeError("Failed to fetch");
+    return Response.json(status === 200 ? { data: {} } : { error: { message: "No." } }, { status });
+  });
+  const request = marketRequests("/", "secret");
+  const send = () => request("POST", "orders/1/return", { lines: [] });
+  await assert.rejects(send(), /not known whether this was done/);
+  while (answers.length > 0) await send().catch(() => {});
+  assert.deepEqual(
+    keys.map((key) => keys.indexOf(key)),
+    [0, 0, 0, 0, 4, 5],
+  );
+});

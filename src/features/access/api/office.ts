@@ -1,0 +1,71 @@
+/** The back office: its page, and what the page asks when somebody signs in. */
+import { readFile } from "node:fs/promises";
+import { programFolder } from "../../../base/module-url.ts";
+import { problem } from "../../../frontend/common/problem.ts";
+import { everybody } from "../../../frontend/http/caller.ts";
+import { respond, respondData, respondProblem } from "../../../frontend/http/http-exchange.ts";
+import { route } from "../../../frontend/routes/route.ts";
+import { array, data, integer, named, reply, string, words } from "../../../frontend/schemas/replies.ts";
+import { marketDecimals } from "../../../market/currency.ts";
+import type { MarketDefinition } from "../../../market/definition.ts";
+import { accessSince, scopes } from "../tables.ts";
+import type { Gatekeeper } from "./gatekeeper.ts";
+
+/** Made by scripts/office-page.ts. It has its own policy, except what only a header can say. */
+const pageFile = new URL("dist/office.html", programFolder);
+const pageHeaders = ["content-security-policy", "frame-ancestors 'none'", "referrer-policy", "no-referrer"];
+const notBuilt = problem("not-found", "The back office is not installed. In a checkout, run `npm ci`.");
+
+let page: Promise<Buffer> | undefined;
+
+export const officeRoutes = [
+  route("GET /caller", {
+    summary: "The key of this request with its scopes, and the market's name and currency.",
+    allow: { keys: "any", strangers: "never" },
+    since: accessSince,
+    reply: data(
+      named(
+        "Caller",
+        reply(
+          {
+            key: string,
+            scopes: array(words(...scopes)),
+            market: string,
+            currency: string,
+            decimals: integer,
+          },
+          { keyId: integer },
+        ),
+      ),
+    ),
+    handle({ exchange, host }, { copy }: Gatekeeper) {
+      const { id = 0, name = "" } = exchange.caller.actor?.key ?? {};
+      const market = host.config.market as MarketDefinition;
+      // The id 0 stands for the operator's own token.
+      const key = id === 0 ? { scopes: ["admin"] } : { keyId: id, scopes: copy.key(id)?.scopes ?? [] };
+      const facts = {
+        market: market.name,
+        currency: market.currency ?? "USD",
+        decimals: marketDecimals(market),
+      };
+      respondData(exchange, JSON.stringify({ key: name, ...key, ...facts }));
+    },
+  }),
+  route("GET /office", {
+    summary: "The back office, for people. The page has no data of its own: they sign in with a key.",
+    allow: everybody,
+    since: accessSince,
+    reply: { "text/html": string },
+    errors: ["not-found"],
+    handle({ exchange }) {
+      page ??= readFile(pageFile);
+      page.then(
+        (html) => respond(exchange, 200, html, [...pageHeaders], "text/html; charset=utf-8"),
+        () => {
+          page = undefined;
+          respondProblem(exchange, notBuilt);
+        },
+      );
+    },
+  }),
+];

@@ -1,0 +1,333 @@
+/**
+ * A shopkeeper's day in the back office, in a real browser, over TLS. One market and one page serve all steps, which
+ * build on each other.
+ */
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { root } from "../../scripts/check.ts";
+import { writeOfficePage } from "../../scripts/office-page.ts";
+import { makeCertificate, skipWithoutOpenssl } from "../../src/base/certificate.test-support.ts";
+import { assertAccessible, launchChromium, watchPage, withoutChromium } from "./browser.test-support.ts";
+import { cleanUp, startMarket } from "./market.test-support.ts";
+
+const evil = "<img src=x onerror=alert(1)>";
+const shopify = `Handle,Title,Option1 Name,Option1 Value,Variant SKU,Variant Inventory Tracker,Variant Inventory Qty,Variant Price,Status
+runner,Runner,Size,41,R-41,shopify,30,129.00,active
+runner,,,42,R-42,shopify,4,139.00,
+evil,${evil},Title,Default Title,E-1,shopify,9,0.35,active
+`;
+
+test("a shopkeeper's day", { skip: withoutChromium || skipWithoutOpenssl }, async (t) => {
+  // The page as the sources are now, not as they were at `npm ci`.
+  writeOfficePage(join(root, "dist/office.html"));
+  const { cert, key } = makeCertificate(t);
+  const market = await startMarket(t, {
+    ...{
+      orders: 1,
+      catalogs: 0,
+      definition: { name: "shoes", resource: "shoes", currency: "EUR", items: [] },
+    },
+    words: ["--access", "private", "--tls-cert", cert, "--tls-key", key, "--allow-private-webhooks"],
+  });
+  const addKey = async (name: string, scope: string): Promise<string> =>
+    JSON.parse((await market.run("key", "add", name, "--scope", scope, "--json")).stdout).secret;
+  const [admin, reader] = await Promise.all([addKey("Marta", "admin"), addKey("auditor", "read")]);
+  const browser = await launchChromium();
+  cleanUp(t, () => browser.close());
+  // A zone in which it is about noon, so that the day does not end during the test.
+  const offset = new Date().getUTCHours() - 12;
+  const timezoneId = `Etc/GMT${offset < 0 ? "" : "+"}${offset}`;
+  const page = await browser.newPage({ ignoreHTTPSErrors: true, timezoneId, locale: "en-GB" });
+  page.setDefaultTimeout(25_000);
+  const wrong: string[] = [];
+  watchPage(page, market.url, wrong, { expectsRefusals: true });
+
+  const send = (secret: string, method: string, path: string, data?: object) =>
+    page.request.fetch(`${market.url}/${path}`, {
+      method,
+      data,
+      headers: { authorization: `Bearer ${secret}` },
+    });
+  const api = async (method: string, path: string, data?: object) => {
+    const reply = await send(admin, method, path, data);
+    assert.equal(reply.status(), 200, await reply.text());
+    return (await reply.json()).data;
+  };
+  const [main, dialog] = [page.getByRole("main"), page.getByRole("dialog")];
+  const show = (name: string) =>
+    page.getByRole("navigation").getByRole("link", { name, exact: true }).click();
+  const click = (name: string, within = main) =>
+    within.getByRole("button", { name, exact: true }).first().click();
+  const follow = (name: string) => main.getByRole("link", { name, exact: true }).first().click();
+  const row = (name: string | RegExp) => page.getByRole("row", { name });
+  const told = (text: string | RegExp) => page.getByRole("status").getByText(text).waitFor();
+  const looksRight = async (screen: string): Promise<void> => {
+    await page.locator("[aria-busy]").first().waitFor({ state: "detached" });
+    await assertAccessible(page, screen);
+    assert.equal(await page.locator("img").count(), 0, screen);
+  };
+  const signIn = async (secret: string): Promise<void> => {
+    await page.getByLabel("Your key").fill(secret);
+    await page.keyboard.press("Enter");
+  };
+  const importFile = (text: string) =>
+    page
+      .getByLabel("File of items")
+      .setInputFiles({ name: "items.csv", mimeType: "text/csv", buffer: Buffer.from(text) });
+
+  await t.test("sign in, and arrive at the bookmark", async () => {
+    await page.goto(`${market.url}/office#/import`);
+    await signIn(`${admin}x`);
+    await page.getByRole("alert").getByText("does not accept this key").waitFor();
+    await looksRight("sign in");
+    await signIn(admin);
+    await page.getByRole("heading", { name: "Import" }).waitFor();
+  });
+
+  await t.test("import a Shopify file, and a file whose columns must be assigned", async () => {
+    await importFile(shopify);
+    await row(/Runner.*41.*€129\.00 30/).waitFor();
+    await looksRight("import");
+    assert.deepEqual(await api("GET", "shoes"), []);
+    await click("Import");
+    await told("3 items added");
+    await show("Import");
+    await importFile("Dings;Teuer;Viele\nWax;6,90;12\n");
+    await page.getByRole("alert").getByText("Choose above which column has what").waitFor();
+    for (const [column, heading] of Object.entries({ name: "Dings", price: "Teuer", quantity: "Viele" }))
+      await page.getByRole("combobox", { name: column, exact: true }).selectOption(heading);
+    await row(/Wax.*€6\.90 12/).waitFor();
+    await click("Import");
+    await row(/^Wax €6\.90 12/).waitFor();
+    await looksRight("items");
+  });
+
+  await t.test("edit an item without undoing another's edit, count it, and transfer units", async () => {
+    await show("Locations");
+    await click("Add a location");
+    await dialog.getByLabel("Name").fill("north");
+    await click("Add it", dialog);
+    await row(/^north for sale/).waitFor();
+    await show("Items");
+    await follow("Wax");
+    await click("Edit");
+    await api("PATCH", "shoes/Wax", { title: "From elsewhere" });
+    await dialog.getByLabel("Price").fill("7,50");
+    await dialog.getByLabel("Most units in one order").fill("5");
+    await looksRight("editing an item");
+    await click("Save", dialog);
+    await click("Count");
+    await dialog.getByLabel("Units counted").fill("10");
+    await click("Save", dialog);
+    await row(/^default 10 0/).waitFor();
+    await click("Transfer");
+    await dialog.getByLabel("Units").fill("3");
+    await click("Transfer", dialog);
+    await row(/^Moved from default to north.*Marta/).waitFor();
+    const { title, priceMinor, maxPerOrder, locations } = await api("GET", "shoes/Wax");
+    assert.deepEqual([title, priceMinor, maxPerOrder, locations[1].quantity], ["From elsewhere", 750, 5, 3]);
+    await looksRight("an item");
+  });
+
+  await t.test("open a sale, see a buyer admitted, and pause it", async () => {
+    await show("Items");
+    await follow("Runner");
+    await click("Open a sale");
+    await dialog.getByLabel("Name of the sale").fill(evil);
+    await click("Create the sale", dialog);
+    await page.getByRole("heading", { name: evil }).waitFor();
+    const sale = `sales/${encodeURIComponent(evil)}`;
+    for (
+      let place = { status: "", ticket: undefined };
+      place.status !== "admitted";
+      await page.waitForTimeout(200)
+    )
+      place = await api("POST", `${sale}/queue`, { customer: "ann", ticket: place.ticket });
+    await main
+      .locator(".figures div", { hasText: "Admitted so far" })
+      .getByText("1", { exact: true })
+      .waitFor();
+    await click("Pause");
+    await told("is paused");
+    assert.equal((await api("GET", sale)).status, "paused");
+    await looksRight("a sale");
+  });
+
+  await t.test("find a customer's order, and return one unit", async () => {
+    const lines = [
+      { sku: "R-41", quantity: 2 },
+      { sku: "E-1", quantity: 3 },
+    ];
+    const { number } = await api("POST", "orders", { lines, customer: evil, reference: "pay-1" });
+    for (const customer of ["bob", "cleo"])
+      await api("POST", "orders", { sku: "R-42", quantity: 1, customer });
+    await show("Orders");
+    await row(/cleo/).waitFor();
+    await page.getByLabel("Customer").fill(evil);
+    await page.keyboard.press("Enter");
+    await row(/cleo/).waitFor({ state: "detached" });
+    await page.reload();
+    await row(/onerror.*€259\.05/).waitFor();
+    await looksRight("orders");
+    await follow(`#${number}`);
+    await click("Return units");
+    await dialog.getByLabel(/^Runner/).fill("1");
+    await dialog.getByLabel("Note").fill("too small");
+    // The first answer is lost.
+    await page.route("**/return", (route) => route.fetch().then(() => route.abort()), { times: 1 });
+    await click("Return them", dialog);
+    await dialog.getByText("It is not known whether this was done").waitFor();
+    await click("Return them", dialog);
+    await told("1 unit returned. Refund €129.00");
+    await row(/^Returned 1 × Runner.*Marta too small/).waitFor();
+    assert.equal((await api("GET", `orders/${number}`)).returns.length, 1);
+    await looksRight("an order");
+  });
+
+  await t.test("cancel an order, and erase its customer", async () => {
+    await show("Orders");
+    await page.getByLabel("Number").fill("2");
+    await click("Search");
+    await row(/bob/).waitFor({ state: "detached" });
+    await follow("#2");
+    await click("Cancel the order");
+    await click("Cancel the order", dialog);
+    await click("Erase the customer");
+    await click("Erase for good", dialog);
+    await told("erased from 1 order");
+    const { status, customer } = await api("GET", "orders/2");
+    assert.deepEqual([status, customer], ["cancelled", undefined]);
+  });
+
+  await t.test("release a hoarder's holds", async () => {
+    for (const customer of ["dora", "hoarder", "hoarder", "hoarder"])
+      await api("POST", "holds", { name: "Wax", quantity: 2, customer });
+    await show("Holds");
+    await row(/^hoarder 3 6 €45\.00/).waitFor();
+    await looksRight("holds");
+    await click("Release all");
+    await click("Release", dialog);
+    await told("3 holds released");
+    assert.deepEqual(
+      (await api("GET", "holds")).map(({ customer }: { customer: string }) => customer),
+      ["dora"],
+    );
+  });
+
+  await t.test("today's revenue is the sum of the export", async () => {
+    await show("Overview");
+    const revenue = await page.getByRole("region", { name: "Revenue" }).locator(".amount").textContent();
+    const [download] = await Promise.all([page.waitForEvent("download"), click("Export these orders")]);
+    const [names = [], ...rows] = readFileSync(await download.path(), "utf8")
+      .trim()
+      .split("\r\n")
+      .map((line) => line.split(","));
+    const cell = (cells: string[], name: string) => cells[names.indexOf(name)];
+    const kept = rows.filter((cells) => cell(cells, "status") === "filled");
+    const amounts = kept.map(
+      (cells) =>
+        Number(cell(cells, "price")) * (Number(cell(cells, "quantity")) - Number(cell(cells, "returned"))),
+    );
+    assert.deepEqual([revenue, `€${amounts.reduce((a, b) => a + b).toFixed(2)}`], ["€269.05", "€269.05"]);
+    await looksRight("overview");
+  });
+
+  await t.test("rotate a key", async () => {
+    const old = (await api("POST", "keys", { name: "web", scopes: ["checkout"] })).secret;
+    await show("Keys");
+    await click("Rotate", row(/^web/));
+    await click("Make the new key", dialog);
+    const renewed = `${await page.getByRole("region", { name: "New secret" }).locator("code").textContent()}`;
+    const statuses = () =>
+      Promise.all([old, renewed].map(async (secret) => (await send(secret, "GET", "holds")).status()));
+    assert.deepEqual(await statuses(), [200, 200]);
+    await looksRight("keys");
+    await click("Revoke the old key");
+    await click("Revoke", dialog);
+    await told("is revoked");
+    assert.deepEqual(await statuses(), [401, 200]);
+  });
+
+  await t.test("a webhook shows its last error, and a waiting customer can be removed", async () => {
+    await show("Webhooks");
+    await click("Add a webhook");
+    // The market's own port, whose certificate it does not trust.
+    await dialog.getByLabel("Address").fill(`${market.url}/nothing`);
+    await click("Add it", dialog);
+    await page
+      .getByRole("region", { name: "New secret" })
+      .getByText(/^whsec_/)
+      .waitFor();
+    await api("POST", "shoes", { name: "Rare", priceMinor: 1, quantity: 0 });
+    await api("POST", "waiting-list", { name: "Rare", customer: evil });
+    await row(/Last error: .* failing/).waitFor();
+    await looksRight("webhooks");
+    await show("Waiting lists");
+    await click("Remove");
+    await looksRight("waiting lists");
+    await click("Remove", dialog);
+    await main.getByText("Nobody waits.").waitFor();
+  });
+
+  await t.test("a key that may only read is offered no change, and the market refuses each", async () => {
+    await click("Sign out", page.getByRole("banner"));
+    await signIn(reader);
+    await page.getByRole("banner").getByText("auditor").waitFor();
+    await page.setViewportSize({ width: 375, height: 700 });
+    await page.emulateMedia({ colorScheme: "dark" });
+    const places = [
+      "/",
+      "/orders",
+      "/orders/0",
+      "/items?product=Runner",
+      "/items/1",
+      "/holds",
+      "/locations",
+      "/keys",
+    ];
+    for (const place of [...places, "/import", `/sales?name=${encodeURIComponent(evil)}`]) {
+      await page.goto(`${market.url}/office#${place}`);
+      await page.reload();
+      await main.getByRole("heading", { level: 1 }).waitFor();
+      await looksRight(place);
+      const buttons = await main.getByRole("button").allTextContents();
+      assert.deepEqual(
+        buttons.filter((name) => !/^(Export|Search|Show)/.test(name)),
+        [],
+        place,
+      );
+      assert.equal(await page.evaluate("document.documentElement.scrollWidth"), 375, place);
+    }
+    const { paths } = await (await send(reader, "GET", "openapi.json")).json();
+    const changes = Object.entries<object>(paths).flatMap(([path, methods]) =>
+      Object.keys(methods).flatMap((method) =>
+        /^(post|patch|delete)$/.test(method) ? [[method, path] as const] : [],
+      ),
+    );
+    assert.ok(changes.length > 25);
+    for (const [method, path] of changes)
+      assert.equal(
+        (await send(reader, method, path.slice(1).replace(/\{\w+\}/, "1"), {})).status(),
+        403,
+        path,
+      );
+  });
+
+  await t.test("while the market is down, people are told so in their words", async () => {
+    await market.hold("order-1");
+    await click("Menu", page.getByRole("banner"));
+    await show("Holds");
+    await page.getByRole("alert").getByText("The market does not answer at the moment").waitFor();
+    assert.deepEqual(wrong, []);
+  });
+
+  await t.test("without TLS, the page asks for no key", async () => {
+    const plain = await browser.newPage();
+    await plain.route("**/*", (route) => route.fulfill({ path: join(root, "dist/office.html") }));
+    await plain.goto("http://shop.example/office");
+    await plain.getByText("This connection is not encrypted").waitFor();
+    assert.equal(await plain.getByLabel("Your key").count(), 0);
+  });
+});
