@@ -105,3 +105,27 @@ test("a hold that is too long is refused with what is possible", async (t) => {
     900,
   ]);
 });
+
+test("an order's history and the report of its day are read", async (t) => {
+  const client = await against(t);
+  await client.order({ name: "FishCo", quantity: 2 });
+  await client.returnUnits(0, { lines: [{ line: 0, quantity: 1 }] });
+  const history = await client.orderHistory(0);
+  assert(history.kind === "found");
+  assert.deepEqual(
+    history.changes.map(({ kind }) => kind),
+    ["order-placed", "units-returned"],
+  );
+  assert.equal((await client.orderHistory(1)).kind, "missing");
+  const day = history.changes[0]?.at.slice(0, 10) ?? "";
+  const { total, periods, bestSellers } = await client.salesReport({ from: day, to: day, by: "hour" });
+  assert.deepEqual(total, {
+    revenueMinor: 1_799,
+    orders: 1,
+    units: 1,
+    returnedMinor: 1_799,
+    returnedUnits: 1,
+  });
+  assert.equal(periods.length, 24);
+  assert.deepEqual(bestSellers, [{ id: 1, name: "FishCo", units: 1, revenueMinor: 1_799 }]);
+});

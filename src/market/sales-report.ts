@@ -4,17 +4,8 @@ import { firstWhere } from "../base/binary-search.ts";
 import { checked, type Described, list, record, string, varint } from "../base/codec.ts";
 import type { Position } from "../base/units.ts";
 import { exactSum } from "./exact-sum.ts";
-import {
-  addToItem,
-  addTotals,
-  decodeItemSums,
-  type ItemSum,
-  type ItemSums,
-  noSales,
-  type SalesSums,
-  type SalesTotals,
-  salesTotals,
-} from "./sales-sums.ts";
+import { type ItemSum, ItemSums } from "./item-sums.ts";
+import { addTotals, noSales, type SalesSums, type SalesTotals, salesTotals } from "./sales-sums.ts";
 
 const periodsMax = 10_000;
 const bestSellersMax = 10;
@@ -42,7 +33,7 @@ export class SalesReportBuilder {
   readonly end: number;
   readonly #bounds: PeriodBounds;
   readonly #periods: readonly SalesTotals[];
-  readonly #items: ItemSums = new Map();
+  readonly #items = new ItemSums();
 
   constructor(bounds: PeriodBounds) {
     this.first = present(bounds[0], "a bound");
@@ -57,8 +48,8 @@ export class SalesReportBuilder {
     addTotals(present(this.#periods[next - 1], "a quarter's period"), totals);
   }
 
-  addEncodedItems(encoded: Iterable<Uint8Array>): void {
-    decodeItemSums(encoded, this.#items);
+  addItems(piece: Uint8Array): void {
+    this.#items.add(piece);
   }
 
   /** Ignores the quarters outside the report. */
@@ -66,19 +57,18 @@ export class SalesReportBuilder {
     for (const [quarter, { totals, items }] of quarters) {
       if (quarter < this.first || quarter >= this.end) continue;
       this.addTotals(quarter, totals);
-      for (const { id, units, revenueMinor } of items.values())
-        addToItem(this.#items, id, units, revenueMinor);
+      this.addItems(items.peek());
     }
   }
 
   finish(position: Position, nameOf: (id: number) => string): SalesReport {
     const best: ItemSum[] = [];
-    for (const sum of this.#items.values()) {
-      if (sum.units === 0) continue;
+    this.#items.drain((id, units, revenueMinor) => {
+      const sum = { id, units, revenueMinor };
       const place = best.findLastIndex((other) => sellsBetter(other, sum)) + 1;
       if (place < bestSellersMax) best.splice(place, 0, sum);
       if (best.length > bestSellersMax) best.pop();
-    }
+    });
     const bestSellers = best.map((sum) => ({ ...sum, name: nameOf(sum.id) }));
     return { position, periods: this.#periods, bestSellers };
   }

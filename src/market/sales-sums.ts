@@ -4,9 +4,10 @@
  * parts of the history can be added up, and the sums of a part may be negative.
  */
 import { present } from "../base/assert.ts";
-import { ByteReader, ByteWriter } from "../base/bytes.ts";
+import { ByteWriter } from "../base/bytes.ts";
 import { type Described, record } from "../base/codec.ts";
-import { type ExactSum, exactSum, plus } from "./exact-sum.ts";
+import { exactSum, plus } from "./exact-sum.ts";
+import { writeItemSum } from "./item-sums.ts";
 import { remainingUnits } from "./order-changes.ts";
 import type { Mutable, OrderRow, OrderState, ReturnRow } from "./rows.ts";
 
@@ -36,47 +37,10 @@ export function addTotals(to: SalesTotals, more: SalesTotals): void {
   to.returnedUnits = plus(to.returnedUnits, more.returnedUnits);
 }
 
-export interface ItemSum {
-  readonly id: number;
-  units: ExactSum;
-  revenueMinor: ExactSum;
-}
-
-/** Net sales by the ids of items. */
-export type ItemSums = Map<number, ItemSum>;
-
-export function addToItem(sums: ItemSums, id: number, units: ExactSum, revenueMinor: ExactSum): void {
-  const sum = sums.get(id);
-  if (sum === undefined) sums.set(id, { id, units, revenueMinor });
-  else {
-    sum.units = plus(sum.units, units);
-    sum.revenueMinor = plus(sum.revenueMinor, revenueMinor);
-  }
-}
-
-/** Stored in databases, so these bytes must never change. Items whose sums are 0 are left out. */
-export function encodeItemSums(sums: ItemSums): Uint8Array {
-  const writer = new ByteWriter(8 * sums.size + 8);
-  for (const { id, units, revenueMinor } of sums.values()) {
-    if (units === 0 && revenueMinor === 0) continue;
-    writer.varint(id);
-    exactSum.write(writer, units);
-    exactSum.write(writer, revenueMinor);
-  }
-  return writer.finish();
-}
-
-/** Adds up outputs of `encodeItemSums`. Throws `DecodeError`. */
-export function decodeItemSums(encoded: Iterable<Uint8Array>, sums: ItemSums = new Map()): ItemSums {
-  for (const bytes of encoded)
-    for (const reader = new ByteReader(bytes); reader.remaining > 0; )
-      addToItem(sums, reader.varint(), exactSum.read(reader), exactSum.read(reader));
-  return sums;
-}
-
 export interface QuarterSums {
   readonly totals: SalesTotals;
-  readonly items: ItemSums;
+  /** A piece with an entry for each line (item-sums.ts). */
+  readonly items: ByteWriter;
 }
 
 export type SummedOrder = Pick<OrderRow, "side" | "at" | "lines">;
@@ -118,7 +82,7 @@ export class SalesSums {
     const quarter = Math.floor(at / quarterMs);
     let sums = this.quarters.get(quarter);
     if (sums === undefined) {
-      sums = { totals: noSales(), items: new Map() };
+      sums = { totals: noSales(), items: new ByteWriter(32) };
       this.quarters.set(quarter, sums);
     }
     return sums;
@@ -130,7 +94,7 @@ type Line = SummedOrder["lines"][number];
 function addUnits({ totals, items }: QuarterSums, { id, priceMinor }: Line, units: number): void {
   totals.units = plus(totals.units, units);
   totals.revenueMinor = plus(totals.revenueMinor, units * priceMinor);
-  addToItem(items, id, units, units * priceMinor);
+  writeItemSum(items, id, units, units * priceMinor);
 }
 
 function takeUnitsBack(quarter: QuarterSums, line: Line, units: number): void {

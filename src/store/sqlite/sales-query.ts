@@ -19,7 +19,7 @@ export function salesQuery(database: Database.Database): (bounds: PeriodBounds) 
     report.add(unsummed.sums);
     for (const [quarter, totals] of stored.totals(report.first, report.end))
       report.addTotals(quarter, totals);
-    report.addEncodedItems(stored.items(report.first, report.end));
+    for (const piece of stored.items(report.first, report.end)) report.addItems(piece);
     return report.finish(position((positionNow.get() as number | undefined) ?? 0), (id) =>
       present(nameOf.get(id) as string | undefined, `item ${id}`),
     );

@@ -9,13 +9,8 @@
  */
 import type Database from "better-sqlite3";
 import { type ExactSum, toExactSum } from "../../market/exact-sum.ts";
-import {
-  addTotals,
-  decodeItemSums,
-  encodeItemSums,
-  type SalesSums,
-  type SalesTotals,
-} from "../../market/sales-sums.ts";
+import { ItemSums } from "../../market/item-sums.ts";
+import { addTotals, type SalesSums, type SalesTotals } from "../../market/sales-sums.ts";
 
 /** The number of the first order that is not summed, and the positions of the last return and cancellation that are. */
 export interface SalesMark {
@@ -54,7 +49,7 @@ function totalsFromColumns(row: TotalsColumns): SalesTotals {
 export interface StoredSales {
   mark(): SalesMark;
   totals(first: number, end: number): Iterable<readonly [quarter: number, totals: SalesTotals]>;
-  /** Outputs of `encodeItemSums`. */
+  /** Pieces, as in market/item-sums.ts. */
   items(first: number, end: number): Iterable<Uint8Array>;
 }
 
@@ -85,10 +80,6 @@ export function storedSales(database: Database.Database): StoredSales {
   };
 }
 
-function merge(pieces: readonly Uint8Array[]): Uint8Array {
-  return pieces.length === 1 ? (pieces[0] as Uint8Array) : encodeItemSums(decodeItemSums(pieces));
-}
-
 /** Returns a function that adds the sums of the rows between the stored mark and `mark`. Call it in a transaction. */
 export function salesAdder(database: Database.Database): (sums: SalesSums, mark: SalesMark) => void {
   const setMark = database.prepare(
@@ -101,6 +92,9 @@ export function salesAdder(database: Database.Database): (sums: SalesSums, mark:
   const getPieces = database.prepare(`SELECT sums ${ofSpan}`).pluck();
   const removePieces = database.prepare(`DELETE ${ofSpan}`);
   const insertPiece = database.prepare("INSERT INTO item_sales (level, span, sums) VALUES (?, ?, ?)");
+  const itemSums = new ItemSums();
+  const merge = (pieces: readonly Uint8Array[]): Uint8Array =>
+    pieces.length === 1 ? (pieces[0] as Uint8Array) : itemSums.merge(pieces);
 
   function addToQuarter(quarter: number, more: SalesTotals): void {
     const row = getTotals.get(quarter) as TotalsColumns | undefined;
@@ -121,7 +115,10 @@ export function salesAdder(database: Database.Database): (sums: SalesSums, mark:
 
   return ({ quarters }, mark) => {
     for (const [quarter, { totals }] of quarters) addToQuarter(quarter, totals);
-    let spans = Array.from(quarters, ([span, { items }]) => ({ span, piece: encodeItemSums(items) }));
+    let spans = Array.from(quarters, ([span, { items }]) => ({
+      span,
+      piece: itemSums.merge([items.peek()]),
+    }));
     for (let level = 0; level <= topLevel; level++) {
       if (level > 0) {
         const upper = Map.groupBy(spans, ({ span }) => Math.floor(span / fanOut));

@@ -1,0 +1,160 @@
+/**
+ * What reports of sales cost, in one thread and without a cluster. Times are processor time.
+ *
+ *     npm run bench:sales [-- --orders 10000000 --items 100000]
+ *
+ * First, some orders are applied and stored as a replica does it. Then the rest are inserted with SQL, as if an older
+ * program had written them, and summed. Every order names a random item, which is the worst case for the sums. They are
+ * spread evenly over two years, and one in fifty is cancelled.
+ */
+import { mkdtempSync, rmSync, statSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { parseArgs } from "node:util";
+import { assert, present } from "../src/base/assert.ts";
+import { integerBetween, seededRandom } from "../src/base/random.ts";
+import { itemId, logIndex, term } from "../src/base/units.ts";
+import { dayMs, findTimeZone, periodsOf } from "../src/features/reports/api/calendar.ts";
+import { apply, type Command, emptyMarket, latestRules, schema } from "../src/features/schema.ts";
+import type { OrderRow } from "../src/market/rows.ts";
+import { StoredRowCache } from "../src/market/stored-rows.ts";
+import { openForReading, openForWriting } from "../src/store/sqlite/database.ts";
+import { EntryGroup } from "../src/store/sqlite/entry-group.ts";
+import { orderIndexWriter } from "../src/store/sqlite/order-index-writer.ts";
+import { salesQuery } from "../src/store/sqlite/sales-query.ts";
+import { salesWriter } from "../src/store/sqlite/sales-writer.ts";
+import { groupWriter } from "../src/store/sqlite/write-group.ts";
+import { figure, median, round } from "./numbers.ts";
+
+const { values } = parseArgs({
+  options: { orders: { type: "string", default: "10000000" }, items: { type: "string", default: "100000" } },
+});
+const [orders, items] = [Number(values.orders), Number(values.items)];
+/** Of the applied orders. A replica under load writes groups of this size. */
+const [groups, ordersPerGroup] = [40, 10_000];
+const applied = groups * ordersPerGroup;
+const [firstDay, days] = [Date.parse("2025-01-01") / dayMs, 730];
+
+const dir = mkdtempSync(join(tmpdir(), "bazaar-sales-"));
+const file = join(dir, "orders.sqlite");
+const identity = { cluster: "bench", replica: 1 };
+const database = openForWriting({ file, identity, create: true, checkpointPages: 4_096 });
+const sales = salesWriter(database);
+const step = database.transaction(sales.step);
+
+function timeMs(work: () => void): number {
+  const before = process.cpuUsage();
+  work();
+  const { user, system } = process.cpuUsage(before);
+  return (user + system) / 1_000;
+}
+
+function applyOrders(): void {
+  const [market, stored, random] = [emptyMarket(), new StoredRowCache(schema), seededRandom(1)];
+  const unsummed: OrderRow[] = [];
+  const collector = { add: (order: OrderRow) => unsummed.push(order), step() {}, isBehind: false };
+  const write = groupWriter(database, orderIndexWriter(database), collector);
+  const run = (commands: readonly Command[]): void => {
+    const group = new EntryGroup();
+    const { rows } = apply(market, { at: firstDay * dayMs, commands }, stored);
+    group.add(logIndex(market.position), term(1), rows);
+    write(group.seal());
+  };
+  const all = Array.from({ length: items }, (_, i) => ({
+    name: `item ${i + 1}`,
+    priceMinor: 100 + ((i + 1) % 9_900),
+    quantity: 10 ** 6,
+  }));
+  const definition = {
+    name: "shop",
+    resource: "items",
+    currency: "EUR",
+    sides: ["buy"],
+    items: all,
+    maxQuantity: 10 ** 6,
+  } as const;
+  run([{ kind: "found", rules: latestRules, definition }, { kind: "open-session" }]);
+  const session = present([...market.sessions.keys()][0], "a session");
+  let [sequence, otherMs, sumsMs] = [0, 0, 0];
+  for (let i = 0; i < groups; i++) {
+    const commands = Array.from({ length: ordersPerGroup }, (): Command => {
+      const lines = [
+        { item: { kind: "id", id: itemId(integerBetween(random, 1, items)) }, quantity: 1 },
+      ] as const;
+      return {
+        kind: "place",
+        id: { kind: "session", session, sequence: sequence++ },
+        side: "buy",
+        shape: "single",
+        lines,
+      };
+    });
+    otherMs += timeMs(() => run([...commands, { kind: "acknowledge", session, below: sequence, open: [] }]));
+    sumsMs += timeMs(() => {
+      for (const order of unsummed.splice(0)) sales.add(order);
+      step();
+    });
+  }
+  assert(market.nextOrder === applied, "every order is placed");
+  const each = (ms: number): string => figure((1_000 * ms) / applied);
+  console.log(`an order: ${each(otherMs)} µs to apply and store, ${each(sumsMs)} µs for the sums`);
+}
+
+function insertOrders(): void {
+  database.exec(`
+    PRAGMA journal_mode = OFF;
+    WITH RECURSIVE made(number, item) AS (
+      SELECT ${applied}, 1 UNION ALL SELECT number + 1, 1 + abs(random() % ${items}) FROM made WHERE number + 1 < ${orders})
+    INSERT INTO orders SELECT number, 2 * number, 'buy', 'single',
+      format('[{"id":%d,"name":"item %d","quantity":1,"priceMinor":%d}]', item, item, 100 + item % 9900),
+      100 + item % 9900, NULL, NULL, ${firstDay * dayMs} + (number - ${applied}) * ${Math.floor((days * dayMs) / (orders - applied))}
+    FROM made;
+    INSERT INTO cancellations SELECT position + 1, number, at FROM orders WHERE number >= ${applied} AND number % 50 = 0;
+    UPDATE state SET next_order = ${orders}, position = ${2 * orders};
+    PRAGMA journal_mode = WAL;`);
+}
+
+function sumEarlierOrders(): void {
+  const bytesBefore = statSync(file).size;
+  const ms = timeMs(() => {
+    do step();
+    while (sales.isBehind);
+  });
+  database.pragma("wal_checkpoint(TRUNCATE)");
+  const [before, more] = [bytesBefore, statSync(file).size - bytesBefore].map((bytes) => round(bytes / 1e6));
+  console.log(`summing earlier orders: ${figure(ms / 1_000)} s, and ${more} MB more than ${before} MB`);
+}
+
+function readReports(): void {
+  const reader = openForReading(file);
+  const report = salesQuery(reader);
+  const zone = present(findTimeZone("Asia/Kathmandu"), "the zone");
+  const last = firstDay + days;
+  for (const [length, by] of [
+    [2, "hour"],
+    [7, "day"],
+    [31, "day"],
+    [days + 1, "day"],
+  ] as const) {
+    const bounds = periodsOf(zone, last - length + 1, last, by);
+    const ms = median(Array.from({ length: 5 }, () => timeMs(() => report(bounds))));
+    const counted = present(report(bounds), "a report").periods.reduce(
+      (sum, period) => sum + Number(period.orders),
+      0,
+    );
+    console.log(`${length} days by ${by}, ${round(counted)} orders: ${figure(ms)} ms`);
+  }
+  reader.close();
+}
+
+try {
+  assert(orders > applied, `--orders must be more than ${applied}`);
+  applyOrders();
+  database.unsafeMode();
+  insertOrders();
+  sumEarlierOrders();
+  readReports();
+} finally {
+  database.close();
+  rmSync(dir, { recursive: true });
+}
