@@ -43,16 +43,24 @@ const sales = salesWriter(database);
 const step = database.transaction(sales.step);
 
 function timeMs(work: () => void): number {
-  const before = process.cpuUsage();
+  const before = process.threadCpuUsage();
   work();
-  const { user, system } = process.cpuUsage(before);
+  const { user, system } = process.threadCpuUsage(before);
   return (user + system) / 1_000;
 }
 
 function applyOrders(): void {
   const [market, stored, random] = [emptyMarket(), new StoredRowCache(schema), seededRandom(1)];
   const unsummed: OrderRow[] = [];
-  const collector = { add: (order: OrderRow) => unsummed.push(order), step() {}, isBehind: false };
+  let [sequence, allMs, sumsMs] = [0, 0, 0];
+  // Single orders are too quick to be timed.
+  const sumGroup = (): void => {
+    sumsMs += timeMs(() => {
+      for (const order of unsummed.splice(0)) sales.add(order);
+      sales.step();
+    });
+  };
+  const collector = { add: (order: OrderRow) => unsummed.push(order), step: sumGroup, isBehind: false };
   const write = groupWriter(database, orderIndexWriter(database), collector);
   const run = (commands: readonly Command[]): void => {
     const group = new EntryGroup();
@@ -75,7 +83,6 @@ function applyOrders(): void {
   } as const;
   run([{ kind: "found", rules: latestRules, definition }, { kind: "open-session" }]);
   const session = present([...market.sessions.keys()][0], "a session");
-  let [sequence, otherMs, sumsMs] = [0, 0, 0];
   for (let i = 0; i < groups; i++) {
     const commands = Array.from({ length: ordersPerGroup }, (): Command => {
       const lines = [
@@ -89,15 +96,11 @@ function applyOrders(): void {
         lines,
       };
     });
-    otherMs += timeMs(() => run([...commands, { kind: "acknowledge", session, below: sequence, open: [] }]));
-    sumsMs += timeMs(() => {
-      for (const order of unsummed.splice(0)) sales.add(order);
-      step();
-    });
+    allMs += timeMs(() => run([...commands, { kind: "acknowledge", session, below: sequence, open: [] }]));
   }
   assert(market.nextOrder === applied, "every order is placed");
   const each = (ms: number): string => figure((1_000 * ms) / applied);
-  console.log(`an order: ${each(otherMs)} µs to apply and store, ${each(sumsMs)} µs for the sums`);
+  console.log(`an order: ${each(allMs - sumsMs)} µs to apply and store, ${each(sumsMs)} µs for the sums`);
 }
 
 function insertOrders(): void {
