@@ -70,7 +70,7 @@ class Asker {
   /** Only what came to the market has a position. */
   #checkHeaders({ call: what, status }: Row, { headers }: Answer, key: string | undefined): void {
     const decided = status === 200 || status === 404 || status === 409;
-    const market = !/leader|cluster|livez|readyz|metrics|openapi|forget|import|queue/.test(what);
+    const market = !/leader|caller|cluster|livez|readyz|metrics|openapi|forget|import|queue/.test(what);
     if (!decided || !market) return;
     assert.match(headers.get("bazaar-position") ?? "", /^[1-9][0-9]*$/);
     assert.match(headers.get("server-timing") ?? "", /^frontend;dur=/);
@@ -185,7 +185,7 @@ describe("the API", { concurrency: true }, () => {
       await t.test("the reference is a page for people", async () => {
         const page = await call(`${market.url}/openapi.html`);
         assert.match(page.headers.get("content-type") ?? "", /^text\/html/);
-        assert.match(page.body, /builds everything on this page from openapi\.json/);
+        assert.match(page.body, /fetch\("openapi\.json"\)/);
         asker.calls.add("GET /openapi.html");
         assert.match((await call(`${market.url}/office`)).body, /<title>Bazaar back office/);
         asker.calls.add("GET /office");

@@ -178,7 +178,7 @@ test("the API's reference lists every operation, and each of its examples succee
     .getByLabel("Body")
     .fill(JSON.stringify({ url: `${market().url}/livez` }));
   const names = await page.locator("h3").allTextContents();
-  for (const name of names.filter((each) => / \/(access|keys)/.test(each)))
+  for (const name of names.filter((each) => / \/(access|keys|caller)/.test(each)))
     await formOf(page, name)
       .getByLabel("Authorization")
       .fill(present(tokenOf(market().data), "a token"));

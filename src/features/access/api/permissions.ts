@@ -30,12 +30,12 @@ const notForBuyers = problem(
 );
 
 export function strangerLacks(
-  { strangers }: Allow,
+  { strangers, keys }: Allow,
   kind: AccessKind,
   hasToken: boolean,
 ): Problem | undefined {
   if (strangers === "private" || (strangers === "shop" && kind !== "private")) return undefined;
-  if (strangers === "never") return adminMissing;
+  if (strangers === "never") return keys === "any" ? keyMissing : adminMissing;
   if (kind !== "open") return keyMissing;
   return strangers === "tokenless" && hasToken ? tokenMissing : undefined;
 }
