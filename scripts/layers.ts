@@ -143,7 +143,10 @@ export const layers: Readonly<Record<string, Layer | "anything">> = {
     pure: true,
   },
   "console/page": { imports: ["console/page/view", "console/model"], pure: "preact" },
-  "console/page/view": { imports: ["console/model", "client/api.generated", "wire", "base"], pure: "preact" },
+  "console/page/view": {
+    imports: ["console/model", "client/api.generated", "market/customer-key", "wire", "base"],
+    pure: "preact",
+  },
   // No row lists it, so nothing can import it.
   cli: "anything",
   // The unsafe published protocol for teaching, and the tests that show its errors.

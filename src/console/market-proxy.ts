@@ -4,6 +4,7 @@
  */
 
 import type { IncomingMessage, ServerResponse } from "node:http";
+import { pipeline } from "node:stream/promises";
 import type { MarketRequest } from "../supervisor/running-market.ts";
 import type { TimedOrder } from "./model/frames.ts";
 
@@ -63,12 +64,13 @@ export function isConsoleCall(method: string | undefined, path: string, resource
   return allowed !== undefined && new RegExp(`^/api/(${allowed})$`).test(pathname);
 }
 
+const isTable = (path: string): boolean => /[?&]format=csv\b/.test(path);
+
 /** Ends a read when the page no longer waits for it, or after `readMs`. Saving a large table may take longer. */
 function readLimit(path: string, response: ServerResponse): AbortSignal {
   const closed = new AbortController();
   response.once("close", () => closed.abort());
-  const isTable = /[?&]format=csv\b/.test(path);
-  return isTable ? closed.signal : AbortSignal.any([closed.signal, AbortSignal.timeout(readMs)]);
+  return isTable(path) ? closed.signal : AbortSignal.any([closed.signal, AbortSignal.timeout(readMs)]);
 }
 
 export interface PassOnOptions {
@@ -95,6 +97,12 @@ export async function passOn(
   const sentAt = Date.now();
   const started = performance.now();
   const signal = method === "GET" ? readLimit(path, response) : undefined;
+  if (method === "GET" && isTable(path) && !/^(-\/)?changes/.test(path)) {
+    // It may not fit into memory. Only movements have the ids of holds.
+    const reply = await market(path, { headers, ...(signal !== undefined && { signal }) });
+    response.writeHead(reply.status, { "content-type": reply.headers.get("content-type") ?? "" });
+    return await pipeline(reply.body ?? [], response);
+  }
   const ask = async (): Promise<readonly [Response, Buffer]> => {
     const sent = body === undefined ? {} : { body: new Uint8Array(body) };
     const reply = await market(path, { method, headers, ...sent, ...(signal !== undefined && { signal }) });

@@ -194,6 +194,8 @@ test("a shopkeeper's day", { skip: withoutChromium || skipWithoutOpenssl }, asyn
     await follow("#2");
     await click("Cancel the order");
     await click("Cancel the order", dialog);
+    await told("Settle €139.00");
+    await row(/^Cancelled €139\.00 to refund/).waitFor();
     await click("Erase the customer");
     await click("Erase for good", dialog);
     await told("erased from 1 order");
@@ -232,6 +234,20 @@ test("a shopkeeper's day", { skip: withoutChromium || skipWithoutOpenssl }, asyn
     );
     assert.deepEqual([revenue, `€${amounts.reduce((a, b) => a + b).toFixed(2)}`], ["€269.05", "€269.05"]);
     await looksRight("overview");
+  });
+
+  await t.test("a busy variant shows its newest movements, and its options can be edited", async () => {
+    await api("PATCH", "shoes/1", { delta: 1_100 });
+    const placed = await api("POST", "orders/batch", {
+      orders: Array(1_100).fill({ sku: "R-41", quantity: 1 }),
+    });
+    await page.goto(`${market.url}/office#/items/1`);
+    await row(new RegExp(`^Ordered #${placed.at(-1).data.number}`)).waitFor();
+    await click("Edit");
+    await dialog.getByLabel("Options").fill("Size: 40");
+    await click("Save", dialog);
+    await told("is saved");
+    assert.deepEqual((await api("GET", "shoes/1")).options, { Size: "40" });
   });
 
   await t.test("rotate a key", async () => {

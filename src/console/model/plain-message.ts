@@ -13,6 +13,8 @@ const byReason: Readonly<Record<string, string>> = {
   "too-many-requests": busy,
   "outcome-unknown": unknownOutcome,
   internal: unknownOutcome,
+  "import-unknown":
+    "It is not known whether the file was imported. Choose it again: the preview shows what is still to do.",
   unauthorized: "The market does not accept this key. Check that it is complete, and was not revoked.",
   "invalid-token": "The market does not accept this key. Check that it is complete, and was not revoked.",
   "stock-changed": "The stock has changed since you began. Close this, and count again.",

@@ -2,7 +2,7 @@
 import { h, render } from "preact";
 import { emptyView, reduce } from "../model/view-state.ts";
 import { connect } from "./connection.ts";
-import { marketRequests } from "./market-requests.ts";
+import { marketApi } from "./market-requests.ts";
 import { serverActions } from "./server-actions.ts";
 import { App, type AppProps } from "./view/app.ts";
 import { startAtTop } from "./view/frame.ts";
@@ -10,7 +10,7 @@ import { startAtTop } from "./view/frame.ts";
 const root = document.getElementById("page");
 const token = location.hash.slice(1);
 const headers = { authorization: `Bearer ${token}` };
-const request = marketRequests("/api/market/-/", token);
+const api = marketApi("/api/market/-/", token);
 
 let state = emptyView;
 let connection: AppProps["connection"] = "lost";
@@ -32,7 +32,7 @@ function draw(): void {
   requestAnimationFrame(() => {
     isDue = false;
     const path = location.pathname + location.search;
-    if (root !== null) render(h(App, { state, actions, request, path, connection }), root);
+    if (root !== null) render(h(App, { state, actions, api, path, connection }), root);
   });
 }
 

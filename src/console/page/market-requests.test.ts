@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { marketRequests } from "./market-requests.ts";
+import { marketApi } from "./market-requests.ts";
 
-test("a change keeps its key until its outcome is known", async (t) => {
-  const answers = [undefined, 504, 503, 200, 409, 200];
+test("a change keeps its key until its outcome is known, or the attempt ends", async (t) => {
+  const answers = [undefined, 504, 503, 200, 409, 504, 504, 200];
   const keys: unknown[] = [];
   t.mock.method(globalThis, "fetch", async (_: string, { headers }: { headers: Record<string, string> }) => {
     keys.push(headers["idempotency-key"]);
@@ -11,12 +11,15 @@ test("a change keeps its key until its outcome is known", async (t) => {
     if (status === undefined) throw new TypeError("Failed to fetch");
     return Response.json(status === 200 ? { data: {} } : { error: { message: "No." } }, { status });
   });
-  const request = marketRequests("/", "secret");
+  const { request, beginAttempt } = marketApi("/", "secret");
+  const end = beginAttempt();
   const send = () => request("POST", "orders/1/return", { lines: [] });
   await assert.rejects(send(), /not known whether this was done/);
+  while (answers.length > 2) await send().catch(() => {});
+  end();
   while (answers.length > 0) await send().catch(() => {});
   assert.deepEqual(
     keys.map((key) => keys.indexOf(key)),
-    [0, 0, 0, 0, 4, 5],
+    [0, 0, 0, 0, 4, 5, 6, 7],
   );
 });

@@ -4,7 +4,7 @@
  */
 import { h, type JSX, render, type TargetedEvent } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
-import { marketRequests } from "./market-requests.ts";
+import { marketApi } from "./market-requests.ts";
 import { Frame, startAtTop } from "./view/frame.ts";
 import { useLoaded } from "./view/market-data.ts";
 import { Field } from "./view/sell/forms.ts";
@@ -79,11 +79,8 @@ function SignedIn({ secret, signOut }: { readonly secret: string; signOut(why: s
     return () => removeEventListener("hashchange", moved);
   }, []);
   const refused = "The market does not accept this key. Check that it is complete, and was not revoked.";
-  const request = useMemo(
-    () => marketRequests(base, secret, (status) => status === 401 && signOut(refused)),
-    [],
-  );
-  const loaded = useLoaded(secret, async () => (await request<Api["Caller"]>("GET", "caller")).data);
+  const api = useMemo(() => marketApi(base, secret, (status) => status === 401 && signOut(refused)), []);
+  const loaded = useLoaded(secret, async () => (await api.request<Api["Caller"]>("GET", "caller")).data);
   const leave = h("button", { type: "button", class: "sign-out", onClick: () => signOut("") }, "Sign out");
   const caller = loaded.data;
   if (caller === undefined)
@@ -101,7 +98,7 @@ function SignedIn({ secret, signOut }: { readonly secret: string; signOut(why: s
   return h(
     Frame,
     { market: caller.market, areas: [{ title: "Sell", links }], status },
-    h(Sell, { place, caller, addresses, request }),
+    h(Sell, { place, caller, addresses, api }),
   );
 }
 

@@ -14,7 +14,7 @@ import { OrderScreen } from "./order-screen.ts";
 import { MissingRight, type ScreenProps } from "./parts.ts";
 import { PromisesScreen } from "./promises-screen.ts";
 import { ReplayScreen } from "./replay-screen.ts";
-import type { Addresses, Api, Request, Scope } from "./sell/office.ts";
+import type { Addresses, Api, MarketApi, Scope } from "./sell/office.ts";
 import { shown } from "./sell/pieces.ts";
 import { Sell, sellScreenAt, sellScreens } from "./sell/sell.ts";
 import { ShopScreen } from "./shop-screen.ts";
@@ -43,7 +43,7 @@ const learnScreens: readonly Screen[] = [
 export interface AppProps {
   readonly state: ViewState;
   readonly actions: Actions;
-  readonly request: Request;
+  readonly api: MarketApi;
   /** With the query. */
   readonly path: string;
   /** Whether frames still arrive. */
@@ -80,8 +80,8 @@ function placeOf(path: string): string | undefined {
 const scopesOf = ({ rights }: ViewState): readonly Scope[] =>
   rights.control ? ["read", "checkout", "stock"] : ["read"];
 
-function LocalSell({ state, actions, request, place }: AppProps & { readonly place: string }): JSX.Element {
-  const loaded = useLoaded("caller", async () => (await request<Api["Caller"]>("GET", "caller")).data);
+function LocalSell({ state, actions, api, place }: AppProps & { readonly place: string }): JSX.Element {
+  const loaded = useLoaded("caller", async () => (await api.request<Api["Caller"]>("GET", "caller")).data);
   const addresses: Addresses = {
     href: (to) => hrefOf(sellPath(to)),
     go: (to) => actions.go(sellPath(to)),
@@ -89,7 +89,7 @@ function LocalSell({ state, actions, request, place }: AppProps & { readonly pla
   };
   return shown(loaded, (caller) => [
     h(MissingRight, { state, right: "control", text: "Open another one that may change orders and items" }),
-    h(Sell, { place, addresses, request, caller: { ...caller, scopes: scopesOf(state) } }),
+    h(Sell, { place, addresses, api, caller: { ...caller, scopes: scopesOf(state) } }),
   ]);
 }
 

@@ -107,7 +107,7 @@ export function DialogButton(props: DialogProps): JSX.Element {
 
 function Dialog(props: DialogProps & { closed(): void }): JSX.Element {
   const { label, title = label, submit = label, kind, run, children, closed } = props;
-  const { done } = useOffice();
+  const { done, beginAttempt } = useOffice();
   const dialog = useRef<HTMLDialogElement>(null);
   const before = useRef<Values>({});
   const [isBusy, setBusy] = useState(false);
@@ -116,6 +116,7 @@ function Dialog(props: DialogProps & { closed(): void }): JSX.Element {
     const form = dialog.current?.querySelector("form");
     if (form) before.current = valuesOf(form);
     dialog.current?.showModal();
+    return beginAttempt();
   }, []);
   const onSubmit = async (event: TargetedEvent<HTMLFormElement>): Promise<void> => {
     event.preventDefault();
@@ -135,9 +136,14 @@ function Dialog(props: DialogProps & { closed(): void }): JSX.Element {
   };
   // The outcome of a request that is under way must be seen.
   const onCancel = (event: Event): void => void (isBusy && event.preventDefault());
+  const onClose = (): void => {
+    // What has failed may have been done all the same, so the screen is read again.
+    if (failure) done("");
+    closed();
+  };
   return h(
     "dialog",
-    { ref: dialog, "aria-label": title, onClose: closed, onCancel },
+    { ref: dialog, "aria-label": title, onClose, onCancel },
     h(
       "form",
       { onSubmit: (event: TargetedEvent<HTMLFormElement>) => void onSubmit(event) },

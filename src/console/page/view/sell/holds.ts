@@ -1,5 +1,6 @@
 /** Active holds: who has most, and each of them. */
 import { h, type JSX } from "preact";
+import { customerKey } from "../../../../market/customer-key.ts";
 import { plural, whole } from "../format.ts";
 import { Section } from "../parts.ts";
 import { when } from "./days.ts";
@@ -25,9 +26,9 @@ function holdersOf(holds: readonly Hold[]): readonly Holder[] {
   const holders = new Map<string, Holder>();
   for (const { customer, lines, totalMinor } of holds) {
     if (customer === undefined) continue;
-    const before = holders.get(customer) ?? { holds: 0, units: 0, totalMinor: 0 };
+    const before = holders.get(customerKey(customer)) ?? { holds: 0, units: 0, totalMinor: 0 };
     const units = lines.reduce((sum, { quantity }) => sum + quantity, before.units);
-    holders.set(customer, {
+    holders.set(customerKey(customer), {
       customer,
       holds: before.holds + 1,
       units,

@@ -14,6 +14,8 @@ type Choices = Readonly<Record<string, string>>;
 
 /** The columns that every preview offers. Others are offered if the file has them. */
 const usualColumns = ["name", "sku", "price", "quantity", "title", "topic", "product", "location"];
+/** The market refuses larger ones. */
+const fileBytesMax = 64 * 1024 * 1024;
 const encodings = ["utf-8", "windows-1252", "windows-1250", "windows-1251", "iso-8859-15", "shift_jis"];
 
 function Remarks({ plan }: { readonly plan: Plan }): JSX.Element {
@@ -137,7 +139,7 @@ function FileImport({ file }: { readonly file: File }): JSX.Element {
     h(
       Section,
       {
-        title: "Which column has what",
+        title: `Which column of ${file.name} has what`,
         aside: latest && latest.format !== "table" && `recognised as ${latest.format}`,
       },
       latest &&
@@ -177,8 +179,15 @@ function FileImport({ file }: { readonly file: File }): JSX.Element {
 
 export function Import(): JSX.Element {
   const [chosen, setChosen] = useState<{ readonly file: File | undefined; readonly key: number }>();
-  const onChange = ({ currentTarget, timeStamp }: TargetedEvent<HTMLInputElement>): void =>
-    setChosen({ file: currentTarget.files?.[0], key: timeStamp });
+  const choose = async (input: HTMLInputElement): Promise<void> => {
+    const [file] = input.files ?? [];
+    if (file === undefined) return;
+    // A copy, because the user may mend the file meanwhile, and then chooses it again.
+    const copy = file.size > fileBytesMax ? file : new File([await file.arrayBuffer()], file.name);
+    input.value = "";
+    setChosen({ file: copy, key: performance.now() });
+  };
+  const onChange = ({ currentTarget }: TargetedEvent<HTMLInputElement>): void => void choose(currentTarget);
   return screen(
     heading("Import"),
     card(

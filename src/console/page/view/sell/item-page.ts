@@ -150,8 +150,15 @@ export function ItemPage({ id }: { readonly id: string }): JSX.Element {
   const { request, may, caller } = useOffice();
   const loaded = useRead<Item>(`items/${id}`, refreshMs);
   const item = loaded.data;
-  const run = async (_: Values, edited: Values): Promise<string> => {
-    const { data } = await request<Item>("PATCH", `items/${id}`, changeOf(edited, caller.decimals));
+  const run = async ({ product = "", options = "" }: Values, edited: Values): Promise<string> => {
+    // The market takes a variant's product and its options only together.
+    const variant = (edited.product ?? edited.options) !== undefined &&
+      product !== "" && { product, options };
+    const { data } = await request<Item>(
+      "PATCH",
+      `items/${id}`,
+      changeOf({ ...edited, ...variant }, caller.decimals),
+    );
     return `${data.name} is saved.`;
   };
   return screen(

@@ -3,24 +3,34 @@ import { test } from "node:test";
 import { latestChanges, movedUnits } from "./movements.ts";
 import { Refused, type Request } from "./office.ts";
 
-test("the latest changes are found with few requests, also after a restore", async () => {
+test("the latest changes are found with few requests, also after a quiet time or a restore", async () => {
   const resumed = 2e14;
-  const run = (length: number, from: number) => Array.from({ length }, (_, i) => from + 3 * i + 1);
-  for (const positions of [[], run(7, 0), run(50_000, 0), [...run(500, 0), ...run(4, resumed)]]) {
-    const isRestored = positions.some((position) => position > resumed);
-    const end = (positions.at(-1) ?? 0) + 9_000;
+  const run = (length: number, from: number) => Array.from({ length }, (_, i) => from + i + 1);
+  const cases = [
+    [[], 50],
+    [run(7, 0), 5e6],
+    [run(50_000, 0), 0],
+    [run(50_000, 0), 1e6],
+    [[...run(500, 0), ...run(4, resumed)], 9_000],
+  ] as const;
+  for (const [positions, quiet] of cases) {
+    const end = (positions.at(-1) ?? 0) + quiet;
     let requests = 0;
     const request = (async (_, path) => {
       requests++;
       const after = Number(new URLSearchParams(path.split("?")[1]).get("after"));
-      if (isRestored && after > 2_000 && after < resumed) throw new Refused({ message: "", next: "2000" });
-      // Pages may be shorter than their limit.
-      const data = positions.filter((position) => position > after).slice(0, 60);
-      return { data, next: `${data.length < 60 ? end : data.at(-1)}`, position: end };
+      if (end > resumed && after > 2_000 && after < resumed) throw new Refused({ message: "", next: "2000" });
+      const data = positions.filter((position) => position > after).slice(0, 1_000);
+      const next = data[999] ?? end;
+      return { data: data.map((position) => ({ position })), next: `${next}`, position: next };
     }) as Request;
-    const found = await latestChanges(request, "a");
-    assert.deepEqual(found, positions.toReversed().slice(0, found.length));
-    assert.ok(found.length >= Math.min(25, positions.length) && requests < 100, `${requests} requests`);
+    const { changes, isAll } = await latestChanges(request, "a", end);
+    assert.deepEqual(
+      changes.map(({ position }) => position),
+      positions.toReversed().slice(0, 50),
+    );
+    assert.equal(isAll, positions.length < 50);
+    assert.ok(requests < 65, `${requests} requests`);
   }
 });
 

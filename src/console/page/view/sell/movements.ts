@@ -8,6 +8,7 @@ import { actorText, ExportButton, Link, List, shown } from "./pieces.ts";
 
 export interface Change {
   readonly id: string;
+  readonly position: number;
   readonly at: string;
   readonly kind: string;
   readonly stock: readonly Api["StockMovement"][];
@@ -19,38 +20,53 @@ export interface Change {
   readonly transfer?: Api["Transfer"];
 }
 
-const shownCount = { least: 25, most: 100 } as const;
+const shownMax = 50;
+/** The first window has so many positions. One that needs more pages than `pages` is too wide. */
+const search = { positions: 2_000, growth: 4, pages: 4, requests: 60 } as const;
 
-/** Newest first. The feed reads only forwards, so this bisects for a position after which the item has few changes. */
-export async function latestChanges(request: Request, name: string): Promise<readonly Change[]> {
-  let end = 0;
-  const readAfter = async (start: number): Promise<readonly Change[]> => {
+/**
+ * The item's changes up to the position `end`, newest first. The feed reads only forwards, so this goes back window by
+ * window. `isAll`: there are no older ones.
+ */
+export async function latestChanges(
+  request: Request,
+  name: string,
+  end: number,
+): Promise<{ readonly changes: readonly Change[]; readonly isAll: boolean }> {
+  let requests = 0;
+  /** `undefined`: too wide. `from` is lower than asked if a restore has skipped that position. */
+  const readWindow = async (start: number, high: number) => {
     const found: Change[] = [];
-    for (let after: string | number | undefined = start; found.length <= shownCount.most; ) {
+    let [from, after, pages] = [start, start, 0];
+    for (; after < high; requests++) {
+      if (pages++ === search.pages) return undefined;
       try {
-        const path = withQuery("changes", { name, after, limit: shownCount.most + 1 });
-        const page = await request<readonly Change[]>("GET", path);
-        found.push(...page.data);
-        end ||= page.position;
-        if (Number(page.next) >= page.position || `${page.next}` === `${after}`) break;
-        after = page.next;
+        const { data, next } = await request<readonly Change[]>(
+          "GET",
+          withQuery("changes", { name, after, limit: 1_000 }),
+        );
+        found.push(...data.filter(({ position }) => position <= high));
+        after = Number(next) > after ? Number(next) : high;
       } catch (error) {
-        // A restore has skipped this position.
         if (!(error instanceof Refused) || error.facts.next === undefined) throw error;
-        after = error.facts.next;
+        from = after = Number(error.facts.next);
       }
     }
-    return found;
+    return { found, from, isQuick: pages === 1 };
   };
-  let found = await readAfter(0);
-  for (let [low, high] = [0, end], isDone = found.length <= shownCount.most; !isDone && high - low > 1; ) {
-    const middle = Math.floor((low + high) / 2);
-    const later = await readAfter(middle);
-    if (later.length >= shownCount.least) [low, found] = [middle, later];
-    else high = middle;
-    isDone = found.length <= shownCount.most;
+  const changes: Change[] = [];
+  let [high, width]: [number, number] = [end, search.positions];
+  while (high > 0 && changes.length < shownMax && requests < search.requests) {
+    const start = Math.max(0, high - width);
+    const window = await readWindow(start, high);
+    if (window === undefined) width = Math.ceil((high - start) / search.growth);
+    else {
+      changes.push(...window.found.reverse());
+      high = window.from;
+      width = high < start ? search.positions : width * (window.isQuick ? search.growth : 1);
+    }
   }
-  return found.toReversed();
+  return { changes: changes.slice(0, shownMax), isAll: high === 0 && changes.length <= shownMax };
 }
 
 const reasons: Readonly<Record<string, string>> = {
@@ -89,7 +105,9 @@ export function movedUnits(
 
 export function Movements({ item: { id, name } }: { readonly item: Api["Item"] }): JSX.Element {
   const { request } = useOffice();
-  const changes = useCurrent(name, () => latestChanges(request, name));
+  const changes = useCurrent(name, async () =>
+    latestChanges(request, name, (await request("GET", `items/${id}`)).position),
+  );
   const aside = h(ExportButton, {
     label: "Export those of all items",
     file: "movements.csv",
@@ -98,11 +116,11 @@ export function Movements({ item: { id, name } }: { readonly item: Api["Item"] }
   return h(
     Section,
     { title: "Latest movements", aside },
-    shown(changes, (rows) =>
+    shown(changes, ({ changes: rows, isAll }) => [
       h(List<Change>, {
         label: "Movements, newest first",
         rows,
-        empty: "Nothing has moved since the market was created.",
+        empty: isAll ? "Nothing has moved since the market was created." : "Nothing has moved lately.",
         columns: [
           ["What", reasonOf],
           ["When", ({ at }) => when(at)],
@@ -111,6 +129,7 @@ export function Movements({ item: { id, name } }: { readonly item: Api["Item"] }
           ["Held", (change) => movedUnits(change, id, "held"), "number extra"],
         ],
       }),
-    ),
+      !isAll && h("p", { class: "muted" }, "Older movements are in the export."),
+    ]),
   );
 }

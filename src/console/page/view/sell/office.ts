@@ -16,7 +16,7 @@ export type Scope = Api["Key"]["scopes"][number];
 export interface Reply<Data> {
   readonly data: Data;
   readonly next?: string | number;
-  /** The market's position at the time of the reply. */
+  /** The reply's `Bazaar-Position`. */
   readonly position: number;
 }
 
@@ -36,6 +36,15 @@ export class Refused extends Error {
 /** `path` follows `/api/-/`. `body` is sent as JSON unless it is a `Blob`, and a table comes as one. Rejects with `Refused`. */
 export type Request = <Data>(method: string, path: string, body?: object) => Promise<Reply<Data>>;
 
+export interface MarketApi {
+  readonly request: Request;
+  /**
+   * Until the returned function is called, a change whose outcome is unknown keeps its idempotency key, so that another
+   * try does it once. Afterwards the same request is a new change.
+   */
+  beginAttempt(): () => void;
+}
+
 /** How places become addresses. A place is a path with a query, such as `/orders?customer=ann`. */
 export interface Addresses {
   href(place: string): string;
@@ -44,12 +53,11 @@ export interface Addresses {
   trace?(order: number): string;
 }
 
-export interface Office extends Addresses {
+export interface Office extends Addresses, MarketApi {
   readonly caller: Api["Caller"];
   readonly query: URLSearchParams;
   /** Counts the changes that this page has made. */
   readonly changes: number;
-  readonly request: Request;
   may(...scopes: readonly Scope[]): boolean;
   /** Says that a change was made. Everything that is shown is read again. */
   done(message: string): void;

@@ -24,13 +24,24 @@ import {
 type Order = Api["Order"];
 type Line = Api["OrderLine"] & { readonly line: number; readonly returned: number };
 
+const refreshMs = 5_000;
+
 const linesOf = (order: Order): readonly Line[] =>
   order.lines.map((each, line) => ({ ...each, line, returned: returnedOf(order, line) }));
 
-const keptMinor = (order: Order): number =>
-  order.status === "cancelled"
-    ? 0
-    : linesOf(order).reduce((sum, line) => sum + (line.quantity - line.returned) * line.priceMinor, 0);
+const unreturnedMinor = (order: Order): number =>
+  linesOf(order).reduce((sum, line) => sum + (line.quantity - line.returned) * line.priceMinor, 0);
+
+const keptMinor = (order: Order): number => (order.status === "cancelled" ? 0 : unreturnedMinor(order));
+
+/** What the customer gets back for this change. */
+function refundMinor(order: Order, { kind, returned }: Change): number | undefined {
+  if (kind === "order-cancelled") return unreturnedMinor(order);
+  return returned?.lines.reduce(
+    (sum, { line, quantity }) => sum + quantity * (order.lines[line]?.priceMinor ?? 0),
+    0,
+  );
+}
 
 function sourcesOf({ from, uses }: Line): string {
   const places = (sources: Line["from"]): string =>
@@ -81,8 +92,8 @@ function Actions({ order }: { readonly order: Order }): JSX.Element {
   const { number, customer } = order;
   const isOpen = may("checkout") && order.status === "filled" && statusOf(order) !== "returned";
   const cancel = async (values: Values): Promise<string> => {
-    await request("POST", `orders/${number}/cancel`, noteOf(values));
-    return `Order #${number} is cancelled.`;
+    const { data } = await request<Order>("POST", `orders/${number}/cancel`, noteOf(values));
+    return `Order #${number} is cancelled. Settle ${money(unreturnedMinor(data))} with your payment provider.`;
   };
   const erase = async (): Promise<string> => {
     let [orders, after]: [number, string | undefined] = [0, undefined];
@@ -107,7 +118,7 @@ function Actions({ order }: { readonly order: Order }): JSX.Element {
         h(
           "p",
           null,
-          `Its units go back to where they were. Settle ${money(keptMinor(order))} with your payment provider.`,
+          "Its units go back to where they were. Bazaar moves no money: you are told what to refund.",
         ),
         noteField(),
       ),
@@ -135,8 +146,12 @@ function eventText(order: Order, { kind, returned, order: placed }: Change): str
 
 export function OrderPage({ id }: { readonly id: string }): JSX.Element {
   const { money, trace } = useOffice();
-  const loaded = useRead<Order>(`orders/${id}`);
-  const history = useRead<readonly Change[]>(`orders/${id}/history`);
+  const loaded = useRead<Order>(`orders/${id}`, refreshMs);
+  const refundOf = (order: Order, change: Change): JSX.Element | false => {
+    const minor = refundMinor(order, change);
+    return minor !== undefined && order.type === "buy" && h("small", null, `${money(minor)} to refund`);
+  };
+  const history = useRead<readonly Change[]>(`orders/${id}/history`, refreshMs);
   return screen(
     loaded.data === undefined ? heading(`Order #${id}`) : h(Actions, { order: loaded.data }),
     shown(loaded, (order) => [
@@ -184,7 +199,7 @@ export function OrderPage({ id }: { readonly id: string }): JSX.Element {
             rows,
             empty: "Nothing is recorded.",
             columns: [
-              ["What", (change) => eventText(order, change)],
+              ["What", (change) => [eventText(order, change), refundOf(order, change)]],
               ["When", ({ at }) => when(at)],
               ["Who", ({ by }) => actorText(by)],
               rows.some(({ note }) => note) && ["Note", ({ note }) => note],

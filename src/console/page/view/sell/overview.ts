@@ -136,7 +136,7 @@ export function Overview(): JSX.Element {
       h(
         "p",
         { class: "muted", key: "note" },
-        `Days in ${timeZone}. Cancellations and returns of these orders, ${money(data.total.returnedMinor)} so far, are taken off. `,
+        `Days in ${timeZone}. Cancellations and returns of these orders, ${money(data.total.returnedMinor)} so far, are taken off; the export has them in the columns “status” and “returned”. `,
         h(Link, { to: withQuery("/orders", { from, to }) }, "List these orders"),
       ),
     ]),

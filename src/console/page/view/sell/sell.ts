@@ -8,7 +8,14 @@ import { ItemList } from "./item-list.ts";
 import { ItemPage } from "./item-page.ts";
 import { Keys } from "./keys.ts";
 import { Locations } from "./locations.ts";
-import { type Addresses, type Api, type Office, OfficeContext, type Request, type Scope } from "./office.ts";
+import {
+  type Addresses,
+  type Api,
+  type MarketApi,
+  type Office,
+  OfficeContext,
+  type Scope,
+} from "./office.ts";
 import { OrderList } from "./order-list.ts";
 import { OrderPage } from "./order-page.ts";
 import { Overview } from "./overview.ts";
@@ -66,9 +73,9 @@ export function Sell(props: {
   readonly place: string;
   readonly caller: Api["Caller"];
   readonly addresses: Addresses;
-  readonly request: Request;
+  readonly api: MarketApi;
 }): JSX.Element {
-  const { place, caller, addresses, request } = props;
+  const { place, caller, addresses, api } = props;
   const { currency, decimals, scopes } = caller;
   const [{ changes, message }, setLatest] = useState({ changes: 0, message: "" });
   useEffect(() => {
@@ -78,7 +85,7 @@ export function Sell(props: {
   const digits = { minimumFractionDigits: decimals, maximumFractionDigits: decimals };
   const amounts = new Intl.NumberFormat("en", { style: "currency", currency, ...digits });
   const office: Office = {
-    ...{ ...addresses, caller, request, changes },
+    ...{ ...addresses, ...api, caller, changes },
     query: new URLSearchParams(/\?.*/.exec(place)?.[0]),
     may: (...needed) => allows(scopes, needed),
     done: (text) => setLatest((before) => ({ changes: before.changes + 1, message: text })),
