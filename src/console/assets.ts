@@ -17,7 +17,8 @@ export interface Asset {
 const sources = new URL("../", import.meta.url);
 
 /** Only these folders have modules for browsers. */
-const served = /^\/src\/((console\/(page|model)|base)(\/[a-z0-9-]+)+|market\/(customer-key|names|request-limits))\.(ts|js|css)$/;
+const served =
+  /^\/src\/((console\/(page|model)|base)(\/[a-z0-9-]+)+|market\/(customer-key|names|invisible-characters|request-limits))\.(ts|js|css)$/;
 
 /** The packages that the page imports, by the name of the import. */
 export const packages: Readonly<Record<string, string>> = {
