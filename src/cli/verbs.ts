@@ -130,6 +130,13 @@ const ownVerbs = {
       "It also takes the flags of `up`, which imply --next. Exit code 2: `up` would refuse the settings.",
     ],
   }),
+  doctor: verb({
+    summary: "check the market before a sale, and say what to do about each finding",
+    flags: { data, json },
+    notes: [
+      "It changes nothing. The exit code is 3 if it finds more than notices, and 1 if a check could not be made.",
+    ],
+  }),
   watch: verb({
     summary: "show events of all processes as they happen, such as elections and recoveries",
     flags: {
@@ -150,6 +157,23 @@ const ownVerbs = {
     },
     notes: [
       "`up` prints the address of such a page too. The address contains a token: give it only to people who may see all orders.",
+    ],
+  }),
+  drain: verb({
+    summary: "prepare this host for a stop: report not ready, hand over the leadership, and let requests end",
+    flags: {
+      grace: integer("SECONDS", [0, 3_600], "time for load balancers to notice; wait at least this long", 10),
+      timeout: integer(
+        "SECONDS",
+        [0, 3_600],
+        "after that, wait at most this long for requests and the new leader",
+        10,
+      ),
+      undo: toggle("end the draining, as a restart does"),
+      data,
+    },
+    notes: [
+      "Requests that still arrive are served. After a timeout the exit code is 1, and the host goes on draining.",
     ],
   }),
   down: verb({

@@ -34,7 +34,8 @@ const requestFields = {
   "member-add": {},
   "member-remove": { name: text },
   repair: { name: text },
-  /** Between supervisors: the metrics of all processes. */
+  /** The reply comes at once. `status` shows the progress. */
+  drain: { on: flag },
   metrics: {},
   /** Between supervisors: replace the rules for links. */
   links: { rules: isLinkRules },
