@@ -1,17 +1,34 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DurationHistogram } from "../base/duration-histogram.ts";
-import { clusterOf } from "../console/model/cluster.test-support.ts";
+import { clusterOf as plainCluster } from "../console/model/cluster.test-support.ts";
 import type { ProcessRow } from "../console/model/majority.ts";
+import type { ArchiveStatus } from "../wire/archive.ts";
 import type { Sample } from "../wire/metrics.ts";
 import type { ClusterStatus } from "../wire/process.ts";
 import { diagnose, type Facts } from "./doctor-checks.ts";
+
+const disk = { dataBytes: 2 ** 20, freeBytes: 2 ** 30, totalBytes: 2 ** 32, fullInSeconds: 4 * 86_400 };
+const disks = [disk, { ...disk, host: "b" }];
+
+const archive = { location: "/archive", lagMs: 900, isRestorable: true, fullCopyAtMs: 1, gaps: [] };
+
+/** With a sound archive, unless `changes` say otherwise. */
+const clusterOf: typeof plainCluster = (changes = {}, others = {}) => {
+  const replicas = [1, 2, 3].map((id) => [`order-${id}`, { archive, ...changes[`order-${id}`] }]);
+  return plainCluster({ ...changes, ...Object.fromEntries(replicas) }, others);
+};
+
+function archivedAs(report: Partial<ArchiveStatus> | undefined, ids = [1, 2, 3]): Pick<Facts, "cluster"> {
+  const rows = ids.map((id) => [`order-${id}`, { archive: report && { ...archive, ...report } }]);
+  return { cluster: clusterOf(Object.fromEntries(rows)) };
+}
 
 const frontendWith = (
   row: Partial<ProcessRow>,
   others: Partial<ClusterStatus> = {},
 ): Pick<Facts, "cluster"> => ({
-  cluster: clusterOf({ "frontend-1": { access: "shop", ...row } }, others),
+  cluster: clusterOf({ "frontend-1": { access: "shop", ...row } }, { disks, ...others }),
 });
 
 function measured(name: string, value: Sample["value"], labels = {}): Pick<Facts, "metrics"> {
@@ -76,6 +93,21 @@ test("each fault is found once, under its topic", () => {
       { fileSystemProblem: "it is in memory" },
       "warning disks: The file system of this host's data directory is unsuitable",
     ],
+    [
+      frontendWith({}, { disks: [{ ...disk, freeBytes: 2 ** 30 - 1 }] }),
+      "warning disks: The disk of this host is running out of space",
+    ],
+    [
+      frontendWith({}, { disks: [disk, { ...disk, host: "b", fullInSeconds: 86_400 }] }),
+      "warning disks: The disk of the host b is running out of space",
+    ],
+    [archivedAs(undefined), "warning archive: This host writes no archive"],
+    [archivedAs({ lagMs: 5_001 }), "warning archive: The archive is behind"],
+    [archivedAs({ lagMs: 5_001 }, [1, 2])],
+    [archivedAs({ problem: "ENOSPC" }, [2]), "warning archive: The archive is not written"],
+    [archivedAs({ isRestorable: false }, [3]), "warning archive: The archive cannot be restored yet"],
+    [archivedAs({ isRestorable: false, fullCopyAtMs: 0 }, [1])],
+    [archivedAs({ gaps: [{ fromMs: 0, toMs: 1 }] }), "warning archive: The archive has a gap"],
     [writes(198, 2)],
     [writes(0, 199)],
     [writes(197, 3), "warning disks: frontend-1 writes the log slowly"],
@@ -132,4 +164,11 @@ test("a topic without its facts does not pass", () => {
     ["access", "tls", "limits", "webhooks"],
   );
   assert.deepEqual([findings, passed], [[], ["processes", "disks", "archive"]]);
+});
+
+test("the disks do not pass while that of one host is not measured", () => {
+  for (const facts of [frontendWith({ host: "c" }), frontendWith({}, { silentHosts: ["c"] })])
+    assert.deepEqual(diagnose({ ...healthy, ...facts }).unchecked, [
+      { topic: "disks", reason: "The free space of the host c is unknown." },
+    ]);
 });

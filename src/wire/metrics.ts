@@ -20,6 +20,10 @@ export const metricFamilies = {
     help: "Restarts after an unexpected exit of the process.",
   },
   bazaar_draining: { type: "gauge", help: "1 for a front-end whose host is draining." },
+  // Each host, measured by its supervisor.
+  bazaar_data_size_bytes: { type: "gauge", help: "Space that the host's data directory takes on disk." },
+  bazaar_disk_free_bytes: { type: "gauge", help: "Space that is left on the disk of the host's data." },
+  bazaar_disk_size_bytes: { type: "gauge", help: "Size of the disk of the host's data." },
   // A market on several hosts, as the supervisor of the host that is asked sees it.
   bazaar_host_up: { type: "gauge", help: "1 if the host answers. A host is listed until it is removed." },
   bazaar_host_clock_offset_seconds: {
@@ -58,6 +62,23 @@ export const metricFamilies = {
     help: "Index of the last entry that the replica knows to be committed.",
   },
   bazaar_log_applied_index: { type: "gauge", help: "Index of the last entry that the replica has applied." },
+  bazaar_archive_lag_seconds: {
+    type: "gauge",
+    help: "Age of the oldest command that the replica has not seen in the archive.",
+  },
+  bazaar_archive_failing: {
+    type: "gauge",
+    help: "1 if the replica cannot write the archive, or its full copy.",
+  },
+  bazaar_archive_restorable: {
+    type: "gauge",
+    help: "1 if the archive has a full copy, and no gap after it.",
+  },
+  bazaar_archive_full_copy_timestamp_seconds: {
+    type: "gauge",
+    help: "Unix time of the newest full copy in the archive; 0 if none is known.",
+  },
+  bazaar_archive_gaps: { type: "gauge", help: "Periods between two full copies that cannot be restored." },
   bazaar_log_size_bytes: { type: "gauge", help: "Size of the replica's log on disk." },
   bazaar_log_write_duration_seconds: {
     type: "histogram",

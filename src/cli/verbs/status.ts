@@ -3,6 +3,7 @@
 import { join, resolve } from "node:path";
 import { type ExitCode, exitCodes } from "../../base/command-failure.ts";
 import { accessStatus } from "../../console/model/access-status.ts";
+import { archiveStatus } from "../../console/model/archive-status.ts";
 import {
   clockText,
   distinctCuts,
@@ -12,8 +13,10 @@ import {
 } from "../../console/model/problems.ts";
 import { latestRules } from "../../features/schema.ts";
 import { askStatus } from "../../supervisor/control-client.ts";
+import { isDiskShort } from "../../supervisor/disk-usage.ts";
 import { type LinkRules, noLinkRules } from "../../wire/link-faults.ts";
-import type { ClusterStatus } from "../../wire/process.ts";
+import type { ClusterStatus, DiskUsage } from "../../wire/process.ts";
+import { count } from "../../wire/process-events.ts";
 import type { FlagsOf } from "../verbs.ts";
 
 const hashDigitsShown = 8;
@@ -150,6 +153,36 @@ function accessNotes(cluster: ClusterStatus): readonly string[] {
   return lines.map((line) => `${line}\n`);
 }
 
+function sizeText(bytes: number): string {
+  const mebibytes = Math.round(bytes / bytesPerMebibyte);
+  return mebibytes < 1024 ? `${mebibytes} MiB` : `${(mebibytes / 1024).toFixed(1)} GiB`;
+}
+
+function forecastText(seconds: number): string {
+  const hours = Math.ceil(seconds / 3_600);
+  if (hours > 365 * 24) return "";
+  const time = hours <= 48 ? count(hours, "hour") : count(Math.round(hours / 24), "day");
+  return `, full in about ${time} at the recent rate`;
+}
+
+export function diskText({ dataBytes, freeBytes, totalBytes, fullInSeconds }: DiskUsage): string {
+  const space = `${sizeText(dataBytes)} of data, ${sizeText(freeBytes)} of ${sizeText(totalBytes)} free`;
+  return space + (fullInSeconds === undefined ? "" : forecastText(fullInSeconds));
+}
+
+function diskNote(disk: DiskUsage): string {
+  const advice = isDiskShort(disk)
+    ? "; free some space or enlarge the disk, because a full one stops orders"
+    : "";
+  return `disk${disk.host === undefined ? "" : ` of ${disk.host}`}: ${diskText(disk)}${advice}\n`;
+}
+
+function archiveNotes(cluster: ClusterStatus): readonly string[] {
+  const { lines, notes } = archiveStatus(cluster);
+  const warnings = notes.map(({ title, meaning, advice }) => `${title}: ${meaning} ${advice}`);
+  return [...lines, ...warnings].map((line) => `${line}\n`);
+}
+
 export function statusText(cluster: ClusterStatus): string {
   const leadership = cluster.leader === null ? "no leader" : `${cluster.leader} leads`;
   const term = cluster.engine === "course" ? " (log course: UNSAFE)" : ` in term ${cluster.term}`;
@@ -157,6 +190,8 @@ export function statusText(cluster: ClusterStatus): string {
   const links = linkNotes(cluster.links ?? noLinkRules);
   const below = [
     ...accessNotes(cluster),
+    ...(cluster.disks ?? []).map(diskNote),
+    ...archiveNotes(cluster),
     ...hostNotes(cluster),
     ...cluster.processes.flatMap(notes),
     ...links,
