@@ -39,6 +39,14 @@ export function requireCourseMarket({ items, locations = [] }: MarketDefinition)
   );
 }
 
+export function requireJoinFlags(flags: FlagsOf<"up">): void {
+  if (flags["create-on"] === undefined || flags.join !== undefined) return;
+  throw usageFailure(
+    "--create-on needs --join.",
+    "Give every host the same --join URL, or leave --create-on out.",
+  );
+}
+
 /** The files of `--tls-cert` and `--tls-key`, if they are given. Throws `CommandFailure` if they cannot be used. */
 export async function certificatesOf(flags: FlagsOf<"up">): Promise<CertificateFiles | undefined> {
   const { "tls-cert": cert, "tls-key": key } = flags;

@@ -91,6 +91,10 @@ const ownVerbs = {
       join: engineFlag(
         "run a market of other hosts on this one too; the address is that of its --log, and the environment variable BAZAAR_SECRET its secret",
       ),
+      "create-on": text(
+        "NAME",
+        "with --join: if the engine has no market, the host with this name creates it, and the others wait",
+      ),
       "host-name": text("NAME", "name of this host among those of the market (default: the machine's)"),
       "host-address": text(
         "ADDRESS",

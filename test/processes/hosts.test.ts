@@ -3,7 +3,8 @@
  * directory and ports of its own.
  */
 import assert from "node:assert/strict";
-import { renameSync } from "node:fs";
+import { readFileSync, renameSync } from "node:fs";
+import { join } from "node:path";
 import { test } from "node:test";
 import type { Market } from "../../lab/harness/market.ts";
 import { bazaar } from "../../lab/harness/processes.ts";
@@ -116,4 +117,16 @@ test("a host without the market's secret cannot join, and says what it needs", {
     startMarket(t, { words: ["--log", url, "--host-name", "b"] }),
     /belongs to the market "stocks"[\s\S]*use --join instead/,
   );
+});
+
+test("with --create-on, hosts that start at once run one market", { skip }, async (t) => {
+  const etcd = await EtcdCluster.start(1);
+  cleanUp(t, () => etcd.close());
+  const start = (name: string): Promise<Market> =>
+    joinMarket(t, name, etcd.url(), "ab".repeat(32), { orders: 1, words: ["--create-on", "a"] });
+  const idOf = ({ data }: Market): string =>
+    JSON.parse(readFileSync(join(data, "cluster.json"), "utf8")).cluster;
+  const [b, a] = await Promise.all([start("b"), start("a")]);
+  assert.equal(idOf(a), idOf(b));
+  await assert.rejects(startMarket(t, { words: ["--create-on", "a"] }), /--create-on needs --join/);
 });

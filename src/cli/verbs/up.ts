@@ -38,6 +38,7 @@ import {
   openSellsWarning,
   requireCourseFlags,
   requireCourseMarket,
+  requireJoinFlags,
   requireOrigins,
   requireServes,
   requireTokenFlags,
@@ -183,6 +184,7 @@ async function announceReady(system: RunningSystem, flags: FlagsOf<"up">): Promi
 export function shapeOf(flags: FlagsOf<"up">): RunShape {
   const { log, frontends, catalogs, cache, dialect } = flags;
   if (log.engine === "course") requireCourseFlags(flags);
+  requireJoinFlags(flags);
   requireOrigins(flags["allow-origin"]);
   requireTokenFlags(flags, hasToken(resolve(flags.data), flags.host, flags["no-token"]));
   return {
@@ -201,11 +203,15 @@ export function shapeOf(flags: FlagsOf<"up">): RunShape {
 }
 
 /** Loaded only if the log is on an external engine. */
-async function hostSetup(flags: FlagsOf<"up">, url: string): Promise<HostSetup> {
+async function hostSetup(flags: FlagsOf<"up">, url: string, isStopping: () => boolean): Promise<HostSetup> {
   const { HostSetup } = await import("../../supervisor/hosts/host-setup.ts");
+  const name = flags["create-on"];
+  const onWait = (): void =>
+    void say(`There is no market on the engine yet: waiting until ${name} creates it.`);
   return new HostSetup({
     url,
     joins: flags.join !== undefined,
+    creator: name === undefined ? undefined : { name, onWait, isStopping },
     name: flags["host-name"],
     address: flags["host-address"],
     secret: process.env.BAZAAR_SECRET || undefined,
@@ -268,7 +274,8 @@ export async function run(
       timeline: (event) => {
         if (!warnings.isRepeated(event)) report(event);
       },
-      hosts: engineUrl === undefined ? undefined : await hostSetup(flags, engineUrl),
+      hosts:
+        engineUrl === undefined ? undefined : await hostSetup(flags, engineUrl, () => stopped !== undefined),
     },
     stop,
   );

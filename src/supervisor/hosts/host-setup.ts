@@ -1,5 +1,6 @@
 /** Prepares this host for a market whose log is on an external engine, from the flags of `up`. */
 import { hostname } from "node:os";
+import { setTimeout as sleep } from "node:timers/promises";
 import { CommandFailure, usageFailure } from "../../base/command-failure.ts";
 import type { ClusterFile, HostIdentity } from "../cluster-file.ts";
 import type { OpenedCluster } from "../data-directory.ts";
@@ -9,18 +10,32 @@ import { ownAddress } from "./own-address.ts";
 import {
   beginLog,
   claimLog,
+  hasMarket,
   hostNumber,
+  isFounded,
   marketToJoin,
   requireUnused,
   sharedToken,
   shareToken,
 } from "./shared-market.ts";
 
+interface Creator {
+  readonly name: string;
+  /** Called once, when this host begins to wait. */
+  readonly onWait: () => void;
+  /** Ends the wait. */
+  readonly isStopping: () => boolean;
+}
+
+const waitStepMs = 1_000;
+
 export interface HostFlags {
   /** The address of the engine. */
   readonly url: string;
   /** Whether the host joins a market that other hosts run. */
   readonly joins: boolean;
+  /** If the engine has no market to join, the host with this name creates it, and every other host waits. */
+  readonly creator?: Creator | undefined;
   /** Default: the machine's name. */
   readonly name: string | undefined;
   /** Default: the address that this machine uses towards the engine. */
@@ -55,12 +70,12 @@ export class HostSetup {
     const whereItIs = "It is in the file `secret` in the data directory of each host that runs the market.";
     if (secret !== undefined && !/^[0-9a-f]{64}$/.test(secret))
       throw usageFailure("BAZAAR_SECRET must be 64 hexadecimal digits.", whereItIs);
-    if (!joins) {
+    if (joins && secret === undefined)
+      throw usageFailure("--join needs the market's secret in BAZAAR_SECRET.", whereItIs);
+    if (!joins || secret === undefined || (await this.#createsOrWaits())) {
       await requireUnused(url);
       return { host: await this.#identity(), ...(secret !== undefined && { secret }) };
     }
-    if (secret === undefined)
-      throw usageFailure("--join needs the market's secret in BAZAAR_SECRET.", whereItIs);
     const shared = await marketToJoin(url, secret);
     return { host: await this.#identity(), shared, secret, tokenHash: await sharedToken(url) };
   }
@@ -89,9 +104,24 @@ export class HostSetup {
     }
   }
 
+  /** Whether this host is to create the market that it was told to join. If another host is, waits for that. */
+  async #createsOrWaits(): Promise<boolean> {
+    const { url, creator } = this.#flags;
+    if (creator === undefined) return false;
+    if (creator.name === this.#name) return !(await hasMarket(url));
+    for (let waits = 0; !(await isFounded(url)); waits++) {
+      if (waits === 0) creator.onWait();
+      if (creator.isStopping()) throw usageFailure(`Stopped before ${creator.name} had created the market.`);
+      await sleep(waitStepMs);
+    }
+    return false;
+  }
+
+  get #name(): string {
+    return this.#flags.name ?? (hostname().replace(/[^\w.-]/g, "-") || "host");
+  }
+
   async #identity(): Promise<HostIdentity> {
-    const { url, name: given } = this.#flags;
-    const name = given ?? (hostname().replace(/[^\w.-]/g, "-") || "host");
-    return { name, number: await hostNumber(url, name) };
+    return { name: this.#name, number: await hostNumber(this.#flags.url, this.#name) };
   }
 }

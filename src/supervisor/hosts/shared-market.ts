@@ -10,6 +10,7 @@ import type { Engine } from "../../log/engine/engine.ts";
 import { foundLog } from "../../log/engine/found-log.ts";
 import { openEngine } from "../../log/engine/open-engine.ts";
 import { type ClusterFile, parseClusterFile } from "../cluster-file.ts";
+import { newHostPosition } from "../highest-position.ts";
 import { type HostRecord, hostKey, hostsPrefix } from "./host-record.ts";
 
 const marketKey = "market";
@@ -72,6 +73,27 @@ async function readShared(
     `The market on this engine cannot be read: ${first?.path} ${first?.problem}.`,
     "Run the version of Bazaar that its other hosts run.",
   );
+}
+
+export function hasMarket(url: string): Promise<boolean> {
+  return using(url, async (engine) => (await readShared(engine)) !== undefined);
+}
+
+/**
+ * Whether some host has announced that the market's first entries are committed. A host that joined earlier could be
+ * elected first, and would take the empty log for a lost one.
+ */
+export function isFounded(url: string): Promise<boolean> {
+  return using(url, async (engine) => {
+    const hosts = Array.from(
+      (await engine.records(hostsPrefix)).values(),
+      (text): HostRecord => JSON.parse(text),
+    );
+    // Hosts of older versions announce no position.
+    return hosts.some(
+      ({ highestPosition }) => highestPosition === undefined || highestPosition > newHostPosition,
+    );
+  });
 }
 
 /** Throws `CommandFailure` if the log belongs to a market already. To be called before another one is created. */
