@@ -50,6 +50,7 @@ export const groups: readonly Group[] = [
   group("histories", /^test\/sim\/histories\./, 600_000),
   group("engine-histories", /^test\/sim\/engine-histories\./, 600_000),
   group("simulator", /^test\/sim\//, 300_000),
+  group("containers", /^test\/containers\//, 900_000),
   group("faults", faultTests, 300_000),
   group("processes", /./, 300_000),
 ];
@@ -64,6 +65,9 @@ export const slowStages: readonly Stage[] = [
   { groups: ["histories", "engine-histories"], concurrency: 1 },
   { groups: ["servers", "faults", "processes", "long-unit"], concurrency: 3 },
 ];
+
+/** Only for `npm run prove`. They need programs that CI does not install, so all their tests may be skipped. */
+export const proveStages: readonly Stage[] = [{ groups: ["containers"], concurrency: 1 }];
 
 const proofs = (...names: readonly string[]): readonly string[] =>
   names.map((name) => `test/proof/run.ts ${name}`);

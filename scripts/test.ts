@@ -22,7 +22,7 @@ import { isOperatorsVariable } from "../src/base/setting.ts";
 import { environment, root, runChecks } from "./check.ts";
 import { provideTools } from "./debian-tools.ts";
 import { type FileTally, runProgram, runTestFile } from "./test-file.ts";
-import { type Group, groups, longest, programs, quickStages, slowStages } from "./test-plan.ts";
+import { type Group, groups, longest, programs, proveStages, quickStages, slowStages } from "./test-plan.ts";
 
 const { values, positionals } = parseArgs({
   options: {
@@ -125,7 +125,8 @@ function summarize(rows: readonly Row[], seconds: number): boolean {
     console.log(line(row.name, ...cells));
   }
   for (const name of skipped) console.log(`skipped: ${relative(root, name)}`);
-  const idle = rows.filter((row) => row.passed + row.failed === 0);
+  const isExcused = (row: Row): boolean => proveNames.includes(row.name) && row.skipped.length > 0;
+  const idle = rows.filter((row) => row.passed + row.failed === 0 && !isExcused(row));
   for (const row of idle) console.log(`FAILED: the group ${row.name} ran no test`);
   console.log(
     `\n${passed} passed, ${failed} failed${skipped.length > 0 ? `, ${skipped.length} skipped` : ""}`,
@@ -137,7 +138,8 @@ const { only, all, slow, full } = values;
 const parts = full ? programs(Number(values["torture-minutes"])) : {};
 const quickNames = ["check", ...quickStages.flatMap((stage) => stage.groups)];
 const slowNames = [...Object.keys(parts), ...slowStages.flatMap((stage) => stage.groups)];
-const names = [...quickNames, ...slowNames];
+const proveNames = full ? proveStages.flatMap((stage) => stage.groups) : [];
+const names = [...quickNames, ...slowNames, ...proveNames];
 const unknown = only?.filter((name) => !names.includes(name)) ?? [];
 if (unknown.length > 0) {
   console.error(`no group ${unknown.join(", ")}; there are ${names.join(", ")}`);
@@ -158,13 +160,13 @@ if (positionals.length > 0) {
   rows.push(...(await runJobs(jobs, 1)));
 } else {
   if (selected.has("check")) rows.push(await checkRow());
-  if (slowNames.some((name) => selected.has(name))) provideTools();
+  if ([...slowNames, ...proveNames].some((name) => selected.has(name))) provideTools();
   for (const [group, commands] of Object.entries(parts)) {
     const jobs = commands.map((name): Job => ({ name, group, run: () => runProgram(name, fullLimitMs) }));
     if (selected.has(group)) rows.push(...(await runJobs(jobs, 1)));
   }
   const files = filesByGroup();
-  for (const stage of [...quickStages, ...slowStages]) {
+  for (const stage of [...quickStages, ...slowStages, ...proveStages]) {
     const jobs = groups
       .filter(({ name }) => stage.groups.includes(name) && selected.has(name))
       .flatMap(({ name, limitMs }) =>

@@ -1,0 +1,138 @@
+/** A container of the image. All share this machine's network, so each has a public port of its own. */
+import { randomBytes } from "node:crypto";
+import { chmodSync, chownSync, copyFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { dirname } from "node:path";
+import type { TestContext } from "node:test";
+import { eventually } from "../../lab/harness/wait.ts";
+import { makeCertificate } from "../../src/base/certificate.test-support.ts";
+import { choosePort } from "../../src/wire/choose-port.test-support.ts";
+import type { ClusterStatus } from "../../src/wire/process.ts";
+import { shopName } from "../processes/https.test-support.ts";
+import { cleanUp } from "../processes/market.test-support.ts";
+import { limits, output, podman, podmanFlags, succeeds } from "./podman.ts";
+
+export const image = "localhost/bazaar-test";
+
+/** On a busy machine. */
+export const withinMs = 90_000;
+
+export interface ContainerSpec {
+  /** For `podman run`. */
+  readonly flags: readonly string[];
+  readonly environment: Readonly<Record<string, string>>;
+  /** What follows the image's name. */
+  readonly words: readonly string[];
+}
+
+export const uniqueName = (name: string): string => `bazaar-test-${randomBytes(4).toString("hex")}-${name}`;
+
+/** Writes a file that belongs to root, and that the image's group may read. */
+export function writeSecret(path: string, text: string): void {
+  mkdirSync(dirname(path), { recursive: true });
+  writeFileSync(path, text);
+  chownSync(path, 0, 1_000);
+  chmodSync(path, 0o440);
+}
+
+/** Writes a self-signed certificate for `shopName` and its key. Returns the certificate. */
+export function writeCertificate(t: TestContext, certPath: string, keyPath: string): string {
+  const { cert, key } = makeCertificate(t, shopName);
+  writeSecret(keyPath, readFileSync(key, "utf8"));
+  copyFileSync(cert, certPath);
+  return readFileSync(cert, "utf8");
+}
+
+function runWords({ flags, environment, words }: ContainerSpec): readonly string[] {
+  const variables = Object.entries(environment).map(([name, value]) => `--env=${name}=${value}`);
+  // Podman alone would make /run, /tmp and /var/tmp writable.
+  const common = ["--network=host", "--pull=never", "--read-only-tmpfs=false", ...limits];
+  return [...common, ...flags, ...variables, image, ...words];
+}
+
+/** Runs a container to its end. Resolves to its output; rejects unless its exit code is 0. */
+export const runOnce = (spec: ContainerSpec): Promise<string> => podman("run", "--rm", ...runWords(spec));
+
+export class Container {
+  readonly name = uniqueName("host");
+  readonly port: number;
+
+  private constructor(port: number) {
+    this.port = port;
+  }
+
+  /** Resolves when it runs. It is removed after the test, and shows its output if that failed. */
+  static async start(t: TestContext, spec: ContainerSpec): Promise<Container> {
+    const container = new Container(await choosePort());
+    const environment = { ...spec.environment, BAZAAR_PORT: `${container.port}` };
+    cleanUp(t, async () => {
+      if (!(await succeeds(podman("container", "exists", container.name)))) return;
+      // The test runner shows this only for a file that failed.
+      console.error(`${container.name}:\n${(await container.logs()).split("\n").slice(-25).join("\n")}`);
+      await container.remove();
+    });
+    await podman("run", "--detach", "--name", container.name, ...runWords({ ...spec, environment }));
+    return container;
+  }
+
+  exec(...words: readonly string[]): Promise<string> {
+    return podman("exec", this.name, ...words);
+  }
+
+  async status(): Promise<ClusterStatus> {
+    return JSON.parse(await this.exec("bazaar", "status", "--json"));
+  }
+
+  async marketId(): Promise<string> {
+    return JSON.parse(await this.exec("sh", "-c", 'cat "$BAZAAR_DATA/cluster.json"')).cluster;
+  }
+
+  /** By the image's health check. */
+  isHealthy(): Promise<boolean> {
+    return succeeds(podman("healthcheck", "run", this.name));
+  }
+
+  async healthy(): Promise<void> {
+    await eventually(`${this.name} is healthy`, () => this.isHealthy(), withinMs);
+  }
+
+  /** Standard output and standard error. */
+  logs(): Promise<string> {
+    return output("sh", ["-c", 'podman "$@" 2>&1', "sh", ...podmanFlags, "logs", this.name]);
+  }
+
+  async exitCode(): Promise<number> {
+    return Number(await podman("wait", this.name));
+  }
+
+  /** SIGTERM, and SIGKILL after `seconds`. Resolves to the exit code. */
+  async stop(seconds: number): Promise<number> {
+    await podman("stop", `--time=${seconds}`, this.name);
+    return await this.exitCode();
+  }
+
+  /** Kills it if it runs. Named volumes stay. */
+  async remove(): Promise<void> {
+    await podman("rm", "--force", "--time=0", "--volumes", this.name);
+  }
+}
+
+/** Waits until `host` sees that many order replicas with the same number of orders. */
+export async function replicasAgree(host: Container, count: number): Promise<void> {
+  const agree = async (): Promise<boolean> => {
+    const replicas = (await host.status()).processes.filter(({ role, up }) => role === "order" && up);
+    const isSettled = replicas.every(({ state }) => state === "leader" || state === "follower");
+    return replicas.length === count && isSettled && new Set(replicas.map(({ orders }) => orders)).size === 1;
+  };
+  await eventually(`${count} replicas agree`, agree, withinMs);
+}
+
+/** Waits until a restore of the host's archive would have that many orders. */
+export async function archived(host: Container, orders: number): Promise<void> {
+  const check = (): Promise<string> =>
+    host.exec("sh", "-c", 'bazaar restore "$BAZAAR_ARCHIVE" --check').catch(() => "");
+  await eventually(
+    "the archive has all orders",
+    async () => (await check()).includes(` ${orders} orders`),
+    withinMs,
+  );
+}

@@ -1,0 +1,89 @@
+/**
+ * Builds deploy/Containerfile on a machine whose containers reach no registry:
+ *
+ *     node test/containers/image.ts [TAG]        default: bazaar
+ *
+ * The base image is a stand-in: a minimal Debian with this Node. The first stage's command runs outside a container, on the
+ * files that .dockerignore lets through. Podman builds the last stage as it is written.
+ */
+import { createHash } from "node:crypto";
+import { cp, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { root } from "../../scripts/check.ts";
+import { present } from "../../src/base/assert.ts";
+import { limits, output, podman, providePodman, succeeds } from "./podman.ts";
+
+/** It stays in Podman's store, because making it takes a minute or two. */
+const base = `localhost/bazaar-base:${process.versions.node}`;
+
+async function inScratch(use: (directory: string) => Promise<unknown>): Promise<void> {
+  const directory = await mkdtemp(join(tmpdir(), "bazaar-image-"));
+  try {
+    await use(directory);
+  } finally {
+    await rm(directory, { recursive: true, force: true });
+  }
+}
+
+async function makeBase(scratch: string): Promise<void> {
+  const [system, packed] = [join(scratch, "system"), join(scratch, "system.tar")];
+  await output("debootstrap", ["--variant=minbase", "bookworm", system]);
+  await output("chroot", [system, "useradd", "--uid=1000", "--create-home", "node"]);
+  await cp(process.execPath, join(system, "usr/local/bin/node"));
+  await output("tar", ["--create", "--file", packed, "--exclude=*.deb", "--directory", system, "."]);
+  await podman("import", "--change=ENV PATH=/usr/local/bin:/usr/sbin:/usr/bin", packed, base);
+}
+
+/** Copies what `COPY . .` takes from a checkout into the directory `to`. */
+export function copyContext(checkout: string, to: string): Promise<void> {
+  return inScratch(async (scratch) => {
+    const file = join(scratch, "Containerfile");
+    await writeFile(file, "FROM scratch\nCOPY . .\n");
+    const id = (
+      await podman("build", "--quiet", "--no-cache", "--layers=false", "--file", file, checkout)
+    ).trim();
+    try {
+      await cp((await podman("image", "mount", id)).trim(), to, { recursive: true });
+    } finally {
+      await podman("image", "unmount", id);
+      await podman("rmi", id);
+    }
+  });
+}
+
+async function hashOf(containerfile: string, context: string): Promise<string> {
+  const hash = createHash("sha256").update(base).update(containerfile);
+  for (const entry of await readdir(context, { recursive: true, withFileTypes: true })) {
+    const path = join(entry.parentPath, entry.name);
+    if (entry.isFile()) hash.update(path.slice(context.length)).update(await readFile(path));
+  }
+  return hash.digest("hex");
+}
+
+/** Takes about a minute, unless Podman has an image of the same files. */
+export async function buildImage(tag: string): Promise<void> {
+  if (!(await succeeds(podman("image", "exists", base)))) await inScratch(makeBase);
+  const text = await readFile(join(root, "deploy/Containerfile"), "utf8");
+  const [, first = "", last] = text.replaceAll("\\\n", "").split(/^(?=FROM )/m);
+  const command = present(/^RUN (.*)$/m.exec(first)?.[1], "the first stage's command");
+  await inScratch(async (scratch) => {
+    const [cwd, file] = [join(scratch, "build"), join(scratch, "Containerfile")];
+    await copyContext(root, cwd);
+    const label = `bazaar.sources=${await hashOf(text, cwd)}`;
+    const [built] = (await podman("images", "--quiet", `--filter=label=${label}`)).split("\n");
+    if (built) return await podman("tag", built, tag);
+    await output("sh", ["-c", command], { cwd, env: { ...process.env, npm_config_prefer_offline: "true" } });
+    await writeFile(file, `ARG BASE=${base}\nFROM scratch AS build\nCOPY . /build/app\n${last}`);
+    const flags = ["--format=docker", "--layers=false", "--network=none", "--pull=never", ...limits];
+    return await podman("build", ...flags, "--label", label, "--file", file, "--tag", tag, join(cwd, "app"));
+  });
+}
+
+if (import.meta.main) {
+  const obstacle = providePodman();
+  if (obstacle) throw new Error(`Building the image ${obstacle}`);
+  const [tag = "bazaar"] = process.argv.slice(2);
+  await buildImage(tag);
+  console.log(`built ${tag}`);
+}
