@@ -1,9 +1,9 @@
-# A market on one machine in which strangers can only read items (docs/access.md):
+# A market on one machine in which strangers can only read items (docs/containers.md):
 #
 #     export SHOP_ORIGIN=https://shop.example
+#     docker volume create bazaar-shop-archive
 #     docker compose --file deploy/compose.shop.yaml up --detach
-#     docker compose --file deploy/compose.shop.yaml exec bazaar \
-#       node /app/node_modules/bazaar/bin/bazaar.mjs key add web --scope checkout --data /data
+#     docker compose --file deploy/compose.shop.yaml exec bazaar bazaar key add web --scope checkout
 #
 # The last command prints the key for your shop's server.
 #
@@ -19,19 +19,22 @@ services:
       context: ..
       dockerfile: deploy/Containerfile
     restart: unless-stopped
+    stop_grace_period: 20s
     read_only: true
     tmpfs: [/tmp]
     # For your own items, mount a market file and add `--market=FILE` before the first start.
     command:
       - up
       - --host=0.0.0.0
-      - --data=/data
       # Every restart sets this kind again. Remove the line before you use `bazaar access private`.
       - --access=shop
       - --allow-origin=${SHOP_ORIGIN:?}
       - --trust-proxy=172.30.80.1
+    environment:
+      BAZAAR_ARCHIVE: /archive
+      BAZAAR_PRINT: json
     ports: ["127.0.0.1:8000:8000"]
-    volumes: [data:/data]
+    volumes: [data:/data, archive:/archive]
 
 networks:
   default:
@@ -42,3 +45,7 @@ networks:
 
 volumes:
   data:
+  # External, so that `down --volumes` leaves it.
+  archive:
+    name: bazaar-shop-archive
+    external: true

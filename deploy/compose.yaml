@@ -1,8 +1,7 @@
-# Three hosts of one market with three etcd members, to try it on one machine:
+# Three hosts of one market with three etcd members, on one machine. docs/containers.md says how to make the secrets, the
+# certificate and the archive's volume, and then:
 #
-#     docker compose --file deploy/compose.yaml up
-#
-# For real hosts, run one `etcd` and one `bazaar` service on each, with the addresses of the hosts.
+#     docker compose --file deploy/compose.yaml up --detach
 
 x-etcd: &etcd
   image: quay.io/coreos/etcd:v3.5.21
@@ -21,12 +20,25 @@ x-bazaar: &bazaar
     context: ..
     dockerfile: deploy/Containerfile
   restart: unless-stopped
+  stop_grace_period: 20s
   read_only: true
   tmpfs: [/tmp]
-  # Choose both before the first start: 64 hexadecimal digits (`openssl rand -hex 32`), and any text.
-  environment:
-    BAZAAR_SECRET: ${BAZAAR_SECRET:?}
-    BAZAAR_TOKEN: ${BAZAAR_TOKEN:?}
+  command: [up]
+  # Variables, not flags, so that `bazaar config` in the container shows them.
+  environment: &bazaar-environment
+    BAZAAR_HOST: 0.0.0.0
+    BAZAAR_JOIN: etcd://etcd-1,etcd-2,etcd-3
+    BAZAAR_CREATE_ON: a
+    BAZAAR_ORDERS: "1"
+    # Every start sets this kind again. Change it here, not with `bazaar access`.
+    BAZAAR_ACCESS: shop
+    BAZAAR_TLS_CERT: /tls/cert.pem
+    BAZAAR_TLS_KEY: /tls/key.pem
+    BAZAAR_ARCHIVE: /archive
+    BAZAAR_PRINT: json
+    BAZAAR_SECRET_FILE: /run/secrets/secret
+    BAZAAR_TOKEN_FILE: /run/secrets/token
+  secrets: [secret, token]
 
 services:
   etcd-1:
@@ -56,32 +68,31 @@ services:
 
   bazaar-1:
     <<: *bazaar
-    command:
-      [
-        up,
-        --host,
-        0.0.0.0,
-        --data,
-        /data,
-        --orders,
-        "1",
-        --host-name,
-        a,
-        --log,
-        "etcd://etcd-1,etcd-2,etcd-3",
-      ]
+    environment:
+      <<: *bazaar-environment
+      BAZAAR_HOST_NAME: a
     ports: ["8001:8000"]
-    volumes: [bazaar-1:/data]
+    volumes: [bazaar-1:/data, archive:/archive, ./secrets/tls:/tls:ro]
   bazaar-2:
     <<: *bazaar
-    command: [up, --host, 0.0.0.0, --data, /data, --host-name, b, --join, "etcd://etcd-1,etcd-2,etcd-3"]
+    environment:
+      <<: *bazaar-environment
+      BAZAAR_HOST_NAME: b
     ports: ["8002:8000"]
-    volumes: [bazaar-2:/data]
+    volumes: [bazaar-2:/data, archive:/archive, ./secrets/tls:/tls:ro]
   bazaar-3:
     <<: *bazaar
-    command: [up, --host, 0.0.0.0, --data, /data, --host-name, c, --join, "etcd://etcd-1,etcd-2,etcd-3"]
+    environment:
+      <<: *bazaar-environment
+      BAZAAR_HOST_NAME: c
     ports: ["8003:8000"]
-    volumes: [bazaar-3:/data]
+    volumes: [bazaar-3:/data, archive:/archive, ./secrets/tls:/tls:ro]
+
+secrets:
+  secret:
+    file: secrets/secret
+  token:
+    file: secrets/token
 
 volumes:
   etcd-1:
@@ -90,3 +101,7 @@ volumes:
   bazaar-1:
   bazaar-2:
   bazaar-3:
+  # External, so that `down --volumes` leaves it.
+  archive:
+    name: bazaar-archive
+    external: true

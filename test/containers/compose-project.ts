@@ -1,0 +1,99 @@
+/** Runs the services of a compose file with Podman. Compose itself reads the file; its networks and ports are left out. */
+import { cpSync } from "node:fs";
+import { join } from "node:path";
+import type { TestContext } from "node:test";
+import { root } from "../../scripts/check.ts";
+import { present } from "../../src/base/assert.ts";
+import { cleanUp, temporaryDirectory } from "../processes/market.test-support.ts";
+import { type ContainerSpec, uniqueName } from "./container.ts";
+import { output, podman } from "./podman.ts";
+
+interface Mount {
+  readonly type?: "volume" | "bind";
+  readonly source: string;
+  readonly target: string;
+  readonly read_only?: boolean;
+}
+
+interface Service {
+  readonly command: readonly string[];
+  readonly environment?: Readonly<Record<string, string>>;
+  readonly read_only: boolean;
+  readonly tmpfs: readonly string[];
+  readonly volumes: readonly Mount[];
+  readonly secrets?: readonly Mount[];
+  readonly stop_grace_period: string;
+}
+
+interface Model {
+  readonly services: Readonly<Record<string, Service>>;
+  readonly secrets?: Readonly<Record<string, { readonly file: string }>>;
+  readonly volumes: Readonly<Record<string, { readonly external?: boolean }>>;
+}
+
+export class ComposeProject {
+  /** Has a copy of the file. */
+  readonly directory: string;
+  readonly #model: Model;
+  readonly #prefix = uniqueName("");
+
+  private constructor(directory: string, model: Model) {
+    this.directory = directory;
+    this.#model = model;
+  }
+
+  /** `compose`: the program. `name`: of a file in deploy/. Its volumes are removed after the test. */
+  static async read(
+    t: TestContext,
+    compose: string,
+    name: string,
+    variables: NodeJS.ProcessEnv = {},
+  ): Promise<ComposeProject> {
+    const cwd = temporaryDirectory(t);
+    cpSync(join(root, "deploy", name), join(cwd, name));
+    const env = { ...process.env, ...variables };
+    const model: Model = JSON.parse(
+      await output(compose, ["--file", name, "config", "--format=json"], { cwd, env }),
+    );
+    const project = new ComposeProject(cwd, model);
+    cleanUp(t, () => project.removeVolumes(Object.keys(model.volumes)));
+    return project;
+  }
+
+  /** Those that `down --volumes` removes. */
+  get ownVolumes(): readonly string[] {
+    return Object.entries(this.#model.volumes).flatMap(([name, { external }]) => (external ? [] : [name]));
+  }
+
+  async removeVolumes(names: readonly string[]): Promise<void> {
+    await podman("volume", "rm", "--force", ...names.map((name) => this.#prefix + name));
+  }
+
+  graceSeconds(name: string): number {
+    return Number.parseInt(this.#service(name).stop_grace_period, 10);
+  }
+
+  /** `engine`: takes the place of the address of the file's etcd. */
+  spec(name: string, engine = ""): ContainerSpec {
+    const { command, environment = {}, read_only, tmpfs, volumes, secrets = [] } = this.#service(name);
+    const volume = ({ type, source, target, read_only }: Mount): string =>
+      `--volume=${type === "volume" ? this.#prefix : ""}${source}:${target}${read_only ? ":ro" : ""}`;
+    const secret = ({ source, target }: Mount): string =>
+      `--volume=${this.#model.secrets?.[source]?.file}:${target}:ro`;
+    const local = (value: string): string => value.replace("etcd://etcd-1,etcd-2,etcd-3", engine);
+    return {
+      flags: [
+        `--read-only=${read_only}`,
+        ...tmpfs.map((path) => `--tmpfs=${path}`),
+        ...volumes.map(volume),
+        ...secrets.map(secret),
+      ],
+      environment: Object.fromEntries(Object.entries(environment).map(([key, value]) => [key, local(value)])),
+      words: command,
+    };
+  }
+
+  #service(name: string): Service {
+    return present(this.#model.services[name], `the service ${name}`);
+  }
+}
