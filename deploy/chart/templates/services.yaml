@@ -1,0 +1,24 @@
+# For clients: the pods that are ready.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ .Release.Name | quote }}
+  labels: {{- include "bazaar.labels" . | nindent 4 }}
+spec:
+  type: {{ .Values.serviceType }}
+  selector: {{- include "bazaar.labels" . | nindent 4 }}
+  ports:
+    - { name: api, port: 8000, targetPort: api }
+---
+# For monitoring: a name for each pod, also while there is no leader.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ .Release.Name }}-hosts
+  labels: {{- include "bazaar.labels" . | nindent 4 }}
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector: {{- include "bazaar.labels" . | nindent 4 }}
+  ports:
+    - { name: api, port: 8000, targetPort: api }

@@ -1,0 +1,59 @@
+# docs/containers.md shows how to install, upgrade and restore.
+
+# Required: the image that you built from deploy/Containerfile, with its tag.
+image: ""
+# Names of Secrets.
+imagePullSecrets: []
+
+# Required: the engine of the log, as etcd://HOST,HOST,HOST/NAME or postgres://USER@HOST,HOST/DATABASE. No password.
+log: ""
+
+# Required: the name of a Secret with these keys. All its keys are files in /etc/bazaar/secrets, so `log` can name a `ca` there.
+#   secret                                      64 hexadecimal digits; the same for the life of the market
+#   token                                       may do everything
+#   log-password                                if `log` names a user
+#   aws-access-key-id, aws-secret-access-key    if `archive.url` or `restore.from` is on S3
+secretName: ""
+
+# Only for the installation: the first pod creates the market if the engine has none.
+create: false
+# With `create`: the text of a market file (--set-file market=FILE). Empty: the example market `stocks`.
+market: ""
+
+# Only for the installation, instead of `create`: the first pod restores the market.
+restore:
+  # s3://BUCKET/PATH, or a path below /archive.
+  from: ""
+  # A time, as for `bazaar restore --until`. Empty: the newest state.
+  until: ""
+
+# open, shop or private. Every start of a pod sets it again.
+access: shop
+
+# The name of a Secret of the type kubernetes.io/tls. Empty: plain HTTP.
+tlsSecretName: ""
+
+# At most one of `url` and `claim`.
+archive:
+  # s3://BUCKET/PATH
+  url: ""
+  region: ""
+  # Of an S3 service other than Amazon's.
+  endpoint: ""
+  # The name of a PersistentVolumeClaim that all pods can mount (ReadWriteMany). It appears as /archive.
+  claim: ""
+
+# Further flags of `up`, such as { frontends: 2, archive-keep: 14, allow-origin: [https://shop.example] }.
+settings: {}
+
+hosts: 3
+# Each host's volume. Kubernetes lets no upgrade change these.
+storage:
+  size: 10Gi
+  className: ""
+resources:
+  requests: { cpu: 500m, memory: 1Gi }
+serviceType: ClusterIP
+podAnnotations: {}
+nodeSelector: {}
+tolerations: []

@@ -1,0 +1,213 @@
+/** The Helm chart of deploy/, in the steps of docs/containers.md. */
+import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
+import { join } from "node:path";
+import { before, describe, type TestContext, test } from "node:test";
+import { eventually } from "../../lab/harness/wait.ts";
+import { missingCondaProgram, provideCondaProgram } from "../../scripts/conda-tools.ts";
+import { present } from "../../src/base/assert.ts";
+import { EtcdCluster, skipWithoutEtcd } from "../../src/log/engine/etcd/etcd-cluster.test-support.ts";
+import {
+  PostgresCluster,
+  skipWithoutPostgres,
+} from "../../src/log/engine/postgres/postgres-cluster.test-support.ts";
+import { skipWithoutS3, startS3 } from "../archive/seaweed.ts";
+import { cleanUp, temporaryDirectory } from "../processes/market.test-support.ts";
+import { Buyer } from "./buyer.ts";
+import {
+  archived,
+  type Container,
+  image,
+  replicasAgree,
+  withinMs,
+  writeCertificate,
+  writeSecret,
+} from "./container.ts";
+import { buildImage } from "./image.ts";
+import { providePodman } from "./podman.ts";
+import { Release } from "./release.ts";
+import { step } from "./step.ts";
+
+const helm = provideCondaProgram("helm") ?? "";
+const skipWithoutHelm = helm === "" && missingCondaProgram("helm");
+const withoutPodman = skipWithoutHelm || providePodman();
+const required = { image, log: "etcd://etcd", secretName: "keys" };
+
+/** A directory with the Secret `keys`. */
+function makeNamespace(t: TestContext): string {
+  const namespace = temporaryDirectory(t);
+  for (const key of ["secret", "token"])
+    writeSecret(join(namespace, "keys", key), randomBytes(32).toString("hex"));
+  return namespace;
+}
+
+async function ready(release: Release, pod: Container): Promise<Container> {
+  await eventually("the pod is ready", () => release.passes("readinessProbe", pod), withinMs);
+  return pod;
+}
+
+async function startAll(t: TestContext, release: Release): Promise<Container[]> {
+  const pods = await Promise.all([2, 1, 0].map((ordinal) => release.start(t, ordinal)));
+  for (const pod of pods) await ready(release, pod);
+  return pods.reverse();
+}
+
+describe("the chart's values", { skip: skipWithoutHelm }, () => {
+  test("mistakes are refused with what to do", async (t) => {
+    const mistakes: readonly (readonly [object, RegExp])[] = [
+      [{ image: "" }, /Set `image`/],
+      [{ secretName: "" }, /Set `secretName`/],
+      [{ log: "embedded" }, /Set `log`/],
+      [{ log: "postgres://shop:hunter2@db/shop" }, /Move it to the key `log-password`/],
+      [{ create: true, restore: { from: "s3://a/b" } }, /Set only one/],
+      [{ create: "false" }, /create.*want boolean/],
+      [{ restore: { until: "2026-01-01T00:00:00Z" } }, /needs `restore.from`/],
+      [{ restore: { from: "/archive" } }, /where `archive.claim` is mounted/],
+      [{ archive: { url: "/archive" } }, /For a directory, set `archive.claim`/],
+      [{ archive: { url: "s3://a/b", claim: "c" } }, /one archive/],
+      [{ settings: { port: 9_000 } }, /sets `port` itself/],
+      [{ replicas: 5 }, /'replicas' not allowed/],
+    ];
+    const namespace = temporaryDirectory(t);
+    for (const [values, message] of mistakes)
+      await assert.rejects(Release.render(helm, namespace, "shop", { ...required, ...values }), message);
+  });
+});
+
+describe("the chart's pods", { skip: withoutPodman }, () => {
+  before(() => buildImage(image));
+
+  test("settings arrive as the variables that `up` reads, whatever their characters", async (t) => {
+    const namespace = makeNamespace(t);
+    for (const key of ["aws-access-key-id", "aws-secret-access-key"])
+      writeSecret(join(namespace, "keys", key), key);
+    const origins = ["https://a.example", "https://b.example"];
+    const settings = { "log-keep": 1_048_576, "access-log": true, "allow-origin": origins };
+    const archive = { url: 's3://bucket/a: "$(b)" #c', region: "north", endpoint: "http://127.0.0.1:1" };
+    const release = await Release.render(helm, namespace, "shop", { ...required, settings, archive });
+    const inForce = JSON.parse(await release.run("config", "--json")).settings;
+    const expected = {
+      ...settings,
+      archive: archive.url,
+      AWS_REGION: "north",
+      AWS_ENDPOINT_URL: archive.endpoint,
+    };
+    for (const [name, value] of Object.entries(expected)) assert.deepEqual(inForce[name].value, value, name);
+    for (const name of ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"])
+      assert.equal(inForce[name].source, "file");
+  });
+
+  test("on etcd and S3: install, upgrade, lose a volume, and restore into a new release", {
+    skip: skipWithoutEtcd || skipWithoutS3,
+  }, async (t) => {
+    const etcd = await EtcdCluster.start(1);
+    cleanUp(t, () => etcd.close());
+    const namespace = makeNamespace(t);
+    const ca = writeCertificate(t, join(namespace, "tls/tls.crt"), join(namespace, "tls/tls.key"));
+    const { environment } = await startS3(t);
+    writeSecret(join(namespace, "keys/aws-access-key-id"), environment.AWS_ACCESS_KEY_ID);
+    writeSecret(join(namespace, "keys/aws-secret-access-key"), environment.AWS_SECRET_ACCESS_KEY);
+    const archive = { url: "s3://shop/pond", endpoint: environment.AWS_ENDPOINT_URL };
+    const values = { ...required, log: etcd.url(), tlsSecretName: "tls", archive };
+    const render = (name: string, more: object = {}): Promise<Release> =>
+      Release.render(helm, namespace, name, { ...values, ...more });
+    const release = await render("shop");
+
+    await step(t, "without `create`, the first pod makes no market", async () => {
+      const pod = await release.start(t, 0);
+      assert.equal(await pod.exitCode(), 2);
+      assert.match(await pod.logs(), /There is no market on this engine yet/);
+    });
+
+    const items = [{ name: "FishCo", price: 1, quantity: 9 }];
+    const market = JSON.stringify({ name: "pond", resource: "fish", sides: ["buy", "sell"], items });
+    const installed = await render("shop", { create: true, market });
+    const pods = await startAll(t, installed);
+    const pod = (ordinal: number): Container => present(pods[ordinal], "a pod");
+    const id = await pod(0).marketId();
+    const buyer = await Buyer.withNewKey(pod(2), ca);
+
+    await step(t, "pods that start at once run the market of the file, closed to strangers", async () => {
+      for (const each of pods) {
+        await buyer.order([each]);
+        assert.equal(await buyer.statusForStranger(each), 401);
+        assert.equal(await each.marketId(), id);
+      }
+      assert.equal((await pod(1).status()).market, "pond");
+    });
+
+    await step(
+      t,
+      "the first pod joins after the loss of its volume, although `create` is still set",
+      async () => {
+        await buyer.orderDuring(pods, async () => {
+          await pod(0).remove();
+          installed.deleteVolume(0);
+          pods[0] = await ready(installed, await installed.start(t, 0));
+        });
+        assert.equal(await pod(0).marketId(), id);
+        await replicasAgree(pod(0), 3);
+      },
+    );
+
+    await step(t, "an upgrade drains and replaces each pod, which returns with another address", async () => {
+      await buyer.orderDuring(pods, async () => {
+        for (const ordinal of [2, 1, 0]) {
+          assert.equal(await installed.delete(pod(ordinal)), 0);
+          pods[ordinal] = await ready(release, await release.start(t, ordinal));
+        }
+      });
+      await replicasAgree(pod(0), 3);
+    });
+
+    await step(t, "without the engine, pods are alive and not ready", async () => {
+      await archived(pod(0), buyer.placed);
+      const member = present(etcd.members[0], "a member");
+      await etcd.kill(member);
+      for (const each of pods) {
+        await eventually("not ready", async () => !(await release.passes("readinessProbe", each)), withinMs);
+        for (const probe of ["startupProbe", "livenessProbe"] as const)
+          assert(await release.passes(probe, each));
+      }
+      for (const each of pods) await each.remove();
+      etcd.startMember(member);
+      await etcd.ready();
+    });
+
+    await step(t, "a new release restores the archive, and only once", async () => {
+      const second = await render("second", { log: `${etcd.url()}/second`, restore: { from: archive.url } });
+      pods.splice(0, 3, ...(await startAll(t, second)));
+      await pod(1).exec("bazaar", "key", "resume", `${buyer.keyId}`);
+      for (const each of pods) await buyer.order([each]);
+      await pod(0).remove();
+      pods[0] = await second.start(t, 0);
+      await buyer.order([pod(0)]);
+
+      await pod(0).remove();
+      second.deleteVolume(0);
+      await assert.rejects(second.start(t, 0), /has 2 markets/);
+    });
+  });
+
+  test("on PostgreSQL, with its password from the Secret and its archive on a claim", {
+    skip: skipWithoutPostgres,
+  }, async (t) => {
+    const postgres = await PostgresCluster.start("a", "b");
+    cleanUp(t, () => postgres.close());
+    const namespace = makeNamespace(t);
+    const [, user, password = "", rest] = present(
+      /^(.*?\/\/.*?):(.*?)(@.*)$/.exec(postgres.url("shop")) ?? undefined,
+      "an address",
+    );
+    writeSecret(join(namespace, "keys/log-password"), decodeURIComponent(password));
+    const release = await Release.render(helm, namespace, "shop", {
+      ...required,
+      log: `${user}${rest}`,
+      create: true,
+      archive: { claim: "archive" },
+    });
+    const first = present((await startAll(t, release))[0], "a pod");
+    await replicasAgree(first, 3);
+    await archived(first, 0);
+  });
+});
