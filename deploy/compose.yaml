@@ -6,6 +6,10 @@
 x-etcd: &etcd
   image: quay.io/coreos/etcd:v3.5.21
   restart: unless-stopped
+  healthcheck:
+    test: [CMD, etcdctl, endpoint, health]
+    interval: 5s
+    start_period: 30s
   environment: &etcd-environment
     ETCD_DATA_DIR: /etcd-data
     ETCD_SNAPSHOT_COUNT: "1000"
@@ -20,6 +24,10 @@ x-bazaar: &bazaar
     context: ..
     dockerfile: deploy/Containerfile
   restart: unless-stopped
+  depends_on:
+    etcd-1: { condition: service_healthy }
+    etcd-2: { condition: service_healthy }
+    etcd-3: { condition: service_healthy }
   stop_grace_period: 20s
   read_only: true
   tmpfs: [/tmp]
