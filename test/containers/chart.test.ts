@@ -83,13 +83,15 @@ describe("the chart's pods", { skip: withoutPodman }, () => {
       writeSecret(join(namespace, "keys", key), key);
     const origins = ["https://a.example", "https://b.example"];
     const settings = { "log-keep": 1_048_576, "access-log": true, "allow-origin": origins };
-    const archive = { url: 's3://bucket/a: "$(b)" #c', region: "north", endpoint: "http://127.0.0.1:1" };
-    const release = await Release.render(helm, namespace, "shop", { ...required, settings, archive });
+    const archive = { url: "s3://bucket/a", region: "north", endpoint: "http://127.0.0.1:1" };
+    const log = 'postgres://db/shop?application_name="$(a)":$$';
+    const release = await Release.render(helm, namespace, "shop", { ...required, log, settings, archive });
     const inForce = JSON.parse(await release.run("config", "--json")).settings;
     const expected = {
       ...settings,
+      join: log,
       archive: archive.url,
-      AWS_REGION: "north",
+      AWS_REGION: archive.region,
       AWS_ENDPOINT_URL: archive.endpoint,
     };
     for (const [name, value] of Object.entries(expected)) assert.deepEqual(inForce[name].value, value, name);
