@@ -27,6 +27,7 @@ import {
   type HeldLease,
   type ReadServices,
   uncachedHeaders,
+  whenCurrent,
 } from "../../../frontend/reads/read-services.ts";
 import type { Call } from "../../../frontend/routes/route.ts";
 import { text } from "../../../frontend/schemas/fields.ts";
@@ -46,7 +47,10 @@ export const changeFilters = {
     `The page ends once it has this many changes, by default ${requestLimits.pageDefault}; a single command may bring more.`,
     digits(1, requestLimits.pageMax),
   ),
-  name: parameter("Only changes of this item's stock.", text),
+  name: parameter(
+    "Only changes of this item's stock; `stock` still has an order's other lines. 404 if no item has the name now.",
+    text,
+  ),
   wait: parameter(
     "Seconds to wait for the next change if there is none.",
     digits(0, changeLimits.waitSeconds),
@@ -102,12 +106,10 @@ export class ChangeReads {
 
   /** The first page includes every change that was acknowledged before the request. */
   #readFirst(read: ChangesRead): void {
-    const { barriers, now } = this.#services;
-    const ask = (at: Position | undefined): void => {
-      if (at === undefined) failRead(read.exchange, linearizable);
-      else this.#ask(read, freshnessAt(at));
-    };
-    this.#lease.whenCurrent(now(), ask, () => barriers.getPosition(now() + orderTimes.readDeadlineMs, ask));
+    whenCurrent(this.#services, this.#lease, (freshness) => {
+      if (freshness === undefined) failRead(read.exchange, linearizable);
+      else this.#ask(read, freshness);
+    });
   }
 
   #ask(read: ChangesRead, freshness: Freshness): void {
