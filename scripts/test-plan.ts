@@ -50,6 +50,7 @@ export const groups: readonly Group[] = [
   group("histories", /^test\/sim\/histories\./, 600_000),
   group("engine-histories", /^test\/sim\/engine-histories\./, 600_000),
   group("simulator", /^test\/sim\//, 300_000),
+  group("archives", /^test\/archive\//, 900_000),
   group("containers", /^test\/containers\//, 900_000),
   group("faults", faultTests, 300_000),
   group("processes", /./, 300_000),
@@ -67,7 +68,7 @@ export const slowStages: readonly Stage[] = [
 ];
 
 /** Only for `npm run prove`. They need programs that CI does not install, so all their tests may be skipped. */
-export const proveStages: readonly Stage[] = [{ groups: ["containers"], concurrency: 1 }];
+export const proveStages: readonly Stage[] = [{ groups: ["archives", "containers"], concurrency: 1 }];
 
 const proofs = (...names: readonly string[]): readonly string[] =>
   names.map((name) => `test/proof/run.ts ${name}`);
