@@ -96,7 +96,7 @@ test("a shopkeeper's day", { skip: withoutChromium || skipWithoutOpenssl }, asyn
     await show("Import");
     await importFile("Dings;Teuer;Viele\nWax;6,90;12\n");
     await page.getByRole("alert").getByText("Choose above which column has what").waitFor();
-    for (const [column, heading] of Object.entries({ name: "Dings", price: "Teuer", quantity: "Viele" }))
+    for (const [column, heading] of Object.entries({ Name: "Dings", Price: "Teuer", Units: "Viele" }))
       await page.getByRole("combobox", { name: column, exact: true }).selectOption(heading);
     await row(/Wax.*€6\.90 12/).waitFor();
     await click("Import");
@@ -194,7 +194,7 @@ test("a shopkeeper's day", { skip: withoutChromium || skipWithoutOpenssl }, asyn
     await follow("#2");
     await click("Cancel the order");
     await click("Cancel the order", dialog);
-    await told("Settle €139.00");
+    await told("Refund €139.00");
     await row(/^Cancelled €139\.00 to refund/).waitFor();
     await click("Erase the customer");
     await click("Erase for good", dialog);
@@ -226,12 +226,7 @@ test("a shopkeeper's day", { skip: withoutChromium || skipWithoutOpenssl }, asyn
       .trim()
       .split("\r\n")
       .map((line) => line.split(","));
-    const cell = (cells: string[], name: string) => cells[names.indexOf(name)];
-    const kept = rows.filter((cells) => cell(cells, "status") === "filled");
-    const amounts = kept.map(
-      (cells) =>
-        Number(cell(cells, "price")) * (Number(cell(cells, "quantity")) - Number(cell(cells, "returned"))),
-    );
+    const amounts = rows.map((cells) => Number(cells[names.indexOf("revenue")]));
     assert.deepEqual([revenue, `€${amounts.reduce((a, b) => a + b).toFixed(2)}`], ["€269.05", "€269.05"]);
     await looksRight("overview");
   });

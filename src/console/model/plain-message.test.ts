@@ -5,6 +5,10 @@ import { plainMessage } from "./plain-message.ts";
 test("advice for programs is left out, and advice for people stays", () => {
   const plain = (message: string, reason = "other") => plainMessage({ reason, message });
   assert.doesNotMatch(plain("No leader; use ?consistency=stale.", "unavailable"), /consistency/);
+  assert.match(
+    plain("availableFrom (2027-02-01T09:00:00.000Z) is late"),
+    /^“On sale from” \([^TZ]+\) is late$/,
+  );
   assert.equal(plain("There is no such key. `GET /keys` shows them."), "There is no such key.");
   assert.equal(plain('Which price? Say --column price="A". Or rename it.'), "Which price? Or rename it.");
   assert.equal(

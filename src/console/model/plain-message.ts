@@ -23,7 +23,22 @@ const byReason: Readonly<Record<string, string>> = {
 /** Names a route, a parameter, a header, a flag or a command. */
 const forPrograms = /`|[?&]\w+=|\b(GET|POST|PATCH|DELETE) \/|Idempotency-Key|(^|\s)--[a-z]/;
 
+const fieldNames: Readonly<Record<string, string>> = {
+  availableFrom: "“On sale from”",
+  availableUntil: "“On sale until”",
+  maxPerOrder: "“Most units in one order”",
+  maxPerCustomer: "“Most units for one customer”",
+  priceMinor: "the price",
+  opensAt: "“Opens at”",
+};
+
+/** With the labels of forms instead of the names of fields, and with local times. */
+const reworded = (message: string): string =>
+  message
+    .replace(/\b[a-z]+[A-Z][A-Za-z]+\b/g, (name) => fieldNames[name] ?? name)
+    .replace(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, (time) => new Date(time).toLocaleString());
+
 export function plainMessage({ reason = "", message }: ApiError): string {
-  const [first = "", ...others] = message.split(/(?<=[.?]) (?=[A-Z`])/);
+  const [first = "", ...others] = reworded(message).split(/(?<=[.?]) (?=[A-Z`])/);
   return byReason[reason] ?? [first, ...others.filter((sentence) => !forPrograms.test(sentence))].join(" ");
 }

@@ -14,6 +14,7 @@ import { Sell, sellScreenAt, sellScreens } from "./view/sell/sell.ts";
 
 /** A proxy may put the market under a path of its own. */
 const base = location.pathname.replace(/(\/api)?(\/-)?\/office\/?$/, "/api/-/");
+const manual = base.replace("/api/-/", "/docs/back-office.md");
 const storedAs = `bazaar key for ${base}`;
 
 const addresses: Addresses = {
@@ -81,6 +82,8 @@ function SignedIn({ secret, signOut }: { readonly secret: string; signOut(why: s
   const refused = "The market does not accept this key. Check that it is complete, and was not revoked.";
   const api = useMemo(() => marketApi(base, secret, (status) => status === 401 && signOut(refused)), []);
   const loaded = useLoaded(secret, async () => (await api.request<Api["Caller"]>("GET", "caller")).data);
+  // A private market serves no manual.
+  const help = useLoaded("help", () => fetch(manual, { method: "HEAD", headers: { accept: "text/html" } }));
   const leave = h("button", { type: "button", class: "sign-out", onClick: () => signOut("") }, "Sign out");
   const caller = loaded.data;
   if (caller === undefined)
@@ -94,7 +97,13 @@ function SignedIn({ secret, signOut }: { readonly secret: string; signOut(why: s
     href: addresses.href(each.path),
     isCurrent: each === current,
   }));
-  const status = h("span", { class: "signed-in" }, h("span", null, caller.key), leave);
+  const status = h(
+    "span",
+    { class: "signed-in" },
+    help.data?.ok && h("a", { href: manual, class: "extra" }, "Help"),
+    h("span", null, caller.key),
+    leave,
+  );
   return h(
     Frame,
     { market: caller.market, areas: [{ title: "Sell", links }], status },
@@ -113,6 +122,8 @@ function BackOffice(): JSX.Element {
   };
   const signOut = (why: string): void => {
     sessionStorage.removeItem(storedAs);
+    // The next person may not have the right to this screen.
+    if (why === "") addresses.go("/");
     setSession({ secret: null, failure: why });
   };
   return secret === null ? h(SignIn, { failure, signIn }) : h(SignedIn, { secret, signOut });

@@ -34,6 +34,8 @@ export function Command({ lines }: { readonly lines: readonly string[] }): JSX.E
 /** A button for something that takes a moment: shows that it is under way, and why it failed. */
 export function ActionButton(props: {
   readonly label: string;
+  /** Instead of the label, for what may take long. */
+  readonly busyLabel?: string;
   readonly run: () => Promise<unknown>;
   readonly kind?: "danger" | "primary" | "plain";
   readonly disabled?: boolean;
@@ -64,7 +66,7 @@ export function ActionButton(props: {
         "aria-describedby": props.describedBy,
         onClick: run,
       },
-      props.label,
+      (busy && props.busyLabel) || props.label,
     ),
     failure !== "" && h("span", { class: "failure", role: "alert" }, failure),
   );

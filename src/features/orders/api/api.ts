@@ -12,7 +12,7 @@ import { object } from "../../../frontend/schemas/reader.ts";
 import { anyError, array, data, described, page } from "../../../frontend/schemas/replies.ts";
 import { freshness, parameter } from "../../../frontend/schemas/url.ts";
 import { invalidTicket, withAdmission } from "../../sales/api/ticket.ts";
-import { exportOrders } from "./export-orders.ts";
+import { exportOptions, exportOrders } from "./export-orders.ts";
 import { failedOrderEvents } from "./failed-order-events.ts";
 import { batchBody, orderBody } from "./order-body.ts";
 import { OrderLists, orderFilters } from "./order-lists.ts";
@@ -77,7 +77,7 @@ export const api = featureApi({
       changes: { commands: [], counter: orderCounter },
       handle: placeBatch,
     }),
-    withExport(list, period, exportOrders),
+    withExport(list, { ...period, ...exportOptions }, exportOrders),
     route("GET /orders/:number", {
       summary:
         "Look an order up by its number. If the market has a token, customer and reference are shown only with the token or the order's secret.",

@@ -1,13 +1,23 @@
 /** The export of all orders. */
 import type { ExportTable } from "../../../frontend/exports/exports.ts";
 import type { Period } from "../../../frontend/exports/table-reads.ts";
+import { parameter, toggle } from "../../../frontend/schemas/url.ts";
 import { csvHeader, csvRows } from "./orders-csv.ts";
 
+export const exportOptions = {
+  revenue: parameter(
+    "With `format=csv`: add a last column whose sum is the revenue of `GET /reports/sales`.",
+    toggle,
+  ),
+};
+
 export async function* exportOrders(
-  ...[reads, renderer, { format, ...period }]: Parameters<ExportTable<Period>>
+  ...[reads, renderer, { format, revenue, ...period }]: Parameters<
+    ExportTable<Period & { readonly revenue?: boolean | undefined }>
+  >
 ): AsyncGenerator<string, void> {
   const hasLocations = format === "csv" && (await reads.hasLocations());
-  const allColumns = { hasSkus: true, hasReturns: true, hasLocations };
+  const allColumns = { hasSkus: true, hasReturns: true, hasLocations, hasRevenue: revenue === true };
   if (format === "csv") yield csvHeader(allColumns);
   for await (const orders of reads.orders(period)) {
     if (format === "jsonl") {

@@ -43,14 +43,17 @@ export interface UsedColumns {
   readonly hasSkus?: boolean;
   readonly hasReturns?: boolean;
   readonly hasLocations?: boolean;
+  /** What each line has brought in, after returns and cancellations. It needs `hasReturns`. */
+  readonly hasRevenue?: boolean;
 }
 
 export function csvHeader({
   hasSkus = false,
   hasReturns = false,
   hasLocations = false,
+  hasRevenue = false,
 }: UsedColumns = {}): string {
-  return `${[...columns, ...(hasSkus ? ["sku"] : []), ...(hasReturns ? ["returned"] : []), ...(hasLocations ? ["from"] : [])].join(",")}\r\n`;
+  return `${[...columns, ...(hasSkus ? ["sku"] : []), ...(hasReturns ? ["returned"] : []), ...(hasLocations ? ["from"] : []), ...(hasRevenue ? ["revenue"] : [])].join(",")}\r\n`;
 }
 
 /** Texts that need quotes. Some programs trim spaces at the ends of unquoted cells. */
@@ -97,6 +100,7 @@ export function csvRows(
     hasSkus = skus.size > 0,
     hasReturns = false,
     hasLocations = false,
+    hasRevenue = false,
     decimals = currencyDecimals(currency),
   }: CsvOptions = {},
 ): (state: OrderState) => string {
@@ -115,7 +119,9 @@ export function csvRows(
       const amount = decimal(priceMinor * quantity, decimals);
       const sku = !hasSkus ? "" : `,${cell(skus.get(id) ?? "")}`;
       const returned = hasReturns ? `,${quantity - (remaining[i] ?? 0)}` : "";
-      rows += `${number},${i + 1},${facts},${id},${cell(name)},${quantity},${price},${amount},${end}${sku}${returned}${hasLocations ? `,${cell(sourcesOf(line))}` : ""}\r\n`;
+      const kept = side === "buy" && cancellation === undefined ? (remaining[i] ?? 0) : 0;
+      const revenue = hasRevenue ? `,${decimal(priceMinor * kept, decimals)}` : "";
+      rows += `${number},${i + 1},${facts},${id},${cell(name)},${quantity},${price},${amount},${end}${sku}${returned}${hasLocations ? `,${cell(sourcesOf(line))}` : ""}${revenue}\r\n`;
     }
     return rows;
   };

@@ -32,4 +32,8 @@ const moments = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeSt
 
 export const when = (iso: string): string => moments.format(new Date(iso));
 
+const shortDays = new Intl.DateTimeFormat(undefined, { month: "short", day: "numeric" });
+
+export const shortDay = (iso: string): string => shortDays.format(new Date(iso));
+
 export const timeZone = moments.resolvedOptions().timeZone;

@@ -12,8 +12,17 @@ type Plan = Api["Imported"];
 type Row = Plan["changes"][number];
 type Choices = Readonly<Record<string, string>>;
 
-/** The columns that every preview offers. Others are offered if the file has them. */
-const usualColumns = ["name", "sku", "price", "quantity", "title", "topic", "product", "location"];
+/** The columns that every preview offers, with their labels. Others are offered if the file has them. */
+const usualColumns: Choices = {
+  name: "Name",
+  sku: "SKU",
+  price: "Price",
+  quantity: "Units",
+  title: "Title or description",
+  topic: "Topic or category",
+  product: "Variant of",
+  location: "Location",
+};
 /** The market refuses larger ones. */
 const fileBytesMax = 64 * 1024 * 1024;
 const encodings = ["utf-8", "windows-1252", "windows-1250", "windows-1251", "iso-8859-15", "shift_jis"];
@@ -43,7 +52,13 @@ function Preview({ plan, carryOut }: { readonly plan: Plan; carryOut(): Promise<
     Section,
     {
       title: "Preview",
-      aside: h(ActionButton, { label: "Import", kind: "primary", disabled: !isPossible, run: carryOut }),
+      aside: h(ActionButton, {
+        label: "Import",
+        busyLabel: `Importing ${plural(added + changed, "item")} …`,
+        kind: "primary",
+        disabled: !isPossible,
+        run: carryOut,
+      }),
     },
     pairs("figures", [
       ["New", whole(added)],
@@ -129,7 +144,7 @@ function FileImport({ file }: { readonly file: File }): JSX.Element {
     h(Select, {
       ...{
         key: name,
-        label: name,
+        label: usualColumns[name] ?? name,
         value: assigned[name] ?? columns[name] ?? "",
         options: [["", "none"], ...titles],
       },
@@ -142,8 +157,7 @@ function FileImport({ file }: { readonly file: File }): JSX.Element {
         title: `Which column of ${file.name} has what`,
         aside: latest && latest.format !== "table" && `recognised as ${latest.format}`,
       },
-      latest &&
-        h("div", { class: "choices" }, [...new Set([...usualColumns, ...Object.keys(columns)])].map(assign)),
+      latest && h("div", { class: "choices" }, Object.keys({ ...usualColumns, ...columns }).map(assign)),
       h(
         "div",
         { class: "choices" },

@@ -18,7 +18,7 @@ const scopes: Readonly<Record<Scope, string>> = {
 
 const kinds: Readonly<Record<Api["Access"]["kind"], string>> = {
   open: "Open: anybody can order, without paying",
-  shop: "Shop: strangers see items, and only your shop orders",
+  shop: "Shop: anybody can see items, but only your shop can order",
   private: "Private: strangers see nothing",
 };
 
@@ -49,11 +49,11 @@ function Revoke({ of, label }: { readonly of: Key; readonly label: string }): JS
   const { request, caller } = useOffice();
   const run = async (): Promise<string> => {
     await request("DELETE", `keys/${of.id}`);
-    return `The key ${of.name} (${of.id}) is revoked.`;
+    return `The key ${of.name} (no. ${of.id}) is revoked.`;
   };
   return h(
     DialogButton,
-    { label, title: `Revoke ${of.name} (${of.id})`, submit: "Revoke", kind: "danger", run },
+    { label, title: `Revoke ${of.name} (no. ${of.id})`, submit: "Revoke", kind: "danger", run },
     h(
       "p",
       null,
@@ -73,7 +73,7 @@ export function Keys(): JSX.Element {
     const { data } = await request<Key & { secret: string }>("POST", "keys", body);
     setMade({ ...data, replaces });
     scrollTo(0, 0);
-    return `The key ${data.name} (${data.id}) is added.`;
+    return `The key ${data.name} (no. ${data.id}) is added.`;
   };
   const addChosen = async ({ name = "", ...values }: Values): Promise<string> => {
     const chosen = (Object.keys(scopes) as Scope[]).filter((scope) => values[scope]);
@@ -82,7 +82,7 @@ export function Keys(): JSX.Element {
   };
   const resume = async ({ id, name }: Key): Promise<void> => {
     await request("POST", `keys/${id}/resume`, {});
-    done(`The key ${name} (${id}) works again.`);
+    done(`The key ${name} (no. ${id}) works again.`);
   };
   const actions = (key: Key): JSX.Element | false =>
     key.status !== "revoked" &&
@@ -94,7 +94,7 @@ export function Keys(): JSX.Element {
         DialogButton,
         {
           label: "Rotate",
-          title: `Rotate ${key.name} (${key.id})`,
+          title: `Rotate ${key.name} (no. ${key.id})`,
           submit: "Make the new key",
           run: () => add({ name: key.name, scopes: key.scopes }, key.id),
         },
@@ -127,7 +127,7 @@ export function Keys(): JSX.Element {
     made &&
       h(
         Secret,
-        { title: `The secret of ${made.name} (${made.id})`, secret: made.secret },
+        { title: `The secret of ${made.name} (no. ${made.id})`, secret: made.secret },
         old &&
           h(
             "div",
@@ -144,8 +144,11 @@ export function Keys(): JSX.Element {
           keyOf: ({ id }) => id,
           empty: "There are no keys yet. Give each person and each program one of their own.",
           columns: [
-            ["Key", ({ name, id }) => [`${name} (${id})`, id === caller.keyId && h("small", null, "yours")]],
-            ["May", (key) => key.scopes.join(", ")],
+            [
+              "Key",
+              ({ name, id }) => [`${name} (no. ${id})`, id === caller.keyId && h("small", null, "yours")],
+            ],
+            ["May", (key) => key.scopes.map((scope) => h("div", { key: scope }, scope)), "plain"],
             ["Status", ({ status }) => badge(status), "plain"],
             ["Added", ({ addedAt }) => when(addedAt), "extra"],
             ["Actions", actions, "actions"],

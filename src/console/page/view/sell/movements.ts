@@ -74,7 +74,7 @@ const reasons: Readonly<Record<string, string>> = {
   "order-cancelled": "Cancelled",
   "units-returned": "Returned",
   "item-added": "Added",
-  "item-changed": "Edited or counted",
+  "item-changed": "Stock or details changed",
   "item-restocked": "Refilled by the market",
   "hold-made": "Held",
   "hold-changed": "Hold changed",

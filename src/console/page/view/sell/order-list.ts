@@ -1,7 +1,7 @@
 /** Orders, newest first, and the search for them. */
 import { h, type JSX } from "preact";
 import { whole } from "../format.ts";
-import { periodOf, when } from "./days.ts";
+import { periodOf, shortDay, when } from "./days.ts";
 import { Filters } from "./forms.ts";
 import { type Api, useList, useOffice, withQuery } from "./office.ts";
 import {
@@ -30,7 +30,7 @@ export const returnedOf = ({ returns = [] }: Order, line: number): number =>
 
 export function statusOf(order: Order): string {
   if (order.status === "cancelled") return "cancelled";
-  if (order.returns === undefined) return order.type === "sell" ? "sold to us" : "filled";
+  if (order.returns === undefined) return order.type === "sell" ? "sold to us" : "placed";
   return order.lines.every(({ quantity }, i) => returnedOf(order, i) === quantity)
     ? "returned"
     : "partly returned";
@@ -71,14 +71,14 @@ export function OrderList(): JSX.Element {
         h(ExportButton, {
           label,
           file: "orders.csv",
-          path: withQuery("orders", { format: "csv", ...period }),
+          path: withQuery("orders", { format: "csv", revenue: "true", ...period }),
         }),
     ),
     card(
       h(Filters, {
         path: "/orders",
         fields: [
-          { label: "Customer", name: "customer" },
+          { label: "Customer, in full", name: "customer" },
           { label: "Reference", name: "reference" },
           { label: "Item", name: "item" },
           { label: "Number", name: "number", type: "number", min: 0 },
@@ -106,7 +106,14 @@ export function OrderList(): JSX.Element {
                 ? "There are no orders yet."
                 : "No order matches. Customers, references and items must be written in full.",
           columns: [
-            ["Order", (order) => h(Link, { to: `/orders/${order.number}` }, `#${order.number}`), "plain"],
+            [
+              "Order",
+              (order) => [
+                h(Link, { to: `/orders/${order.number}` }, `#${order.number}`),
+                h("small", { class: "on-phone" }, shortDay(order.at)),
+              ],
+              "plain",
+            ],
             ["Placed", ({ at }) => when(at), "extra"],
             ["Customer", (order) => customerLink(order.customer)],
             ["Items", linesText, "wraps extra"],

@@ -72,6 +72,7 @@ function ReturnUnits({ order }: { readonly order: Order }): JSX.Element {
   return h(
     DialogButton,
     { label: "Return units", submit: "Return them", run },
+    h("p", null, "Bazaar moves no money: you are told what to refund."),
     open.map(({ line, name, quantity, returned, priceMinor }) =>
       h(Field, {
         ...{ key: line, label: name, name: `line-${line}`, type: "number", min: 0, max: quantity - returned },
@@ -93,7 +94,7 @@ function Actions({ order }: { readonly order: Order }): JSX.Element {
   const isOpen = may("checkout") && order.status === "filled" && statusOf(order) !== "returned";
   const cancel = async (values: Values): Promise<string> => {
     const { data } = await request<Order>("POST", `orders/${number}/cancel`, noteOf(values));
-    return `Order #${number} is cancelled. Settle ${money(unreturnedMinor(data))} with your payment provider.`;
+    return `Order #${number} is cancelled. ${order.type === "buy" ? "Refund" : "Reclaim"} ${money(unreturnedMinor(data))} with your payment provider.`;
   };
   const erase = async (): Promise<string> => {
     let [orders, after]: [number, string | undefined] = [0, undefined];
@@ -122,7 +123,7 @@ function Actions({ order }: { readonly order: Order }): JSX.Element {
         ),
         noteField(),
       ),
-    h(ActionButton, { label: "Export", run: save }),
+    h(ActionButton, { label: "Export as JSON", run: save }),
     may("admin") &&
       customer !== undefined &&
       h(
@@ -131,7 +132,7 @@ function Actions({ order }: { readonly order: Order }): JSX.Element {
         h(
           "p",
           null,
-          `“${customer}” and their references are removed from all their orders and holds. The orders and their sums stay. This cannot be undone.`,
+          `“${customer}” and their references are removed from this and every other order of theirs, and from their holds. The orders and their sums stay. This cannot be undone.`,
         ),
       ),
   );
@@ -158,7 +159,7 @@ export function OrderPage({ id }: { readonly id: string }): JSX.Element {
       card(
         pairs("figures", [
           ["Total", money(order.totalMinor)],
-          ["After returns", keptMinor(order) !== order.totalMinor && money(keptMinor(order))],
+          ["Left after refunds", keptMinor(order) !== order.totalMinor && money(keptMinor(order))],
           ["Status", badge(statusOf(order))],
         ]),
         pairs("facts", [

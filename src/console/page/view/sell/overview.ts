@@ -82,12 +82,14 @@ function Bars(props: {
 
 export function Overview(): JSX.Element {
   const { query, money } = useOffice();
-  const [from = "", to = ""] = ["from", "to"].map((name) => {
-    const given = query.get(name) ?? query.get("from");
-    // A preset is kept as such, so that its bookmark moves with the date.
-    const days = presets[(query.get("days") ?? "Today") as keyof typeof presets] ?? presets.Today;
-    return isDay(given) ? given : addDays(today(), days[name === "from" ? 0 : 1]);
-  });
+  const [from = "", to = ""] = ["from", "to"]
+    .map((name) => {
+      const given = query.get(name) ?? query.get("from");
+      // A preset is kept as such, so that its bookmark moves with the date.
+      const days = presets[(query.get("days") ?? "Today") as keyof typeof presets] ?? presets.Today;
+      return isDay(given) ? given : addDays(today(), days[name === "from" ? 0 : 1]);
+    })
+    .sort();
   const by = from === to ? "hour" : "day";
   const report = useRead<Report>(withQuery("reports/sales", { from, to, timeZone, by }), refreshMs);
   const low = useRead<readonly Api["Item"][]>(
@@ -100,7 +102,7 @@ export function Overview(): JSX.Element {
   );
   const nameOf = ({ since }: Period): string => names.format(new Date(since));
   const chosen = query.has("from") ? undefined : (query.get("days") ?? "Today");
-  const table = withQuery("orders", { format: "csv", ...periodOf(from, to) });
+  const table = withQuery("orders", { format: "csv", revenue: "true", ...periodOf(from, to) });
   return screen(
     heading(
       "Overview",
@@ -136,7 +138,7 @@ export function Overview(): JSX.Element {
       h(
         "p",
         { class: "muted", key: "note" },
-        `Days in ${timeZone}. Cancellations and returns of these orders, ${money(data.total.returnedMinor)} so far, are taken off; the export has them in the columns “status” and “returned”. `,
+        `Days in ${timeZone}. Cancellations and returns of these orders, ${money(data.total.returnedMinor)} so far, are taken off, also in the export's column “revenue”. `,
         h(Link, { to: withQuery("/orders", { from, to }) }, "List these orders"),
       ),
     ]),

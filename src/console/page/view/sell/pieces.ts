@@ -14,8 +14,12 @@ export function Link(props: {
   return h("a", { href, "aria-current": props.isCurrent ? "true" : undefined }, props.children);
 }
 
+/** An address that is too long for its cell breaks before the `@`. */
+const breakable = (text: string): ComponentChildren =>
+  text.split(/(?=@)/).map((part, i) => [i > 0 && h("wbr", null), part]);
+
 export const customerLink = (customer: string | undefined, path = "/orders"): ComponentChildren =>
-  customer === undefined ? "–" : h(Link, { to: withQuery(path, { customer }) }, customer);
+  customer === undefined ? "–" : h(Link, { to: withQuery(path, { customer }) }, breakable(customer));
 
 export const itemLink = ({ id, name }: { readonly id: number; readonly name: string }): JSX.Element =>
   h(Link, { to: `/items/${id}` }, name);
@@ -100,7 +104,7 @@ export function pairs(kind: "figures" | "facts", all: Pairs): JSX.Element {
 }
 
 const tones: Readonly<Record<string, string>> = {
-  ...{ filled: "good", active: "good", open: "good", added: "good" },
+  ...{ placed: "good", active: "good", open: "good", added: "good" },
   ...{ paused: "odd", suspended: "odd", failing: "odd", returned: "odd", "partly returned": "odd" },
   ...{ failed: "bad", "sold out": "bad" },
 };

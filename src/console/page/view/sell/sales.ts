@@ -43,10 +43,20 @@ export function NewSale({ item, product }: SaleOf): JSX.Element | null {
       run,
       ...((item ?? product) === undefined && { kind: "primary" }),
     },
-    h("p", null, "From now on, buyers of these items must pass the sale's queue. Your shop has to show it."),
+    h(
+      "p",
+      null,
+      "From now on, buyers of these items wait in a queue, and are let in as units are free. Prices stay as they are. Your shop's website must support the queue, or nobody can buy them.",
+    ),
     h(Field, { label: "Name of the sale", name: "name", required: true }),
     h(Field, { label: "Opens at", name: "opensAt", type: "datetime-local", hint: "Empty: now" }),
-    h(Field, { label: "Items", name: "items", type: "lines", value: item, hint: "One name on each line" }),
+    h(Field, {
+      label: "Items",
+      name: "items",
+      type: "lines",
+      value: item,
+      hint: "One name on each line. An item's page fills this in for you.",
+    }),
     h(Field, {
       label: "Products",
       name: "products",
@@ -55,7 +65,7 @@ export function NewSale({ item, product }: SaleOf): JSX.Element | null {
       hint: "Each with all its variants",
     }),
     h(Field, {
-      label: "Seconds for an admitted buyer",
+      label: "Seconds to order, once it is a buyer's turn",
       name: "seconds",
       type: "number",
       value: 120,
@@ -151,17 +161,29 @@ function SalePage({ name }: { readonly name: string }): JSX.Element {
 }
 
 function SaleList(): JSX.Element {
-  const sales = useRead<readonly Sale[]>("sales", refreshMs.list);
+  const sales = useRead<readonly Sale[]>("sales?limit=1000", refreshMs.list);
   return screen(
     heading("Sales", h<SaleOf>(NewSale, null)),
+    h(
+      "p",
+      { class: "muted" },
+      "A sale puts a fair queue before scarce items. For a price or a selling period, edit the item.",
+    ),
     card(
       shown(sales, (all) =>
         h(List<Sale>, {
           label: "Sales",
           rows: all.toReversed(),
-          empty: "There is no sale yet. A sale puts a fair queue before scarce items.",
+          empty: "There is no sale yet.",
           columns: [
-            ["Sale", ({ name }) => h(Link, { to: withQuery("/sales", { name }) }, name)],
+            // A name that was used again leads to its newest sale.
+            [
+              "Sale",
+              (sale) =>
+                sale === all.findLast(({ name }) => name === sale.name)
+                  ? h(Link, { to: withQuery("/sales", { name: sale.name }) }, sale.name)
+                  : sale.name,
+            ],
             ["Status", ({ status }) => badge(status), "plain"],
             ["Opening", ({ opensAt }) => when(opensAt), "extra"],
             ["Of", ({ items, products }) => [...products, ...items].join(", "), "wraps extra"],

@@ -1,6 +1,6 @@
 /** The area Sell: which screens a caller gets, and the one that an address names. */
 import { type FunctionComponent, h, type JSX } from "preact";
-import { useEffect, useState } from "preact/hooks";
+import { useEffect, useRef, useState } from "preact/hooks";
 import { Empty } from "../parts.ts";
 import { Holds } from "./holds.ts";
 import { Import } from "./import.ts";
@@ -48,7 +48,7 @@ const screens: readonly SellScreen[] = [
   { path: "/webhooks", title: "Webhooks", scopes: ["admin"], show: Webhooks },
 ];
 
-const messageMs = 10_000;
+const messageMs = { here: 10_000, elsewhere: 3_000 } as const;
 
 const allows = (has: readonly Scope[], needed: readonly Scope[]): boolean =>
   has.some((scope) => scope === "admin" || needed.includes(scope));
@@ -78,10 +78,16 @@ export function Sell(props: {
   const { place, caller, addresses, api } = props;
   const { currency, decimals, scopes } = caller;
   const [{ changes, message }, setLatest] = useState({ changes: 0, message: "" });
+  // A change may itself lead to another screen, so its message stays there for a moment.
+  const shownAt = useRef({ changes, place });
+  if (shownAt.current.changes !== changes) shownAt.current = { changes, place };
   useEffect(() => {
-    const timer = setTimeout(() => setLatest({ changes, message: "" }), messageMs);
+    const timer = setTimeout(
+      () => setLatest({ changes, message: "" }),
+      shownAt.current.place === place ? messageMs.here : messageMs.elsewhere,
+    );
     return () => clearTimeout(timer);
-  }, [changes]);
+  }, [changes, place]);
   const digits = { minimumFractionDigits: decimals, maximumFractionDigits: decimals };
   const amounts = new Intl.NumberFormat("en", { style: "currency", currency, ...digits });
   const office: Office = {

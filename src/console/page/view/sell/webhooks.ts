@@ -12,6 +12,12 @@ type WithSecret = Webhook & { readonly secret: string };
 
 const refreshMs = 5_000;
 
+const networkErrors: Readonly<Record<string, string>> = {
+  ECONNREFUSED: "nothing listens at this address",
+  ECONNRESET: "the receiver has cut the connection",
+  ENOTFOUND: "the address's name is unknown",
+};
+
 export function Webhooks(): JSX.Element {
   const { request, done } = useOffice();
   const webhooks = useRead<readonly Webhook[]>("webhooks", refreshMs);
@@ -86,7 +92,7 @@ export function Webhooks(): JSX.Element {
                   h(
                     "small",
                     { class: "bad" },
-                    `Last error: ${error}.`,
+                    `Last error: ${networkErrors[error] ?? error}.`,
                     failingSince && ` Failing since ${when(failingSince)}.`,
                   ),
               ],
