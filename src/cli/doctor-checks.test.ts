@@ -106,13 +106,14 @@ test("each fault is found once, under its topic", () => {
     [archivedAs({ lagMs: 5_001 }, [1, 2])],
     [archivedAs({ problem: "ENOSPC" }, [2]), "warning archive: The archive is not written"],
     [archivedAs({ isRestorable: false }, [3]), "warning archive: The archive cannot be restored yet"],
+    [archivedAs({ isRestorable: undefined as never }), "notice archive: The archive is being examined"],
     [archivedAs({ isRestorable: false, fullCopyAtMs: 0 }, [1])],
     [archivedAs({ gaps: [{ fromMs: 0, toMs: 1 }] }), "warning archive: The archive has a gap"],
-    [writes(198, 2)],
-    [writes(0, 199)],
-    [writes(197, 3), "warning disks: frontend-1 writes the log slowly"],
+    [writes(990, 10)],
+    [writes(0, 999)],
+    [writes(989, 11), "warning disks: frontend-1 writes the log slowly"],
     [
-      { ...writes(197, 3), ...frontendWith({}, { engine: "etcd" }) },
+      { ...writes(989, 11), ...frontendWith({}, { engine: "etcd" }) },
       "warning engine: frontend-1 writes the log slowly",
     ],
     [

@@ -51,7 +51,7 @@ const thresholds = {
   connections: 10_000,
   /** One write in a hundred may take longer. Fewer writes than `writes` say nothing. */
   writeSeconds: 0.1,
-  writes: 200,
+  writes: 1_000,
   webhookLagSeconds: 600,
   purchaseCounts: 950_000,
 } as const;

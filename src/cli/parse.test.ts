@@ -53,6 +53,7 @@ test("flags are parsed by their kinds, and missing ones have their defaults", as
     "host-name": undefined,
     "host-address": undefined,
     join: undefined,
+    "create-on": undefined,
     console: undefined,
     control: false,
     lab: false,

@@ -9,6 +9,8 @@ export interface ArchiveNote {
   readonly title: string;
   readonly meaning: string;
   readonly advice: string;
+  /** Absent: a warning. */
+  readonly severity?: "notice";
 }
 
 const isoTime = (ms: number): string => new Date(ms).toISOString();
@@ -29,7 +31,7 @@ function combined(
 }
 
 function notesOf(name: string, { lagMs, problem, isRestorable, gaps = [] }: ArchiveStatus): ArchiveNote[] {
-  const notes = gaps.map(({ fromMs, toMs }) => ({
+  const notes: ArchiveNote[] = gaps.map(({ fromMs, toMs }) => ({
     title: `${name} has a gap`,
     meaning: `Moments between ${isoTime(fromMs)} and ${isoTime(toMs)} cannot be restored.`,
     advice: "To ride out longer failures of the archive, raise --log-keep.",
@@ -40,7 +42,10 @@ function notesOf(name: string, { lagMs, problem, isRestorable, gaps = [] }: Arch
     notes.push({ title: `${name} is not written`, meaning, advice: "It catches up once that is mended." });
   } else if (lagMs > lagMaxMs)
     notes.push({ title: `${name} is behind`, meaning: lack, advice: "Check the speed of its storage." });
-  else if (isRestorable !== true) {
+  else if (isRestorable === undefined) {
+    const meaning = "After a start, it takes a moment to see whether it can be restored.";
+    notes.push({ title: `${name} is being examined`, meaning, advice: "Ask again.", severity: "notice" });
+  } else if (!isRestorable) {
     notes.push({
       title: `${name} cannot be restored yet`,
       meaning: "It needs a full copy, which is being taken.",
@@ -69,7 +74,8 @@ export function archiveStatus({ processes, leader }: ClusterStatus): {
   });
   return {
     lines: archives.map(({ of, status: { location, lagMs, fullCopyAtMs } }) => {
-      const copy = fullCopyAtMs === undefined ? "no full copy yet" : `full copy of ${isoTime(fullCopyAtMs)}`;
+      const copy =
+        fullCopyAtMs === undefined ? "no full copy known yet" : `full copy of ${isoTime(fullCopyAtMs)}`;
       return `archive${of}: ${location}, ${(lagMs / 1_000).toFixed(1)} s behind, ${copy}`;
     }),
     notes: archives.flatMap(({ of, status }) => notesOf(`The archive${of}`, status)),
