@@ -23,3 +23,9 @@ export function randomFillSync(array: Uint32Array): Uint32Array {
   for (const i of array.keys()) array[i] = randomInt(2 ** 32);
   return array;
 }
+
+export function randomUUID(): string {
+  return randomBytes(16)
+    .toString("hex")
+    .replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
+}
