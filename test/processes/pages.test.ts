@@ -72,6 +72,9 @@ test("every screen of the console shows a market without an error, and so does a
     await page.getByRole("main").locator(".card").first().waitFor();
     await settled();
   };
+  await show("Timeline");
+  const rates = await page.locator(".curve").first().getAttribute("d");
+  assert.ok(`${rates}`.split("L").length > 45, "the last minute is shown, although the page was just opened");
   const titles = await page.getByRole("navigation").getByRole("link").allTextContents();
   assert.ok(titles.length >= 9, String(titles));
   for (const title of titles) await show(title);

@@ -155,7 +155,8 @@ export class MarketHistory implements History {
           this.#membershipChanger.start();
       }
     }
-    await schedule.run(ms);
+    // The start alone may have taken longer.
+    await schedule.run(Math.max(ms, schedule.now));
     schedule.trace(() => "== end of the fault phase");
     this.#nemesis.end();
     this.#membershipChanger.stop();
