@@ -22,3 +22,13 @@ test("a host is drained when no request is in progress, and another host leads i
   ] as const)
     assert.deepEqual(pendingDrain(cluster), pending);
 });
+
+test("other hosts get some seconds to say that they can lead", () => {
+  const rows = { "order-1": { host: "b" }, "frontend-1": { requests: 0 } };
+  const pendingAfter = (forMs: number) =>
+    pendingDrain(clusterOf(rows, { drain: { forMs, hasSuccessor: false } }));
+  assert.deepEqual(
+    [pendingAfter(4_999), pendingAfter(5_000)],
+    [["no other host has said yet that it can lead"], []],
+  );
+});

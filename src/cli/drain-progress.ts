@@ -3,6 +3,9 @@ import type { ClusterStatus } from "../wire/process.ts";
 
 type Row = ClusterStatus["processes"][number];
 
+/** A host that has just started takes a few exchanges to announce that it can lead. */
+const successorKnownMs = 5_000;
+
 function pendingAt({ name, silent, requests }: Row): readonly string[] {
   if (silent) return [`${name} does not respond`];
   if (requests === undefined) return [`${name} does not drain: it runs an older version, or --log course`];
@@ -12,7 +15,12 @@ function pendingAt({ name, silent, requests }: Row): readonly string[] {
 }
 
 function pendingLeadership({ leader, processes, drain }: ClusterStatus): readonly string[] {
-  if (drain?.hasSuccessor !== true) return [];
+  if (drain?.hasSuccessor !== true) {
+    const isEarly =
+      (drain?.forMs ?? 0) < successorKnownMs &&
+      processes.some(({ role, host }) => role === "order" && host !== undefined);
+    return isEarly ? ["no other host has said yet that it can lead"] : [];
+  }
   if (leader === null) return ["no other host leads yet"];
   return processes.some(({ name, host }) => name === leader && host === undefined)
     ? [`${leader} still leads`]

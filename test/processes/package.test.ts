@@ -71,7 +71,7 @@ test("npx starts a market, every example of the client's guide does there what i
   const up = await terminal.start("exec npx bazaar up --port 0 --orders 1 --catalogs 1");
   assert.match(await terminal.run("npx bazaar status"), /leads in term/);
   const headers = { accept: "text/html" };
-  for (const page of ["openapi.html", "docs/client.md"]) {
+  for (const page of ["office", "openapi.html", "docs/client.md"]) {
     assert.equal((await fetch(`${up.url}/${page}`, { headers })).status, 200, page);
   }
 
