@@ -86,7 +86,8 @@ function numeric(kind: "whole number" | "number") {
   ): Flag<number | Default> => {
     const mayBeOff = placeholder.endsWith("|off");
     const parse = (name: string, given: string): number => {
-      if (mayBeOff && given === "off") return 0;
+      // YAML reads `off` as false.
+      if (mayBeOff && (given === "off" || given === "false")) return 0;
       const value = /^-?\d+(\.\d+)?$/.test(given) ? Number(given) : Number.NaN;
       const isOfKind = kind === "number" || Number.isSafeInteger(value);
       if (isOfKind && value >= min && value <= max) return value;

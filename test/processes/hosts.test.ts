@@ -129,4 +129,12 @@ test("with --create-on, hosts that start at once run one market", { skip }, asyn
   const [b, a] = await Promise.all([start("b"), start("a")]);
   assert.equal(idOf(a), idOf(b));
   await assert.rejects(startMarket(t, { words: ["--create-on", "a"] }), /--create-on needs --join/);
+
+  const [file, second] = [a.file("market.backup"), `${etcd.url()}/second`];
+  await succeed(a, "backup", file);
+  await restored(file, "--log", second, "--host-name", "c");
+  await assert.rejects(
+    joinMarket(t, "a", second, secretOf(a), { words: ["--create-on", "a"] }),
+    /was restored to this engine/,
+  );
 });

@@ -54,7 +54,10 @@ spec:
           command:
             - sh
             - -c
-            - '[ "$BAZAAR_HOST_NAME" != "$BAZAAR_CREATE_ON" ] || [ -e "$BAZAAR_DATA/cluster.json" ] || exec bazaar restore "$@"'
+            - |
+              [ "$BAZAAR_HOST_NAME" = "$BAZAAR_CREATE_ON" ] || exit 0
+              [ -e "$BAZAAR_DATA/cluster.json" ] || exec bazaar restore "$@"
+              echo "not restored: this volume has a market"
             - restore
           args:
             - {{ quote .Values.restore.from }}

@@ -84,8 +84,9 @@ test("a clock that is far ahead deletes nothing, and neither a full nor a locked
     await archive.upkeep();
   }
   t.mock.timers.tick(365 * dayMs);
+  await archive.ship();
   await archive.upkeep();
-  assert.equal(await archive.contents(), "copies 1,2,3,3; log 1,2,3");
+  assert.equal(await archive.contents(), "copies 1,2,3,4; log 1,2,3,4");
 
   t.mock.timers.tick(dayMs);
   await archive.ship();
@@ -93,9 +94,9 @@ test("a clock that is far ahead deletes nothing, and neither a full nor a locked
     t.mock.method(archive.objects, method, () => Promise.reject(new Error(method)));
   const locked = refuse("delete");
   await assert.rejects(archive.upkeep(), /delete/);
-  assert.equal(await archive.contents(), "copies 1,2,3,3,4; log 1,2,3,4");
+  assert.equal(await archive.contents(), "copies 1,2,3,4,5; log 1,2,3,4,5");
   locked.mock.restore();
   refuse("put");
   await assert.rejects(archive.upkeep(), /put/);
-  assert.equal(await archive.contents(), "copies 3,3,4; log 4");
+  assert.equal(await archive.contents(), "copies 2,3,4,5; log 3,4,5");
 });

@@ -68,7 +68,12 @@ async function prune(
   for (const copy of unfinished) if (nowMs - copy.atMs > abandonedMs) await deleteCopy(objects, copy);
   // Both this host's clock and the leader's must say so, because either may be wrong.
   const oldestMs = Math.min(nowMs, segments.at(-1)?.atMs ?? 0) - keepDays * dayMs;
-  const base = copies.findLast((copy) => copy.atMs <= oldestMs && hasAllParts(copy));
+  // On one machine they are the same clock. So the number of copies that these days bring stays in any case.
+  const kept = Math.ceil((keepDays * dayMs) / copyEveryMs(keepDays));
+  const base = copies
+    .filter(hasAllParts)
+    .slice(0, -kept)
+    .findLast((copy) => copy.atMs <= oldestMs);
   if (base === undefined) return false;
   const older = copies.slice(0, copies.indexOf(base));
   if (older.length > 0 && (await damageOfCopy(objects, base)) !== undefined) {

@@ -13,6 +13,7 @@ import {
   hasMarket,
   hostNumber,
   isFounded,
+  isRestored,
   marketToJoin,
   requireUnused,
   sharedToken,
@@ -108,7 +109,14 @@ export class HostSetup {
   async #createsOrWaits(): Promise<boolean> {
     const { url, creator } = this.#flags;
     if (creator === undefined) return false;
-    if (creator.name === this.#name) return !(await hasMarket(url));
+    if (creator.name === this.#name) {
+      if (await hasMarket(url)) return false;
+      if (!(await isRestored(url))) return true;
+      throw usageFailure(
+        "A market was restored to this engine, and has not been started yet. No empty one is created in its place.",
+        "Start the host on which it was restored first. If that has lost its data, restore again.",
+      );
+    }
     for (let waits = 0; !(await isFounded(url)); waits++) {
       if (waits === 0) creator.onWait();
       if (creator.isStopping()) throw usageFailure(`Stopped before ${creator.name} had created the market.`);

@@ -79,6 +79,11 @@ export function hasMarket(url: string): Promise<boolean> {
   return using(url, async (engine) => (await readShared(engine)) !== undefined);
 }
 
+/** Whether the log continues a backup. A restore founds it, and only the first start records the market. */
+export function isRestored(url: string): Promise<boolean> {
+  return using(url, async (engine) => ((await engine.read())?.base.index ?? 0) > 0);
+}
+
 /**
  * Whether some host has announced that the market's first entries are committed. A host that joined earlier could be
  * elected first, and would take the empty log for a lost one.
