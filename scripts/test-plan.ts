@@ -37,7 +37,7 @@ export const groups: readonly Group[] = [
   ),
   group(
     "long-unit",
-    /^(src\/store\/sqlite\/(damage|disk-full|many-items|sales|snapshots)|lab\/sim\/(mutant-hunt|course\/search|modules\/store-threads)|lab\/check\/(minimize|random-histories)|scripts\/layers|src\/features\/sales\/api\/room)\.test/,
+    /^(src\/store\/sqlite\/(damage|disk-full|many-items|sales|snapshots)|lab\/sim\/(mutant-hunt|course\/search|modules\/store-threads)|lab\/check\/(minimize|random-histories)|scripts\/layers|src\/features\/(sales\/api\/room|webhooks\/api\/webhooks))\.test/,
     180_000,
   ),
   {
