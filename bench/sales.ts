@@ -7,14 +7,16 @@
  * program had written them, and summed. Every order names a random item, which is the worst case for the sums. They are
  * spread evenly over two years, and one in fifty is cancelled.
  */
+
 import { mkdtempSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { assert, present } from "../src/base/assert.ts";
+import { dayMs } from "../src/base/iso-time.ts";
 import { integerBetween, seededRandom } from "../src/base/random.ts";
 import { itemId, logIndex, term } from "../src/base/units.ts";
-import { dayMs, findTimeZone, periodsOf } from "../src/features/reports/api/calendar.ts";
+import { findTimeZone, periodsOf } from "../src/features/reports/api/calendar.ts";
 import { apply, type Command, emptyMarket, latestRules, schema } from "../src/features/schema.ts";
 import type { OrderRow } from "../src/market/rows.ts";
 import { StoredRowCache } from "../src/market/stored-rows.ts";

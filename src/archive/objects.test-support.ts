@@ -2,13 +2,7 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import type { TestContext } from "node:test";
-import { ArchiveFailure, type Objects } from "./objects.ts";
-
-export async function keysOf(objects: Pick<Objects, "list">, folder = "", after?: string): Promise<string[]> {
-  const keys: string[] = [];
-  for await (const key of objects.list(folder, after)) keys.push(key);
-  return keys;
-}
+import { ArchiveFailure, keysOf, type Objects } from "./objects.ts";
 
 /** `objects` must be empty. `many`: the number of keys in the longest list. */
 export async function testObjects(t: TestContext, objects: Objects, many: number): Promise<void> {

@@ -7,8 +7,8 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { DirectoryObjects } from "./directory-objects.ts";
 import { bucketOf, openArchive } from "./location.ts";
-import { keysOf, testObjects } from "./objects.test-support.ts";
-import { ArchiveFailure } from "./objects.ts";
+import { testObjects } from "./objects.test-support.ts";
+import { ArchiveFailure, keysOf } from "./objects.ts";
 
 const keys = { AWS_ACCESS_KEY_ID: "id", AWS_SECRET_ACCESS_KEY: "secret" };
 

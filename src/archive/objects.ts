@@ -41,3 +41,13 @@ export function within(objects: Objects, folder: string): Omit<Objects, "folders
 
 /** The objects of one market. */
 export type MarketObjects = ReturnType<typeof within>;
+
+export async function keysOf(
+  objects: Pick<Objects, "list">,
+  folder: string,
+  after?: string,
+): Promise<string[]> {
+  const keys: string[] = [];
+  for await (const key of objects.list(folder, after)) keys.push(key);
+  return keys;
+}

@@ -22,3 +22,8 @@ export function parseIsoTime(text: string): number | undefined {
 function isInCalendar(day: string): boolean {
   return new Date(`${day}T00:00:00Z`).toISOString().startsWith(day);
 }
+
+export const dayMs = 24 * 60 * 60 * 1_000;
+
+/** Of Unix milliseconds, in UTC. */
+export const isoTime = (ms: number): string => new Date(ms).toISOString();

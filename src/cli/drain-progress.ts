@@ -1,5 +1,6 @@
 /** What a draining host still waits for, judged by the status that it reports. Pure. */
 import type { ClusterStatus } from "../wire/process.ts";
+import { count } from "../wire/process-events.ts";
 
 type Row = ClusterStatus["processes"][number];
 
@@ -9,9 +10,7 @@ const successorKnownMs = 5_000;
 function pendingAt({ name, silent, requests }: Row): readonly string[] {
   if (silent) return [`${name} does not respond`];
   if (requests === undefined) return [`${name} does not drain: it runs an older version, or --log course`];
-  return requests === 0
-    ? []
-    : [`${name} has ${requests} ${requests === 1 ? "request" : "requests"} in progress`];
+  return requests === 0 ? [] : [`${name} has ${count(requests, "request")} in progress`];
 }
 
 function pendingLeadership({ leader, processes, drain }: ClusterStatus): readonly string[] {

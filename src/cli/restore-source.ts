@@ -1,4 +1,5 @@
 /** What `restore` makes a market from: a backup file or an archive. */
+
 import { rmSync, statSync } from "node:fs";
 import { type FileHandle, mkdtemp, open } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -7,7 +8,6 @@ import { isUrl } from "../archive/location.ts";
 import { damageIn } from "../backup/archive/check-archive.ts";
 import { findMarket, readCurrent } from "../backup/archive/find-market.ts";
 import { spansOf } from "../backup/archive/inventory.ts";
-import { isoTime } from "../backup/archive/replay.ts";
 import {
   type ArchiveRestore,
   fillFromArchive,
@@ -23,6 +23,7 @@ import type { Filled } from "../backup/restored-replicas.ts";
 import { restorationOf } from "../backup/restored-state.ts";
 import { CommandFailure, exitCodes, usageFailure } from "../base/command-failure.ts";
 import { systemCode } from "../base/failure.ts";
+import { isoTime } from "../base/iso-time.ts";
 import { logIndex, position, term } from "../base/units.ts";
 import { marketState } from "../market/market.ts";
 import type { Store } from "../store/port.ts";

@@ -1,8 +1,6 @@
 /** Days and times in flags. */
 import { usageFailure } from "../base/command-failure.ts";
-import { parseIsoTime } from "../base/iso-time.ts";
-
-const dayMs = 24 * 60 * 60 * 1_000;
+import { dayMs, parseIsoTime } from "../base/iso-time.ts";
 
 /** A day without a time is meant in the local time zone. As the end of a period it is included. */
 export function timeOf(flag: "from" | "to" | "until", text: string): string {

@@ -1,6 +1,5 @@
 /** What order replicas are told about the market's archive, and what they report. Times are Unix milliseconds. */
-
-export const dayMs = 24 * 60 * 60 * 1_000;
+import { dayMs } from "../base/iso-time.ts";
 
 export interface ArchiveConfig {
   /** An absolute path, or `s3://BUCKET/PATH`. */

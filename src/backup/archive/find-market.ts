@@ -1,9 +1,11 @@
 /** Finds the market in an archive. Each identity has a folder, so a restored market never writes over the original. */
+
 import { openArchive } from "../../archive/location.ts";
 import { ArchiveFailure, type MarketObjects, within } from "../../archive/objects.ts";
 import { CommandFailure, exitCodes, usageFailure } from "../../base/command-failure.ts";
+import { isoTime } from "../../base/iso-time.ts";
 import { spansOf, takeInventory } from "./inventory.ts";
-import { type ArchivedMarket, isoTime } from "./replay.ts";
+import type { ArchivedMarket } from "./replay.ts";
 import { type Current, currentKey } from "./upkeep.ts";
 
 const clusterId = /^[0-9a-f]{32}$/;

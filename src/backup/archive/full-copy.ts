@@ -6,7 +6,7 @@
  *     copies/ID/done-INDEX-TIME-BYTES   written last; INDEX is that of the last log entry that the copy includes
  */
 import { randomBytes } from "node:crypto";
-import { ArchiveFailure, type MarketObjects } from "../../archive/objects.ts";
+import { ArchiveFailure, keysOf, type MarketObjects } from "../../archive/objects.ts";
 import type { BackupOutput } from "../backup-writer.ts";
 import { BackupDamaged, type BackupFile, readChunks } from "../chunks.ts";
 
@@ -34,17 +34,11 @@ export const hasAllParts = ({ folder, keys, bytes }: Omit<FullCopy, "index" | "a
   return Array.from({ length: Math.ceil(bytes / partBytes) }).every((_, i) => there.has(partKey(folder, i)));
 };
 
-async function keysIn(objects: MarketObjects, folder: string): Promise<readonly string[]> {
-  const keys: string[] = [];
-  for await (const key of objects.list(folder)) keys.push(key);
-  return keys;
-}
-
 /** `copies` ascend by their index. */
 export async function listCopies(
   objects: MarketObjects,
 ): Promise<{ readonly copies: readonly FullCopy[]; readonly unfinished: readonly CopyFolder[] }> {
-  const all = await keysIn(objects, "copies/");
+  const all = await keysOf(objects, "copies/");
   const copies: FullCopy[] = [];
   const unfinished: CopyFolder[] = [];
   for (const [folder, keys] of Map.groupBy(all, (key) => /^copies\/\d+-\w+\//.exec(key)?.[0])) {
@@ -68,11 +62,12 @@ export async function deleteCopy(objects: MarketObjects, { keys }: Pick<CopyFold
 
 /** The copy as one file, to be read from its start to its end. */
 export function copyFile(objects: MarketObjects, copy: FullCopy): BackupFile {
+  const isWhole = hasAllParts(copy);
   let held: { readonly part: number; readonly bytes: Uint8Array } | undefined;
   return {
     stat: () => Promise.resolve({ size: copy.bytes }),
     async read(into, offset, length, position) {
-      if (!hasAllParts(copy)) throw new BackupDamaged("A part of it is missing.");
+      if (!isWhole) throw new BackupDamaged("A part of it is missing.");
       const part = Math.floor(position / partBytes);
       if (held?.part !== part) held = { part, bytes: await objects.get(partKey(copy.folder, part)) };
       const bytes = held.bytes.subarray(position % partBytes, (position % partBytes) + length);
@@ -154,7 +149,7 @@ export class CopyOutput implements BackupOutput {
   }
 
   async #keys(prefix: string): Promise<readonly string[]> {
-    const keys = await keysIn(this.#objects, this.#folder);
+    const keys = await keysOf(this.#objects, this.#folder);
     return keys.filter((key) => key.startsWith(this.#folder + prefix));
   }
 

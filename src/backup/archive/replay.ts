@@ -1,7 +1,9 @@
 /** Builds a market's state from an archive: a full copy, and then the log entries after it, applied as a replica does. */
+
 import type { MarketObjects } from "../../archive/objects.ts";
 import { chainAfter, type SegmentContents } from "../../archive/segment.ts";
 import { formatHash } from "../../base/hash128.ts";
+import { isoTime } from "../../base/iso-time.ts";
 import { logIndex, term } from "../../base/units.ts";
 import { apply, type Command, type Reply, restoreMarket } from "../../features/schema.ts";
 import type { EntryId } from "../../log/port.ts";
@@ -34,8 +36,6 @@ export interface Replayed {
   /** The latest time that is known to be included, in Unix milliseconds. */
   atMs: number;
 }
-
-export const isoTime = (ms: number): string => new Date(ms).toISOString();
 
 /** The newest full copy that has nothing from after `untilMs`. `onDamage` hears of each that is passed over. */
 export async function soundCopy(

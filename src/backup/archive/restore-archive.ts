@@ -1,6 +1,8 @@
 /** Restores an archive to its end, or to a moment. */
+
 import { rmSync } from "node:fs";
 import { CommandFailure, exitCodes } from "../../base/command-failure.ts";
+import { isoTime } from "../../base/iso-time.ts";
 import { restoreMarket } from "../../features/schema.ts";
 import type { AnyCommand } from "../../market/command.ts";
 import { counters, marketState } from "../../market/market.ts";
@@ -8,7 +10,7 @@ import type { Store } from "../../store/port.ts";
 import { withNewStore } from "../new-store.ts";
 import type { Filled } from "../restored-replicas.ts";
 import { restorationOf, restoredState } from "../restored-state.ts";
-import { type ArchivedMarket, isoTime, type Replayed, replay, type SoundCopy, soundCopy } from "./replay.ts";
+import { type ArchivedMarket, type Replayed, replay, type SoundCopy, soundCopy } from "./replay.ts";
 import { protect, protectingCommands } from "./rewind.ts";
 
 export const newest = Number.POSITIVE_INFINITY;

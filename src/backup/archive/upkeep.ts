@@ -1,7 +1,9 @@
 /** Keeps an archive restorable and bounded: takes a full copy when one is due, and deletes what is too old. */
+
 import type { MarketObjects } from "../../archive/objects.ts";
 import { keyBefore, segmentsFolder } from "../../archive/segment.ts";
-import { type ArchiveSurvey, copyEveryMs, dayMs } from "../../wire/archive.ts";
+import { dayMs } from "../../base/iso-time.ts";
+import { type ArchiveSurvey, copyEveryMs } from "../../wire/archive.ts";
 import type { BackupOutput } from "../backup-writer.ts";
 import type { Contents, Origin } from "../metadata.ts";
 import { CopyOutput, damageOfCopy, deleteCopy, hasAllParts, isAlive } from "./full-copy.ts";

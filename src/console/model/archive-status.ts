@@ -1,4 +1,5 @@
 /** What the order replicas report about the archive. Each host is judged alone, because hosts need not share one. */
+import { isoTime } from "../../base/iso-time.ts";
 import type { ArchiveStatus } from "../../wire/archive.ts";
 import type { ClusterStatus } from "../../wire/process.ts";
 
@@ -12,8 +13,6 @@ export interface ArchiveNote {
   /** Absent: a warning. */
   readonly severity?: "notice";
 }
-
-const isoTime = (ms: number): string => new Date(ms).toISOString();
 
 /** Replicas look at the archive at different times, so the one that has seen the newest copy is right. */
 function combined(

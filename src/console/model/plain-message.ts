@@ -6,6 +6,8 @@ export interface ApiError {
 }
 
 const unknownOutcome = "It is not known whether this was done. Try again: it will not be done twice.";
+export const keyRefused =
+  "The market does not accept this key. Check that it is complete, and was not revoked.";
 const busy = "The market does not answer at the moment. Try again in a few seconds.";
 
 const byReason: Readonly<Record<string, string>> = {
@@ -15,8 +17,8 @@ const byReason: Readonly<Record<string, string>> = {
   internal: unknownOutcome,
   "import-unknown":
     "It is not known whether the file was imported. Choose it again: the preview shows what is still to do.",
-  unauthorized: "The market does not accept this key. Check that it is complete, and was not revoked.",
-  "invalid-token": "The market does not accept this key. Check that it is complete, and was not revoked.",
+  unauthorized: keyRefused,
+  "invalid-token": keyRefused,
   "stock-changed": "The stock has changed since you began. Close this, and count again.",
 };
 

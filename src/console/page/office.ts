@@ -4,6 +4,7 @@
  */
 import { h, type JSX, render, type TargetedEvent } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
+import { keyRefused } from "../model/plain-message.ts";
 import { marketApi } from "./market-requests.ts";
 import { Frame, startAtTop } from "./view/frame.ts";
 import { useLoaded } from "./view/market-data.ts";
@@ -79,8 +80,7 @@ function SignedIn({ secret, signOut }: { readonly secret: string; signOut(why: s
     addEventListener("hashchange", moved);
     return () => removeEventListener("hashchange", moved);
   }, []);
-  const refused = "The market does not accept this key. Check that it is complete, and was not revoked.";
-  const api = useMemo(() => marketApi(base, secret, (status) => status === 401 && signOut(refused)), []);
+  const api = useMemo(() => marketApi(base, secret, (status) => status === 401 && signOut(keyRefused)), []);
   const loaded = useLoaded(secret, async () => (await api.request<Api["Caller"]>("GET", "caller")).data);
   // A private market serves no manual.
   const help = useLoaded("help", () => fetch(manual, { method: "HEAD", headers: { accept: "text/html" } }));

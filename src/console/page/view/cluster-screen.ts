@@ -100,7 +100,7 @@ function ProcessTable({ cluster }: { readonly cluster: ClusterStatus }): JSX.Ele
   ];
   return h(
     Table,
-    { label: "Table of processes", columns, numbers: columns.slice(2) },
+    { label: "Table of processes", columns, classes: columns.map((_, i) => (i < 2 ? "" : "number")) },
     cluster.processes.map((row) =>
       h(
         "tr",

@@ -1,63 +1,16 @@
 /** What the market's API returns, and how screens load it. */
 import { useEffect, useRef, useState } from "preact/hooks";
+import type { components } from "../../../client/api.generated.ts";
 import { type ApiError, plainMessage } from "../../model/plain-message.ts";
 import type { Actions, MarketReply } from "./actions.ts";
 
-export interface Item {
-  readonly id: number;
-  readonly name: string;
-  readonly title?: string;
-  readonly sku?: string;
-  readonly topic?: string;
-  readonly price: number;
-  readonly priceMinor: number;
-  readonly currency: string;
-  /** Units that can be bought. */
-  readonly quantity: number;
-  /** Units in active holds. */
-  readonly held: number;
-  /** Units sold, minus those bought back. */
-  readonly volume: number;
-  readonly retired?: boolean;
-  readonly product?: string;
-  readonly uses?: readonly { readonly name: string; readonly units: number }[];
-  readonly locations?: readonly {
-    readonly name: string;
-    readonly quantity: number;
-    readonly sells?: boolean;
-  }[];
-}
+export type Api = components["schemas"];
+export type Item = Api["Item"];
+export type Hold = Api["Hold"];
+export type Order = Api["Order"];
 
 /** Whether `quantity` is the item's own stock at `default`, which is what a change without a location concerns. */
 export const hasOneStock = ({ uses, locations }: Item): boolean => (uses ?? locations) === undefined;
-
-export interface Hold {
-  readonly id: string;
-  readonly status: "active" | "confirmed" | "released" | "expired";
-  readonly lines: readonly {
-    readonly id: number;
-    readonly name: string;
-    readonly quantity: number;
-    readonly uses?: readonly { readonly id: number }[];
-  }[];
-  readonly order?: number;
-  readonly expiresAt: string;
-  /** Made for a customer of the waiting list. */
-  readonly offer?: boolean;
-}
-
-export interface Order {
-  readonly number: number;
-  readonly type: "buy" | "sell";
-  readonly status: "filled" | "cancelled";
-  readonly lines: readonly { readonly name: string; readonly quantity: number; readonly price: number }[];
-  readonly total: number;
-  readonly currency: string;
-  readonly at: string;
-  readonly cancelledAt?: string;
-  readonly customer?: string;
-  readonly reference?: string;
-}
 
 export const money = (amount: number, currency: string): string =>
   new Intl.NumberFormat("en", { style: "currency", currency }).format(amount);
@@ -119,11 +72,5 @@ export function useLoaded<Data>(key: string, load: () => Promise<Data>, everyMs?
 
 const pageItems = 200;
 
-export const loadItems = async (
-  actions: Actions,
-  resource: string,
-  text: string,
-): Promise<readonly Item[]> => {
-  const query = text === "" ? "" : `&q=${encodeURIComponent(text)}`;
-  return dataOf(await actions.market("GET", `${resource}?limit=${pageItems}${query}`));
-};
+export const loadItems = async (actions: Actions, resource: string): Promise<readonly Item[]> =>
+  dataOf(await actions.market("GET", `${resource}?limit=${pageItems}`));

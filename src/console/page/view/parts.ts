@@ -109,25 +109,15 @@ export function Select(props: {
 export function Table(props: {
   readonly label: string;
   readonly columns: readonly string[];
-  /** Columns of numbers are aligned at their end. */
-  readonly numbers?: readonly string[];
-  /** Of each column, instead of `numbers`. */
+  /** Of each column's heading. `number` aligns it at its end. */
   readonly classes?: readonly string[];
-  /** For long tables: limited in height. */
-  readonly isTall?: boolean;
   readonly children?: ComponentChildren;
 }): JSX.Element {
-  const { label, columns, numbers = [], classes, isTall = false, children } = props;
-  const head = columns.map((name, i) =>
-    h(
-      "th",
-      { key: name, scope: "col", class: classes?.[i] ?? (numbers.includes(name) ? "number" : "") },
-      name,
-    ),
-  );
+  const { label, columns, classes, children } = props;
+  const head = columns.map((name, i) => h("th", { key: name, scope: "col", class: classes?.[i] }, name));
   return h(
     "div",
-    { class: isTall ? "scroll tall" : "scroll", tabIndex: 0, role: "group", "aria-label": label },
+    { class: "scroll", tabIndex: 0, role: "group", "aria-label": label },
     h("table", null, h("thead", null, h("tr", null, head)), h("tbody", null, children)),
   );
 }
@@ -154,15 +144,7 @@ export function MissingRight(props: {
 }
 
 /** A button that looks like a link. */
-export function LinkButton(props: {
-  readonly text: string;
-  readonly click: () => void;
-  readonly isPressed?: boolean;
-}): JSX.Element {
-  const { text, click, isPressed } = props;
-  return h(
-    "button",
-    { type: "button", class: "link-button", "aria-pressed": isPressed, onClick: click },
-    text,
-  );
+export function LinkButton(props: { readonly text: string; readonly click: () => void }): JSX.Element {
+  const { text, click } = props;
+  return h("button", { type: "button", class: "link-button", onClick: click }, text);
 }

@@ -130,11 +130,7 @@ export function ShopScreen(props: ScreenProps): JSX.Element {
   const [chosen, setChosen] = useState<string>();
   const [removed, setRemoved] = useState<Removed>();
   const [results, setResults] = useState<Results>({ Ana: [], Ben: [] });
-  const {
-    data: items,
-    failure,
-    reload,
-  } = useLoaded(resource, () => loadItems(actions, resource, ""), refreshMs);
+  const { data: items, failure, reload } = useLoaded(resource, () => loadItems(actions, resource), refreshMs);
   const item = items?.find(({ name }) => name === chosen) ?? items?.[0];
   if (item === undefined)
     return h(Empty, null, failure || (items === undefined ? "Loading …" : "The market has no items yet."));
@@ -157,7 +153,7 @@ export function ShopScreen(props: ScreenProps): JSX.Element {
     actions.confirmSimulation();
     const { id, name } = item;
     for (let tries = 0; ; tries++) {
-      const current = (await loadItems(actions, resource, "")).find((each) => each.id === id) ?? item;
+      const current = (await loadItems(actions, resource)).find((each) => each.id === id) ?? item;
       const quantity = current.quantity - 1;
       if (quantity === 0) return reload();
       const reply = await actions.market("PATCH", `${resource}/${id}`, { delta: -quantity });

@@ -2,8 +2,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { present } from "../../../base/assert.ts";
+import { dayMs } from "../../../base/iso-time.ts";
 import { quarterMs } from "../../../market/sales-sums.ts";
-import { dayAt, dayMs, findTimeZone, periodsOf } from "./calendar.ts";
+import { dayAt, findTimeZone, periodsOf } from "./calendar.ts";
 
 const zoneOf = (name: string) => present(findTimeZone(name), name);
 const dayOf = (date: string): number => Date.parse(date) / dayMs;

@@ -2,11 +2,12 @@
  * The days and hours of a time zone, as quarters of an hour since the Unix epoch. Since 1980, every zone's offset from UTC
  * is a whole number of quarters. A day is a date of the calendar, counted from 1 January 1970.
  */
+
 import { firstWhere } from "../../../base/binary-search.ts";
+import { dayMs } from "../../../base/iso-time.ts";
 import type { PeriodBounds } from "../../../market/sales-report.ts";
 import { quarterMs } from "../../../market/sales-sums.ts";
 
-export const dayMs = 86_400_000;
 const perDay = dayMs / quarterMs;
 const perHour = 4;
 

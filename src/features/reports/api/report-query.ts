@@ -1,13 +1,13 @@
 /** The parameters of `GET /reports/sales`, and the periods that they ask for. */
 
 import { present } from "../../../base/assert.ts";
-import { parseIsoTime } from "../../../base/iso-time.ts";
+import { dayMs, parseIsoTime } from "../../../base/iso-time.ts";
 import { malformed, type Problem } from "../../../frontend/common/problem.ts";
 import { word } from "../../../frontend/schemas/fields.ts";
 import { field, mustBe, type ValuesOf } from "../../../frontend/schemas/reader.ts";
 import { parameter } from "../../../frontend/schemas/url.ts";
 import type { PeriodBounds } from "../../../market/sales-report.ts";
-import { dayAt, dayMs, findTimeZone, periodsOf, zoneName } from "./calendar.ts";
+import { dayAt, findTimeZone, periodsOf, zoneName } from "./calendar.ts";
 
 /** Three years by day, and three months by hour. */
 const daysMax = { day: 1_096, hour: 92 } as const;

@@ -5,12 +5,12 @@
 import { createContext } from "preact";
 import { useContext, useEffect, useRef } from "preact/hooks";
 import { present } from "../../../../base/assert.ts";
-import type { components } from "../../../../client/api.generated.ts";
 import type { ApiError } from "../../../model/plain-message.ts";
 import { plainMessage } from "../../../model/plain-message.ts";
-import { type Loaded, useLoaded } from "../market-data.ts";
+import { type Api, type Loaded, useLoaded } from "../market-data.ts";
 
-export type Api = components["schemas"];
+export type { Api };
+
 export type Scope = Api["Key"]["scopes"][number];
 
 export interface Reply<Data> {
