@@ -2,13 +2,15 @@
 import { mkdir, readFile, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { ArchiveConfig, ArchiveStatus } from "../wire/archive.ts";
+import type { ArchiveConfig, ArchiveStatus, ArchiveWarning } from "../wire/archive.ts";
+import { notesIn, standingWarnings } from "./local-notes.ts";
 import { isUrl, openArchive } from "./location.ts";
 import { within } from "./objects.ts";
 import { Shipper, type ShipperHost } from "./shipper.ts";
 import { UpkeepProcess } from "./upkeep-process.ts";
 
 const pollMs = 200;
+const readNotesEveryMs = 1_000;
 /** How long a replica that stops waits for the archive. */
 const closeMs = 3_000;
 
@@ -40,6 +42,8 @@ export class Archiver {
   readonly #timer: NodeJS.Timeout;
   #isPrepared = false;
   #wasFailing = false;
+  #warnings: ReadonlyMap<string, ArchiveWarning> = new Map();
+  #notesDueMs = 0;
 
   constructor(config: ArchiveConfig, host: ArchiverHost) {
     this.#config = config;
@@ -67,6 +71,7 @@ export class Archiver {
       location: this.#config.location,
       lagMs: Math.round(this.shipper.lagMs),
       ...survey,
+      warnings: [...this.#warnings.values()],
       ...(problem !== undefined && { problem }),
     };
   }
@@ -86,7 +91,17 @@ export class Archiver {
     return this.shipper.problem ?? this.#upkeep.problem;
   }
 
+  async #readNotes(): Promise<void> {
+    this.#notesDueMs = Number.POSITIVE_INFINITY;
+    const known = this.#warnings;
+    this.#warnings = await standingWarnings(notesIn(this.#config.data)).catch(() => known);
+    for (const [key, { title, meaning, advice }] of this.#warnings)
+      if (!known.has(key)) this.#host.warn(`The archive ${title}. ${meaning} ${advice}`);
+    this.#notesDueMs = performance.now() + readNotesEveryMs;
+  }
+
   #poll(): void {
+    if (performance.now() >= this.#notesDueMs) void this.#readNotes();
     void this.shipper.poll();
     // A full copy of another history would spoil the archive.
     if (this.shipper.isVerified) this.#upkeep.poll(this.#host.log.leadership.leading, this.shipper.cursor);

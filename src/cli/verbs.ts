@@ -513,6 +513,11 @@ const ownVerbs = {
     },
     notes: ["Start the new market with `up --data DIR`, and the same --log if you gave one."],
   }),
+  archive: verb({
+    summary: "acknowledge the archive's warnings",
+    operands: ["acknowledge"],
+    flags: { data },
+  }),
   "archive-upkeep": verb({
     summary: "take a full copy for the archive if one is due, and delete what is too old",
     flags: {

@@ -101,6 +101,7 @@ function archiveSamples({
   isRestorable,
   fullCopyAtMs = 0,
   gaps = [],
+  warnings = [],
 }: ArchiveStatus): readonly Sample[] {
   return [
     { name: "bazaar_archive_lag_seconds", value: lagMs / 1_000 },
@@ -108,5 +109,6 @@ function archiveSamples({
     { name: "bazaar_archive_restorable", value: isRestorable ? 1 : 0 },
     { name: "bazaar_archive_full_copy_timestamp_seconds", value: fullCopyAtMs / 1_000 },
     { name: "bazaar_archive_gaps", value: gaps.length },
+    { name: "bazaar_archive_warnings", value: warnings.length },
   ];
 }

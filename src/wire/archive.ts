@@ -23,6 +23,14 @@ export interface ArchiveSurvey {
   readonly gaps: readonly { readonly fromMs: number; readonly toMs: number }[];
 }
 
+/** Something that an operator must hear of, even if the archive works again. */
+export interface ArchiveWarning {
+  /** Continues "The archive ". */
+  readonly title: string;
+  readonly meaning: string;
+  readonly advice: string;
+}
+
 /** The survey is absent until the first one is complete. */
 export interface ArchiveStatus extends Partial<ArchiveSurvey> {
   readonly location: string;
@@ -30,4 +38,6 @@ export interface ArchiveStatus extends Partial<ArchiveSurvey> {
   readonly lagMs: number;
   /** Why the archive is not written. */
   readonly problem?: string;
+  /** Those that nobody has acknowledged on this host. */
+  readonly warnings?: readonly ArchiveWarning[];
 }

@@ -82,6 +82,7 @@ export const metricFamilies = {
     type: "gauge",
     help: "Unix time of the newest full copy in the archive; 0 if none is known.",
   },
+  bazaar_archive_warnings: { type: "gauge", help: "Warnings that await `bazaar archive acknowledge`." },
   bazaar_archive_gaps: { type: "gauge", help: "Periods between two full copies that cannot be restored." },
   bazaar_log_size_bytes: { type: "gauge", help: "Size of the replica's log on disk." },
   bazaar_log_write_duration_seconds: {

@@ -29,12 +29,21 @@ function combined(
   return best && { ...best, lagMs, ...(problem !== undefined && { problem }) };
 }
 
-function notesOf(name: string, { lagMs, problem, isRestorable, gaps = [] }: ArchiveStatus): ArchiveNote[] {
+function notesOf(
+  name: string,
+  { lagMs, problem, isRestorable, gaps = [], warnings = [] }: ArchiveStatus,
+): ArchiveNote[] {
   const notes: ArchiveNote[] = gaps.map(({ fromMs, toMs }) => ({
     title: `${name} has a gap`,
     meaning: `Moments between ${isoTime(fromMs)} and ${isoTime(toMs)} cannot be restored.`,
     advice: "To ride out longer failures of the archive, raise --log-keep.",
   }));
+  for (const { title, meaning, advice } of warnings)
+    notes.push({
+      title: `${name} ${title}`,
+      meaning,
+      advice: `${advice} Then run \`bazaar archive acknowledge\`.`,
+    });
   const lack = `It lacks the last ${Math.round(lagMs / 1_000)} s. Orders do not wait for it.`;
   if (problem !== undefined) {
     const meaning = `${problem.replace(/\.$/, "")}. ${lack}`;
