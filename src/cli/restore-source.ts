@@ -28,6 +28,7 @@ import { logIndex, position, term } from "../base/units.ts";
 import { marketState } from "../market/market.ts";
 import type { Store } from "../store/port.ts";
 import { writeDroppedOrders } from "./dropped-orders.ts";
+import type { RestoreProgress } from "./restore-progress.ts";
 import { describeState, keptLine } from "./restore-text.ts";
 import { timeOf } from "./time-flag.ts";
 import type { FlagsOf } from "./verbs.ts";
@@ -40,8 +41,15 @@ export interface RestoreSource {
   close?(): Promise<void>;
 }
 
-const print = (text: string): boolean => process.stdout.write(text);
-const warn = (line: string): boolean => process.stderr.write(`Warning: ${line}\n`);
+export interface RestoreOutput {
+  /** The result, in whole lines. */
+  print(text: string): void;
+  /** One line of a warning or of advice, without its end. */
+  say(line: string): void;
+  readonly progress: RestoreProgress;
+}
+
+type SourceFlags = Pick<FlagsOf<"restore">, "until" | "data">;
 
 export const fullDiskNotice =
   (directory: string) =>
@@ -49,9 +57,9 @@ export const fullDiskNotice =
     if (full) process.stderr.write(`The disk of ${directory} is full: waiting for space.\n`);
   };
 
-export function openSource(path: string, flags: FlagsOf<"restore">): Promise<RestoreSource> {
-  if (isUrl(path) || isDirectory(path)) return archiveSource(path, flags);
-  if (flags.until === undefined) return fileSource(path);
+export function openSource(path: string, flags: SourceFlags, output: RestoreOutput): Promise<RestoreSource> {
+  if (isUrl(path) || isDirectory(path)) return archiveSource(path, flags, output);
+  if (flags.until === undefined) return fileSource(path, output);
   throw usageFailure(
     `--until needs an archive, and ${path} is none.`,
     "Name the place that `up --archive` was given.",
@@ -67,7 +75,7 @@ function isDirectory(path: string): boolean {
   }
 }
 
-async function fileSource(path: string): Promise<RestoreSource> {
+async function fileSource(path: string, { print, progress }: RestoreOutput): Promise<RestoreSource> {
   let file: FileHandle;
   try {
     file = await open(path, "r");
@@ -75,7 +83,7 @@ async function fileSource(path: string): Promise<RestoreSource> {
     if (systemCode(error) === undefined) throw error;
     throw usageFailure(`${path} cannot be read: ${(error as Error).message}.`);
   }
-  const backup = await checkBackup(file).catch(async (error: unknown) => {
+  const backup = await checkBackup(progress.ofFile(file, "checking")).catch(async (error: unknown) => {
     await file.close();
     if (!(error instanceof BackupDamaged)) throw error;
     throw new CommandFailure(exitCodes.verification, `${path}: ${error.message}`, [
@@ -90,15 +98,24 @@ async function fileSource(path: string): Promise<RestoreSource> {
     async fill(store) {
       const restoration = restorationOf(state.counters);
       const base = { index: logIndex(contents.index), term: term(contents.term) };
-      return { state: await fillStore(file, backup, restoration, store), base, restoration };
+      return {
+        state: await fillStore(progress.ofFile(file, "restoring"), backup, restoration, store),
+        base,
+        restoration,
+      };
     },
     close: () => file.close(),
   };
 }
 
-async function archiveSource(location: string, { until, data }: FlagsOf<"restore">): Promise<RestoreSource> {
+async function archiveSource(
+  location: string,
+  { until, data }: SourceFlags,
+  { print, say, progress }: RestoreOutput,
+): Promise<RestoreSource> {
+  const warn = (line: string): void => say(`Warning: ${line}`);
   const untilMs = until === undefined ? newest : momentOf(until);
-  const archive = await findMarket(location);
+  const archive = progress.ofArchive(await findMarket(location));
   const directory = resolve(data);
   let dropped = "";
   const restore: ArchiveRestore = {

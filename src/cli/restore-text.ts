@@ -6,14 +6,19 @@ import type { MarketState } from "../market/state.ts";
 import { rowsIn } from "../market/table.ts";
 import type { Restoration } from "../wire/restoration.ts";
 
-const say = (line: string): boolean => process.stderr.write(`${line}\n`);
-
 function accessText(state: MarketState): string {
   const [{ kind } = defaultAccess] = rowsIn(state, accessTable);
   const keys = rowsIn(state, keysTable).filter(({ status }) => status !== "revoked").length;
   if (keys === 0) return kind;
   const counted = keys === 1 ? "1 key waits" : `${keys} keys wait`;
   return `${kind}; after a restore, ${counted} for \`key resume ID\``;
+}
+
+/** A token or a kind of access that the market got after the backup is lost with it. */
+export function protectionWarning({ tokenHash }: Origin, state: MarketState): string | undefined {
+  const [{ kind } = defaultAccess] = rowsIn(state, accessTable);
+  if (kind !== "open" || tokenHash !== undefined) return undefined;
+  return "The restored market has no protection: its access is open, and it knows no BAZAAR_TOKEN. Unless you start it with that variable or with --access shop, anybody who reaches it through a proxy or from this machine can change items and cancel orders.";
 }
 
 function salesLine(state: MarketState): string {
@@ -51,7 +56,10 @@ export function keptLine(kinds: readonly string[]): string {
 }
 
 /** Print what was lost since the backup, and what that means for clients. */
-export function describeLosses({ backupOrders, backupPosition, resumedAfter }: Restoration): void {
+export function describeLosses(
+  { backupOrders, backupPosition, resumedAfter }: Restoration,
+  say: (line: string) => void,
+): void {
   say(
     `If the original market went on after the backup, that is lost: orders with number ${backupOrders} or higher, and positions above ${backupPosition}.`,
   );

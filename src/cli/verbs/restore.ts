@@ -1,45 +1,45 @@
 /** `restore`: checks a backup or an archive, and creates a new market from it in an empty data directory. */
 import { resolve } from "node:path";
-import { buildReplicas } from "../../backup/restored-replicas.ts";
 import { type ExitCode, exitCodes } from "../../base/command-failure.ts";
 import { lockDirectory } from "../../store/sqlite/directory-lock.ts";
-import { rememberToken } from "../../supervisor/access-token.ts";
-import { createRestoredCluster, prepareForRestore } from "../../supervisor/data-directory.ts";
+import { prepareForRestore } from "../../supervisor/data-directory.ts";
 import type { FirstStart } from "../../supervisor/hosts/host-setup.ts";
 import { asInvoked } from "../invocation.ts";
-import { fullDiskNotice, openSource, type RestoreSource } from "../restore-source.ts";
-import { describeLosses } from "../restore-text.ts";
+import { restoreInto } from "../restore-market.ts";
+import { RestoreProgress } from "../restore-progress.ts";
+import { openSource, type RestoreOutput, type RestoreSource } from "../restore-source.ts";
 import type { FlagsOf } from "../verbs.ts";
 
 export async function run(flags: FlagsOf<"restore">, [path = ""]: readonly string[]): Promise<ExitCode> {
-  const source = await openSource(path, flags);
+  const say = (line: string): boolean => process.stderr.write(`${line}\n`);
+  const output = {
+    print: (text: string) => process.stdout.write(text),
+    say,
+    progress: new RestoreProgress(say),
+  };
+  let source: RestoreSource | undefined;
   try {
-    await (flags.check ? source.check() : createMarket(source, flags));
+    source = await openSource(path, flags, output);
+    await (flags.check ? source.check() : createMarket(source, flags, output));
     return exitCodes.ok;
   } finally {
-    await source.close?.();
+    output.progress.close();
+    await source?.close?.();
   }
 }
 
-async function createMarket({ origin, fill }: RestoreSource, flags: FlagsOf<"restore">): Promise<void> {
+async function createMarket(
+  source: RestoreSource,
+  flags: FlagsOf<"restore">,
+  output: RestoreOutput,
+): Promise<void> {
   const directory = resolve(flags.data);
   prepareForRestore(directory);
   const lock = lockDirectory(directory);
   try {
     const { engine, url } = flags.log ?? { engine: "embedded" };
     const { host } = url === undefined ? {} : await firstHost(url, flags["host-name"]);
-    const orders = Number(flags.orders ?? origin.replicas);
-    await createRestoredCluster(
-      directory,
-      { orders, secret: origin.secret, host },
-      engine,
-      async (replicas) => {
-        rememberToken(directory, origin.tokenHash);
-        const { state, restoration } = await buildReplicas(replicas, fill, fullDiskNotice(directory), url);
-        describeLosses(restoration);
-        return { market: state.definition, restorations: [...origin.restorations, restoration] };
-      },
-    );
+    await restoreInto({ directory, log: { engine, url }, host, orders: flags.orders }, source, output);
   } finally {
     lock.release();
   }
