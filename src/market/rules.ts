@@ -67,6 +67,7 @@ export const kernelRules = ruleSet(
     4: { keepsJournal: true },
     5: { clockStepMsMax: 30_000 },
     7: { reportsHeldUnits: true, erasesNotesOfCommands: true },
+    9: {},
   },
 );
 
