@@ -3,7 +3,19 @@
  * mount that hangs occupies only one of the threads that the log's writes need too.
  */
 import { randomBytes } from "node:crypto";
-import { type FileHandle, mkdir, open, readdir, readFile, rename, rm, rmdir, stat } from "node:fs/promises";
+import {
+  access,
+  constants,
+  type FileHandle,
+  mkdir,
+  open,
+  readdir,
+  readFile,
+  rename,
+  rm,
+  rmdir,
+  stat,
+} from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { systemCode } from "../base/failure.ts";
 import { ArchiveFailure, type Objects } from "./objects.ts";
@@ -12,7 +24,7 @@ import { ArchiveFailure, type Objects } from "./objects.ts";
 const modes = { file: 0o600, directory: 0o700 } as const;
 
 function failed(error: unknown): never {
-  if (systemCode(error) === undefined) throw error;
+  if (error instanceof ArchiveFailure || systemCode(error) === undefined) throw error;
   throw new ArchiveFailure((error as Error).message, error, systemCode(error) === "ENOENT");
 }
 
@@ -84,8 +96,25 @@ export class DirectoryObjects implements Objects {
       return entries.map((entry) => (entry.isDirectory() ? `${entry.name}/` : entry.name)).sort();
     } catch (error) {
       if (systemCode(error) !== "ENOENT") failed(error);
-      await stat(this.#root).catch(failed);
+      await this.#requireRoot();
       return [];
+    }
+  }
+
+  /** If the root is missing where it could not have been created, the failure says so. */
+  async #requireRoot(): Promise<void> {
+    try {
+      await stat(this.#root);
+    } catch (error) {
+      const parent = dirname(this.#root);
+      const code = await access(parent, constants.W_OK).catch(systemCode);
+      if (systemCode(error) !== "ENOENT" || (code !== "EROFS" && code !== "EACCES")) failed(error);
+      const advice =
+        code === "EROFS"
+          ? "mount it writable; under systemd, add it to ReadWritePaths"
+          : "mount it, or create it for this user";
+      const message = `${this.#root} does not exist, and ${parent} is read-only (${code}): ${advice}`;
+      throw new ArchiveFailure(message, error, true);
     }
   }
 
@@ -94,6 +123,7 @@ export class DirectoryObjects implements Objects {
     const temporary = `${path}.${randomBytes(4).toString("hex")}.part`;
     const handle = await open(temporary, "wx", modes.file).catch(async (error: unknown) => {
       if (systemCode(error) !== "ENOENT") throw error;
+      await this.#requireRoot();
       await this.#makeFolders(dirname(key));
       return open(temporary, "wx", modes.file);
     });

@@ -1,12 +1,13 @@
 import assert from "node:assert/strict";
-import { existsSync, mkdtempSync, rmSync, statSync } from "node:fs";
+import { chmodSync, existsSync, mkdtempSync, rmSync, statSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
+import { runUnprivileged } from "../base/unprivileged.test-support.ts";
 import { DirectoryObjects } from "./directory-objects.ts";
-import { bucketOf, openArchive } from "./location.ts";
+import { bucketOf, openArchive, patiently } from "./location.ts";
 import { testObjects } from "./objects.test-support.ts";
 import { ArchiveFailure, keysOf } from "./objects.ts";
 
@@ -25,6 +26,19 @@ test("a directory", async (t) => {
   assert.equal(existsSync(root), false, "a missing volume is not replaced by a local directory");
 });
 
+test("a directory that cannot be created or written is reported with the reason", async (t) => {
+  const root = mkdtempSync(join(tmpdir(), "bazaar-test-"));
+  t.after(() => rmSync(root, { recursive: true }));
+  chmodSync(root, 0o555);
+  const code = `const missing = new DirectoryObjects("shop");
+    for (const call of [() => missing.folders(), () => missing.put("a/b", ""), () => new DirectoryObjects(".").put("a/b", "")])
+      await call().catch(({ message }) => console.log(message));`;
+  assert.match(
+    await runUnprivileged(new URL("./directory-objects.ts", import.meta.url), root, code),
+    /^(shop does not exist, and \. is read-only \(EACCES\).*\n){2}EACCES: permission denied/,
+  );
+});
+
 test("the address of a bucket", () => {
   const place = (location: string, more = {}) => {
     const { url, prefix } = bucketOf(location, { ...keys, ...more });
@@ -39,6 +53,16 @@ test("the address of a bucket", () => {
     place("s3://shop/x", { AWS_ENDPOINT_URL: "http://s3.example:9/" }),
     "http://s3.example:9/shop/ x/",
   );
+  assert.equal(
+    place("s3://shop", { AWS_REGION: "cn-north-1" }),
+    "https://shop.s3.cn-north-1.amazonaws.com.cn/ ",
+  );
+  const styled = (style: string, endpoint: string) =>
+    place("s3://shop", { AWS_S3_ADDRESSING_STYLE: style, AWS_ENDPOINT_URL: endpoint });
+  assert.equal(styled("virtual", "https://s3.example:9"), "https://shop.s3.example:9/ ");
+  assert.equal(styled("path", ""), "https://s3.us-east-1.amazonaws.com/shop/ ");
+  assert.throws(() => styled("virtual", "http://127.0.0.1"), /needs a host name/);
+  assert.throws(() => styled("host", ""), /must be auto, path or virtual/);
   for (const wrong of ["s3://", "s3://shop/../x", "s3://shop/a b", "gs://shop", "s3://id:hidden@shop"])
     assert.throws(() => place(wrong), /^(?!.*hidden).*must be a directory or s3:/, wrong);
   assert.throws(() => bucketOf("s3://shop", {}), /needs AWS_ACCESS_KEY_ID/);
@@ -63,7 +87,7 @@ test("answers of S3 that a small server does not give", async (t) => {
   await new Promise<void>((listening) => server.listen(0, "127.0.0.1", listening));
   t.after(() => server.close());
   const endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  const objects = openArchive("s3://shop/x", { ...keys, AWS_ENDPOINT_URL: endpoint });
+  const objects = openArchive("s3://shop/x", { ...keys, AWS_ENDPOINT_URL: endpoint }, patiently);
   assert.deepEqual(await keysOf(objects, "log/"), ["log/1"]);
   assert.deepEqual(tokens, [null, null, "a&b+="]);
   await assert.rejects(keysOf(objects, "log/"), /does not answer as S3 does/);

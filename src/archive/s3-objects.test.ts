@@ -1,10 +1,92 @@
-import { test } from "node:test";
-import { openArchive } from "./location.ts";
-import { MockS3 } from "./mock-s3.test-support.ts";
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import { openArchive, patiently } from "./location.ts";
+import { MockS3, type S3Fault } from "./mock-s3.test-support.ts";
 import { testObjects } from "./objects.test-support.ts";
+import { keysOf } from "./objects.ts";
+import type { Retries } from "./s3-client.ts";
 
-test("a bucket", async (t) => {
+const bytes = Buffer.from("some orders");
+const refused = (status: number, code = "SlowDown"): S3Fault => ({ kind: "refused", status, code });
+
+async function start(t: TestContext, retries?: Retries) {
   const s3 = await MockS3.start();
   t.after(() => s3.close());
-  await testObjects(t, openArchive("s3://shop/x", s3.environment), 35);
+  return { s3, objects: openArchive("s3://shop/x", s3.environment, retries) };
+}
+
+/** Makes each request take this long on the client's clock, and meet the fault. */
+function failSlowly(t: TestContext, s3: MockS3, eachMs: number, fault: MockS3["fault"]): void {
+  t.mock.method(performance, "now", () => s3.requests.length * eachMs);
+  s3.fault = fault;
+}
+
+test("a bucket", async (t) => testObjects(t, (await start(t)).objects, 35));
+
+test("every kind of request is retried after a transient fault, also in the reply's body", async (t) => {
+  const faults: readonly S3Fault[] = [
+    { kind: "reset" },
+    { kind: "reset-in-reply" },
+    refused(503),
+    refused(429),
+    refused(400, "RequestTimeout"),
+  ];
+  await Promise.all(
+    faults.map(async (fault) => {
+      const { s3, objects } = await start(t, patiently);
+      s3.fault = () => (s3.requests.length % 2 === 1 ? fault : undefined);
+      await objects.put("a/b", bytes);
+      assert.deepEqual([await objects.get("a/b"), await keysOf(objects, "a/")], [bytes, ["a/b"]]);
+      await objects.delete("a/b");
+      assert.deepEqual([s3.stored.size, s3.requests.length], [0, 8]);
+    }),
+  );
+});
+
+for (const [eachMs, attempts] of [
+  [15_000, 4],
+  [90_000, 3],
+] as const) {
+  test(`a restore makes ${attempts} attempts of ${eachMs} ms, and says once why it waits`, async (t) => {
+    const notices: string[] = [];
+    const { s3, objects } = await start(t, { ...patiently, onDelay: (problem) => notices.push(problem) });
+    failSlowly(t, s3, eachMs, () => refused(503));
+    await assert.rejects(objects.get("a"), /503 SlowDown/);
+    assert.deepEqual([s3.requests.length, notices.length], [attempts, 1]);
+  });
+}
+
+test("a running market learns of a failure within a second", async (t) => {
+  const { s3, objects } = await start(t);
+  failSlowly(t, s3, 400, () => refused(503));
+  await assert.rejects(objects.put("a", bytes), /503/);
+  assert.equal(s3.requests.length, 2);
+});
+
+test("a write outlasts R2's limit of one a second, while two other replicas go first", async (t) => {
+  const { s3, objects } = await start(t);
+  failSlowly(t, s3, 1_000, () => (performance.now() <= 2_000 ? refused(429) : undefined));
+  await objects.put("market.json", bytes);
+  assert.deepEqual(s3.stored.get("x/market.json"), bytes);
+});
+
+test("a restore does not wait for what cannot get better", async (t) => {
+  const { s3, objects } = await start(t, patiently);
+  for (const [code, attempts, message] of [
+    ["AccessDenied", 1, /403 AccessDenied$/],
+    ["SignatureDoesNotMatch", 2, /403 Signature/],
+    ["PathStyleDomainForbidden", 1, /set AWS_S3_ADDRESSING_STYLE=virtual/],
+  ] as const) {
+    s3.fault = () => refused(403, code);
+    await assert.rejects(objects.get("a"), message);
+    assert.equal(s3.requests.splice(0).length, attempts);
+  }
+});
+
+test("deleting a missing object succeeds despite Google's 404, unless the bucket is missing", async (t) => {
+  const { s3, objects } = await start(t);
+  s3.fault = () => refused(404, "NoSuchKey");
+  await objects.delete("a");
+  s3.fault = () => refused(404, "NoSuchBucket");
+  await assert.rejects(objects.delete("a"), /NoSuchBucket/);
 });

@@ -37,6 +37,9 @@ export const secretVariables: readonly string[] = [
   "AWS_SESSION_TOKEN",
 ];
 
+/** The variable that tells child processes from which file they may read the secret `name` again. */
+export const sourceFileVariable = (name: string): string => `${name}_SOURCE_FILE`;
+
 /** Shown in the place of a secret. */
 export const hidden = "(hidden)";
 

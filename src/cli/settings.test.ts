@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
+import { bucketOf } from "../archive/location.ts";
 import { CommandFailure } from "../base/command-failure.ts";
 import { secretVariables, variableOf } from "../base/setting.ts";
 import { parseCommandLine, specOf } from "./parse.ts";
@@ -189,4 +190,16 @@ test("a secret's file that is empty, missing or has more is refused, without the
   const mistaken = await refusal({ BAZAAR_TOKEN_FILE: "sesame" });
   assert.match(mistaken, /cannot be read: ENOENT/);
   assert.doesNotMatch(mistaken, /sesame/);
+});
+
+test("the archive reads a key's file again, and keeps the last key while the file is empty", async () => {
+  const path = file("first\n");
+  const environment = { AWS_ACCESS_KEY_ID: "id", AWS_SECRET_ACCESS_KEY_FILE: path };
+  await resolved("up", environment);
+  const { credentials } = bucketOf("s3://shop", environment);
+  assert.equal((await credentials.load()).secretAccessKey, "first");
+  for (const text of ["second\n", ""]) {
+    writeFileSync(path, text);
+    assert.equal((await credentials.load()).secretAccessKey, "second");
+  }
 });

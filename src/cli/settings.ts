@@ -2,12 +2,19 @@
  * Finds the values of a verb's flags. A setting, which is a flag of `up`, comes from the command line, or else from its
  * variable, or else from the file of `--config`. All three give text, which the flag's own `parse` checks.
  */
+import { statSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { present } from "../base/assert.ts";
 import { CommandFailure, usageFailure } from "../base/command-failure.ts";
 import { type Flag, type Flags, shown } from "../base/flags.ts";
 import { nearest } from "../base/nearest.ts";
-import { hidden, type SettingInForce, secretVariables, variableOf } from "../base/setting.ts";
+import {
+  hidden,
+  type SettingInForce,
+  secretVariables,
+  sourceFileVariable,
+  variableOf,
+} from "../base/setting.ts";
 import { builtinMarkets } from "../market/builtin-markets.ts";
 import type { Environment } from "./invocation.ts";
 import { flagsOf, type Run, specOf } from "./parse.ts";
@@ -31,7 +38,14 @@ export interface Resolved {
 
 const upFlags = specOf("up").flags;
 /** Variables without a flag that `config` shows too. */
-const plainVariables = ["AWS_REGION", "AWS_DEFAULT_REGION", "AWS_ENDPOINT_URL", "AWS_ENDPOINT_URL_S3"];
+const plainVariables = [
+  "AWS_REGION",
+  "AWS_DEFAULT_REGION",
+  "AWS_ENDPOINT_URL",
+  "AWS_ENDPOINT_URL_S3",
+  "AWS_S3_ADDRESSING_STYLE",
+  "AWS_PROFILE",
+];
 
 /** The settings that a verb takes from the environment and the file. */
 function settingsTakenBy(verb: string): readonly string[] {
@@ -39,6 +53,10 @@ function settingsTakenBy(verb: string): readonly string[] {
   if (settings === "all") return Object.keys(upFlags);
   return internal || flags.data === undefined ? [] : ["data", ...settings];
 }
+
+/** A pipe can be read only once, and a descriptor's path means another file in each process. */
+const isRereadable = (path: string): boolean =>
+  !/^\/(dev\/(fd|stdin)|proc\/)/.test(path) && statSync(path).isFile();
 
 /**
  * Replaces each `NAME_FILE` in `environment` by `NAME`, where this process and its children look for the secret. Returns
@@ -56,6 +74,8 @@ async function loadSecrets(
     if (path) {
       environment[name] = await (await import("./settings-files.ts")).readSecret(name, path);
       delete environment[`${name}_FILE`];
+      if (name.startsWith("AWS_") && isRereadable(path))
+        environment[sourceFileVariable(name)] = resolve(path);
       loaded.push({ name, value: hidden, source: "file", origin: resolve(path) });
     } else loaded.push(variableInForce(name, environment[name] && hidden));
   }

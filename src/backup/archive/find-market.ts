@@ -1,6 +1,6 @@
 /** Finds the market in an archive. Each identity has a folder, so a restored market never writes over the original. */
 
-import { openArchive } from "../../archive/location.ts";
+import { openArchive, patiently } from "../../archive/location.ts";
 import { ArchiveFailure, type MarketObjects, within } from "../../archive/objects.ts";
 import { CommandFailure, exitCodes, usageFailure } from "../../base/command-failure.ts";
 import { isoTime } from "../../base/iso-time.ts";
@@ -12,7 +12,7 @@ const clusterId = /^[0-9a-f]{32}$/;
 
 /** `location`: an archive with one market, or the folder of one. Throws `CommandFailure` if there are none or several. */
 export async function findMarket(location: string): Promise<ArchivedMarket> {
-  const storage = openArchive(location, process.env);
+  const storage = openArchive(location, process.env, patiently);
   const open = async (folder: string): Promise<ArchivedMarket & { readonly folder: string }> => {
     const objects = within(storage, folder);
     return { folder, objects, inventory: await takeInventory(objects) };

@@ -1,0 +1,122 @@
+/** Amazon's providers run in an environment in which every address and file that they know belongs to the test. */
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { setImmediate as settled } from "node:timers/promises";
+import { Credentials } from "./credentials.ts";
+import { bucketOf, openArchive } from "./location.ts";
+import { MockS3 } from "./mock-s3.test-support.ts";
+
+const hourMs = 3_600_000;
+const role = "arn:aws:iam::123456789012:role/shop";
+
+/** Answers as STS and as the credential services of containers and instances. The tokens are numbered. */
+async function startIssuer(t: TestContext): Promise<string> {
+  let issued = 0;
+  const server = createServer(({ method, url = "" }, response) => {
+    if (url.endsWith("/api/token") || url.endsWith("/security-credentials/")) return response.end("shop");
+    const keys = {
+      AccessKeyId: "id",
+      SecretAccessKey: "secret",
+      Expiration: new Date(Date.now() + hourMs).toISOString(),
+    };
+    const token = `token-${++issued}`;
+    if (method === "GET") return response.end(JSON.stringify({ ...keys, Token: token }));
+    const tag = (name: string, text: string): string => `<${name}>${text}</${name}>`;
+    const fields = Object.entries({ ...keys, SessionToken: token }).map(([name, text]) => tag(name, text));
+    const result = tag("AssumeRoleWithWebIdentityResult", tag("Credentials", fields.join("")));
+    return response.end(tag("AssumeRoleWithWebIdentityResponse", result));
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  t.after(() => server.close().closeAllConnections());
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
+
+type Variables = (issuer: string, tokenFile: string) => Readonly<Record<string, string>>;
+
+async function start(t: TestContext, variables: Variables) {
+  const [s3, issuer, original] = [await MockS3.start(), await startIssuer(t), process.env];
+  const home = mkdtempSync(join(tmpdir(), "bazaar-test-"));
+  t.after(() => {
+    process.env = original;
+    s3.close();
+    rmSync(home, { recursive: true });
+  });
+  const [tokenFile, config] = [join(home, "token"), join(home, "config")];
+  writeFileSync(tokenFile, "identity");
+  writeFileSync(config, `[profile shop]\nrole_arn = ${role}\nweb_identity_token_file = ${tokenFile}\n`);
+  process.env = {
+    HOME: home,
+    AWS_CONFIG_FILE: config,
+    AWS_SHARED_CREDENTIALS_FILE: join(home, "credentials"),
+    AWS_ENDPOINT_URL: issuer,
+    AWS_ENDPOINT_URL_S3: s3.environment.AWS_ENDPOINT_URL,
+    AWS_EC2_METADATA_SERVICE_ENDPOINT: issuer,
+    ...variables(issuer, tokenFile),
+  };
+  return { s3, objects: openArchive("s3://shop", process.env) };
+}
+
+const sources: Readonly<Record<string, Variables>> = {
+  "a profile": () => ({ AWS_PROFILE: "shop" }),
+  "a service account": (_, tokenFile) => ({ AWS_WEB_IDENTITY_TOKEN_FILE: tokenFile, AWS_ROLE_ARN: role }),
+  "a container": (issuer) => ({ AWS_CONTAINER_CREDENTIALS_FULL_URI: issuer }),
+  "an instance": () => ({ AWS_EC2_METADATA_DISABLED: "false" }),
+};
+
+for (const [name, variables] of Object.entries(sources)) {
+  test(`the credentials of ${name} are cached, and renewed when S3 rejects them`, async (t) => {
+    const { s3, objects } = await start(t, variables);
+    s3.fault = () =>
+      s3.requests.length === 2 ? { kind: "refused", status: 400, code: "ExpiredToken" } : undefined;
+    await objects.folders();
+    await objects.folders();
+    assert.deepEqual(
+      s3.requests.map(({ headers }) => headers["x-amz-security-token"]),
+      ["token-1", "token-1", "token-2"],
+    );
+  });
+}
+
+test("a misspelt profile or half a key is reported, and the instance's role does not replace it", async (t) => {
+  const instance = { AWS_EC2_METADATA_DISABLED: "false" };
+  const { objects } = await start(t, () => ({ ...instance, AWS_PROFILE: "shpo" }));
+  await assert.rejects(objects.folders(), /no credentials for S3 from AWS_PROFILE: .*shpo/);
+  assert.throws(
+    () => bucketOf("s3://shop", { ...instance, AWS_ACCESS_KEY_ID: "id" }),
+    /AWS_SECRET_ACCESS_KEY/,
+  );
+});
+
+test("credentials are renewed before they expire, and outlast a failure of their source until then", async (t) => {
+  t.mock.timers.enable({ apis: ["Date"] });
+  let loads = 0;
+  const credentials = new Credentials({
+    name: "the test",
+    async load() {
+      if (++loads > 2) throw new Error("down");
+      return { accessKeyId: `${loads}`, secretAccessKey: "", expiration: new Date(Date.now() + hourMs) };
+    },
+  });
+  for (const [hours, id] of [
+    [0, "1"],
+    [0.4, "1"],
+    [0.5, "1"],
+    [0.5, "2"],
+    [1.4, "2"],
+    [1.4, "2"],
+  ] as const) {
+    t.mock.timers.setTime(hours * hourMs);
+    for (const keys of await Promise.all([credentials.current(), credentials.current()]))
+      assert.equal(keys.accessKeyId, id);
+    await settled();
+  }
+  assert.equal(loads, 3);
+  t.mock.timers.setTime(1.5 * hourMs);
+  await assert.rejects(credentials.current(), /from the test: down/);
+});

@@ -1,0 +1,68 @@
+/** Caches the credentials for S3, and renews them in the background, so that an outage of their source delays no request. */
+import { setTimeout as sleep } from "node:timers/promises";
+import { ArchiveFailure } from "./objects.ts";
+
+interface Keys {
+  readonly accessKeyId: string;
+  readonly secretAccessKey: string;
+  readonly sessionToken?: string;
+  readonly expiration?: Date;
+}
+
+export interface CredentialSource {
+  /** For messages. */
+  readonly name: string;
+  load(): Promise<Keys>;
+}
+
+/** Temporary credentials are renewed after half their lifetime. Others, and those whose renewal failed, after this time. */
+const renewMs = 60_000;
+const timeoutMs = 20_000;
+
+export class Credentials {
+  readonly #source: CredentialSource;
+  #keys: Keys | undefined;
+  #loading: Promise<Keys> | undefined;
+  #renewAtMs = 0;
+
+  constructor(source: CredentialSource) {
+    this.#source = source;
+  }
+
+  /** Rejects with `ArchiveFailure`. */
+  async current(): Promise<Keys> {
+    const keys = this.#keys;
+    if (keys === undefined || (keys.expiration && keys.expiration.getTime() <= Date.now()))
+      return await this.#renew();
+    if (Date.now() >= this.#renewAtMs) this.#renew().catch(() => {});
+    return keys;
+  }
+
+  /** The server has rejected the credentials. */
+  invalidate(): void {
+    this.#keys = undefined;
+  }
+
+  #renew(): Promise<Keys> {
+    this.#loading ??= this.#load().finally(() => {
+      this.#loading = undefined;
+    });
+    return this.#loading;
+  }
+
+  async #load(): Promise<Keys> {
+    this.#renewAtMs = Date.now() + renewMs;
+    try {
+      const keys = await Promise.race([this.#source.load(), sleep(timeoutMs, undefined, { ref: false })]);
+      if (keys === undefined) throw new Error(`no answer in ${timeoutMs / 1_000} s`);
+      if (keys.expiration) this.#renewAtMs = (Date.now() + keys.expiration.getTime()) / 2;
+      this.#keys = keys;
+      return keys;
+    } catch (error) {
+      throw new ArchiveFailure(
+        `no credentials for S3 from ${this.#source.name}: ${(error as Error).message}`,
+        error,
+      );
+    }
+  }
+}

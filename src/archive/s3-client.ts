@@ -1,0 +1,130 @@
+/** Sends signed requests to a bucket, and retries them with exponential backoff. All of an archive's requests are idempotent. */
+import { setTimeout as sleep } from "node:timers/promises";
+import { AwsClient } from "aws4fetch";
+import { type CredentialSource, Credentials } from "./credentials.ts";
+import { ArchiveFailure } from "./objects.ts";
+
+export interface Bucket {
+  /** Ends with `/`. */
+  readonly url: string;
+  /** Empty, or ends with `/`. It needs no escaping in a URL or in XML. */
+  readonly prefix: string;
+  readonly region: string;
+  readonly credentials: CredentialSource;
+}
+
+/** A request fails when it was tried for `forMs`, and at least `attempts` times: one timeout may use up all the time. */
+export interface Retries {
+  readonly forMs: number;
+  readonly attempts: number;
+  /** Called once for a request that keeps failing. */
+  readonly onDelay?: (problem: string) => void;
+}
+
+/** For a running market, which reports the failure and tries again by itself. */
+export const promptly: Retries = { forMs: 500, attempts: 1 };
+/** R2 allows one write a second to a key, and several replicas may write the same one. */
+const throttled: Retries = { forMs: 4_000, attempts: 1 };
+
+const pauseMs = { first: 100, most: 5_000 } as const;
+const delayNoticeMs = 2_000;
+/** An attempt may take this long, and longer by the time that its bytes need at the lowest rate. */
+const timeout = { ms: 10_000, bytesPerMs: 100 } as const;
+
+const transientCodes = /^(RequestTimeout|IncompleteBody|BadDigest|OperationAborted)$/;
+const credentialCodes =
+  /^(ExpiredToken|TokenRefreshRequired|InvalidToken|InvalidAccessKeyId|SignatureDoesNotMatch)$/;
+const interruptions = /ECONNRESET|EPIPE|ETIMEDOUT|EAI_AGAIN|UND_ERR_SOCKET|Timeout/;
+
+/** The texts of all elements of this name. Our own keys contain nothing that XML escapes. */
+export const elements = (xml: string, name: string): readonly string[] =>
+  Array.from(xml.matchAll(new RegExp(`<${name}>([^<]*)</${name}>`, "g")), ([, text = ""]) => text);
+
+const entities: Readonly<Record<string, string>> = { amp: "&", lt: "<", gt: ">", quot: '"', apos: "'" };
+export const unescaped = (text: string): string =>
+  text.replace(/&(\w+);/g, (all, name) => entities[name] ?? all);
+
+interface Failed {
+  readonly failure: ArchiveFailure;
+  /** Absent: another attempt would fail in the same way. */
+  readonly retries?: Retries;
+  readonly rejectsCredentials?: boolean;
+}
+
+export class S3Client {
+  readonly #bucket: Bucket;
+  readonly #retries: Retries;
+  readonly #credentials: Credentials;
+  #signer: { readonly keys: object; readonly client: AwsClient } | undefined;
+  #hasAnswered = false;
+
+  constructor(bucket: Bucket, retries: Retries) {
+    this.#bucket = bucket;
+    this.#retries = retries;
+    this.#credentials = new Credentials(bucket.credentials);
+  }
+
+  /** The whole body of the reply. `bytes`: about how many are transferred. Rejects with `ArchiveFailure`. */
+  async request(path: string, request: RequestInit, bytes = 0): Promise<Buffer> {
+    const beganMs = performance.now();
+    let { onDelay } = this.#retries;
+    let hasRenewed = false;
+    for (let attempt = 1; ; attempt++) {
+      const outcome = await this.#attempt(path, request, bytes);
+      if (Buffer.isBuffer(outcome)) return outcome;
+      const { failure, retries, rejectsCredentials } = outcome;
+      const elapsedMs = performance.now() - beganMs;
+      if (rejectsCredentials && !hasRenewed) {
+        hasRenewed = true;
+        this.#credentials.invalidate();
+      } else if (retries === undefined || (elapsedMs >= retries.forMs && attempt >= retries.attempts))
+        throw failure;
+      if (elapsedMs >= delayNoticeMs) {
+        onDelay?.(failure.message);
+        onDelay = undefined;
+      }
+      await sleep(Math.min(pauseMs.first * 2 ** (attempt - 1), pauseMs.most) * (1 - Math.random() / 2));
+    }
+  }
+
+  async #attempt(path: string, request: RequestInit, bytes: number): Promise<Buffer | Failed> {
+    const { url, region } = this.#bucket;
+    try {
+      const keys = await this.#credentials.current();
+      if (this.#signer?.keys !== keys)
+        this.#signer = { keys, client: new AwsClient({ ...keys, region, service: "s3" }) };
+      const signed = await this.#signer.client.sign(url + path, request);
+      const signal = AbortSignal.timeout(timeout.ms + Math.ceil(bytes / timeout.bytesPerMs));
+      // A signature is valid for one host only.
+      const response = await fetch(signed, { signal, redirect: "manual" });
+      this.#hasAnswered = true;
+      const body = Buffer.from(await response.arrayBuffer());
+      return response.ok ? body : this.#refusal(signed.method, response, body);
+    } catch (error) {
+      const { message, code, name } = ((error as Error).cause ?? error) as NodeJS.ErrnoException;
+      const failure =
+        error instanceof ArchiveFailure
+          ? error
+          : new ArchiveFailure(`${url} does not answer: ${message || code}`, error);
+      // A wrong address, certificate or profile is reported without a long wait.
+      const isTransient = this.#hasAnswered || interruptions.test(`${code} ${name}`);
+      return { failure, retries: isTransient ? this.#retries : promptly };
+    }
+  }
+
+  #refusal(method: string, { status, headers }: Response, body: Buffer): Failed {
+    const xml = body.subarray(0, 2_000).toString();
+    const [code = ""] = elements(xml, "Code");
+    const words = [code, ...elements(xml, "Message")].map(unescaped).join(": ");
+    const region = headers.get("x-amz-bucket-region") ?? this.#bucket.region;
+    const style = /virtual.?host|path.?style/i.test(words) ? "; set AWS_S3_ADDRESSING_STYLE=virtual" : "";
+    const advice = region === this.#bucket.region ? style : `; set AWS_REGION=${region}`;
+    const message = `${this.#bucket.url} answers ${method} with ${status} ${words}${advice}`;
+    const failure = new ArchiveFailure(message, undefined, status === 404 && code !== "NoSuchBucket");
+    if (status === 429 && method === "PUT" && this.#retries === promptly)
+      return { failure, retries: throttled };
+    if ((status >= 500 && status !== 501) || status === 408 || status === 429 || transientCodes.test(code))
+      return { failure, retries: this.#retries };
+    return { failure, rejectsCredentials: status === 401 || credentialCodes.test(code) };
+  }
+}
