@@ -10,6 +10,12 @@ const warningsFolder = "warnings/";
 
 export const notesIn = (data: string): MarketObjects => within(new DirectoryObjects(data), "archive-notes/");
 
+/** For a data directory without a market, in which an interrupted start may have left notes. */
+export async function forgetNotes(data: string): Promise<void> {
+  const notes = notesIn(data);
+  for (const key of await keysOf(notes, "")) await notes.delete(key);
+}
+
 /** `undefined`: the note is missing or damaged. */
 export async function readNote<Note>(notes: MarketObjects, key: string): Promise<Note | undefined> {
   try {

@@ -24,6 +24,8 @@ const headerBytes = 9;
 const hashBytes = 32;
 /** Ranges of rows are far smaller, and the state is split into chunks. */
 const chunkBytesMax = 64 * 1024 * 1024;
+/** More than the `end` chunk and the hash before it. */
+const tailBytes = 1024;
 
 const kinds = ["description", "orders", "cancellations", "answers", "state", "end", "journal"] as const;
 export type ChunkKind = (typeof kinds)[number];
@@ -137,6 +139,27 @@ export async function* readChunks(file: BackupFile): AsyncGenerator<Chunk, void>
     if (ends) return;
     from = end;
   }
+}
+
+/** The bytes of the first and of the last chunk, without reading what is between them. Throws `BackupDamaged`. */
+export async function readEnds(
+  file: BackupFile,
+): Promise<{ readonly first: Uint8Array; readonly last: Uint8Array }> {
+  const { value: first } = await readChunks(file).next();
+  const { size } = await file.stat();
+  const tailAt = Math.max(0, size - tailBytes);
+  const tail = await readAt(file, size, tailAt, tailBytes);
+  // The last chunk begins where the previous hash, a header and the packed bytes give the file's last hash.
+  for (let at = tail.length - hashBytes - headerBytes; first !== undefined && at >= hashBytes; at--) {
+    if (!tail.subarray(-hashBytes).equals(hashOf(tail.subarray(at - hashBytes, -hashBytes)))) continue;
+    const { kind, bytes } = unpack(
+      tail.subarray(at),
+      tail.subarray(at + headerBytes, -hashBytes),
+      tailAt + at,
+    );
+    if (kind === "end") return { first: first.bytes, last: bytes };
+  }
+  throw new BackupDamaged("The end of the backup is missing or damaged.");
 }
 
 /** Decodes a chunk whose checksum is right. Any error now was made when the backup was written. */

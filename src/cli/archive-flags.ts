@@ -8,6 +8,8 @@ import type { FlagsOf } from "./verbs.ts";
 /** Throws `CommandFailure` for flags that can never work. An archive that cannot be reached does not stop a start. */
 export function archiveOf(flags: FlagsOf<"up">): ArchiveConfig | undefined {
   const { archive, "archive-keep": keepDays } = flags;
+  if (archive === undefined && flags["auto-restore"])
+    throw usageFailure("--auto-restore needs --archive.", "Name the archive, or leave --auto-restore out.");
   if (archive === undefined) return undefined;
   if (flags.log.engine === "course") throw usageFailure("--log course has no archive; leave --archive out.");
   const data = resolve(flags.data);

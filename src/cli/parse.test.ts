@@ -64,6 +64,8 @@ test("flags are parsed by their kinds, and missing ones have their defaults", as
     "log-segment": 64,
     archive: undefined,
     "archive-keep": 7,
+    "auto-restore": false,
+    "ignore-archived": [],
     data: "data",
   });
 });

@@ -139,6 +139,13 @@ const ownVerbs = {
       ),
       "log-segment": number("MIB", [0.0625, 1_024], "maximum size of a log file", 64),
       ...archiveFlags,
+      "auto-restore": toggle(
+        "if the data directory has no market, restore it from --archive; never create one",
+      ),
+      "ignore-archived": texts(
+        "ID",
+        "create or restore a market as if the archive did not have the one with this id; may be repeated",
+      ),
       data,
     },
     notes: [

@@ -1,6 +1,6 @@
 /**
- * The in-memory store, for tests and the simulator. It is the simplest implementation of the contract. It grows
- * with history, so it is not for production. Everything appended counts as durable at once.
+ * The in-memory store, for tests, the simulator and short replays. It is the simplest implementation of the contract. It
+ * grows with history, so no replica uses it. Everything appended counts as durable at once.
  */
 
 import { assert, present } from "../base/assert.ts";

@@ -74,7 +74,7 @@ const secretFile = "secret";
 /** The commands that create a market with many items. */
 const foundingFile = "founding";
 /** Files that a directory without a cluster may contain: the lock, and leftovers of an interrupted creation. */
-const ignoredEntries = /^(lock\.sqlite(-[a-z]+)?|.*\.tmp|logs|supervisor\.json|control\.sock)$/;
+const ignoredEntries = /^(lock\.sqlite(-[a-z]+)?|.*\.tmp|logs|archive-notes|supervisor\.json|control\.sock)$/;
 
 const isReplica = (entry: string): boolean => /^order-\d+$/.test(entry);
 
@@ -120,15 +120,22 @@ export function prepareForRestore(directory: string): void {
   }
 }
 
-function refuseOtherFiles(directory: string, entries: readonly string[]): void {
-  const others = entries.filter((entry) => !ignoredEntries.test(entry));
-  if (others.length === 0) return;
-  if (entries.includes(restoringMarker)) {
+export const isBeingRestored = (directory: string): boolean => existsSync(join(directory, restoringMarker));
+
+/** Throws `CommandFailure` if a restore was interrupted here. */
+export function refuseInterruptedRestore(directory: string): void {
+  if (isBeingRestored(directory)) {
     throw usageFailure(
       `A backup was being restored in ${directory}, and that was interrupted.`,
       `Restore it again with \`bazaar restore FILE --data ${directory}\`.`,
     );
   }
+}
+
+function refuseOtherFiles(directory: string, entries: readonly string[]): void {
+  const others = entries.filter((entry) => !ignoredEntries.test(entry));
+  if (others.length === 0) return;
+  refuseInterruptedRestore(directory);
   const some = others.slice(0, 3).join(", ");
   if (others.some(isReplica)) {
     throw usageFailure(
@@ -352,6 +359,7 @@ export async function createRestoredCluster(
 ): Promise<void> {
   const text = "A backup is being restored here. If that was interrupted, restore it again.\n";
   await buildCluster(directory, { name: restoringMarker, text }, properties, async (replicas) => {
+    rmSync(join(directory, creatingMarker), { force: true });
     const { market, restorations } = await build(replicas);
     return { format: dataFormat, engine, restorations, market, marketHash: marketHash(market) };
   });

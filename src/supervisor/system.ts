@@ -14,13 +14,14 @@ import { type DirectoryLock, lockDirectory } from "../store/sqlite/directory-loc
 import type { Address } from "../wire/address.ts";
 import type { Sample } from "../wire/metrics.ts";
 import { rememberedToken, rememberToken, settleTokens } from "./access-token.ts";
-import { replicasOf } from "./cluster-file.ts";
+import { type HostIdentity, replicasOf } from "./cluster-file.ts";
 import { type ControlledMarket, handleControlRequest } from "./control-requests.ts";
 import { ControlServer } from "./control-server.ts";
 import {
   createCluster,
   foundingOf,
   holdsCluster,
+  isBeingRestored,
   joinCluster,
   orderName,
   prepareDirectory,
@@ -67,6 +68,10 @@ export interface SystemOptions extends LayoutOptions, SystemFormats {
    * started.
    */
   readonly requireServes: (market: MarketDefinition) => void;
+  /** Called under the lock if this host is about to create the market `name`. It may throw, or restore a market instead. */
+  readonly beforeCreation: (name: string, host: HostIdentity | undefined) => Promise<void>;
+  /** Whether `beforeCreation` deals with an interrupted restore. */
+  readonly restores: boolean;
   /** Recorded for `config`. */
   readonly settings: readonly SettingInForce[];
   /** `--no-token`. */
@@ -164,7 +169,7 @@ export async function startSystem(options: SystemOptions, down: () => Promise<vo
     options.requireServes(requested.market ?? defaultMarket);
     await requirePublicPort(options.host, options.port);
   }
-  prepareDirectory(directory);
+  if (!(options.restores && isBeingRestored(directory))) prepareDirectory(directory);
   const lock = await lockSystem(directory);
   let supervisor: Supervisor | undefined;
   let control: ControlServer | undefined;
@@ -194,11 +199,14 @@ export async function startSystem(options: SystemOptions, down: () => Promise<vo
     lock.release();
   };
   try {
-    const found = readCluster(directory, { ...requested, engine });
+    let found = readCluster(directory, { ...requested, engine });
     const joined = found === undefined ? await hosts?.begin() : undefined;
+    if (found === undefined && joined?.shared === undefined) {
+      if (requested.market === undefined) refuseInterrupted(directory, defaultMarket);
+      await options.beforeCreation((requested.market ?? defaultMarket).name, joined?.host);
+      found = readCluster(directory, { ...requested, engine });
+    }
     const existing = found && { ...found, file: removeUnfinishedReplicas(directory, found.file) };
-    if (existing === undefined && requested.market === undefined && joined?.shared === undefined)
-      refuseInterrupted(directory, defaultMarket);
     const market = (existing?.file ?? joined?.shared)?.market ?? requested.market ?? defaultMarket;
     options.requireServes(market);
     const count = requested.orders ?? (joined?.shared === undefined ? defaultOrders : 1);

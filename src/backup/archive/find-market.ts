@@ -1,42 +1,30 @@
 /** Finds the market in an archive. Each identity has a folder, so a restored market never writes over the original. */
 
 import { openArchive, patiently } from "../../archive/location.ts";
-import { ArchiveFailure, type MarketObjects, within } from "../../archive/objects.ts";
+import { ArchiveFailure, type MarketObjects } from "../../archive/objects.ts";
 import { CommandFailure, exitCodes, usageFailure } from "../../base/command-failure.ts";
-import { isoTime } from "../../base/iso-time.ts";
-import { spansOf, takeInventory } from "./inventory.ts";
+import { takeInventory } from "./inventory.ts";
+import { type MarketSummary, marketFolders, marketLines, summarize } from "./market-summary.ts";
 import type { ArchivedMarket } from "./replay.ts";
 import { type Current, currentKey } from "./upkeep.ts";
-
-const clusterId = /^[0-9a-f]{32}$/;
 
 /** `location`: an archive with one market, or the folder of one. Throws `CommandFailure` if there are none or several. */
 export async function findMarket(location: string): Promise<ArchivedMarket> {
   const storage = openArchive(location, process.env, patiently);
-  const open = async (folder: string): Promise<ArchivedMarket & { readonly folder: string }> => {
-    const objects = within(storage, folder);
-    return { folder, objects, inventory: await takeInventory(objects) };
-  };
-  const folders = await storage.folders();
-  if (folders.includes("copies") || folders.includes("log")) return await open("");
-  const markets = [];
-  for (const name of folders.filter((each) => clusterId.test(each))) markets.push(await open(`${name}/`));
-  const [only, another] = markets;
+  const folders = await marketFolders(storage, location);
+  const [only, another] = folders;
   if (only === undefined) {
     throw new CommandFailure(exitCodes.failure, `${location} is no archive of a market.`, [
       "Name the place that `up --archive` was given, or a backup file.",
     ]);
   }
-  if (another === undefined) return only;
-  const lines = markets
-    .map(({ folder, inventory }) => ({ folder, newest: spansOf(inventory).at(-1) }))
-    .sort((a, b) => (b.newest?.toMs ?? 0) - (a.newest?.toMs ?? 0))
-    .map(({ folder, newest }) => {
-      const times = newest === undefined ? "no full copy" : `until ${isoTime(newest.toMs)}`;
-      return `  ${location.replace(/\/+$/, "")}/${folder.slice(0, -1)}  ${times}`;
-    });
+  if (another === undefined || only.location === location)
+    return { objects: only.objects, inventory: await takeInventory(only.objects) };
+  const markets: MarketSummary[] = [];
+  for (const folder of folders)
+    markets.push(await summarize(folder, (await readCurrent(folder.objects))?.market));
   throw usageFailure(
-    `${location} has ${markets.length} markets, because each restored market is a new one:\n${lines.join("\n")}`,
+    `${location} has ${markets.length} markets, because each restored market is a new one:\n${marketLines(markets)}`,
     "Name one of these instead of the archive. The first was written last.",
   );
 }

@@ -1,8 +1,10 @@
 /** `archive-upkeep`: order replicas run this verb (archive/upkeep-process.ts). It prints each survey as a line of JSON. */
 import { randomBytes } from "node:crypto";
 import { constants, setPriority } from "node:os";
+import { notesIn } from "../../archive/local-notes.ts";
 import { openArchive } from "../../archive/location.ts";
 import { within } from "../../archive/objects.ts";
+import { reportEarlierMarkets } from "../../backup/archive/earlier-markets.ts";
 import { keepUp } from "../../backup/archive/upkeep.ts";
 import { sourcesOf } from "../../backup/sources.ts";
 import { takeBackup } from "../../backup/take-backup.ts";
@@ -36,6 +38,7 @@ export async function run({
   });
   const origin = readOrigin(data);
   try {
+    await reportEarlierMarkets(openArchive(archive, process.env), archive, notesIn(data), origin);
     await keepUp({
       objects: within(openArchive(archive, process.env), `${origin.cluster}/`),
       keepDays,

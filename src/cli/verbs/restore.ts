@@ -1,5 +1,6 @@
 /** `restore`: checks a backup or an archive, and creates a new market from it in an empty data directory. */
 import { resolve } from "node:path";
+import { forgetNotes } from "../../archive/local-notes.ts";
 import { type ExitCode, exitCodes } from "../../base/command-failure.ts";
 import { lockDirectory } from "../../store/sqlite/directory-lock.ts";
 import { prepareForRestore } from "../../supervisor/data-directory.ts";
@@ -39,6 +40,7 @@ async function createMarket(
   try {
     const { engine, url } = flags.log ?? { engine: "embedded" };
     const { host } = url === undefined ? {} : await firstHost(url, flags["host-name"]);
+    await forgetNotes(directory);
     await restoreInto({ directory, log: { engine, url }, host, orders: flags.orders }, source, output);
   } finally {
     lock.release();

@@ -10,6 +10,7 @@ import { servedConnectionsMax } from "../../frontend/http/client-connections.ts"
 import { builtinMarkets } from "../../market/builtin-markets.ts";
 import { encodeFounding } from "../../order/founding-file.ts";
 import { hasToken } from "../../supervisor/access-token.ts";
+import type { HostIdentity } from "../../supervisor/cluster-file.ts";
 import { writeDurably } from "../../supervisor/durable-file.ts";
 import { fileSystemProblem } from "../../supervisor/file-system.ts";
 import type { HostSetup } from "../../supervisor/hosts/host-setup.ts";
@@ -223,6 +224,22 @@ async function hostSetup(
   });
 }
 
+/** Refuses or restores if the archive has the market that is about to be created. */
+async function consultArchive(
+  flags: FlagsOf<"up">,
+  name: string,
+  host: HostIdentity | undefined,
+  output: UpOutput,
+): Promise<void> {
+  const archive = archiveOf(flags);
+  if (archive === undefined) return;
+  const start = { ...archive, name, ignored: flags["ignore-archived"] };
+  const warn = (message: string): void => output.say("warn", "warning", message);
+  if (!flags["auto-restore"]) return await (await import("../creation-guard.ts")).guardCreation(start, warn);
+  const { autoRestore } = await import("../auto-restore.ts");
+  await autoRestore(start, { log: flags.join ?? flags.log, host, orders: flags.orders }, warn);
+}
+
 export async function run(
   flags: FlagsOf<"up">,
   _: readonly string[],
@@ -238,9 +255,12 @@ export async function run(
   const certificates = await certificatesOf(flags);
   const ended = Promise.withResolvers<ExitCode>();
   let stopped: Promise<void> | undefined;
+  let isReadingArchive = false;
   const stop = (): Promise<void> => {
     stopped ??= (async () => {
       output.say("info", "stopping", "stopping");
+      // That may take minutes. No process runs yet, and the next start begins it again.
+      if (isReadingArchive) process.exit(exitCodes.ok);
       const running = await starting.catch(() => undefined);
       await running?.stop();
       // Send the reply to `down` before the socket is closed.
@@ -263,6 +283,12 @@ export async function run(
       },
       defaultMarket: dialect ? marketOf(dialect) : present(builtinMarkets.get("stocks"), "stocks"),
       requireServes: (served) => dialect && requireServes(dialect, served),
+      beforeCreation: async (name, identity) => {
+        isReadingArchive = true;
+        await consultArchive(flags, name, identity, output);
+        isReadingArchive = false;
+      },
+      restores: flags["auto-restore"],
       format: async (replica, identity) => {
         // Without an embedded log, an empty directory is enough.
         if (engine !== "embedded") await mkdir(replica, { mode: 0o700 });

@@ -1,0 +1,188 @@
+/** `up --archive` on a data directory that was lost. */
+import assert from "node:assert/strict";
+import {
+  cpSync,
+  existsSync,
+  globSync,
+  mkdirSync,
+  renameSync,
+  rmSync,
+  truncateSync,
+  writeFileSync,
+} from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { call, dataOf } from "../../lab/harness/http.ts";
+import type { Market } from "../../lab/harness/market.ts";
+import { eventually } from "../../lab/harness/wait.ts";
+import { notesIn, standingWarnings } from "../../src/archive/local-notes.ts";
+import { openArchive } from "../../src/archive/location.ts";
+import { reportEarlierMarkets } from "../../src/backup/archive/earlier-markets.ts";
+import { autoRestore } from "../../src/cli/auto-restore.ts";
+import { type EmptyStart, guardCreation } from "../../src/cli/creation-guard.ts";
+import { EtcdCluster, hasEtcd } from "../../src/log/engine/etcd/etcd-cluster.test-support.ts";
+import { caughtUp } from "./archive.test-support.ts";
+import { cleanUp, startMarket, temporaryDirectory } from "./market.test-support.ts";
+
+const buy = async ({ url }: Market) =>
+  dataOf(await call(`${url}/orders`, { body: { name: "FishCo", quantity: 1 } })).number;
+const guard = (start: EmptyStart) => guardCreation(start, assert.fail);
+const restore = (start: EmptyStart) =>
+  autoRestore(start, { log: { engine: "embedded" }, host: undefined, orders: "1" }, () => {});
+
+/** Dates the objects back, so that `--auto-restore` does not wait for the market's silence. */
+function age(archive: string): void {
+  for (const path of globSync([`${archive}/*/log/*/*/*.gz`, `${archive}/*/copies/*/done-*`]))
+    renameSync(
+      path,
+      path.replace(/(?<=-)\d{13}(?=-[\w.]+$)/, (ms) => `${Number(ms) - 100_000}`),
+    );
+}
+
+test("a market whose data is lost is not created again", async (t) => {
+  const archive = join(temporaryDirectory(t), "archive");
+  const small = { orders: 1, catalogs: 0 };
+  const market = await startMarket(t, { ...small, words: ["--archive", archive] });
+  const id = market.cluster;
+  const emptyStart = (location = archive): EmptyStart => ({
+    data: temporaryDirectory(t),
+    location,
+    name: "stocks",
+    ignored: [],
+  });
+  const copyOfArchive = (): string => {
+    const copy = temporaryDirectory(t);
+    cpSync(archive, copy, { recursive: true });
+    return copy;
+  };
+  assert.doesNotMatch(market.said, /cannot be read/);
+  await caughtUp(market);
+
+  await t.test("a market that has sold nothing does not count, but one with a hold does", async () => {
+    await guard(emptyStart());
+    dataOf(await call(`${market.url}/holds`, { body: { name: "FishCo", quantity: 1 } }));
+    await caughtUp(market);
+    await assert.rejects(guard(emptyStart()), /0 orders and open holds/);
+  });
+
+  let orders = 0;
+  await t.test("a market that still runs is not restored", async () => {
+    let outcome: string | undefined;
+    void restore(emptyStart())
+      .catch(String)
+      .then((result) => {
+        outcome = `${result}`;
+      });
+    for (; outcome === undefined; orders++) {
+      await buy(market);
+      await caughtUp(market);
+    }
+    assert.match(outcome, /still runs/);
+  });
+  await market.stop();
+  rmSync(market.data, { recursive: true });
+  age(archive);
+
+  await t.test("the same flags are refused, with the ways to go on", async () => {
+    await assert.rejects(market.up(), /exited with 2/);
+    await market.stop();
+    assert.match(market.said, new RegExp(`${id}  "stocks", ${orders} orders? .*until 2.*Z, created new`));
+    assert.match(market.said, new RegExp(`restore ${archive}/${id} .*\\n.*--ignore-archived ${id}`));
+    assert.equal(existsSync(join(market.data, "cluster.json")), false);
+    await guard({ ...emptyStart(), name: "toys" });
+    await guard({ ...emptyStart(), ignored: [id] });
+    await assert.rejects(guard({ ...emptyStart(), ignored: ["0".repeat(32)] }), /none was created/);
+    await assert.rejects(guard(emptyStart(join(archive, id))), /none was created/);
+  });
+
+  await t.test("a damaged archive neither counts as empty, nor is it restored in part", async () => {
+    for (const [pattern, refusal] of [
+      ["log/*/*/*", /cannot be restored beyond/],
+      ["copies/*/part-*", /no full copy/],
+      ["{copies/*/part-*,market.json}", /token is unknown/],
+    ] as const) {
+      const damaged = copyOfArchive();
+      for (const path of globSync(join(damaged, id, pattern))) truncateSync(path, 5);
+      await assert.rejects(guard(emptyStart(damaged)), /an unknown number of orders/);
+      await assert.rejects(restore(emptyStart(damaged)), refusal);
+    }
+  });
+
+  await t.test("--auto-restore creates nothing, and does not take over an operator's restore", async () => {
+    await assert.rejects(restore(emptyStart(temporaryDirectory(t))), /never creates one/);
+    await assert.rejects(restore(emptyStart(`${archive}.missing`)), /cannot read the archive/);
+    const start = emptyStart();
+    writeFileSync(join(start.data, "restoring"), "");
+    await assert.rejects(restore(start), /interrupted/);
+  });
+
+  await t.test("a market behind an empty mount point is reported once when it appears", async () => {
+    const start = emptyStart(temporaryDirectory(t));
+    const notes = notesIn(start.data);
+    const acknowledged = async (): Promise<number> => {
+      await reportEarlierMarkets(openArchive(start.location, {}), start.location, notes, {
+        market: "stocks",
+        cluster: "",
+      });
+      const warnings = await standingWarnings(notes);
+      for (const key of warnings.keys()) await notes.delete(key);
+      return warnings.size;
+    };
+    await guard(start);
+    assert.equal(await acknowledged(), 0);
+    cpSync(archive, start.location, { recursive: true });
+    assert.deepEqual([await acknowledged(), await acknowledged()], [1, 0]);
+  });
+
+  await t.test("an unreadable archive gives a warning, and an alarm when it is back", async (t) => {
+    const mount = market.file("mount");
+    const second = await startMarket(t, { ...small, words: ["--archive", join(mount, "shop")] });
+    assert.match(second.said, /the archive \S+ cannot be read/);
+    await buy(second);
+    mkdirSync(mount);
+    renameSync(copyOfArchive(), join(mount, "shop"));
+    await eventually("the alarm", () => /may be sold twice/.test(second.said), 90_000);
+    assert.match((await second.run("doctor")).stdout, new RegExp(`may be sold twice\\n.*${id}`));
+  });
+
+  await t.test(
+    "the host of --create-on refuses and restores too",
+    { skip: !hasEtcd && "etcd is not installed" },
+    async (t) => {
+      const etcd = await EtcdCluster.start(1);
+      cleanUp(t, () => etcd.close());
+      const url = `etcd://${etcd.options.endpoints.map(({ host, port }) => `${host}:${port}`)}/shop`;
+      const words = ["--archive", copyOfArchive(), "--join", url, "--create-on", "a", "--host-name", "a"];
+      const options = { ...small, environment: { BAZAAR_SECRET: "ab".repeat(32) } };
+      await assert.rejects(startMarket(t, { ...options, words }), /none was created/);
+      assert.equal(
+        await buy(await startMarket(t, { ...options, words: [...words, "--auto-restore"] })),
+        orders,
+      );
+    },
+  );
+
+  await t.test(
+    "--auto-restore finishes its interrupted restore, and later finds the restored market",
+    async () => {
+      const damaged = copyOfArchive();
+      for (const path of globSync(`${damaged}/*/log/*/*/*`)) truncateSync(path, 5);
+      await assert.rejects(restore({ ...emptyStart(damaged), data: market.data }));
+      assert.ok(existsSync(join(market.data, "restoring")));
+      await market.up({ ...small, words: ["--archive", archive, "--auto-restore", "--market", "stocks"] });
+      assert.match(market.said, /has no protection/);
+      await eventually("the warning", () => /was restored automatically/.test(market.said));
+      assert.equal(await buy(market), orders);
+      await caughtUp(market);
+      await market.stop();
+      rmSync(market.data, { recursive: true });
+      age(archive);
+      await assert.rejects(
+        guard(emptyStart()),
+        new RegExp(`${orders + 1} orders.*restored from position \\d+ of ${id}`),
+      );
+      await market.up();
+      assert.equal(await buy(market), orders + 1);
+    },
+  );
+});
