@@ -35,12 +35,28 @@ export function acknowledgedThrough(replicas: readonly Row[]): number | undefine
   return ends.length * 2 > voters.length ? Math.max(...ends) : undefined;
 }
 
+/** No running replica will get beyond an entry that crashes them all, so a backup would wait in vain. */
+function refuseIfStuck(replicas: readonly Row[]): void {
+  const failed = replicas.find(({ failedEntry }) => failedEntry !== undefined);
+  const entry = failed?.failedEntry ?? 0;
+  if (failed === undefined || replicas.some(({ commitIndex = 0 }) => commitIndex >= entry)) return;
+  const where = failed.host === undefined ? "" : `, on the host ${failed.host}`;
+  throw new CommandFailure(
+    exitCodes.failure,
+    `${failed.name} cannot apply entry ${entry} of the log, and no running replica has applied it.`,
+    [
+      `Back up the state before that entry with --from ${failed.name}${where}. \`bazaar status\` shows the ways back.`,
+    ],
+  );
+}
+
 /** `status` asks for the current one. Waits up to `majorityWithinMs` for a majority. */
 export async function sourcesOf(status: () => Promise<ClusterStatus>): Promise<Sources> {
   const untilMs = performance.now() + majorityWithinMs;
   for (;;) {
     const { engine, leader, processes } = await status();
     const replicas = processes.filter(({ role }) => role === "order");
+    refuseIfStuck(replicas);
     const through =
       engine === "embedded"
         ? acknowledgedThrough(replicas)

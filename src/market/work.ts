@@ -31,6 +31,9 @@ export const smallWork = baseWork + 1;
 /** For a command that changes all lines of an earlier one. Their number is not known in advance. */
 export const unknownLinesWork = baseWork + 20;
 
+/** For each part (order-line.ts) beyond the lines that a command names. */
+export const workPerPart = 2;
+
 /** Finding and changing an item's units takes one unit of work for so many of its locations. */
 export const placesPerWork = 10;
 

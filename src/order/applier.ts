@@ -6,16 +6,18 @@
 
 import { setImmediate } from "node:timers/promises";
 import { assert } from "../base/assert.ts";
+import { OperatingFailure } from "../base/failure.ts";
 import { type LogIndex, logIndex, type Term } from "../base/units.ts";
 import type { Command, Reply } from "../features/schema.ts";
 import { apply, commandWork } from "../features/schema.ts";
 import type { CommittedEntry, ReplicatedLog } from "../log/port.ts";
-import type { Batch } from "../market/apply.ts";
+import type { ApplyResult, Batch } from "../market/apply.ts";
 import { type Market, replaceMarket } from "../market/market.ts";
 import type { ItemRow } from "../market/rows.ts";
 import type { StoredRowCache } from "../market/stored-rows.ts";
-import { EventLoopTurn } from "../market/work.ts";
+import { EventLoopTurn, workPerPart } from "../market/work.ts";
 import type { Store } from "../store/port.ts";
+import { EntryError } from "../wire/crash.ts";
 import type { AppliedProgress } from "./applied-progress.ts";
 import type { ApplyPace } from "./apply-pace.ts";
 import type { CopiedState } from "./copy-state.ts";
@@ -53,6 +55,8 @@ export interface ApplierHost {
   copyState(atLeast: LogIndex, signal: AbortSignal): Promise<CopiedState>;
   /** Removes and returns the proposal with this token, if this replica made it and still waits for it. */
   take(token: number): ProposedEntry | undefined;
+  /** Asked before each entry. After `true` the applier ends, and the market stays as it is. */
+  readonly stopsBefore?: ((index: LogIndex) => boolean) | undefined;
   /** Called after each entry, with the market in the state after it. */
   onEntry(entry: AppliedEntry): void;
   /** Called when another replica's state, at least as new, has replaced the market. */
@@ -141,7 +145,7 @@ export class Applier {
   }
 
   async #applyCommitted(): Promise<void> {
-    const { log, store, applied, pace, onBatch } = this.#host;
+    const { log, store, applied, pace, onBatch, stopsBefore } = this.#host;
     const decoding = new EventLoopTurn();
     const applying = new EventLoopTurn();
     for await (const entries of log.committed(applied.index)) {
@@ -153,9 +157,15 @@ export class Applier {
         if (one.proposed === undefined && decoding.shouldYieldAfter(one.work)) await setImmediate();
       }
       const known = await loadKnownRows(this.#host, decoded);
+      let batchWork = 0;
       for (const entry of decoded) {
-        this.#apply(entry, known);
-        if (applying.shouldYieldAfter(entry.work)) await setImmediate();
+        if (stopsBefore?.(entry.index)) return this.close();
+        const work = this.#apply(entry, known);
+        batchWork += work;
+        if (!applying.shouldYieldAfter(work)) continue;
+        await setImmediate();
+        // Short entries may produce large rows.
+        await store.waitForCapacity();
       }
       const [first, last] = [decoded.at(0), decoded.at(-1)];
       assert(first !== undefined && last !== undefined, "a batch has entries");
@@ -164,7 +174,7 @@ export class Applier {
       await store.waitForCapacity();
       // A log may deliver a backlog in small batches.
       if (this.#closed || applied.index < log.commitIndex) continue;
-      await pace.restAfter(decoded.reduce((sum, { work }) => sum + work, 0));
+      await pace.restAfter(batchWork);
     }
   }
 
@@ -177,18 +187,26 @@ export class Applier {
     return { index, term, batch, proposed, work };
   }
 
-  #apply({ index, term, batch, proposed }: Decoded, known: StoredRowCache): void {
+  /** Returns the work, including the parts that the commands have moved without naming them. */
+  #apply({ index, term, batch, proposed, work }: Decoded, known: StoredRowCache): number {
     const { market, store, applied, onEntry } = this.#host;
     if (batch === undefined) {
       applied.advance(index, market.position);
       onEntry({ index, term, commands: nothing, replies: nothing, proposed, items: nothing });
-      return;
+      return work;
     }
-    const { replies, rows, items } = apply(market, batch, known);
-    known.remember(rows);
-    store.append(index, term, rows);
+    let result: ApplyResult<Reply>;
+    try {
+      result = apply(market, batch, known);
+      known.remember(result.rows);
+      store.append(index, term, result.rows);
+    } catch (error) {
+      throw error instanceof OperatingFailure ? error : new EntryError(index, batch.commands, error);
+    }
+    const { replies, items, movements } = result;
     applied.advance(index, market.position);
     onEntry({ index, term, commands: batch.commands, replies, proposed, items });
+    return Math.max(work, workPerPart * movements.length);
   }
 
   #compact(): void {

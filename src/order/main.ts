@@ -19,6 +19,7 @@ import { markDamaged, StoreDamage } from "../store/sqlite/damage.ts";
 import { endRefilling, type LoadedStore, openSqliteStore } from "../store/sqlite/open-sqlite-store.ts";
 import type { SqliteStore } from "../store/sqlite/sqlite-store.ts";
 import type { Connection } from "../wire/connection.ts";
+import type { Crash } from "../wire/crash.ts";
 import type { Hello } from "../wire/hello.ts";
 import { type Acceptor, Listener } from "../wire/listener.ts";
 import type {
@@ -36,12 +37,12 @@ import { commitEvents, diskSpaceEvents, storeRecovery } from "./events.ts";
 import type { FoundingCommands } from "./founder.ts";
 import { openLog } from "./open-log.ts";
 import { Replica } from "./replica.ts";
-import { rescueAdvice } from "./rescue-advice.ts";
+import { crashAdvice, rescueAdvice } from "./rescue-advice.ts";
 import { divergedAt } from "./state-comparison.ts";
 import { orderSamples, orderStatus } from "./status.ts";
 
 const divergenceCheckMs = 5_000;
-/** How long a replica whose log is lost waits for its store, whose disk may be full. */
+/** How long a replica that fails waits for its store, whose disk may be full. */
 const lastFlushMs = 10_000;
 
 /**
@@ -132,6 +133,7 @@ export async function startOrder(config: OrderConfig, host: ProcessHost): Promis
       applied: () => ({ index: appliedIndex(), stateHash: formatHash(market.stateHash.value()) }),
       warn: (message) => host.emit({ kind: "warning", message }),
     });
+  const stoppedAtCrash = Promise.withResolvers<Crash>();
   const replica = new Replica({
     log,
     store,
@@ -151,6 +153,11 @@ export async function startOrder(config: OrderConfig, host: ProcessHost): Promis
     onLostLog: (found) => {
       const failure = lostLog(found);
       flushThen(() => (host.fail === undefined ? host.fatal(failure) : host.fail(failure.message)));
+    },
+    stopsBefore: (index) => {
+      if (index !== host.repeatedCrash?.entry) return false;
+      stoppedAtCrash.resolve(host.repeatedCrash);
+      return true;
     },
     shipper: archiver?.shipper,
     onFatal,
@@ -188,19 +195,32 @@ export async function startOrder(config: OrderConfig, host: ProcessHost): Promis
     ...orderStatus(log, replica, refilled?.underWay === true),
     ...(archiver && { archive: archiver.status }),
   });
+  let stopped: Promise<void> | undefined;
+  const stop = (): Promise<void> => {
+    stopped ??= (async () => {
+      endWatch();
+      await Promise.all(listeners.map((listener) => listener.close()));
+      await copySource.close();
+      await archiver?.close();
+      await replica.close();
+    })();
+    return stopped;
+  };
+  // A crash loses what the store and the archive have not written yet. This run's market is intact, so it completes both.
+  stoppedAtCrash.promise
+    .then(async ({ entry, error }) => {
+      host.reached?.(market.position);
+      await Promise.race([stop(), sleep(lastFlushMs)]);
+      host.fail?.(crashAdvice(error, config, market, host.highestPosition ?? 0), entry);
+    })
+    .catch(onFatal);
   return {
     status,
     metrics: () => orderSamples(status(), log, replica, store),
     changeMembers: opened.changeMembers,
     leadOn: opened.leadOn,
     digest: async () => readable(await store.digest()),
-    stop: async () => {
-      endWatch();
-      await Promise.all(listeners.map((listener) => listener.close()));
-      await copySource.close();
-      await archiver?.close();
-      await replica.close();
-    },
+    stop,
   };
 }
 

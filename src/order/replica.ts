@@ -82,6 +82,7 @@ export interface ReplicaOptions {
   readonly onLostLog?: (found: LostLog) => void;
   /** Set if the market has an archive. */
   readonly shipper?: Pick<Shipper, "add" | "compactable"> | undefined;
+  readonly stopsBefore?: ApplierHost["stopsBefore"];
   readonly onFatal: (error: unknown) => void;
   readonly onApplied: (from: LogIndex, to: LogIndex) => void;
   readonly onEvent?: (
@@ -185,6 +186,7 @@ export class Replica {
       copying: options.copying,
       copyState: options.copyState,
       take: (token) => this.#proposals.take(token),
+      stopsBefore: options.stopsBefore,
       onEntry: (entry) => this.#entryApplied(entry),
       onCopied: () => this.#stateCopied(),
       compactable: (flushed) => options.shipper?.compactable(flushed) ?? flushed,

@@ -1,4 +1,4 @@
-/** What an operator is told when the market's log is lost: the commands that lead to a running market. */
+/** What an operator is told when the market's log is lost, or cannot be applied: the commands that lead to a running market. */
 import { dirname, join } from "node:path";
 import type { Market } from "../market/market.ts";
 import type { OrderConfig } from "../wire/process.ts";
@@ -7,12 +7,38 @@ import type { OrderConfig } from "../wire/process.ts";
 const quoted = (word: string): string =>
   /^[\w./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
 
-/** `found`: what is wrong with the log. The engine's address is not shown, because it may contain a password. */
-export function rescueAdvice(
-  found: string,
-  { name, directory, engine }: OrderConfig,
-  { position, nextOrder }: Pick<Market, "position" | "nextOrder">,
+type Progress = Pick<Market, "position" | "nextOrder">;
+
+/** `found`: what is wrong with the log. */
+export function rescueAdvice(found: string, config: OrderConfig, market: Progress): string {
+  const refusal = `${found} The market does not continue from this log, because it would sell the same units again.`;
+  return `${refusal}\n${restoreSteps(config, market)}`;
+}
+
+/** For a replica that has stopped before an entry that throws. `highestPosition`: of any replica. */
+export function crashAdvice(
+  error: string,
+  config: OrderConfig,
+  market: Progress,
+  highestPosition: number,
 ): string {
+  const { name, directory } = config;
+  const found = `It crashed repeatedly, because ${error}\nIts log in ${join(dirname(directory), "logs")} has the stack.`;
+  const repair = `install the version that applied it and run \`bazaar start ${name}\`, or rebuild its database with \`bazaar repair ${name}\`.`;
+  if (highestPosition > market.position)
+    return `${found}\nThe market has applied that entry before, so a restore from ${name} could lose orders. Instead, ${repair}`;
+  return [
+    found,
+    `If other replicas have got beyond position ${market.position}, do not restore: ${repair}`,
+    "Otherwise this is a bug in Bazaar, and there are two ways back. Both keep every acknowledged order.",
+    "1. Install a fixed version, and restart the market. It continues with that entry.",
+    "2. Restore the state before that entry, and never start the old data directory again. The same command would crash the restored market too, so stop its sender first.",
+    restoreSteps(config, market),
+  ].join("\n");
+}
+
+/** The engine's address is not shown, because it may contain a password. */
+function restoreSteps({ name, directory, engine }: OrderConfig, { position, nextOrder }: Progress): string {
   const data = quoted(dirname(directory));
   // A service may write only there, and in a container nothing else lasts.
   const restored = quoted(join(dirname(directory), "restored"));
@@ -23,10 +49,8 @@ export function rescueAdvice(
     "postgres://HOSTS/DATABASE?name=second. Give `restore` the --host-name, if you chose one.",
     "The other hosts then use --join with that address, and an empty data directory. See docs/several-machines.md.",
   ];
-  const refusal = `${found} The market does not continue from this log, because it would sell the same units again.`;
-  if (position === 0) return `${refusal}\n${name} has no data. Restore the market from another replica.`;
+  if (position === 0) return `${name} has no data. Restore the market from another replica.`;
   return [
-    refusal,
     `${name} has ${nextOrder} ${nextOrder === 1 ? "order" : "orders"}, up to position ${position}. Restore the market from the failed replica with the highest position. If that is this one:`,
     `    bazaar down --data ${data}`,
     `    bazaar backup ${file} --from ${name} --data ${data}`,

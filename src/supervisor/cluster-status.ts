@@ -21,6 +21,7 @@ export function clusterStatus(
 ): ClusterStatus {
   const rows = processes.map((process): Row => {
     const { plan, name, role, life, pid = null, restarts, failure, certificateProblem } = process;
+    const { failedEntry, crashing } = process;
     return {
       ...{ name, role, id: plan.id, pid, address: plan.host, port: plan.port, up: life === "ready", life },
       ...(life === "ready" && !responded.has(process) && { silent: true }),
@@ -28,6 +29,8 @@ export function clusterStatus(
       ...(certificateProblem !== undefined && { certificateProblem }),
       restarts,
       ...(failure !== undefined && { failure }),
+      ...(failedEntry !== undefined && { failedEntry }),
+      ...(crashing !== undefined && { crashing }),
       // The last status of a process that has exited or is starting is out of date.
       ...((life === "ready" || life === "paused") && process.lastStatus),
     };

@@ -63,6 +63,12 @@ export function requested(life: Lifecycle): Lifecycle {
   return { ...life, desired: "running", ...noExits };
 }
 
+/** Whether the process has exited three times in a row without becoming stable, and is still being restarted. */
+export function keepsExiting({ state, desired, readyAtMs, delayMs }: Lifecycle, nowMs: number): boolean {
+  if (desired === "down" || state === "failed" || delayMs < 4 * restartTimes.backoffFirstMs) return false;
+  return state === "down" || nowMs - (readyAtMs ?? nowMs) < restartTimes.stableAfterMs;
+}
+
 /** `restartInMs`: the delay before the next start; `null`: there is none. */
 export function exited(
   life: Lifecycle,

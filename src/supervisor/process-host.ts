@@ -7,6 +7,7 @@ import { Socket } from "node:net";
 import { OperatingFailure } from "../base/failure.ts";
 import { latestRules } from "../features/schema.ts";
 import type { ServiceAddress } from "../wire/address.ts";
+import { type Crash, crashOf } from "../wire/crash.ts";
 import { linkFaults } from "../wire/link-faults.ts";
 import type { ProcessMetrics, Sample } from "../wire/metrics.ts";
 import type {
@@ -70,6 +71,7 @@ export class SupervisedHost implements ProcessHost {
     (lines, dropped) => new Promise((resolve) => this.#send({ kind: "requests", lines, dropped }, resolve)),
   );
   certificate: Certificate | undefined;
+  repeatedCrash: Crash | undefined;
   #name = "";
   #highestPosition = 0;
   #verdict: { readonly fitness: Fitness; readonly untilMs: number } = { fitness: "fit", untilMs: 0 };
@@ -153,12 +155,13 @@ export class SupervisedHost implements ProcessHost {
     const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
     // Writes to a pipe are synchronous, so the text is written before the process exits.
     process.stderr.write(`fatal: ${text}\n`);
+    this.#send({ kind: "crashed", crash: crashOf(error) });
     process.exit(1);
   }
 
-  fail(message: string): void {
+  fail(message: string, entry?: number): void {
     process.stderr.write(`${message}\n`);
-    process.send?.({ kind: "failed", message } satisfies FromProcess, () => process.exit(1));
+    process.send?.({ kind: "failed", message, entry } satisfies FromProcess, () => process.exit(1));
   }
 
   #receive(message: ToProcess, handle: unknown): void {
@@ -173,6 +176,9 @@ export class SupervisedHost implements ProcessHost {
         return;
       case "highest-position":
         this.#highestPosition = message.position;
+        return;
+      case "repeated-crash":
+        this.repeatedCrash = message.crash;
         return;
       case "fitness":
         this.#verdict = { fitness: message.fitness, untilMs: performance.now() + fitnessValidMs };

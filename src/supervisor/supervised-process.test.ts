@@ -168,3 +168,16 @@ test("unknown messages of a newer process are ignored", async (t) => {
   await ready();
   assert.equal(supervised.life, "ready");
 });
+
+test("a process that keeps crashing without an error is reported with its signal, until it is told to stay down", async (t) => {
+  const { process: supervised, ready } = start(t);
+  for (let crashes = 0; crashes < 3; crashes++) {
+    await ready();
+    assert.equal(supervised.crashing, undefined);
+    process.kill(present(supervised.pid, "a pid"), "SIGKILL");
+  }
+  await ready();
+  assert.equal(supervised.crashing, "signal SIGKILL");
+  await supervised.stop();
+  assert.equal(supervised.crashing, undefined);
+});

@@ -6,11 +6,20 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { assert } from "../base/assert.ts";
 import type { ServiceAddress } from "../wire/address.ts";
+import type { Crash } from "../wire/crash.ts";
 import type { ProcessMetrics, Sample } from "../wire/metrics.ts";
 import type { ClusterStatus, FromProcess, ProcessConfig, ProcessStatus, ToProcess } from "../wire/process.ts";
 import { ConnectionTarget } from "./connection-target.ts";
 import { monotonicMs } from "./event-clock.ts";
-import { becameReady, exited, type LifecycleState, neverStarted, requested, spawned } from "./lifecycle.ts";
+import {
+  becameReady,
+  exited,
+  keepsExiting,
+  type LifecycleState,
+  neverStarted,
+  requested,
+  spawned,
+} from "./lifecycle.ts";
 import { PendingRequests } from "./pending-requests.ts";
 import type { ProcessLog } from "./process-log.ts";
 import { readTextFile } from "./text-file.ts";
@@ -48,6 +57,7 @@ export interface SupervisedEvents {
 const settingKinds = [
   "links",
   "highest-position",
+  "repeated-crash",
   "fitness",
   "certificate",
   "drain",
@@ -76,6 +86,7 @@ const validAfterExit: ReadonlySet<FromProcess["kind"]> = new Set([
   "requests",
   "taken",
   "reached",
+  "crashed",
   "failed",
 ]);
 
@@ -105,6 +116,11 @@ export class SupervisedProcess {
   /** SIGKILL was sent by `kill --stay-down`, and the process has not exited yet. */
   #killed = false;
   #isLogLost = false;
+  /** The last crash that was reported, and by which run. */
+  #crash: (Crash & { readonly child: ChildProcess }) | undefined;
+  /** The last run that has ended. */
+  #previous: ChildProcess | undefined;
+  #failedEntry: number | undefined;
   #startedAtMs = 0;
   #lastStatus: ProcessStatus | undefined;
   #restartTimer: NodeJS.Timeout | undefined;
@@ -136,6 +152,20 @@ export class SupervisedProcess {
     return this.#life.state === "failed" ? this.#reason() : undefined;
   }
 
+  /** See `ClusterStatus`. */
+  get failedEntry(): number | undefined {
+    return this.#life.state === "failed" ? this.#failedEntry : undefined;
+  }
+
+  /** See `ClusterStatus`. */
+  get crashing(): string | undefined {
+    const last = this.#previous;
+    if (last === undefined || !keepsExiting(this.#life, performance.now())) return undefined;
+    if (this.#crash?.child === last) return this.#crash.error;
+    if (last.killed || last.exitCode === 0) return undefined;
+    return last.signalCode === null ? `exit code ${last.exitCode}` : `signal ${last.signalCode}`;
+  }
+
   /** Whether it is an order replica that has found that the log lacks committed entries. */
   get isLogLost(): boolean {
     return this.#isLogLost;
@@ -161,6 +191,7 @@ export class SupervisedProcess {
     this.#life = spawned(this.#life);
     this.#killed = false;
     this.#isLogLost = false;
+    this.#failedEntry = undefined;
     this.#lastStatus = undefined;
     this.#startedAtMs = performance.now();
     this.plan.log.clearTail();
@@ -247,6 +278,8 @@ export class SupervisedProcess {
   restart(): boolean {
     if (this.#child !== undefined && !this.#killed) return false;
     this.#life = requested(this.#life);
+    this.#crash = undefined;
+    this.#settings.delete("repeated-crash");
     if (this.#child === undefined) this.spawn();
     return true;
   }
@@ -355,7 +388,15 @@ export class SupervisedProcess {
       case "told-to-end":
         this.#stopAfterSignal(child);
         return;
+      case "crashed": {
+        const { crash } = message;
+        if (crash.entry !== undefined && crash.entry === this.#crash?.entry)
+          this.set({ kind: "repeated-crash", crash });
+        this.#crash = { ...crash, child };
+        return;
+      }
       case "failed":
+        this.#failedEntry = message.entry;
         this.#life = { ...this.#life, failure: message.message };
         return;
       default:
@@ -369,6 +410,7 @@ export class SupervisedProcess {
     // Read before a restart replaces it.
     const ended = this.#ended;
     this.#child = undefined;
+    this.#previous = child;
     this.#requests.abandon();
     const { life, restartInMs } = exited(this.#life, performance.now());
     this.#life = life;

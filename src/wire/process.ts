@@ -10,6 +10,7 @@ import type { FeatureEvent } from "../features/operation.ts";
 import type { Address, ServiceAddress } from "./address.ts";
 import type { ArchiveConfig, ArchiveStatus } from "./archive.ts";
 import type { CourseConfig } from "./course.ts";
+import type { Crash } from "./crash.ts";
 import type { DialectName } from "./dialects.ts";
 import type { LinkRules } from "./link-faults.ts";
 import type { ProcessMetrics, Sample } from "./metrics.ts";
@@ -240,6 +241,10 @@ export interface ClusterStatus {
     readonly life: "starting" | "ready" | "paused" | "down" | "failed";
     /** Why it has failed, and what to do. */
     readonly failure?: string;
+    /** For an order replica that has failed: the log entry that it cannot apply. */
+    readonly failedEntry?: number;
+    /** Set while it keeps crashing and is restarted: the reason for its last crash. */
+    readonly crashing?: string;
     /** The process runs but did not respond in time, so its status may be out of date. */
     readonly silent?: true;
     /** For a front-end: its host is draining. */
@@ -321,10 +326,14 @@ export type FromProcess =
   | { readonly kind: "digest"; readonly ticket: number; readonly digest?: StateDigest | DigestFailure }
   /** An order replica has applied the commands up to this position. `isLogLost`: the log lacks some of them. */
   | { readonly kind: "reached"; readonly position: number; readonly isLogLost?: boolean }
+  /** Sent just before an error ends the process. It may be lost. */
+  | { readonly kind: "crashed"; readonly crash: Crash }
   /** The process cannot continue, and a restart would not help. `message` is for the operator; the process then exits. */
-  | { readonly kind: "failed"; readonly message: string };
+  | { readonly kind: "failed"; readonly message: string; readonly entry?: number | undefined };
 
 export type ToProcess =
+  /** See `ProcessHost.repeatedCrash`. */
+  | { readonly kind: "repeated-crash"; readonly crash: Crash }
   /** Start work with this configuration. `hearsSignals`: the supervisor understands `told-to-end`. */
   | { readonly kind: "start"; readonly config: ProcessConfig; readonly hearsSignals?: true }
   /** Replace the rules for injected link faults. `self`: the name of this process. Sent before `start` if there are any. */
@@ -382,7 +391,9 @@ export interface ProcessHost {
   /** Absent: `fit`. */
   readonly fitness?: Fitness;
   /** Show this message to the operator, and exit soon. The process is not restarted. Absent: use `fatal`. */
-  fail?(message: string): void;
+  fail?(message: string, entry?: number): void;
+  /** Earlier runs of this order replica have crashed repeatedly at this entry. It must stop before the entry, and `fail`. */
+  readonly repeatedCrash?: Crash | undefined;
   /**
    * Log the error and exit with code 1. For errors that must stop the process at once, such as a failed fsync or
    * assertion.

@@ -44,7 +44,7 @@ function reportText({ findings, unchecked, passed }: Report): string {
       severity,
       `${topic}: ${title}`,
       meaning,
-      advice,
+      ...(advice?.split("\n") ?? []),
     ]),
     ...unchecked.map(({ topic, reason }) => ["unchecked", `${topic}: ${reason}`]),
     ...(passed.length === 0 ? [] : [["ok", passed.join(", ")]]),

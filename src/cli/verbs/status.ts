@@ -85,6 +85,7 @@ function notes(row: ProcessRow): readonly string[] {
   const lines: string[] = [];
   if (failure !== undefined)
     lines.push(`${name}${host === undefined ? "" : ` on the host ${host}`} has failed: ${failure}\n`);
+  if (row.crashing !== undefined) lines.push(`${name} keeps crashing: ${row.crashing}\n`);
   if (state === "recovering") lines.push(`${name} is recovering${recovering ? `: ${recovering}` : ""}\n`);
   if (inDoubt === true)
     lines.push(

@@ -188,13 +188,16 @@ function drainProblems(cluster: ClusterStatus): readonly Problem[] {
 }
 
 /** What the death or pause of a process means for the others. */
-function effectOf({ role, name }: ProcessRow, cluster: ClusterStatus): string {
+function effectOf({ role, name, life }: ProcessRow, cluster: ClusterStatus): string {
   const others = cluster.processes.filter((row) => row.role === role && row.name !== name);
   switch (role) {
-    case "order":
+    case "order": {
+      const isStuck = life === "failed" || others.some(({ failedEntry }) => failedEntry !== undefined);
+      const outlook = isStuck ? "" : " It catches up by itself when it is back.";
       return strengthOf(cluster).spare < 0 && keepsLog(cluster)
-        ? "It is missing for a majority. It catches up by itself when it is back."
-        : "The other replicas continue without it. It catches up by itself when it is back.";
+        ? `It is missing for a majority.${outlook}`
+        : `The other replicas continue without it.${outlook}`;
+    }
     case "catalog":
       return "Other processes answer its queries.";
     case "frontend":
@@ -213,6 +216,26 @@ const outages = {
 
 function lifeProblem(row: ProcessRow, cluster: ClusterStatus): readonly Problem[] {
   const { name, life } = row;
+  if (row.failedEntry !== undefined) {
+    const [meaning = "", ...advice] = (row.failure ?? "").split("\n");
+    const title = `${name} cannot apply entry ${row.failedEntry} of the log`;
+    const severity = cluster.leader === null ? "critical" : "warning";
+    return [{ severity, title, meaning, remedy: { advice: advice.join("\n") } }];
+  }
+  if (row.crashing !== undefined) {
+    const remedy = {
+      advice:
+        "Read its log. Typical causes are too little memory, a failing disk, or a bug (docs/operations.md).",
+    };
+    return [
+      {
+        severity: "warning",
+        title: `${name} keeps crashing`,
+        meaning: `The last reason: ${row.crashing}`,
+        remedy,
+      },
+    ];
+  }
   if (life === "ready") return [];
   const meaning = effectOf(row, cluster);
   if (life === "starting") return [{ severity: "notice", title: `${name} is starting`, meaning }];

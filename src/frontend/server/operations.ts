@@ -50,7 +50,9 @@ const notInstalled = problem(
 
 /** Anybody may read `/cluster`, and these fields have paths, addresses and lines of logs. */
 const withoutPrivateTexts = (name: string, value: unknown): unknown =>
-  ["failure", "warnings", "engineProblem", "certificateProblem", "archive", "disks"].includes(name)
+  ["failure", "crashing", "warnings", "engineProblem", "certificateProblem", "archive", "disks"].includes(
+    name,
+  )
     ? undefined
     : value;
 

@@ -1,0 +1,30 @@
+/** What a process tells its supervisor when an error ends it. */
+
+export interface Crash {
+  /** One line. The process's log has the stack. */
+  readonly error: string;
+  /** The index of the log entry that an order replica was applying. */
+  readonly entry?: number;
+}
+
+const errorCharactersMax = 500;
+
+/** A bug: applying a log entry threw `cause`. It names only the kinds of commands, because their fields may name customers. */
+export class EntryError extends Error {
+  override readonly name = "EntryError";
+  readonly entry: number;
+
+  constructor(entry: number, commands: readonly { readonly kind: string }[], cause: unknown) {
+    const kinds = [...new Set(commands.map(({ kind }) => kind))].join(", ");
+    super(`entry ${entry} of the log (${kinds}) cannot be applied: ${cause}`, { cause });
+    this.entry = entry;
+    if (cause instanceof Error) this.stack = `${this.message}\n${cause.stack}`;
+  }
+}
+
+export function crashOf(thrown: unknown): Crash {
+  const isOfEntry = thrown instanceof EntryError;
+  const text = isOfEntry ? thrown.message : String(thrown);
+  const error = text.slice(0, errorCharactersMax).replaceAll(/\p{Cc}+/gu, " ");
+  return { error, ...(isOfEntry && { entry: thrown.entry }) };
+}

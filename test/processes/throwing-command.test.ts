@@ -1,0 +1,70 @@
+/** A bug that crashes every replica at one entry of the log. Each way back keeps all acknowledged orders. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { call, dataOf } from "../../lab/harness/http.ts";
+import { entry } from "../../lab/harness/processes.ts";
+import { eventually } from "../../lab/harness/wait.ts";
+import { cleanUp, startMarket } from "./market.test-support.ts";
+import { Terminal } from "./terminal.test-support.ts";
+
+const bug = { NODE_OPTIONS: `--import ${new URL("throwing-order.test-support.ts", import.meta.url)}` };
+const fish = { name: "FishCo", quantity: 1 };
+const poison = { body: { ...fish, reference: "poison" }, key: "poison" };
+
+test("after repeated crashes at one entry, up, status and doctor show it, and every way back works", async (t) => {
+  const terminal = new Terminal("empty");
+  cleanUp(t, () => terminal.close());
+  const typed = (line: string): string => `bazaar() { exec '${process.execPath}' '${entry}' "$@"; }; ${line}`;
+  const archive = `${terminal.directory}/archive`;
+  const options = { catalogs: 0, words: ["--archive", archive] };
+  const market = await startMarket(t, { ...options, environment: bug });
+  await eventually(
+    "a full copy",
+    async () => (await market.processes("order")).some((row) => row.archive?.fullCopyAtMs) || undefined,
+    60_000,
+  );
+  // Neither the databases nor the archive have the last of these when the replicas crash.
+  for (let i = 0; i < 5; i++) dataOf(await call(`${market.url}/orders`, { body: fish }));
+  const unanswered = call(`${market.url}/orders`, poison).catch(() => undefined);
+  const { name, failedEntry } = await eventually(
+    "a majority to fail",
+    async () => (await market.processes("order")).filter(({ life }) => life === "failed")[1],
+    120_000,
+  );
+
+  const [status, doctor, backup] = await Promise.all([
+    market.run("status"),
+    market.run("doctor"),
+    market.run("backup", market.file("refused.backup")),
+  ]);
+  for (const text of [market.said, status.stdout, doctor.stdout]) {
+    assert.match(text, new RegExp(`entry ${failedEntry} of the log \\(.*place.*TypeError: a planted bug`));
+    assert.match(text, /Install a fixed version/);
+    assert.match(text, new RegExp(`^ +bazaar backup .* --from ${name} `, "m"));
+  }
+  assert.equal(doctor.code, 3);
+  assert.doesNotMatch(doctor.stdout, /catches up by itself/);
+  assert.equal(backup.code, 1);
+  assert.match(backup.stderr, /cannot apply entry \d+.*--from order-/s);
+  assert.doesNotMatch(JSON.stringify(dataOf(await call(`${market.url}/cluster`))), /planted/);
+
+  const steps = Array.from(doctor.stdout.matchAll(/^ +(bazaar .*)$/gm), ([, line = ""]) => typed(line));
+  for (const step of steps.slice(0, 3)) await terminal.run(step);
+  assert.notEqual((await unanswered)?.status, 200);
+  const { said } = terminal.type(`${steps[3]} --port 0 --catalogs 0 --console off`);
+  const url = await eventually(
+    "the restored market",
+    () => /^ready in .*: (\S+)/m.exec(said.stdout)?.[1],
+    60_000,
+  );
+  assert.equal(dataOf(await call(`${url}/stocks/FishCo`)).quantity, 995);
+  assert.equal(dataOf(await call(`${url}/orders`, { body: fish })).number, 5);
+
+  const check = typed(`bazaar restore ${archive} --check`);
+  assert.match(await terminal.run(check), /\b5 orders/);
+
+  await market.exited;
+  await market.up(options);
+  const repeated = await call(`${market.url}/orders`, poison);
+  assert.deepEqual([dataOf(repeated).number, repeated.headers.get("idempotent-replayed")], [5, "true"]);
+});

@@ -1,0 +1,19 @@
+/** Loaded with `--import`, it plants a bug: an order with the reference `poison` throws after it has taken its units. */
+import { registerHooks } from "node:module";
+
+/** It is the same in the sources and in the bundles. */
+const place = /if \(side === "buy"\)\s+countLines\(/;
+const bug = 'if (arguments[1].reference === "poison") throw new TypeError("a planted bug"); $&';
+
+registerHooks({
+  load(url, context, nextLoad) {
+    const loaded = nextLoad(url, context);
+    if (!/\/orders\/place-order\.|\/bundles\//.test(url)) return loaded;
+    return {
+      ...loaded,
+      source: Buffer.from(loaded.source as Uint8Array)
+        .toString()
+        .replace(place, bug),
+    };
+  },
+});
