@@ -67,4 +67,11 @@ test("after repeated crashes at one entry, up, status and doctor show it, and ev
   await market.up(options);
   const repeated = await call(`${market.url}/orders`, poison);
   assert.deepEqual([dataOf(repeated).number, repeated.headers.get("idempotent-replayed")], [5, "true"]);
+
+  // Now the archive has the entry, and the version with the bug must not pass over it in silence.
+  await market.stop();
+  const restore = `export NODE_OPTIONS='${bug.NODE_OPTIONS}'; ${typed(`bazaar restore ${archive} --data earlier`)}`;
+  const refusal = await terminal.run(`(${restore}) 2>&1; test $? = 3`);
+  assert.match(refusal, /a planted bug/);
+  assert.match(await terminal.run(`${restore} ${/--until \S+Z/.exec(refusal)?.[0]} 2>&1`), /\b5 orders/);
 });

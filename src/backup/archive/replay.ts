@@ -9,8 +9,10 @@ import { apply, type Command, type Reply, restoreMarket } from "../../features/s
 import type { EntryId } from "../../log/port.ts";
 import type { Batch } from "../../market/apply.ts";
 import { type Market, marketState } from "../../market/market.ts";
+import type { RowChanges } from "../../market/state.ts";
 import { loadKnownRows, readBatch } from "../../order/entry-input.ts";
 import type { Store } from "../../store/port.ts";
+import { EntryError } from "../../wire/crash.ts";
 import { BackupDamaged } from "../chunks.ts";
 import { type CheckedBackup, checkBackup, fillStore } from "../restore.ts";
 import { copyFile, type FullCopy } from "./full-copy.ts";
@@ -75,7 +77,8 @@ export async function replay(
   for await (const read of readSegments(objects, chainAfter(inventory.segments, last.index))) {
     if ("damage" in read) return stopped(read.damage);
     const { atMs } = replayed;
-    const { isSound, isCut } = await applySegment(replayed, read.contents, untilMs);
+    const { isSound, isCut, problem } = await applySegment(replayed, read.contents, untilMs);
+    if (problem !== undefined) return { ...replayed, problem };
     if (!isSound)
       return { ...replayed, atMs, problem: `the state after ${read.segment.key} does not match its hash` };
     // Entries with the very same time may follow, but the next segment is not needed to name this moment.
@@ -90,7 +93,7 @@ async function applySegment(
   replayed: Replayed,
   { entries, stateHash }: SegmentContents,
   untilMs: number,
-): Promise<{ readonly isSound: boolean; readonly isCut: boolean }> {
+): Promise<{ readonly isSound: boolean; readonly isCut: boolean; readonly problem?: string }> {
   const decoded = entries
     .filter(({ index }) => index > replayed.last.index)
     .map(({ payload, ...id }) => ({
@@ -102,15 +105,25 @@ async function applySegment(
   for (const { id, batch } of decoded) {
     if (batch === undefined) continue;
     if (batch.at > untilMs) beyond ??= restoreMarket(marketState(replayed.market));
-    const { rows } = apply(beyond ?? replayed.market, batch, known);
+    let rows: RowChanges;
+    try {
+      ({ rows } = apply(beyond ?? replayed.market, batch, known));
+    } catch (error) {
+      if (beyond !== undefined) return { isSound: true, isCut: true };
+      replayed.atMs = Math.min(replayed.atMs, batch.at - 1);
+      // Only applied entries are archived.
+      const problem = `${new EntryError(id.index, batch.commands, error).message}. The version that wrote the archive can apply it`;
+      return { isSound: false, isCut: true, problem };
+    }
     known.remember(rows);
     if (beyond !== undefined) continue;
     replayed.store.append(id.index, id.term, rows);
     replayed.last = id;
     replayed.atMs = Math.max(replayed.atMs, batch.at);
+    // Short entries may produce large rows.
+    await replayed.store.waitForCapacity();
   }
   if (beyond === undefined) replayed.last = decoded.at(-1)?.id ?? replayed.last;
-  await replayed.store.waitForCapacity();
   const found = formatHash((beyond ?? replayed.market).stateHash.value());
   return { isSound: found === (stateHash ?? found), isCut: beyond !== undefined };
 }
