@@ -12,12 +12,15 @@ export const skipWithoutOpenssl =
 export function makeCertificate(
   t: TestContext,
   name = "localhost",
+  days = 30,
 ): { readonly cert: string; readonly key: string } {
   const directory = mkdtempSync(join(tmpdir(), "bazaar-certificate-"));
   t.after(() => rmSync(directory, { recursive: true }));
   const [cert, key] = [join(directory, "cert.pem"), join(directory, "key.pem")];
   const request = ["req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes"];
   const names = ["-subj", `/CN=${name}`, "-addext", `subjectAltName=DNS:${name}`];
-  execFileSync("openssl", [...request, "-keyout", key, "-out", cert, ...names], { stdio: "ignore" });
+  execFileSync("openssl", [...request, "-days", `${days}`, "-keyout", key, "-out", cert, ...names], {
+    stdio: "ignore",
+  });
   return { cert, key };
 }

@@ -4,6 +4,7 @@ import { copyFileSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileS
 import { dirname, join } from "node:path";
 import { test } from "node:test";
 import { makeCertificate, skipWithoutOpenssl as skip } from "../base/certificate.test-support.ts";
+import { dayMs } from "../base/iso-time.ts";
 import { until } from "../log/engine/driver.test-support.ts";
 import { CertificateFiles } from "./certificate-files.ts";
 
@@ -73,5 +74,34 @@ test("a new pair is used however it arrives, and a broken one is reported once",
   assert.deepEqual(
     warnings.map((message) => /(no certificate|not the key|ENOENT).* stays in use/.exec(message)?.[1]),
     ["no certificate", "not the key", "ENOENT"],
+  );
+});
+
+test("a renewal that brings an expired certificate, or none, is reported", { skip }, async (t) => {
+  const [paths, expired, good] = [
+    makeCertificate(t),
+    makeCertificate(t, "a", 1),
+    makeCertificate(t, "a", 90),
+  ];
+  const [used, warnings]: [string[], string[]] = [[], []];
+  const files = await CertificateFiles.open(paths);
+  t.after(() => files.close());
+  t.mock.timers.enable({ apis: ["Date"], now: Date.now() + 28 * dayMs });
+  const renew = ({ cert, key }: typeof paths): void => {
+    copyFileSync(cert, paths.cert);
+    copyFileSync(key, paths.key);
+  };
+  files.watch({ use: ({ cert }) => used.push(cert), warn: (message) => warnings.push(message) }, 5);
+  await until(() => warnings.length === 1);
+  renew(expired);
+  await until(() => warnings.length === 2);
+  renew(good);
+  await until(() => used.length === 2);
+  assert.equal(used[1], textOf(good.cert));
+  t.mock.timers.tick(90 * dayMs);
+  await until(() => warnings.length === 3);
+  assert.match(
+    warnings.join("\n"),
+    /in use expires at.*\n--tls-cert \S+ expired at .* stays in use.\n.*in use expired at/,
   );
 });

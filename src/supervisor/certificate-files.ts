@@ -9,6 +9,7 @@ import { resolve } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { usageFailure } from "../base/command-failure.ts";
 import { systemCode } from "../base/failure.ts";
+import { dayMs } from "../base/iso-time.ts";
 import type { Certificate } from "../wire/process.ts";
 
 export interface CertificatePaths {
@@ -52,10 +53,25 @@ async function checked(pair: Certificate | Problem, paths: CertificatePaths): Pr
   }
 }
 
+/** Why clients refuse the certificate now, as the end of a sentence. */
+function invalidity({ validFromDate: from, validToDate: to }: X509Certificate): string | undefined {
+  if (Date.now() < from.getTime()) return `is not valid before ${from.toISOString()}`;
+  return Date.now() > to.getTime() ? `expired at ${to.toISOString()}` : undefined;
+}
+
+/** A renewal that fails often leaves the files as they are, so only the date shows it. */
+function overdue(leaf: X509Certificate): string | undefined {
+  const { validFromDate: from, validToDate: to } = leaf;
+  const marginMs = Math.min(7 * dayMs, (to.getTime() - from.getTime()) / 10);
+  const state =
+    invalidity(leaf) ?? (Date.now() > to.getTime() - marginMs && `expires at ${to.toISOString()}`);
+  return state ? `The certificate in use ${state}.` : undefined;
+}
+
 export interface CertificateListener {
   /** Gets the first certificate at once, and then each new one. */
   use(certificate: Certificate): void;
-  /** Called once for each content of the files that cannot be used. */
+  /** Called once for each reason why the files cannot be used, or are overdue. `use` ends the warning. */
   warn(message: string): void;
 }
 
@@ -82,15 +98,36 @@ export class CertificateFiles {
   watch({ use, warn }: CertificateListener, everyMs = pollEveryMs): void {
     let seen: Certificate | Problem = this.#first;
     let handled: Certificate | Problem = this.#first;
+    let inUse = new X509Certificate(this.#first.cert);
+    let found: Certificate | Problem = this.#first;
+    let used = this.#first;
+    let warned: string | undefined;
+    /** A certificate that clients would refuse does not replace a valid one. It is judged again at each poll. */
+    const adopt = (): string | undefined => {
+      if ("problem" in found) return found.problem;
+      if (found === used) return undefined;
+      const leaf = new X509Certificate(found.cert);
+      if (invalidity(leaf) && !invalidity(inUse))
+        return `--tls-cert ${this.#paths.cert} ${invalidity(leaf)}.`;
+      [used, inUse, warned] = [found, leaf, undefined];
+      use(used);
+      return undefined;
+    };
     const poll = async (): Promise<void> => {
       const before = seen;
       seen = await readPair(this.#paths);
       if (isDeepStrictEqual(seen, before) && !isDeepStrictEqual(seen, handled)) {
         handled = seen;
-        const found = await checked(seen, this.#paths);
-        if ("problem" in found) warn(`${found.problem} The earlier certificate stays in use.`);
-        else use(found);
+        found = await checked(seen, this.#paths);
       }
+      const problem = adopt();
+      const warning =
+        problem === undefined ? overdue(inUse) : `${problem} The earlier certificate stays in use.`;
+      if (warning !== warned) {
+        if (warning === undefined) use(used);
+        else warn(warning);
+      }
+      warned = warning;
       if (!this.#isClosed) this.#timer = setTimeout(() => void poll(), everyMs).unref();
     };
     use(this.#first);
