@@ -33,6 +33,8 @@ export class ClientFailure extends Error {
   readonly status: number | undefined;
   /** The `Idempotency-Key` of the change. */
   readonly key: string | undefined;
+  /** With `state-lost` from a read of changes: the `after` with which to continue. */
+  readonly next: string | undefined;
 
   constructor(
     code: ClientFailureCode,
@@ -41,6 +43,7 @@ export class ClientFailure extends Error {
       readonly definite: boolean;
       readonly status?: number | undefined;
       readonly key?: string | undefined;
+      readonly next?: string | undefined;
       readonly cause?: unknown;
     },
   ) {
@@ -49,6 +52,7 @@ export class ClientFailure extends Error {
     this.definite = facts.definite;
     this.status = facts.status;
     this.key = facts.key;
+    this.next = facts.next;
   }
 }
 

@@ -4,8 +4,9 @@
  */
 import { changeResult, refusalIn } from "./answers.ts";
 import { ClientFailure } from "./failure.ts";
-import type { Fields } from "./fields.ts";
+import { type Fields, fields, optionalText } from "./fields.ts";
 import type { ClientOptions, Consistency } from "./options.ts";
+import { parseBody } from "./parse.ts";
 import { type CallTimes, type Exchanged, Sender } from "./sender.ts";
 import { TokenCache } from "./token-cache.ts";
 import type { Attempt } from "./transport.ts";
@@ -58,8 +59,9 @@ export class Requester {
     const { status } = exchanged.answer;
     if (status === 410) {
       const { message } = refusalIn(exchanged.answer, undefined);
+      const next = optionalText(fields(parseBody(exchanged.answer.body).error, `"error"`), "next");
       this.#position = 0;
-      throw new ClientFailure("state-lost", message, { definite: true, status });
+      throw new ClientFailure("state-lost", message, { definite: true, status, next });
     }
     this.#saw(exchanged.facts);
     return exchanged;

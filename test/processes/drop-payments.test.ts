@@ -10,7 +10,7 @@ import { present } from "../../src/base/assert.ts";
 import { BazaarClient } from "../../src/client/client.ts";
 import { choosePort } from "../../src/wire/choose-port.test-support.ts";
 import { startProgram } from "./drop.test-support.ts";
-import { cleanUp, startMarket } from "./market.test-support.ts";
+import { cleanUp, startMarket, succeed } from "./market.test-support.ts";
 
 const withinMs = 60_000;
 const dayMs = 86_400_000;
@@ -232,4 +232,20 @@ test("the example shop turns every payment into one order or one refund", async 
       assert.doesNotMatch(shop.output.stdout + shop.output.stderr, /refund/);
     },
   );
+
+  await t.test("after a restore to an earlier state, the shop follows the changes again", async () => {
+    const mailed = async (customer: string): Promise<void> => {
+      await operator.order({ name: "FishCo", quantity: 1, customer });
+      await shop.says(new RegExp(`^mail to ${customer}`, "m"));
+    };
+    await succeed(market, "backup", market.file("backup"));
+    await mailed("lost");
+    await market.stop();
+    rmSync(market.data, { recursive: true });
+    assert.doesNotMatch(await succeed(market, "restore", market.file("backup")), /no protection/);
+    await market.up();
+    await succeed(market, "key", "resume", `${key.apiKey.id}`);
+    await mailed("after-restore");
+    assert.match(shop.output.stderr, /the market was restored, and lost/);
+  });
 });

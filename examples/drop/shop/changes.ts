@@ -4,7 +4,7 @@
  */
 import { readFile, rename, writeFile } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { BazaarClient, Change } from "bazaar";
+import { type BazaarClient, type Change, ClientFailure } from "bazaar";
 import { refund } from "./payments.ts";
 import { settings } from "./settings.ts";
 
@@ -38,6 +38,13 @@ export async function followChanges(market: BazaarClient): Promise<never> {
       await rename(`${file}.new`, file);
       after = next;
     } catch (error) {
+      if (error instanceof ClientFailure && error.next !== undefined) {
+        console.error(
+          `the market was restored, and lost the changes after ${error.next}: compare its orders with your payments`,
+        );
+        after = error.next;
+        continue;
+      }
       console.error(`the changes after ${after} will be tried again: ${error}`);
       await sleep(repeatAfterMs);
     }
