@@ -157,6 +157,8 @@ describe("live stock", { concurrency: true, timeout: 60_000 }, () => {
       "access-control-allow-origin": origin,
       "cache-control": "no-store",
       "x-accel-buffering": "no",
+      "transfer-encoding": "chunked",
+      connection: "close",
     });
     const head = (name: string) => raw(world.port, `HEAD /live?name=${name} HTTP/1.1\r\nHost: a\r\n\r\n`);
     assert.match(await head("Rare"), /^HTTP\/1.1 200 .*text\/event-stream.*\r\n\r\n$/s);

@@ -42,7 +42,8 @@ async function onePage(t: TestContext) {
   });
   socket.write(request);
   const page = await added.promise;
-  const received = (text: string) => until(text, () => tail.endsWith(text));
+  /** `text` ends a chunk. */
+  const received = (text: string) => until(text, () => tail.endsWith(`${text}\r\n`));
   pages.begin(page, []);
   await received("data: first\n\n");
   const publish = async (event: Uint8Array): Promise<void> => {
@@ -70,7 +71,7 @@ describe("an open page", { concurrency: true }, () => {
   test("gets a comment after a silence", async (t) => {
     const { pass, received } = await onePage(t);
     pass(liveLimits.heartbeatMs);
-    await received("data: first\n\n:\n\n");
+    await received("data: first\n\n\r\n3\r\n:\n\n");
   });
 
   test("that reads slowly skips to the newest event", async (t) => {
@@ -80,7 +81,7 @@ describe("an open page", { concurrency: true }, () => {
     socket.resume();
     await until("the write to end", () => response.writableLength === 0);
     pass(liveLimits.checkMs);
-    await received("\0data: newest\n\n");
+    await received("\0\r\ne\r\ndata: newest\n\n");
   });
 
   test("that does not read is closed", async (t) => {

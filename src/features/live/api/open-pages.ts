@@ -135,12 +135,13 @@ export class OpenPages {
       const lacking = caller.lacks(visitors);
       if (lacking !== undefined) return this.refuse(page, lacking);
     }
-    // Without this, Node would put off the system call until the slice has ended.
-    response.cork();
+    // Without this, Node would put off the system call until the slice has ended. `response.cork` would make
+    // several for one chunk.
+    request.socket.cork();
     if (headers !== undefined) writeHead(exchange, headers);
     const isNew = page.sent !== source.event;
     response.write(isNew ? source.event : heartbeat);
-    response.uncork();
+    request.socket.uncork();
     if (isNew) this.counts.events++;
     page.headers = undefined;
     page.sent = source.event;
@@ -180,10 +181,9 @@ function mayWatch({ exchange: { caller } }: Page): boolean {
   return caller.lacks(visitors) === undefined && (expiresMs === undefined || Date.now() < expiresMs);
 }
 
+/** The body is chunked although it ends with the connection: Python's `iter_lines` would wait for a full buffer otherwise. */
 function writeHead({ response, metrics, route, startedMs, now }: HttpExchange, headers: string[]): void {
   countDuration(metrics, route, now() - startedMs);
-  // The body ends with the connection. Chunks would need framing for each page.
-  response.removeHeader("transfer-encoding");
   // nginx would collect events until its buffer is full.
   headers.push("cache-control", cacheControl, "content-type", eventStreamType, "x-accel-buffering", "no");
   response.writeHead(200, headers);
