@@ -22,6 +22,14 @@ test("a usual token is accepted at once, with the claims that jose finds", async
   }
 });
 
+test("a token's nbf may be up to a minute ahead", async () => {
+  for (const nbf of [100, 100.25, 160])
+    assert.deepEqual(await verifyToken(sign({}, { ...usual, nbf }), "secret", nowMs + 500), {
+      ...usual,
+      nbf,
+    });
+});
+
 test("no token that jose refuses is accepted", async () => {
   const [head, , signature] = sign({}, usual).split(".");
   const tokens = [
@@ -30,7 +38,7 @@ test("no token that jose refuses is accepted", async () => {
     `${head}.${encode({ ...usual, sub: "bob" })}.${signature}`,
     `${encode({ alg: "none" })}.${encode(usual)}.`,
     ...[{ alg: "none" }, { alg: "HS512" }, { crit: ["x"], x: 1 }].map((header) => sign(header, usual)),
-    ...[{ exp: 100 }, { exp: "101" }, { exp: undefined }, { sub: undefined }, { nbf: 101 }, { iat: "x" }].map(
+    ...[{ exp: 100 }, { exp: "101" }, { exp: undefined }, { sub: undefined }, { nbf: 161 }, { iat: "x" }].map(
       (claims) => sign({}, { ...usual, ...claims }),
     ),
     sign({}, [usual]),

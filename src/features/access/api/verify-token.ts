@@ -1,6 +1,9 @@
 /** Checks the signature and the times of a buyer's token. Loaded with the first one. */
 import { errors, jwtVerify } from "jose";
 
+/** The shop's clock may be so many seconds ahead when it sets `nbf`. */
+const clockTolerance = 60;
+
 /** The token's claims, or what is wrong with it, as the end of a sentence. */
 export async function verifyToken(
   token: string,
@@ -9,7 +12,9 @@ export async function verifyToken(
 ): Promise<Readonly<Record<string, unknown>> | string> {
   try {
     const options = { algorithms: ["HS256"], requiredClaims: ["exp", "sub"], currentDate: new Date(nowMs) };
-    return (await jwtVerify(token, Buffer.from(secret), options)).payload;
+    const { payload } = await jwtVerify(token, Buffer.from(secret), { ...options, clockTolerance });
+    // jose applies the tolerance to `exp` too.
+    return Number(payload.exp) > Math.floor(nowMs / 1_000) ? payload : "has expired";
   } catch (error) {
     if (error instanceof errors.JWTExpired) return "has expired";
     if (error instanceof errors.JWTClaimValidationFailed)
