@@ -9,7 +9,7 @@
  */
 
 import { randomBytes } from "node:crypto";
-import { chmodSync, existsSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { accessSync, chmodSync, constants, existsSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { present } from "../base/assert.ts";
 import { usageFailure } from "../base/command-failure.ts";
@@ -73,8 +73,9 @@ const restoringMarker = "restoring";
 const secretFile = "secret";
 /** The commands that create a market with many items. */
 const foundingFile = "founding";
-/** Files that a directory without a cluster may contain: the lock, and leftovers of an interrupted creation. */
-const ignoredEntries = /^(lock\.sqlite(-[a-z]+)?|.*\.tmp|logs|archive-notes|supervisor\.json|control\.sock)$/;
+/** Files that a directory without a cluster may contain: the lock, leftovers of an interrupted creation, and a volume's own folders. */
+const ignoredEntries =
+  /^(lock\.sqlite(-[a-z]+)?|.*\.tmp|logs|archive-notes|supervisor\.json|control\.sock|lost\+found|\.snapshots?|\.zfs)$/;
 
 const isReplica = (entry: string): boolean => /^order-\d+$/.test(entry);
 
@@ -91,6 +92,19 @@ function accessing<T>(directory: string, advice: string, use: () => T): T {
   }
 }
 
+/** Keeps other users from reading the market. */
+function makePrivate(directory: string): void {
+  try {
+    chmodSync(directory, 0o700);
+  } catch (error) {
+    if (systemCode(error) !== "EPERM") throw error;
+    // It belongs to another user, as a volume's root does. So its contents become private; child processes inherit the mask.
+    accessSync(directory, constants.W_OK);
+    process.umask(0o077);
+    for (const entry of readdirSync(directory).filter(isReplica)) chmodSync(join(directory, entry), 0o700);
+  }
+}
+
 /**
  * Create the directory if it does not exist, and make it accessible to the owner alone. Throws `CommandFailure` if it
  * has other files.
@@ -101,7 +115,7 @@ export function prepareDirectory(directory: string): void {
     const entries = readdirSync(directory);
     if (!entries.includes(clusterJson) && !entries.includes(creatingMarker))
       refuseOtherFiles(directory, entries);
-    chmodSync(directory, 0o700);
+    makePrivate(directory);
   });
 }
 
@@ -113,11 +127,11 @@ export function prepareForRestore(directory: string): void {
   });
   const advice = "Restore into an empty or new directory with --data DIR. Nothing was changed.";
   if (entries.includes(clusterJson)) throw usageFailure(`${directory} already contains a market.`, advice);
-  if (entries.includes(restoringMarker)) return;
   const some = entries.filter((entry) => !ignoredEntries.test(entry)).slice(0, 3);
-  if (some.length > 0) {
+  if (some.length > 0 && !entries.includes(restoringMarker)) {
     throw usageFailure(`${directory} is not empty (it contains ${some.join(", ")}).`, advice);
   }
+  accessing(directory, advice, () => makePrivate(directory));
 }
 
 export const isBeingRestored = (directory: string): boolean => existsSync(join(directory, restoringMarker));
