@@ -17,9 +17,20 @@ export function stripTypes(source: string): string {
   const file = directory === undefined ? undefined : join(directory, `${digestOf(source)}.js`);
   const cached = file === undefined ? undefined : readCached(file);
   if (cached !== undefined) return cached;
-  const javascript = stripTypeScriptTypes(source, { mode: "strip" });
+  const javascript = stripQuietly(source);
   if (file !== undefined) writeCached(file, javascript);
   return javascript;
+}
+
+/** Node would print that its function is experimental, in the output of every command that opens a store. */
+function stripQuietly(source: string): string {
+  const emitWarning = Reflect.get(process, "emitWarning");
+  process.emitWarning = () => {};
+  try {
+    return stripTypeScriptTypes(source, { mode: "strip" });
+  } finally {
+    process.emitWarning = emitWarning;
+  }
 }
 
 function readCached(file: string): string | undefined {
