@@ -12,7 +12,7 @@ log: ""
 #   secret                                      64 hexadecimal digits; the same for the life of the market
 #   token                                       may do everything
 #   log-password                                if `log` names a user
-#   aws-access-key-id, aws-secret-access-key    if `archive.url` or `restore.from` is on S3
+#   aws-access-key-id, aws-secret-access-key    if `archive.url` or `restore.from` is on S3, without `archive.role`
 secretName: ""
 
 # Only for the installation: the first pod creates the market if the engine has none.
@@ -40,11 +40,17 @@ archive:
   region: ""
   # Of an S3 service other than Amazon's.
   endpoint: ""
+  # true: the Secret has no keys for S3. The pods have a role through `serviceAccountName`, or credentials in `extraEnv`.
+  role: false
   # The name of a PersistentVolumeClaim that all pods can mount (ReadWriteMany). It appears as /archive.
   claim: ""
 
 # Further flags of `up`, such as { frontends: 2, archive-keep: 14, allow-origin: [https://shop.example] }.
 settings: {}
+# Further variables, as in a container's `env`: [{ name: AWS_S3_ADDRESSING_STYLE, value: virtual }].
+extraEnv: []
+# An existing ServiceAccount for the pods, such as one with a role for S3.
+serviceAccountName: ""
 
 hosts: 3
 # Each host's volume. Kubernetes lets no upgrade change these.
@@ -54,6 +60,9 @@ storage:
 resources:
   requests: { cpu: 500m, memory: 1Gi }
 serviceType: ClusterIP
+# For NodePort and LoadBalancer. Local keeps the clients' addresses, which limits need, but only nodes with a pod answer.
+# With Cluster, all clients that arrive through one node share a limit.
+externalTrafficPolicy: Local
 podAnnotations: {}
 nodeSelector: {}
 tolerations: []

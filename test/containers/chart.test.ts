@@ -1,6 +1,8 @@
 /** The Helm chart of deploy/, in the steps of docs/containers.md. */
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { before, describe, type TestContext, test } from "node:test";
 import { eventually } from "../../lab/harness/wait.ts";
@@ -66,11 +68,53 @@ describe("the chart's values", { skip: skipWithoutHelm }, () => {
       [{ archive: { url: "/archive" } }, /For a directory, set `archive.claim`/],
       [{ archive: { url: "s3://a/b", claim: "c" } }, /one archive/],
       [{ settings: { port: 9_000 } }, /sets `port` itself/],
+      [{ extraEnv: [{ name: "BAZAAR_DATA", value: "/tmp" }] }, /sets BAZAAR_DATA itself/],
       [{ replicas: 5 }, /'replicas' not allowed/],
     ];
     const namespace = temporaryDirectory(t);
     for (const [values, message] of mistakes)
       await assert.rejects(Release.render(helm, namespace, "shop", { ...required, ...values }), message);
+  });
+
+  const render = (t: TestContext, values: object): Promise<Release> =>
+    Release.render(helm, temporaryDirectory(t), "shop", { ...required, ...values });
+
+  test("with a role, no container needs keys for S3, and each gets the extra variables", async (t) => {
+    const extraEnv = [{ name: "AWS_ROLE_ARN", valueFrom: { secretKeyRef: { name: "a", key: "b" } } }];
+    const [archive, restore] = [{ url: "s3://a/b", role: true }, { from: "s3://a/b" }];
+    const { pod } = await render(t, { archive, restore, extraEnv, serviceAccountName: "archiver" });
+    assert.partialDeepStrictEqual(pod, { serviceAccountName: "archiver" });
+    for (const container of [pod.initContainers?.[0], pod.containers[0]])
+      assert.deepEqual(
+        container?.env.filter(({ name }) => name.startsWith("AWS_")),
+        extraEnv,
+      );
+  });
+
+  test("a Service for outside clients keeps their addresses", async (t) => {
+    for (const [serviceType, policies] of Object.entries({
+      ClusterIP: [],
+      NodePort: ["Local"],
+      LoadBalancer: ["Local"],
+    })) {
+      const { manifests } = await render(t, { serviceType });
+      assert.deepEqual(
+        manifests.flatMap(({ spec }) => spec.externalTrafficPolicy ?? []),
+        policies,
+      );
+    }
+  });
+
+  test("a pod listens in the family of its address, which the probes use", async (t) => {
+    const [{ command = [], args, env }] = (await render(t, {})).pod.containers;
+    const [program = "", ...words] = [...command, ...args];
+    const bin = temporaryDirectory(t);
+    writeFileSync(join(bin, "bazaar"), '#!/bin/sh\necho "$@" "$BAZAAR_HOST"', { mode: 0o755 });
+    const variables = Object.fromEntries(env.map(({ name, value }) => [name, value]));
+    for (const [address, host] of Object.entries({ "127.0.0.1": "0.0.0.0", "::1": "::" })) {
+      const all = { ...variables, PATH: `${bin}:${process.env.PATH}`, BAZAAR_HOST_ADDRESS: address };
+      assert.equal(execFileSync(program, words, { env: all, encoding: "utf8" }), `up ${host}\n`);
+    }
   });
 });
 

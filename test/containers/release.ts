@@ -44,7 +44,7 @@ interface Manifest {
   readonly kind: string;
   readonly metadata: { readonly name: string };
   readonly data?: Readonly<Record<string, string>>;
-  readonly spec: { readonly template: { readonly spec: PodSpec } };
+  readonly spec: { readonly template: { readonly spec: PodSpec }; readonly externalTrafficPolicy?: string };
 }
 
 let addressesUsed = 1;
@@ -52,12 +52,15 @@ let addressesUsed = 1;
 export class Release {
   readonly #name: string;
   readonly #namespace: string;
-  readonly #pod: PodSpec;
+  readonly pod: PodSpec;
+  readonly manifests: readonly Manifest[];
 
-  private constructor(name: string, namespace: string, pod: PodSpec) {
+  private constructor(name: string, namespace: string, manifests: readonly Manifest[]) {
     this.#name = name;
     this.#namespace = namespace;
-    this.#pod = pod;
+    this.manifests = manifests;
+    const statefulSet = manifests.find(({ kind }) => kind === "StatefulSet");
+    this.pod = present(statefulSet, "a StatefulSet").spec.template.spec;
   }
 
   /** `namespace`: a directory, with a folder for each Secret, ConfigMap and claim. Rejects with Helm's message. */
@@ -70,25 +73,24 @@ export class Release {
     for (const { metadata, data = {} } of manifests)
       for (const [key, value] of Object.entries(data))
         writeSecret(join(namespace, metadata.name, key), value);
-    const statefulSet = manifests.find(({ kind }) => kind === "StatefulSet");
-    return new Release(name, namespace, present(statefulSet, "a StatefulSet").spec.template.spec);
+    return new Release(name, namespace, manifests);
   }
 
   /** Runs a verb instead of `up` in the first pod's container. Resolves to its output. */
   run(...words: readonly string[]): Promise<string> {
-    return runOnce({ ...this.#spec(this.#pod.containers[0], 0), words });
+    return runOnce({ ...this.#spec(this.pod.containers[0], 0), words });
   }
 
   /** Rejects if an init container fails. */
   async start(t: TestContext, ordinal: number): Promise<Container> {
-    for (const init of this.#pod.initContainers ?? []) await runOnce(this.#spec(init, ordinal));
-    return await Container.start(t, this.#spec(this.#pod.containers[0], ordinal));
+    for (const init of this.pod.initContainers ?? []) await runOnce(this.#spec(init, ordinal));
+    return await Container.start(t, this.#spec(this.pod.containers[0], ordinal));
   }
 
   /** As for `kubectl delete pod`. Resolves to the exit code. */
   async delete(pod: Container): Promise<number> {
-    await pod.exec(...this.#pod.containers[0].lifecycle.preStop.exec.command);
-    const code = await pod.stop(this.#pod.terminationGracePeriodSeconds);
+    await pod.exec(...this.pod.containers[0].lifecycle.preStop.exec.command);
+    const code = await pod.stop(this.pod.terminationGracePeriodSeconds);
     await pod.remove();
     return code;
   }
@@ -98,7 +100,7 @@ export class Release {
   }
 
   async passes(probe: Probe, { port }: Container): Promise<boolean> {
-    const { path, scheme } = this.#pod.containers[0][probe].httpGet;
+    const { path, scheme } = this.pod.containers[0][probe].httpGet;
     const url = `${scheme}://127.0.0.1:${port}${path}`;
     // A kubelet does not verify the certificate.
     const asked = scheme === "HTTPS" ? callSecurely(url, { rejectUnauthorized: false }) : fetch(url);
@@ -107,7 +109,7 @@ export class Release {
 
   #spec(container: PodContainer, ordinal: number): ContainerSpec {
     const { command, args, env, volumeMounts, securityContext } = container;
-    const { runAsUser, runAsGroup, fsGroup } = this.#pod.securityContext;
+    const { runAsUser, runAsGroup, fsGroup } = this.pod.securityContext;
     const pod = `${this.#name}-${ordinal}`;
     // Each start has another address on the loopback.
     const fields = new Map([
@@ -138,12 +140,12 @@ export class Release {
 
   #source(name: string, pod: string): string {
     const { secret, configMap, persistentVolumeClaim } =
-      this.#pod.volumes.find((each) => each.name === name) ?? {};
+      this.pod.volumes.find((each) => each.name === name) ?? {};
     const given = secret?.secretName ?? configMap?.name;
     const path = join(this.#namespace, given ?? persistentVolumeClaim?.claimName ?? `${name}-${pod}`);
     if (given !== undefined || existsSync(path)) return path;
     mkdirSync(join(path, "lost+found"), { recursive: true, mode: 0o700 });
-    chownSync(path, 0, this.#pod.securityContext.fsGroup);
+    chownSync(path, 0, this.pod.securityContext.fsGroup);
     chmodSync(path, 0o2775);
     return path;
   }

@@ -177,6 +177,24 @@ for (const name of ["nginx", "caddy"] as const) {
       },
     );
 
+    await t.test(
+      "a browser with more than six live streams can still send requests",
+      { skip: withoutChromium },
+      async (t) => {
+        const { number } = parsed(await asShop("/orders", order)).data;
+        const browser = await launchChromium();
+        t.after(() => browser.close());
+        const page = await browser.newPage({ ignoreHTTPSErrors: true, bypassCSP: true });
+        await page.goto(`${origin}/bazaar/openapi.html`);
+        await page.evaluate(`window.live = new Set();
+        for (let i = 0; i < 8; i++) new EventSource("live?name=FishCo").onmessage = () => live.add(i);`);
+        await eventually("an event in each stream", async () => (await page.evaluate("live.size")) === 8);
+        // The market compares this request's Origin with Host, which HTTP/2 sends in another form.
+        const cancel = `fetch("orders/${number}/cancel", { method: "POST", headers: { authorization: "Bearer ${token}" } })`;
+        assert.equal(await page.evaluate(`${cancel}.then(({ status }) => status)`), 200);
+      },
+    );
+
     await t.test("each client has its own limit, whatever its X-Forwarded-For says", async (t) => {
       await limitAddresses(1);
       t.after(() => limitAddresses(100));

@@ -10,7 +10,7 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- range $name, $value := mergeOverwrite (dict "host" "0.0.0.0" "print" "json") .settings }}
 BAZAAR_{{ $name | upper | replace "-" "_" }}: {{ kindIs "slice" $value | ternary (join "," $value) (kindIs "string" $value | ternary $value (toJson $value)) | quote }}
 {{- end }}
-# The root of a volume belongs to root, and may contain lost+found.
+# The root of a volume belongs to root, so only a folder in it can be private.
 BAZAAR_DATA: /data/market
 BAZAAR_JOIN: {{ .log | quote }}
 BAZAAR_ACCESS: {{ .access }}
@@ -33,7 +33,7 @@ BAZAAR_TLS_KEY: /etc/bazaar/tls/tls.key
 {{- if or .archive.url .archive.claim }}
 BAZAAR_ARCHIVE: {{ .archive.url | default "/archive" | quote }}
 {{- end }}
-{{- if or .archive.url (hasPrefix "s3://" .restore.from) }}
+{{- if and (not .archive.role) (or .archive.url (hasPrefix "s3://" .restore.from)) }}
 AWS_ACCESS_KEY_ID_FILE: {{ $secrets }}/aws-access-key-id
 AWS_SECRET_ACCESS_KEY_FILE: {{ $secrets }}/aws-secret-access-key
 {{- end }}
@@ -60,6 +60,12 @@ env:
   {{- range $name, $value := $variables }}
   {{- /* Kubernetes would replace $(NAME) and $$ in a value. */}}
   - { name: {{ quote $name }}, value: {{ replace "$" "$$" $value | quote }} }
+  {{- end }}
+  {{- range .Values.extraEnv }}
+  {{- if or (hasKey $variables .name) (has .name (list "BAZAAR_HOST_NAME" "BAZAAR_HOST_ADDRESS")) }}
+    {{- fail (printf "The chart sets %s itself. Remove it from `extraEnv`, and see values.yaml." .name) }}
+  {{- end }}
+  - {{ toJson . }}
   {{- end }}
 volumeMounts:
   - { name: data, mountPath: /data }

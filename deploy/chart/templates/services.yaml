@@ -6,6 +6,9 @@ metadata:
   labels: {{- include "bazaar.labels" . | nindent 4 }}
 spec:
   type: {{ .Values.serviceType }}
+  {{- if ne .Values.serviceType "ClusterIP" }}
+  externalTrafficPolicy: {{ .Values.externalTrafficPolicy | default "Local" }}
+  {{- end }}
   selector: {{- include "bazaar.labels" . | nindent 4 }}
   ports:
     - { name: api, port: 8000, targetPort: api }

@@ -21,6 +21,10 @@ spec:
     spec:
       # The variables of a Service named bazaar would look like settings.
       enableServiceLinks: false
+      {{- with .Values.serviceAccountName }}
+      serviceAccountName: {{ quote . }}
+      {{- end }}
+      # Bazaar does not call Kubernetes. EKS mounts the token for a role separately.
       automountServiceAccountToken: false
       # `drain` takes at most 20 seconds, and the stop after it 10.
       terminationGracePeriodSeconds: 45
@@ -68,6 +72,16 @@ spec:
       {{- end }}
       containers:
         - name: bazaar
+          {{- if not .Values.settings.host }}
+          # Probes and Services use the pod's address, which may be IPv6. Listening on :: would fail on a node without IPv6.
+          command:
+            - sh
+            - -c
+            - |
+              case "$BAZAAR_HOST_ADDRESS" in *:*) export BAZAAR_HOST=:: ;; esac
+              exec bazaar "$@"
+            - bazaar
+          {{- end }}
           args: [up]
           {{- include "bazaar.container" . | nindent 10 }}
           ports:

@@ -1,0 +1,20 @@
+/** The deployment files and the manual's steps agree with each other. */
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { test } from "node:test";
+
+const read = (path: string): string => readFileSync(new URL(`../${path}`, import.meta.url), "utf8");
+
+test("the systemd unit may write the manual's archive, and starts without its volume", () => {
+  const [, archive = ""] = /--archive (\/\S+)/.exec(read("docs/backups.md")) ?? [];
+  const [, writable] = /^ReadWritePaths=-(\S+)$/m.exec(read("deploy/bazaar.service")) ?? [];
+  assert.ok(archive.startsWith(`${writable}/`), `${archive} is not below ${writable}`);
+});
+
+test("the upgrade steps provide for the versions that lack `drain`", () => {
+  const release = read("CHANGELOG.md")
+    .split("\n## ")
+    .findLast((section) => section.includes("`drain`"));
+  const [, steps = ""] = read("docs/several-machines.md").split("\n## Upgrade\n");
+  assert.ok(steps.includes(`before ${release?.split("\n")[0]} have no \`drain\``));
+});
