@@ -1,113 +1,133 @@
-/** The archive's part in an order replica: it drives the shipper and the upkeep, and reports on both. */
-import { mkdir, readFile, stat, writeFile } from "node:fs/promises";
-import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
-import type { ArchiveConfig, ArchiveStatus, ArchiveWarning } from "../wire/archive.ts";
-import { notesIn, standingWarnings } from "./local-notes.ts";
-import { isUrl, openArchive } from "./location.ts";
-import { within } from "./objects.ts";
+/** The archive's part in an order replica: it joins the shipper, the upkeep and the host's notes, and reports on them. */
+import { type ArchiveConfig, type ArchiveStatus, type ArchiveWarning, lagMaxMs } from "../wire/archive.ts";
+import { isCopyRequested } from "./copy-request.ts";
+import { readNote, standingWarnings, writeNote } from "./local-notes.ts";
+import type { MarketObjects } from "./objects.ts";
 import { Shipper, type ShipperHost } from "./shipper.ts";
-import { UpkeepProcess } from "./upkeep-process.ts";
+import { type UpkeepRunner, UpkeepSchedule } from "./upkeep-schedule.ts";
 
-const pollMs = 200;
-const readNotesEveryMs = 1_000;
-/** How long a replica that stops waits for the archive. */
-const closeMs = 3_000;
+const exchangeNotesEveryMs = 1_000;
 
-export interface ArchiverHost extends Pick<ShipperHost, "log" | "keptBytes" | "applied"> {
-  readonly cluster: string;
+export interface ArchiverHost extends Pick<ShipperHost, "log" | "keptBytes" | "applied" | "writtenByLeader"> {
+  /** Of the replica. */
+  readonly name: string;
   warn(message: string): void;
 }
 
-/**
- * Creates the archive's directory only when this host first uses it. If it is missing later, its volume probably is, and
- * a new one would be on the wrong disk. Never rejects: the shipper reports why the directory cannot be written.
- */
-async function createOnce({ location, data }: ArchiveConfig): Promise<void> {
-  const note = join(data, "archive");
-  if (isUrl(location) || (await readFile(note, "utf8").catch(() => "")) === location) return;
-  try {
-    await mkdir(location, 0o700).catch(() => stat(location));
-    await writeFile(note, location);
-  } catch {
-    // The next start tries again.
-  }
+interface ArchiverPorts extends UpkeepRunner {
+  readonly objects: MarketObjects;
+  readonly notes: MarketObjects;
 }
 
+/** Entries up to `through` have waited for the archive since this Unix time. */
+interface Lag {
+  readonly through: number;
+  readonly sinceMs: number;
+}
+
+/** `shipper.poll`, `maintain` and `exchangeNotes` are to be called several times a second. They never reject. */
 export class Archiver {
   readonly shipper: Shipper;
-  readonly #config: ArchiveConfig;
+  readonly #location: string;
   readonly #host: ArchiverHost;
-  readonly #upkeep: UpkeepProcess;
-  readonly #timer: NodeJS.Timeout;
-  #isPrepared = false;
-  #wasFailing = false;
+  readonly #ports: ArchiverPorts;
+  readonly #upkeep: UpkeepSchedule;
+  readonly #lagKey: string;
+  readonly #lagResumed: Promise<void>;
+  #notedLag: Lag | undefined;
   #warnings: ReadonlyMap<string, ArchiveWarning> = new Map();
   #notesDueMs = 0;
+  #wasFailing = false;
+  #knownDamage: string | undefined;
 
-  constructor(config: ArchiveConfig, host: ArchiverHost) {
-    this.#config = config;
+  constructor({ location, keepDays }: Omit<ArchiveConfig, "data">, host: ArchiverHost, ports: ArchiverPorts) {
+    this.#location = location;
     this.#host = host;
-    this.#upkeep = new UpkeepProcess(config);
+    this.#ports = ports;
+    this.#upkeep = new UpkeepSchedule(keepDays, ports);
     this.shipper = new Shipper({
       ...host,
-      objects: within(openArchive(config.location, process.env), `${host.cluster}/`),
-      now: () => performance.now(),
+      ...ports,
       onGap: (warning) => {
         if (warning !== undefined) host.warn(warning);
         this.#upkeep.hurry();
       },
     });
-    this.#timer = setInterval(() => this.#isPrepared && this.#poll(), pollMs);
-    void createOnce(config).then(() => {
-      this.#isPrepared = true;
-    });
+    this.#lagKey = `lag-of-${host.name}.json`;
+    this.#lagResumed = this.#resumeLag();
   }
 
   get status(): ArchiveStatus {
-    const problem = this.#problem;
-    const { survey } = this.#upkeep;
+    const problem = this.shipper.problem ?? this.#upkeep.problem;
     return {
-      location: this.#config.location,
+      location: this.#location,
       lagMs: Math.round(this.shipper.lagMs),
-      ...survey,
+      ...this.#upkeep.survey,
       warnings: [...this.#warnings.values()],
       ...(problem !== undefined && { problem }),
     };
   }
 
-  /** Ships what is left. To be called before the log is closed. */
-  async close(): Promise<void> {
-    clearInterval(this.#timer);
-    this.#upkeep.close();
-    await Promise.race([this.shipper.flush(), sleep(closeMs, undefined, { ref: false })]);
+  /** Warns of new trouble, and runs the upkeep if it is due. */
+  async maintain(): Promise<void> {
+    const { log, warn } = this.#host;
+    const { problem, damaged } = this.status;
+    if (problem !== undefined && !this.#wasFailing)
+      warn(`The archive ${this.#location} is not written: ${problem}`);
+    this.#wasFailing = problem !== undefined;
+    if (damaged !== undefined && damaged !== this.#knownDamage)
+      warn(`The archive ${this.#location} has a damaged file: ${damaged}.`);
+    this.#knownDamage = damaged;
+    // A full copy of another history would spoil the archive.
+    if (this.shipper.isVerified) await this.#upkeep.poll(log.leadership.leading, this.shipper.cursor);
+  }
+
+  /** Reads what other processes of this host have noted, and notes the lag for the next start. */
+  async exchangeNotes(): Promise<void> {
+    const { notes, now } = this.#ports;
+    if (now() < this.#notesDueMs) return;
+    this.#notesDueMs = Number.POSITIVE_INFINITY;
+    try {
+      const known = this.#warnings;
+      this.#warnings = await standingWarnings(notes);
+      for (const [key, { title, meaning, advice }] of this.#warnings)
+        if (!known.has(key)) this.#host.warn(`The archive ${title}. ${meaning} ${advice}`);
+      this.#upkeep.setCopyRequested(await isCopyRequested(notes));
+      await this.#noteLag(this.shipper.problem === undefined ? lagMaxMs : 0);
+    } catch {
+      // The log and the store report a failing data directory.
+    }
+    this.#notesDueMs = now() + exchangeNotesEveryMs;
+  }
+
+  /** Ships what is left, until `timeout` resolves. */
+  async close(timeout: Promise<void>): Promise<void> {
+    await Promise.race([this.shipper.flush(), timeout]);
+    await this.#noteLag(0).catch(() => {});
     if (this.shipper.lagMs > 0 && this.#host.log.leadership.leading)
       this.#host.warn(
-        `The archive ${this.#config.location} lacks the newest commands. It gets them when the market runs again.`,
+        `The archive ${this.#location} lacks the newest commands. It gets them when the market runs again.`,
       );
   }
 
-  get #problem(): string | undefined {
-    return this.shipper.problem ?? this.#upkeep.problem;
+  async #resumeLag(): Promise<void> {
+    const lag = await readNote<Lag>(this.#ports.notes, this.#lagKey).catch(() => undefined);
+    if (lag !== undefined) this.shipper.resumeLag(lag.through, Math.max(0, Date.now() - lag.sinceMs));
+    this.#notedLag = lag;
   }
 
-  async #readNotes(): Promise<void> {
-    this.#notesDueMs = Number.POSITIVE_INFINITY;
-    const known = this.#warnings;
-    this.#warnings = await standingWarnings(notesIn(this.#config.data)).catch(() => known);
-    for (const [key, { title, meaning, advice }] of this.#warnings)
-      if (!known.has(key)) this.#host.warn(`The archive ${title}. ${meaning} ${advice}`);
-    this.#notesDueMs = performance.now() + readNotesEveryMs;
-  }
-
-  #poll(): void {
-    if (performance.now() >= this.#notesDueMs) void this.#readNotes();
-    void this.shipper.poll();
-    // A full copy of another history would spoil the archive.
-    if (this.shipper.isVerified) this.#upkeep.poll(this.#host.log.leadership.leading, this.shipper.cursor);
-    const problem = this.#problem;
-    if (problem !== undefined && !this.#wasFailing)
-      this.#host.warn(`The archive ${this.#config.location} is not written: ${problem}`);
-    this.#wasFailing = problem !== undefined;
+  /** A lag of up to `usualMs` is not worth a write. */
+  async #noteLag(usualMs: number): Promise<void> {
+    await this.#lagResumed;
+    const { notes } = this.#ports;
+    const { lagMs, cursor } = this.shipper;
+    if (this.#notedLag !== undefined && (lagMs === 0 || cursor > this.#notedLag.through)) {
+      await notes.delete(this.#lagKey);
+      this.#notedLag = undefined;
+    }
+    if (this.#notedLag !== undefined || lagMs <= usualMs) return;
+    const lag = { through: this.#host.applied().index, sinceMs: Date.now() - lagMs };
+    await writeNote(notes, this.#lagKey, lag);
+    this.#notedLag = lag;
   }
 }

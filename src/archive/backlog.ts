@@ -13,6 +13,11 @@ export class Backlog {
     else this.#marks.push({ through: index, sinceMs: nowMs });
   }
 
+  /** Entries up to `through` have waited since before all that were added. */
+  prepend(through: number, sinceMs: number): void {
+    this.#marks.unshift({ through, sinceMs });
+  }
+
   /** How long ago the first entry after `archived` was added; 0: there is none. */
   ageMs(archived: number, nowMs: number): number {
     while ((this.#marks[0]?.through ?? Number.POSITIVE_INFINITY) <= archived) this.#marks.shift();

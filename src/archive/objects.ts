@@ -42,6 +42,37 @@ export function within(objects: Objects, folder: string): Omit<Objects, "folders
 /** The objects of one market. */
 export type MarketObjects = ReturnType<typeof within>;
 
+/** `undefined`: there is no such object. */
+export function getIfPresent(objects: Pick<Objects, "get">, key: string): Promise<Uint8Array | undefined> {
+  return objects.get(key).catch((error: unknown) => {
+    if (error instanceof ArchiveFailure && error.isMissing) return undefined;
+    throw error;
+  });
+}
+
+/** Whether the object exists, and has these bytes. */
+export async function isStored(
+  objects: Pick<Objects, "get">,
+  key: string,
+  bytes: Uint8Array,
+): Promise<boolean> {
+  const stored = await getIfPresent(objects, key);
+  return stored !== undefined && Buffer.compare(stored, bytes) === 0;
+}
+
+/** Writes an object and reads it back. If it differs, writes it once more. */
+export async function putVerified(
+  objects: Pick<Objects, "put" | "get">,
+  key: string,
+  bytes: Uint8Array,
+): Promise<void> {
+  for (let attempt = 0; attempt < 2; attempt++) {
+    await objects.put(key, bytes);
+    if (await isStored(objects, key, bytes)) return;
+  }
+  throw new ArchiveFailure(`the storage does not return ${key} as it was written`);
+}
+
 export async function keysOf(
   objects: Pick<Objects, "list">,
   folder: string,

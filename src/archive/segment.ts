@@ -55,8 +55,26 @@ export function segmentOf(first: number, last: LogEntry, atMs: number): Segment 
   return { key, first, last: last.index, atMs, fingerprint };
 }
 
+/** `undefined`: the key is not that of a segment. */
+export function segmentWithKey(key: string): Segment | undefined {
+  const [, last, first, atMs, fingerprint] = /\/(\d{16})-(\d+)-(\d+)-(\w{16})\.gz$/.exec(key) ?? [];
+  if (fingerprint === undefined) return undefined;
+  return { key, first: Number(first), last: Number(last), atMs: Number(atMs), fingerprint };
+}
+
+/** The segments that end at `from` or later, ascending by their ends. */
+export async function* segmentsFrom(
+  objects: Pick<MarketObjects, "list">,
+  from: number,
+): AsyncGenerator<Segment> {
+  for await (const key of objects.list(segmentsFolder, keyBefore(from))) {
+    const segment = segmentWithKey(key);
+    if (segment !== undefined) yield segment;
+  }
+}
+
 /**
- * The segments that end at `from` or later, ascending by their ends. With `isMerged`, those without a gap between them
+ * Collects `segmentsFrom`. With `isMerged`, those without a gap between them
  * count as one, with the key of the last: a busy market has 86,400 a day.
  */
 export async function listSegments(
@@ -65,10 +83,7 @@ export async function listSegments(
   isMerged = false,
 ): Promise<Segment[]> {
   const segments: Segment[] = [];
-  for await (const key of objects.list(segmentsFolder, keyBefore(from))) {
-    const [, last, first, atMs, fingerprint] = /\/(\d{16})-(\d+)-(\d+)-(\w{16})\.gz$/.exec(key) ?? [];
-    if (fingerprint === undefined) continue;
-    const segment = { key, first: Number(first), last: Number(last), atMs: Number(atMs), fingerprint };
+  for await (const segment of segmentsFrom(objects, from)) {
     const before = segments.at(-1);
     if (isMerged && before !== undefined && segment.first <= before.last + 1)
       segments[segments.length - 1] = { ...segment, first: Math.min(before.first, segment.first) };
@@ -105,6 +120,12 @@ export function encodeSegment({ entries, stateHash = "" }: SegmentContents): Pro
   writer.string(stateHash);
   return promisify(gzip)(writer.peek(), { level: constants.Z_BEST_SPEED, chunkSize: 256 * 1024 });
 }
+
+export const isIntact = (segment: Segment, bytes: Uint8Array): Promise<boolean> =>
+  decodeSegment(segment, bytes).then(
+    () => true,
+    () => false,
+  );
 
 /** Rejects with `OperatingFailure("wrong-data")` if the bytes are damaged, or are those of another segment. */
 export async function decodeSegment(segment: Segment, bytes: Uint8Array): Promise<SegmentContents> {

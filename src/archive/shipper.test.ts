@@ -46,6 +46,7 @@ class Group {
         await group.objects.put(key, bytes);
         check();
       },
+      get: (key) => group.objects.get(key),
       async *list(folder, after) {
         check();
         yield* group.objects.list(folder, after);
@@ -54,6 +55,7 @@ class Group {
     const shipper = new Shipper({
       ...{ objects, log, keptBytes: 1, now: () => this.nowMs },
       applied: () => ({ index: logIndex(state.applied), stateHash: `hash ${state.applied}` }),
+      writtenByLeader: async () => [],
       onGap: (warning) => this.warnings.push(warning),
     });
     const step = (): Promise<void> => {

@@ -6,6 +6,9 @@
  * the same on all replicas, so it does no harm if two write them. Hosts that do not share the archive's directory thus
  * each get a whole archive.
  *
+ * Lists are expensive, so a follower first asks the leader what it has written. It relies on the answer only after a list
+ * has shown that both use the same storage. A segment counts as written once somebody has read it back.
+ *
  * Nothing waits for a shipper. It reads entries back from the log, and keeps none in memory between two writes.
  */
 import { OperatingFailure } from "../base/failure.ts";
@@ -14,20 +17,24 @@ import { batchTime } from "../features/schema.ts";
 import type { OperatedLog } from "../log/operated-log.ts";
 import type { LogEntry } from "../log/port.ts";
 import { Backlog } from "./backlog.ts";
-import type { MarketObjects } from "./objects.ts";
+import { type MarketObjects, putVerified } from "./objects.ts";
 import {
   chainAfter,
   encodeSegment,
   fingerprintOf,
+  isIntact,
   listSegments,
   type Segment,
   segmentOf,
+  segmentWithKey,
 } from "./segment.ts";
 
 /** How long an entry waits before this replica writes it. A market at rest has only ticks, which wait `tickMs` longer. */
 const patience = { leaderMs: 1_000, followerMs: 2_500, tickMs: 60_000 } as const;
-/** While its writes succeed, the leader lists the archive only this often. */
-const listEveryMs = 10_000;
+/** While the leader's writes succeed, a replica lists the archive only this often. */
+const listEvery = { leaderMs: 10_000, followerMs: 60_000 } as const;
+/** The leader names so many of its newest segments, and a list is followed by at most so many reads. */
+const recentSegments = 16;
 const retryMs = 1_000;
 /** A segment ends with the entry that exceeds this. */
 const segmentBytes = 2 * 1024 * 1024;
@@ -40,12 +47,14 @@ const otherHistory =
   "it has another history of this market, whose data directory was copied or put back. Give this one a new place with --archive";
 
 export interface ShipperHost {
-  readonly objects: Pick<MarketObjects, "put" | "list">;
+  readonly objects: Pick<MarketObjects, "put" | "get" | "list">;
   readonly log: Pick<OperatedLog, "read" | "leadership" | "lastIndex" | "stats">;
   /** The log keeps entries for the archive while it is smaller than this. */
   readonly keptBytes: number;
   /** The newest applied entry, and the state hash after it. */
   applied(): { readonly index: LogIndex; readonly stateHash: string };
+  /** The leader's `written`. Empty if the leader does not answer at once. */
+  writtenByLeader(): Promise<readonly string[]>;
   /** Monotonic milliseconds. */
   now(): number;
   /** The archive needs a full copy. `warning` is unset if it is not known that anything was lost. */
@@ -64,6 +73,9 @@ export class Shipper {
   #lastListed: Segment | undefined;
   /** Those that were listed beyond a gap. */
   #later: readonly Segment[] = [];
+  #written: readonly string[] = [];
+  /** The term whose leader was seen to write into this replica's archive. */
+  #sharedTerm: number | undefined;
   #isLocated = false;
   #isVerified = false;
   #hasOtherHistory = false;
@@ -80,6 +92,11 @@ export class Shipper {
   /** Entries up to this index are not written any more. If the archive lacks one, it needs a full copy. */
   get cursor(): number {
     return this.#cursor;
+  }
+
+  /** The keys of the newest segments that this replica has written and read back. */
+  get written(): readonly string[] {
+    return this.#written;
   }
 
   /** Whether the archive was reached, and was found to have the history of this replica's log. */
@@ -101,6 +118,11 @@ export class Shipper {
   /** To be called for each entry that the replica has applied. */
   add(index: LogIndex, hasCommands: boolean): void {
     (hasCommands ? this.#commands : this.#ticks).add(index, this.#host.now());
+  }
+
+  /** Entries up to `through` have waited for `lagMs` already, since before this replica started. */
+  resumeLag(through: number, lagMs: number): void {
+    this.#commands.prepend(through, this.#host.now() - lagMs);
   }
 
   /** How far the log may be compacted if the store has everything up to `flushed`. */
@@ -151,8 +173,9 @@ export class Shipper {
 
   async #ship(isFlush: boolean): Promise<void> {
     const { log, now, applied } = this.#host;
-    const knowsEnd = log.leadership.leading && this.#isVerified && this.lagMs < patience.followerMs;
-    if (isFlush || !knowsEnd || now() >= this.#listedMs + listEveryMs) await this.#follow();
+    const knowsEnd = this.#isVerified && this.lagMs < patience.followerMs;
+    if (!isFlush && !log.leadership.leading) await this.#followLeader();
+    else if (isFlush || !knowsEnd || now() >= this.#listedMs + listEvery.leaderMs) await this.#follow();
     const goal = applied().index;
     const isWanted = isFlush || this.#isDue();
     while (this.isVerified && this.#cursor < goal && (isWanted || this.#later.length > 0)) {
@@ -161,9 +184,28 @@ export class Shipper {
     }
   }
 
-  /** Moves the cursor over what the archive has. */
-  async #follow(): Promise<void> {
+  /** Moves the cursor over what the leader has written. Lists the archive if that is not enough. */
+  async #followLeader(): Promise<void> {
+    const { log, now, writtenByLeader } = this.#host;
+    const { term } = log.leadership;
+    const written = await writtenByLeader();
+    const chain = chainAfter(
+      written.flatMap((key) => segmentWithKey(key) ?? []),
+      this.#cursor,
+    );
+    if (chain.length > 0 && term === this.#sharedTerm && now() < this.#listedMs + listEvery.followerMs) {
+      await this.#advance(chain);
+      this.#lastListed = this.#last;
+      if (!this.#isDue()) return;
+    }
+    const listed = await this.#follow(written);
+    this.#sharedTerm = listed.some(({ key }) => key === chain.at(-1)?.key) ? term : undefined;
+  }
+
+  /** Moves the cursor over what the archive has, and returns the list. `readBack`: keys of segments that need no check. */
+  async #follow(readBack: readonly string[] = []): Promise<readonly Segment[]> {
     const { objects, log, now, applied, onGap } = this.#host;
+    const isStart = !this.#isLocated;
     let segments: readonly Segment[];
     if (this.#isLocated) segments = await listSegments(objects, this.#lastListed?.last ?? this.#cursor);
     else {
@@ -180,8 +222,21 @@ export class Shipper {
       this.#lastListed = undefined;
       onGap("The archive has lost its newest files. A new full copy is taken.");
     }
+    // At a start, the upkeep reads the newest segments.
+    if (!isStart)
+      await this.#checkUnread(
+        segments.filter(({ key, last }) => last > this.#cursor && !readBack.includes(key)),
+      );
     await this.#advance(segments);
     this.#lastListed = this.#last;
+    return segments;
+  }
+
+  /** Their writer may have ended before it could read them back. */
+  async #checkUnread(segments: readonly Segment[]): Promise<void> {
+    const { objects, onGap } = this.#host;
+    for (const segment of segments.slice(-recentSegments))
+      if (!(await isIntact(segment, await objects.get(segment.key)))) return onGap(undefined);
   }
 
   /** Also compares the archive's last entry with this replica's, if that has it. */
@@ -218,7 +273,8 @@ export class Shipper {
     const timed = entries.findLast(({ payload }) => payload.length > 0);
     const segment = segmentOf(first, last, timed ? batchTime(timed.payload) : (this.#last?.atMs ?? 0));
     const contents = { entries, stateHash: last.index === index ? stateHash : undefined };
-    await objects.put(segment.key, await encodeSegment(contents));
+    await putVerified(objects, segment.key, await encodeSegment(contents));
+    this.#written = [...this.#written, segment.key].slice(-recentSegments);
     this.#last = segment;
     this.#lastListed ??= segment;
     this.#cursor = segment.last;

@@ -521,15 +521,19 @@ const ownVerbs = {
     notes: ["Start the new market with `up --data DIR`, and the same --log if you gave one."],
   }),
   archive: verb({
-    summary: "acknowledge the archive's warnings",
-    operands: ["acknowledge"],
+    summary: "take a full copy for the archive now, or acknowledge its warnings",
+    operands: ["copy|acknowledge"],
     flags: { data },
+    notes: [
+      "Both concern the archive of this host. `copy` needs a running market, and waits until the copy is verified.",
+    ],
   }),
   "archive-upkeep": verb({
     summary: "take a full copy for the archive if one is due, and delete what is too old",
     flags: {
       ...archiveFlags,
       through: integer("INDEX", [0, anyNumber], "entry that it must include", 0),
+      surveyor: text("ID", "identifies the replica since its start or its last gap", ""),
       data,
     },
     internal: true,

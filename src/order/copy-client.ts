@@ -10,6 +10,8 @@ import { connectTo } from "../wire/secure-link.ts";
 
 /** A source that has not answered within this time, connecting included, is abandoned for the next one. */
 const answerTimeoutMs = 5_000;
+/** A follower that waits longer for its leader could not write the archive in time. */
+const archivedTimeoutMs = 300;
 
 /**
  * The source cannot continue the copy. `damaged`: it sent invalid data, which an operator must hear of. Otherwise it
@@ -45,7 +47,7 @@ export class CopyClient {
   }
 
   /** Rejects with `SourceFailed` unless an answer of this kind arrives in time. */
-  async ask<Kind extends "state" | "rows" | "rules">(
+  async ask<Kind extends "state" | "rows" | "rules" | "archived">(
     request: CopyRequest,
     kind: Kind,
   ): Promise<Answer<Kind>> {
@@ -102,6 +104,21 @@ async function rulesOfOne(link: CopyClient): Promise<number> {
     return (await link.ask({ kind: "rules" }, "rules")).version;
   } catch (error) {
     if (error instanceof SourceFailed) return 1;
+    throw error;
+  } finally {
+    link.close();
+  }
+}
+
+/** The keys of the segments that a replica has recently archived. Empty if it is unknown, slow, or of an older version. */
+export async function archivedBy(peer: ServiceAddress | undefined, hello: Hello): Promise<readonly string[]> {
+  if (peer === undefined) return [];
+  const link = new CopyClient(peer, hello, AbortSignal.timeout(archivedTimeoutMs));
+  try {
+    const { keys } = await link.ask({ kind: "archived" }, "archived");
+    return Buffer.from(keys).toString().split("\n");
+  } catch (error) {
+    if (error instanceof SourceFailed) return [];
     throw error;
   } finally {
     link.close();

@@ -20,7 +20,7 @@ import {
   storeOf,
   type TestSource,
 } from "./copy.test-support.ts";
-import { CopyClient, SourceFailed } from "./copy-client.ts";
+import { archivedBy, CopyClient, SourceFailed } from "./copy-client.ts";
 import { CopySource, copySourceLimits } from "./copy-source.ts";
 
 const begin: CopyRequest = { kind: "begin", atLeast: logIndex(1) };
@@ -60,6 +60,14 @@ async function sayAll(
   for (const request of requests) connection.send(copyRequests[request.kind], request);
   await closed;
 }
+
+test("a replica tells what it has archived, and one that is gone has archived nothing", async (t) => {
+  t.mock.method(AbortSignal, "timeout", () => new AbortController().signal);
+  const source = await openSource(t, 2, storeOf(1), { archived: () => ["a", "b"] });
+  assert.deepEqual(await archivedBy(source.address, copierHello), ["a", "b"]);
+  await source.close();
+  assert.deepEqual(await archivedBy(source.address, copierHello), []);
+});
 
 test("a state is sent in parts, and its rows in ranges up to the last one", async (t) => {
   const store = storeOf(100);

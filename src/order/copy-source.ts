@@ -33,6 +33,8 @@ export interface CopySourceOptions {
   readonly store: Pick<Store, "flush" | "flushed" | "openSnapshot">;
   /** The newest version of the rules that this replica and every process connected to it support. */
   readonly knownRules: () => number;
+  /** The keys of the segments that this replica has recently written into its archive. */
+  readonly archived?: () => readonly string[];
   /** For tests: smaller than in `copySourceLimits`. */
   readonly partBytes?: number;
   readonly rangeBytes?: number;
@@ -46,7 +48,7 @@ export class CopySource {
 
   constructor(options: CopySourceOptions) {
     const { partBytes, rangeBytes } = copySourceLimits;
-    this.#options = { partBytes, rangeBytes, ...options };
+    this.#options = { partBytes, rangeBytes, archived: () => [], ...options };
   }
 
   /** Takes over a connection after a copier's hello. */
@@ -127,7 +129,7 @@ class CopierLink implements Acceptor {
   }
 
   #isExpected(request: CopyRequest): boolean {
-    if (request.kind === "rules") return true;
+    if (request.kind === "rules" || request.kind === "archived") return true;
     if (request.kind === "begin") return this.#phase === "new";
     if (request.kind === "more") return this.#nextPart !== undefined;
     return this.#phase === "copying" && this.#nextPart === undefined;
@@ -146,6 +148,8 @@ class CopierLink implements Acceptor {
         return this.#rows(request.kind, request.cursor);
       case "rules":
         return { kind: "rules", version: this.#options.knownRules() };
+      case "archived":
+        return { kind: "archived", keys: Buffer.from(this.#options.archived().join("\n")) };
       default:
         return unreachable(request);
     }

@@ -30,7 +30,7 @@ import type {
   StateDigest,
 } from "../wire/process.ts";
 import { acceptorFor } from "./acceptor.ts";
-import { rulesKnownBy } from "./copy-client.ts";
+import { archivedBy, rulesKnownBy } from "./copy-client.ts";
 import { CopySource } from "./copy-source.ts";
 import { type CopiedState, copyState } from "./copy-state.ts";
 import { commitEvents, diskSpaceEvents, storeRecovery } from "./events.ts";
@@ -126,8 +126,13 @@ export async function startOrder(config: OrderConfig, host: ProcessHost): Promis
   let appliedIndex = (): LogIndex => stored.index;
   const archiver =
     config.archive &&
-    new (await import("../archive/archiver.ts")).Archiver(config.archive, {
-      cluster,
+    (await import("../archive/start-archiver.ts")).startArchiver(config.archive, cluster, {
+      name,
+      writtenByLeader: () =>
+        archivedBy(
+          orders.find(({ id }) => id === log.leadership.leader),
+          copier,
+        ),
       log,
       keptBytes: config.keptLogBytes,
       applied: () => ({ index: appliedIndex(), stateHash: formatHash(market.stateHash.value()) }),
@@ -170,7 +175,11 @@ export async function startOrder(config: OrderConfig, host: ProcessHost): Promis
   appliedIndex = () => replica.appliedIndex;
   // An earlier run may have completed the rebuild and ended before it could record that.
   if (stored.index > 0 && !stored.copying) refilled?.applied(stored.index);
-  const copySource = new CopySource({ store, knownRules: () => replica.knownRules });
+  const copySource = new CopySource({
+    store,
+    knownRules: () => replica.knownRules,
+    archived: () => archiver?.shipper.written ?? [],
+  });
   const self = present(
     orders.find((order) => order.id === config.id),
     "this replica's own address",

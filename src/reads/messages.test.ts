@@ -161,6 +161,8 @@ const samples: readonly Sample[] = [
   sample(copyRequests.cancellations, { cursor: 7 }, 55, "07"),
   sample(copyRequests.journal, { cursor: 7 }, 57, "07"),
   sample(copyRequests.rules, {}, 56, ""),
+  sample(copyRequests.archived, {}, 58, ""),
+  sample(copyReplies.archived, { keys: rows }, 58, "03010203"),
   sample(copyReplies.state, { index, term: term(2), more: true, bytes: rows }, 52, "07020103010203"),
   sample(copyReplies.rows, { rows }, 53, "03010203"),
   sample(copyReplies.refused, { code: "unavailable" }, 54, "0b756e617661696c61626c65"),

@@ -13,10 +13,19 @@ export interface ArchiveConfig {
 /** The time from one full copy to the next. */
 export const copyEveryMs = (keepDays: number): number => Math.min(1, keepDays / 2) * dayMs;
 
-/** What a list of the whole archive has shown. */
+/** The time from one run of the upkeep to the next. */
+export const upkeepEveryMs = (keepDays: number): number => Math.min(15 * 60_000, copyEveryMs(keepDays) / 2);
+
+/** The archive is meant to lack no more than this. */
+export const lagMaxMs = 5_000;
+
+/** What listing and verifying the archive have shown. */
 export interface ArchiveSurvey {
-  /** It has a full copy, and no gap after it. */
+  /** It has a full copy, and neither a gap nor damage after it. */
   readonly isRestorable: boolean;
+  readonly surveyedAtMs?: number;
+  /** The newest object that is known to be damaged. */
+  readonly damaged?: string;
   /** Of the newest full copy. */
   readonly fullCopyAtMs?: number;
   /** Times between two full copies that cannot be restored. */
@@ -40,4 +49,21 @@ export interface ArchiveStatus extends Partial<ArchiveSurvey> {
   readonly problem?: string;
   /** Those that nobody has acknowledged on this host. */
   readonly warnings?: readonly ArchiveWarning[];
+}
+
+/** Replicas look at the archive at different times, so the latest survey is right. Those of version 0.3 have no time. */
+export function combinedStatus(
+  reports: readonly ArchiveStatus[],
+  ofLeader: ArchiveStatus | undefined,
+): ArchiveStatus | undefined {
+  const [best] = reports.toSorted(
+    (a, b) =>
+      (b.surveyedAtMs ?? 0) - (a.surveyedAtMs ?? 0) ||
+      (b.fullCopyAtMs ?? 0) - (a.fullCopyAtMs ?? 0) ||
+      Number(a.isRestorable) - Number(b.isRestorable),
+  );
+  const problem = reports.find((each) => each.problem !== undefined)?.problem;
+  // A follower learns late what the leader has written, and one that applies nothing has no lag.
+  const lagMs = ofLeader?.lagMs ?? Math.max(...reports.map((each) => each.lagMs));
+  return best && { ...best, lagMs, ...(problem !== undefined && { problem }) };
 }

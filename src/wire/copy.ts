@@ -4,7 +4,8 @@
  * the market's encoding, which is opaque here.
  *
  * A leader also uses this protocol to ask its peers which rules they know, before the market adopts new ones. An
- * older version does not know that request and closes the connection, which is an answer too.
+ * older version does not know that request and closes the connection, which is an answer too. Followers ask
+ * their leader in the same way what it has written into the archive.
  */
 
 import { DecodeError } from "../base/bytes.ts";
@@ -39,6 +40,8 @@ export const copyRequests = {
   journal: frame(57, record("a message", { cursor: varint() })),
   /** Which rules of the market are known to every process that is connected to this replica? Allowed at any time. */
   rules: frame(56, record("a message", {})),
+  /** Which segments has this replica recently written into its archive? Allowed at any time. */
+  archived: frame(58, record("a message", {})),
 } as const;
 export type CopyRequest = MessageOf<typeof copyRequests>;
 
@@ -62,5 +65,7 @@ export const copyReplies = {
   refused: frame(54, record("a message", { code: failureCode })),
   /** All rules up to this version are known. */
   rules: frame(56, record("a message", { version: varint() })),
+  /** Their keys as UTF-8, one in each line. */
+  archived: frame(58, record("a message", { keys: bytes })),
 } as const;
 export type CopyReply = MessageOf<typeof copyReplies>;

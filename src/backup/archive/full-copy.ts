@@ -6,9 +6,16 @@
  *     copies/ID/done-INDEX-TIME-BYTES   written last; INDEX is that of the last log entry that the copy includes
  */
 import { randomBytes } from "node:crypto";
-import { ArchiveFailure, keysOf, type MarketObjects } from "../../archive/objects.ts";
+import {
+  ArchiveFailure,
+  getIfPresent,
+  keysOf,
+  type MarketObjects,
+  putVerified,
+} from "../../archive/objects.ts";
 import type { BackupOutput } from "../backup-writer.ts";
 import { BackupDamaged, type BackupFile, readChunks } from "../chunks.ts";
+import { Pruned } from "./pruned.ts";
 
 const partBytes = 8 * 1024 * 1024;
 const aliveEveryMs = 10_000;
@@ -60,6 +67,19 @@ export async function deleteCopy(objects: MarketObjects, { keys }: Pick<CopyFold
   for (const key of keys) await objects.delete(key);
 }
 
+async function readPart(
+  objects: MarketObjects,
+  { folder, index }: FullCopy,
+  part: number,
+): Promise<Uint8Array> {
+  const bytes = await getIfPresent(objects, partKey(folder, part));
+  if (bytes !== undefined) return bytes;
+  const { copies } = await listCopies(objects);
+  // Pruning deletes `done-` before the parts.
+  const isPruned = copies.every((copy) => copy.folder !== folder) && index <= (copies.at(-1)?.index ?? -1);
+  throw isPruned ? new Pruned(folder) : new BackupDamaged("A part of it is missing.");
+}
+
 /** The copy as one file, to be read from its start to its end. */
 export function copyFile(objects: MarketObjects, copy: FullCopy): BackupFile {
   const isWhole = hasAllParts(copy);
@@ -69,7 +89,7 @@ export function copyFile(objects: MarketObjects, copy: FullCopy): BackupFile {
     async read(into, offset, length, position) {
       if (!isWhole) throw new BackupDamaged("A part of it is missing.");
       const part = Math.floor(position / partBytes);
-      if (held?.part !== part) held = { part, bytes: await objects.get(partKey(copy.folder, part)) };
+      if (held?.part !== part) held = { part, bytes: await readPart(objects, copy, part) };
       const bytes = held.bytes.subarray(position % partBytes, (position % partBytes) + length);
       into.set(bytes, offset);
       return { bytesRead: bytes.length };
@@ -131,7 +151,7 @@ export class CopyOutput implements BackupOutput {
     if (bytes % partBytes > 0) await this.#putPart(bytes % partBytes);
     if (!hasAllParts({ folder, bytes, keys: await this.#keys("part-") }))
       throw new ArchiveFailure("parts of the full copy were deleted while it was written");
-    await this.#objects.put(`${folder}done-${index}-${Date.now()}-${bytes}`, new Uint8Array(0));
+    await putVerified(this.#objects, `${folder}done-${index}-${Date.now()}-${bytes}`, new Uint8Array(0));
     await this.#end("alive-");
   }
 
@@ -155,6 +175,6 @@ export class CopyOutput implements BackupOutput {
 
   #putPart(length: number): Promise<void> {
     const key = partKey(this.#folder, Math.floor((this.#bytes - 1) / partBytes));
-    return this.#objects.put(key, this.#part.subarray(0, length));
+    return putVerified(this.#objects, key, this.#part.subarray(0, length));
   }
 }

@@ -21,7 +21,12 @@ export interface Span {
 
 /** `isMerged`: see `listSegments`. */
 export async function takeInventory(objects: MarketObjects, isMerged = false): Promise<Inventory> {
-  return { ...(await listCopies(objects)), segments: await listSegments(objects, 0, isMerged) };
+  const before = await listCopies(objects);
+  const segments = await listSegments(objects, 0, isMerged);
+  // A copy that was pruned meanwhile has lost its segments, which would look like a gap.
+  const after = await listCopies(objects);
+  const copies = before.copies.filter(({ folder }) => after.copies.some((copy) => copy.folder === folder));
+  return { ...after, ...(copies.length > 0 && { copies }), segments };
 }
 
 /** The index of the newest entry that anything in the archive includes. */

@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { MemoryObjects } from "../../archive/objects.test-support.ts";
-import { keyBefore } from "../../archive/segment.ts";
+import { encodeSegment, segmentOf } from "../../archive/segment.ts";
 import { dayMs } from "../../base/iso-time.ts";
+import { logIndex, term } from "../../base/units.ts";
 import type { ArchiveSurvey } from "../../wire/archive.ts";
 import { ChunkEncoder } from "../chunks.ts";
 import type { Origin } from "../metadata.ts";
@@ -16,13 +17,15 @@ class Archive {
   index = 0;
 
   async ship(): Promise<void> {
-    const key = `${keyBefore(++this.index)}-${this.index}-${Date.now()}-${"0".repeat(16)}.gz`;
-    await this.objects.put(key, new Uint8Array(0));
+    const entry = { index: logIndex(++this.index), term: term(1), payload: new Uint8Array(0) };
+    const bytes = await encodeSegment({ entries: [entry], stateHash: undefined });
+    await this.objects.put(segmentOf(this.index, entry, Date.now()).key, bytes);
   }
 
   upkeep(): Promise<void> {
     return keepUp({
       ...{ objects: this.objects, keepDays: 3, through: this.index, origin: {} as Origin, now: Date.now },
+      ...{ notes: new MemoryObjects(), folder: "archive", surveyor: "only" },
       takeBackup: async (output) => {
         const encoder = new ChunkEncoder();
         for (const bytes of [encoder.begin(), encoder.chunk({ kind: "end", bytes: new Uint8Array(1) })])
@@ -71,6 +74,7 @@ test("a gap is followed by a full copy, and stays in the report", async (t) => {
   await archive.upkeep();
   assert.deepEqual(archive.survey, {
     isRestorable: true,
+    surveyedAtMs: 3_000,
     fullCopyAtMs: 3_000,
     gaps: [{ fromMs: 2_000, toMs: 3_000 }],
   });

@@ -1,14 +1,21 @@
-/** Keeps an archive restorable and bounded: takes a full copy when one is due, and deletes what is too old. */
+/** Keeps an archive restorable and bounded: verifies it, takes a full copy when one is due, and deletes what is too old. */
 
-import type { MarketObjects } from "../../archive/objects.ts";
+import { endCopyRequest, isCopyRequested } from "../../archive/copy-request.ts";
+import { isStored, type MarketObjects, putVerified } from "../../archive/objects.ts";
 import { keyBefore, segmentsFolder } from "../../archive/segment.ts";
+import type { UpkeepRun } from "../../archive/upkeep-schedule.ts";
 import { dayMs } from "../../base/iso-time.ts";
-import { type ArchiveSurvey, copyEveryMs } from "../../wire/archive.ts";
+import { type ArchiveSurvey, copyEveryMs, upkeepEveryMs } from "../../wire/archive.ts";
 import type { BackupOutput } from "../backup-writer.ts";
 import type { Contents, Origin } from "../metadata.ts";
-import { CopyOutput, damageOfCopy, deleteCopy, hasAllParts, isAlive } from "./full-copy.ts";
-import { type Inventory, surveyOf, takeInventory } from "./inventory.ts";
+import { type Examination, examine } from "./examination.ts";
+import { type Findings, freshFindings, readFindings, writeFindings } from "./findings.ts";
+import { checkMarker } from "./folder-marker.ts";
+import { CopyOutput, damageOfCopy, deleteCopy, hasAllParts, isAlive, listCopies } from "./full-copy.ts";
+import { verifySegments } from "./verification.ts";
 
+/** More than a market has replicas. */
+const surveyorsKept = 32;
 /** An unfinished copy is deleted when nothing was written to it for this long. */
 const abandonedMs = 60 * 60_000;
 
@@ -16,40 +23,76 @@ const abandonedMs = 60 * 60_000;
 export const currentKey = "market.json";
 export type Current = Pick<Origin, "market" | "tokenHash">;
 
-export interface Upkeep {
+export interface Upkeep extends UpkeepRun {
   readonly objects: MarketObjects;
+  /** The path or URL of `objects`. */
+  readonly folder: string;
+  /** Those of this host (archive/local-notes.ts). */
+  readonly notes: MarketObjects;
   readonly keepDays: number;
   readonly origin: Origin;
-  /** The archive must include the entry with this index. */
-  readonly through: number;
   /** Unix milliseconds. */
   now(): number;
   takeBackup(output: BackupOutput): Promise<Pick<Contents, "index">>;
-  report(survey: ArchiveSurvey): void;
 }
 
 export async function keepUp(upkeep: Upkeep): Promise<void> {
-  const { objects, keepDays, now } = upkeep;
-  let inventory = await takeInventory(objects, true);
+  const { objects, folder, notes, keepDays, through, surveyor, now, report } = upkeep;
+  const stored = await readFindings(objects);
+  const isTrusted = stored.surveyors.includes(surveyor) && !(await isCopyRequested(notes));
+  const findings = isTrusted ? stored : freshFindings(stored);
+  const shared = surveyByAnother(findings, upkeep);
+  if (shared !== undefined) {
+    await checkMarker(objects, notes, folder);
+    return report(shared);
+  }
+  findings.surveyors = [...stored.surveyors.filter((each) => each !== surveyor), surveyor].slice(
+    -surveyorsKept,
+  );
+  await verifySegments(objects, findings, through, now());
+  let examined = await examine(objects, findings, through, now());
+  // Bad news does not wait for the writes, which may fail.
+  if (!examined.survey.isRestorable) report(examined.survey);
   try {
     // First, because a full archive needs the space.
-    if (await prune(objects, inventory, keepDays, now())) inventory = await takeInventory(objects, true);
+    if (await prune(objects, examined, keepDays, now()))
+      examined = await examine(objects, findings, through, now());
   } finally {
     // Also if nothing may be deleted.
-    await renew(upkeep, inventory);
+    await renew(upkeep, findings, examined.survey);
   }
 }
 
+/** Of the replicas that share an archive, the last to examine it continues to do so, until it is late or finds trouble. */
+function surveyByAnother(
+  { surveyors, survey }: Findings,
+  { surveyor, keepDays, now }: Upkeep,
+): ArchiveSurvey | undefined {
+  const isRecent = Math.abs(now() - (survey?.surveyedAtMs ?? 0)) < 1.5 * upkeepEveryMs(keepDays);
+  if (survey === undefined || !isRecent || surveyors.at(-1) === surveyor) return undefined;
+  return needsCopy(survey, keepDays, now()) ? undefined : survey;
+}
+
+const needsCopy = (
+  { isRestorable, fullCopyAtMs = 0 }: ArchiveSurvey,
+  keepDays: number,
+  nowMs: number,
+): boolean => !isRestorable || Math.abs(nowMs - fullCopyAtMs) >= copyEveryMs(keepDays);
+
 async function renew(
-  { objects, keepDays, origin, through, now, takeBackup, report }: Upkeep,
-  inventory: Inventory,
+  { objects, folder, notes, keepDays, origin, through, now, takeBackup, report }: Upkeep,
+  findings: Findings,
+  survey: ArchiveSurvey,
 ): Promise<void> {
-  const { market, tokenHash } = origin;
-  await objects.put(currentKey, Buffer.from(JSON.stringify({ market, tokenHash })));
-  const survey = surveyOf(inventory, through);
+  await checkMarker(objects, notes, folder);
+  const current = Buffer.from(JSON.stringify({ market: origin.market, tokenHash: origin.tokenHash }));
+  // Some providers allow only one write a second to a key.
+  if (!(await isStored(objects, currentKey, current))) await putVerified(objects, currentKey, current);
+  await writeFindings(objects, findings);
   report(survey);
-  const isRecent = Math.abs(now() - (survey.fullCopyAtMs ?? 0)) < copyEveryMs(keepDays);
-  if ((survey.isRestorable && isRecent) || inventory.unfinished.some((copy) => isAlive(copy, now()))) return;
+  const isRequested = await isCopyRequested(notes);
+  if (!isRequested && !needsCopy(survey, keepDays, now())) return;
+  if ((await listCopies(objects)).unfinished.some((copy) => isAlive(copy, now()))) return;
   const output = new CopyOutput(objects);
   try {
     await output.finish((await takeBackup(output)).index);
@@ -57,13 +100,16 @@ async function renew(
     await output.discard();
     throw error;
   }
-  report(surveyOf(await takeInventory(objects, true), through));
+  report((await examine(objects, findings, through, now())).survey);
+  if (isRequested) await endCopyRequest(notes);
+  // This write may come too soon after the first. Without it, the next run only has more to read.
+  await writeFindings(objects, findings).catch(() => {});
 }
 
 /** Deletes everything before the newest copy from which the oldest kept moment can be restored. Returns whether there was a copy to delete. */
 async function prune(
   objects: MarketObjects,
-  { copies, unfinished, segments }: Inventory,
+  { copies, damagedCopies, unfinished, segments }: Examination,
   keepDays: number,
   nowMs: number,
 ): Promise<boolean> {
@@ -77,7 +123,10 @@ async function prune(
     .slice(0, -kept)
     .findLast((copy) => copy.atMs <= oldestMs);
   if (base === undefined) return false;
-  const older = copies.slice(0, copies.indexOf(base));
+  const older = [
+    ...damagedCopies.filter(({ index }) => index <= base.index),
+    ...copies.slice(0, copies.indexOf(base)),
+  ];
   if (older.length > 0 && (await damageOfCopy(objects, base)) !== undefined) {
     // The older copies and the log still restore its time.
     await deleteCopy(objects, base);

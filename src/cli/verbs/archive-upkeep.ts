@@ -21,6 +21,7 @@ export async function run({
   archive,
   "archive-keep": keepDays,
   through,
+  surveyor,
   data,
 }: FlagsOf<"archive-upkeep">): Promise<ExitCode> {
   if (archive === undefined) throw usageFailure("`archive-upkeep` is internal: `up --archive` runs it.");
@@ -43,6 +44,9 @@ export async function run({
       objects: within(openArchive(archive, process.env), `${origin.cluster}/`),
       keepDays,
       through,
+      surveyor,
+      folder: `${archive.replace(/\/$/, "")}/${origin.cluster}`,
+      notes: notesIn(data),
       origin,
       now: Date.now,
       takeBackup: (output) =>

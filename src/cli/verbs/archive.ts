@@ -1,15 +1,56 @@
 /** `archive`: what an operator tells this host about its archive. */
 import { resolve } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { isCopyRequested, requestCopy } from "../../archive/copy-request.ts";
 import { notesIn, standingWarnings } from "../../archive/local-notes.ts";
-import { type ExitCode, exitCodes, usageFailure } from "../../base/command-failure.ts";
+import { CommandFailure, type ExitCode, exitCodes, usageFailure } from "../../base/command-failure.ts";
 import { shown } from "../../base/flags.ts";
+import { askStatus } from "../../supervisor/control-client.ts";
 import { readOrigin } from "../backup-origin.ts";
 import type { FlagsOf } from "../verbs.ts";
 
+const pollMs = 250;
+/** An earlier problem of the archive has this long to clear. */
+const patienceMs = 15_000;
+
 export async function run({ data }: FlagsOf<"archive">, [action = ""]: readonly string[]): Promise<ExitCode> {
-  if (action === "acknowledge") await acknowledge(resolve(data));
-  else throw usageFailure(`\`archive\` takes acknowledge, not ${shown(action)}.`);
+  if (action === "copy") await copy(resolve(data));
+  else if (action === "acknowledge") await acknowledge(resolve(data));
+  else throw usageFailure(`\`archive\` takes copy or acknowledge, not ${shown(action)}.`);
   return exitCodes.ok;
+}
+
+/** The replicas take the copy, because they have the archive's location and credentials. */
+async function copy(data: string): Promise<void> {
+  const notes = notesIn(data);
+  await archiveProblem(data);
+  await requestCopy(notes);
+  process.stderr.write("taking a full copy\n");
+  for (let workingMs = performance.now(); await isCopyRequested(notes); await sleep(pollMs)) {
+    const problem = await archiveProblem(data);
+    if (problem === undefined) workingMs = performance.now();
+    else if (performance.now() - workingMs > patienceMs) {
+      throw new CommandFailure(exitCodes.failure, `The archive is not written: ${problem}`, [
+        "The market takes the copy as soon as it can. `bazaar status` shows the time of the newest.",
+      ]);
+    }
+  }
+  process.stdout.write("The archive has a new full copy.\n");
+}
+
+/** Throws if no replica of this host can take a copy. */
+async function archiveProblem(data: string): Promise<string | undefined> {
+  const own = (await askStatus(data)).processes.filter(
+    ({ host, life }) => host === undefined && life === "ready",
+  );
+  // A replica of version 0.3 reports no warnings, and would never see the request.
+  const reports = own.flatMap(({ archive }) => (archive?.warnings === undefined ? [] : archive));
+  if (reports.length > 0) return reports.find(({ problem }) => problem !== undefined)?.problem;
+  throw new CommandFailure(
+    exitCodes.failure,
+    "No order replica of this version writes an archive on this host.",
+    ["Start the market with `up --archive`, or write a file with `bazaar backup`."],
+  );
 }
 
 async function acknowledge(data: string): Promise<void> {

@@ -1,6 +1,7 @@
 /** `restore`: checks a backup or an archive, and creates a new market from it in an empty data directory. */
 import { resolve } from "node:path";
 import { forgetNotes } from "../../archive/local-notes.ts";
+import { despitePruning } from "../../backup/archive/pruned.ts";
 import { type ExitCode, exitCodes } from "../../base/command-failure.ts";
 import { lockDirectory } from "../../store/sqlite/directory-lock.ts";
 import { prepareForRestore } from "../../supervisor/data-directory.ts";
@@ -20,8 +21,10 @@ export async function run(flags: FlagsOf<"restore">, [path = ""]: readonly strin
   };
   let source: RestoreSource | undefined;
   try {
-    source = await openSource(path, flags, output);
-    await (flags.check ? source.check() : createMarket(source, flags, output));
+    await despitePruning(async () => {
+      source = await openSource(path, flags, output);
+      await (flags.check ? source.check() : createMarket(source, flags, output));
+    }, say);
     return exitCodes.ok;
   } finally {
     output.progress.close();

@@ -1,10 +1,7 @@
 /** What the order replicas report about the archive. Each host is judged alone, because hosts need not share one. */
 import { isoTime } from "../../base/iso-time.ts";
-import type { ArchiveStatus } from "../../wire/archive.ts";
+import { type ArchiveStatus, combinedStatus, lagMaxMs } from "../../wire/archive.ts";
 import type { ClusterStatus } from "../../wire/process.ts";
-
-/** The archive is meant to lack no more than this. */
-const lagMaxMs = 5_000;
 
 export interface ArchiveNote {
   readonly title: string;
@@ -14,29 +11,17 @@ export interface ArchiveNote {
   readonly severity?: "notice";
 }
 
-/** Replicas look at the archive at different times, so the one that has seen the newest copy is right. */
-function combined(
-  reports: readonly ArchiveStatus[],
-  ofLeader: ArchiveStatus | undefined,
-): ArchiveStatus | undefined {
-  const [best] = reports.toSorted(
-    (a, b) =>
-      (b.fullCopyAtMs ?? 0) - (a.fullCopyAtMs ?? 0) || Number(a.isRestorable) - Number(b.isRestorable),
-  );
-  const problem = reports.find((each) => each.problem !== undefined)?.problem;
-  // A follower learns late what the leader has written, and one that applies nothing has no lag.
-  const lagMs = ofLeader?.lagMs ?? Math.max(...reports.map((each) => each.lagMs));
-  return best && { ...best, lagMs, ...(problem !== undefined && { problem }) };
-}
-
 function notesOf(
   name: string,
-  { lagMs, problem, isRestorable, gaps = [], warnings = [] }: ArchiveStatus,
+  { lagMs, problem, isRestorable, damaged, gaps = [], warnings = [] }: ArchiveStatus,
 ): ArchiveNote[] {
   const notes: ArchiveNote[] = gaps.map(({ fromMs, toMs }) => ({
     title: `${name} has a gap`,
     meaning: `Moments between ${isoTime(fromMs)} and ${isoTime(toMs)} cannot be restored.`,
-    advice: "To ride out longer failures of the archive, raise --log-keep.",
+    advice:
+      damaged === undefined
+        ? "To ride out longer failures of the archive, raise --log-keep."
+        : "Later moments are not affected.",
   }));
   for (const { title, meaning, advice } of warnings)
     notes.push({
@@ -44,6 +29,13 @@ function notesOf(
       meaning,
       advice: `${advice} Then run \`bazaar archive acknowledge\`.`,
     });
+  if (damaged !== undefined) {
+    notes.push({
+      title: `${name} has a damaged file`,
+      meaning: `${damaged} cannot be read.${isRestorable ? " The newest state does not need it." : ""}`,
+      advice: "Check the storage. `bazaar restore ARCHIVE --check` lists all damage.",
+    });
+  }
   const lack = `It lacks the last ${Math.round(lagMs / 1_000)} s. Orders do not wait for it.`;
   if (problem !== undefined) {
     const meaning = `${problem.replace(/\.$/, "")}. ${lack}`;
@@ -73,7 +65,7 @@ export function archiveStatus({ processes, leader }: ClusterStatus): {
   );
   const hosts = Map.groupBy(working, ({ host }) => host);
   const archives = [...hosts].flatMap(([host, rows]) => {
-    const status = combined(
+    const status = combinedStatus(
       rows.flatMap(({ archive }) => archive ?? []),
       rows.find(({ name }) => name === leader)?.archive,
     );

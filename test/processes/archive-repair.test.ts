@@ -1,0 +1,39 @@
+/** What an operator sees and types when the archive is harmed. src/backup/archive tests the cases. */
+import assert from "node:assert/strict";
+import { globSync, rmSync, truncateSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { call, dataOf, metric } from "../../lab/harness/http.ts";
+import { bazaar } from "../../lab/harness/processes.ts";
+import { eventually } from "../../lab/harness/wait.ts";
+import { archiveOf, caughtUp } from "./archive.test-support.ts";
+import { startMarket, succeed, temporaryDirectory } from "./market.test-support.ts";
+
+test("`archive copy` repairs a truncated segment, and a vanished folder awaits `archive acknowledge`", async (t) => {
+  const archive = temporaryDirectory(t);
+  const market = await startMarket(t, { orders: 1, catalogs: 0, words: ["--archive", archive] });
+  const buy = async (): Promise<void> => {
+    dataOf(await call(`${market.url}/orders`, { body: { name: "FishCo", quantity: 1 } }));
+    await caughtUp(market);
+  };
+  await caughtUp(market);
+  await buy();
+  const segment = globSync(join(archive, "*/log/*/*/*.gz")).sort().at(-1) ?? "";
+  await buy();
+  truncateSync(segment, 10);
+  const before = await bazaar("restore", archive, "--check");
+  assert.match(before.stderr, /cannot be restored beyond/);
+  await succeed(market, "archive", "copy");
+  const after = await bazaar("restore", archive, "--check");
+  assert.match(after.stdout, /items, 2 orders/);
+  assert.match((await market.run("status")).stdout, /damaged file: log\/.* newest state does not need it/);
+
+  await market.stop();
+  rmSync(join(archive, market.cluster), { recursive: true });
+  await market.up();
+  await archiveOf(market, ({ isRestorable, warnings }) => isRestorable && warnings?.length === 1);
+  assert.match((await market.run("doctor")).stdout, /lost this market's folder.*archive\s+acknowledge/s);
+  await eventually("the metric", async () => (await metric(market.url, "bazaar_archive_warnings")) === 1);
+  await succeed(market, "archive", "acknowledge");
+  await archiveOf(market, ({ warnings }) => warnings?.length === 0);
+});
