@@ -42,9 +42,13 @@ export function restorationOf({ position: backupPosition, nextOrder: backupOrder
   return { backupPosition, backupOrders, resumedAfter };
 }
 
+/** When the restore took place, in Unix milliseconds. */
+export const restoredAtMs = ({ resumedAfter }: Restoration): number =>
+  Math.floor(epochMs + resumedAfter / positionsPerMs);
+
 /** Returns the same market at its new position. Each table says what becomes of its rows. */
-export function restoredState(state: MarketState, { resumedAfter }: Restoration): MarketState {
-  const at = Math.floor(epochMs + resumedAfter / positionsPerMs);
+export function restoredState(state: MarketState, restoration: Restoration): MarketState {
+  const at = restoredAtMs(restoration);
   const hash = new HashSum(state.counters.hash);
   const changed = tablesWith(
     schema.tables.filter(({ restored }) => restored !== undefined),
@@ -59,6 +63,6 @@ export function restoredState(state: MarketState, { resumedAfter }: Restoration)
   return {
     ...state,
     ...changed,
-    counters: { ...state.counters, position: position(resumedAfter), hash: hash.value() },
+    counters: { ...state.counters, position: position(restoration.resumedAfter), hash: hash.value() },
   };
 }

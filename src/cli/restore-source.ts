@@ -8,6 +8,7 @@ import { isUrl } from "../archive/location.ts";
 import { damageIn } from "../backup/archive/check-archive.ts";
 import { findMarket, readCurrent } from "../backup/archive/find-market.ts";
 import { spansOf } from "../backup/archive/inventory.ts";
+import { findRelatives } from "../backup/archive/relatives.ts";
 import {
   type ArchiveRestore,
   fillFromArchive,
@@ -27,7 +28,7 @@ import { isoTime } from "../base/iso-time.ts";
 import { logIndex, position, term } from "../base/units.ts";
 import { marketState } from "../market/market.ts";
 import type { Store } from "../store/port.ts";
-import { writeDroppedOrders } from "./dropped-orders.ts";
+import { DroppedFiles } from "./dropped-files.ts";
 import type { RestoreProgress } from "./restore-progress.ts";
 import { describeState, keptLine } from "./restore-text.ts";
 import { timeOf } from "./time-flag.ts";
@@ -117,12 +118,12 @@ async function archiveSource(
   const untilMs = until === undefined ? newest : momentOf(until);
   const archive = progress.ofArchive(await findMarket(location));
   const directory = resolve(data);
-  let dropped = "";
   const restore: ArchiveRestore = {
-    ...{ archive, untilMs, warn, scratch: join(directory, "newest.tmp"), onFull: fullDiskNotice(directory) },
-    onNewest({ market }) {
-      dropped = writeDroppedOrders(restore.scratch, market.position, directory);
-    },
+    archive,
+    untilMs,
+    warn,
+    scratch: join(directory, "newest.tmp"),
+    onFull: fullDiskNotice(directory),
   };
   for (const [i, { fromMs, toMs }] of spansOf(archive.inventory).entries())
     print(`${i === 0 ? "archive    " : "after a gap"} from ${isoTime(fromMs)} to ${isoTime(toMs)}\n`);
@@ -151,7 +152,14 @@ async function archiveSource(
       );
     },
     async fill(store) {
-      const filled = await fillFromArchive(restore, copy, store);
+      const files = new DroppedFiles(directory, copy.backup.state.definition);
+      let dropped = "";
+      const onNewest: ArchiveRestore["onNewest"] = ({ market }) => {
+        dropped = files.finish(restore.scratch, market.position);
+      };
+      const related = await findRelatives(location, origin, warn);
+      const relatives = related.map((each) => ({ ...each, ...progress.ofArchive(each) }));
+      const filled = await fillFromArchive({ ...restore, relatives, dropped: files, onNewest }, copy, store);
       const { state, restoration, atMs } = filled;
       const counters = { ...state.counters, position: position(restoration.backupPosition) };
       print(describeState(origin, { ...state, counters }, moment(atMs)) + keptLine(filled.kept) + dropped);

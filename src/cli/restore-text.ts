@@ -3,6 +3,7 @@ import type { Origin } from "../backup/metadata.ts";
 import { accessTable, defaultAccess, keysTable } from "../features/access/tables.ts";
 import { salesTable } from "../features/sales/tables.ts";
 import type { MarketState } from "../market/state.ts";
+import { ordersInState } from "../market/state-checks.ts";
 import { rowsIn } from "../market/table.ts";
 import type { Restoration } from "../wire/restoration.ts";
 
@@ -34,10 +35,10 @@ export function describeState(
   time: string,
   cancellations?: number,
 ): string {
-  const { nextOrder, position, rules } = state.counters;
+  const { position, rules } = state.counters;
   const cancelled = cancellations === undefined ? "" : `, ${cancellations} cancelled`;
   return (
-    `market      ${origin.market}: ${state.items.length} items, ${nextOrder} orders${cancelled}\n` +
+    `market      ${origin.market}: ${state.items.length} items, ${ordersInState(state)} orders${cancelled}\n` +
     `access      ${accessText(state)}\n` +
     salesLine(state) +
     time +
@@ -57,16 +58,20 @@ export function keptLine(kinds: readonly string[]): string {
 
 /** Print what was lost since the backup, and what that means for clients. */
 export function describeLosses(
-  { backupOrders, backupPosition, resumedAfter }: Restoration,
+  { backupOrders, backupPosition, resumedAfter, nextOrder }: Restoration,
   say: (line: string) => void,
 ): void {
   say(
     `If the original market went on after the backup, that is lost: orders with number ${backupOrders} or higher, and positions above ${backupPosition}.`,
   );
+  const numbers =
+    nextOrder === undefined
+      ? `${backupOrders} on, which lost orders may have had`
+      : `${nextOrder} on, which only orders that never reached the archive may have had`;
+  say(`New orders get numbers from ${numbers}. Positions continue after ${resumedAfter}.`);
   say(
-    `New orders get numbers from ${backupOrders} on, which lost orders may have had. Positions continue after ${resumedAfter}.`,
+    `New items may get the ids of items that ${nextOrder === undefined ? "were added after the backup" : "cannot be read from the archive"}.`,
   );
-  say("New items may get the ids of items that were added after the backup.");
   say(
     "Idempotency-Keys that clients chose after the backup are unknown: a client that repeats such a request places a new order.",
   );

@@ -10,6 +10,7 @@ import { lookUpItem } from "../market/item-table.ts";
 import { KeyedRows } from "../market/keyed-rows.ts";
 import type { Market } from "../market/market.ts";
 import { itemRow } from "../market/market.ts";
+import { orderIndex } from "../market/order-numbers.ts";
 import type { Answer } from "../market/reply.ts";
 import type { RequestId } from "../market/request-id.ts";
 import type { CancellationRow, ItemRow, OrderRow } from "../market/rows.ts";
@@ -114,7 +115,8 @@ export class Shop {
     this.cancellations.push(...rows.cancellations);
     this.journal.push(...(rows.journal as JournalRow<Change>[]));
     for (const { orders, rows: erased, changes } of erasuresIn(rows.journal)) {
-      for (const number of orders) this.orders[number] = withoutCustomer(this.orders[number] as OrderRow);
+      for (const i of orders.map((number) => orderIndex(this.orders, number)))
+        this.orders[i] = withoutCustomer(this.orders[i] as OrderRow);
       for (const [i, row] of this.journal.entries())
         if (changes.includes(row.position))
           this.journal[i] = journalWithout(schema, row, erased) as JournalRow<Change>;

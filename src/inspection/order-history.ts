@@ -8,6 +8,7 @@ import { join } from "node:path";
 import { firstWhere } from "../base/binary-search.ts";
 import { OperatingFailure } from "../base/failure.ts";
 import { orderNumber } from "../base/units.ts";
+import { ordersBelow } from "../market/skipped-orders.ts";
 import { openReadOnlyView, type ReadOnlyView } from "../store/sqlite/read-only-view.ts";
 
 /** How far the market was at some time. */
@@ -53,7 +54,7 @@ function countAt(view: ReadOnlyView, at: number, from: number): OrderCount {
   }
   low = firstWhere(low, low + step - 1, isLater);
   const last = low === 0 ? undefined : view.orderFrom(orderNumber(low - 1));
-  return { at, orders: low, position: last?.position ?? 0 };
+  return { at, orders: ordersBelow(view.skippedOrders, low), position: last?.position ?? 0 };
 }
 
 /**

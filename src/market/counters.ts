@@ -5,6 +5,7 @@ import type { ItemId, OrderNumber, Position, Ticks } from "../base/units.ts";
 export interface Counters {
   readonly position: Position;
   readonly ticks: Ticks;
+  /** One more than the number of the last order. See also skipped-orders.ts. */
   readonly nextOrder: OrderNumber;
   readonly nextItem: ItemId;
   /** The rules version in force. */

@@ -17,6 +17,7 @@ import { ChangeSet } from "./keyed-rows.ts";
 import type { Item, Market, Session } from "./market.ts";
 import { counters, itemRow, memoryTable, sessionRow } from "./market.ts";
 import { unitsReturned, withLaterChanges } from "./order-changes.ts";
+import { findOrder, hasOrder } from "./order-numbers.ts";
 import type { Answer } from "./reply.ts";
 import type { CancellationRow, ItemRow, Mutable, OrderRow, OrderState, ReturnRow } from "./rows.ts";
 import { cancellationHash, itemsTable, orderHash, sessionsTable } from "./rows.ts";
@@ -116,8 +117,8 @@ export function recordOrder(entry: Entry, order: OrderRow): void {
 /** The order's current state, including changes by this entry. `undefined` if there is no such order. */
 export function orderState(entry: Entry, number: OrderNumber): OrderState | undefined {
   const { market, orders, cancellations, stored } = entry;
-  if (number >= market.nextOrder) return undefined;
-  const own = orders[number - (market.nextOrder - orders.length)];
+  if (!hasOrder(market, number)) return undefined;
+  const own = findOrder(orders, number);
   const before: OrderState =
     own === undefined
       ? present(stored.order(number), `order ${number}, which is older than the entry`)

@@ -4,7 +4,7 @@ import type { EventKinds } from "../base/event.ts";
 import type { Settings } from "../base/setting.ts";
 import type { ItemId } from "../base/units.ts";
 import type { Verb } from "../base/verb.ts";
-import type { ChangeKind } from "./change.ts";
+import type { AnyChange, ChangeKind } from "./change.ts";
 import type { AnyCommand, CommandKind } from "./command.ts";
 import type { Entry } from "./entry.ts";
 import type { Market } from "./market.ts";
@@ -35,6 +35,13 @@ export interface GateRules {
   readonly refusal: RefusalKind;
   /** Asked before an earlier answer is looked up. Otherwise the command gets the refusal, which is not remembered. */
   admits(market: Market, command: AnyCommand): boolean;
+}
+
+/** A kind of change that no restore undoes, because the shop has acted on it. */
+export interface FinalChange<T = AnyChange> {
+  readonly change: ChangeKind<T>;
+  /** The command that makes the change again, if needed. `own`: the restored market's changes with the same `key`. */
+  keep(dropped: T, own: readonly AnyChange[]): AnyCommand | undefined;
 }
 
 export interface Feature {
@@ -68,7 +75,7 @@ export interface Feature {
   /** Called when the market has adopted newer rules. `before`: those that it had. */
   adopted?(entry: Entry, before: Rules): void;
   /**
-   * What must not be undone when a market is restored to an earlier moment. Both return commands that the restored market
+   * What must not be undone when a market is restored to an earlier moment. All return commands that the restored market
    * begins with; they need no id. `market` is the state at that moment.
    */
   readonly rewind?: {
@@ -76,6 +83,7 @@ export interface Feature {
     carryOver?(market: Market, newest: Market): readonly AnyCommand[];
     /** Called with each command that came after the moment. */
     repeat?(market: Market, later: AnyCommand): AnyCommand | undefined;
+    readonly final?: readonly FinalChange[];
   };
   /** Metrics of order replicas, by their names. */
   readonly gauges?: Readonly<Record<string, { readonly help: string; of(market: Market): number }>>;

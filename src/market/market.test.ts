@@ -30,6 +30,7 @@ import {
   rulesOf,
 } from "../features/schema.ts";
 import { listItems, marketState, replaceMarket } from "./market.ts";
+import { hasOrder } from "./order-numbers.ts";
 import { itemsTable } from "./rows.ts";
 import { noStoredRows } from "./stored-rows.ts";
 
@@ -93,7 +94,7 @@ test("stock and held units are supplied − bought + sold, without what was canc
       }
       assert.deepEqual(
         shop.orders.map((row) => row.number),
-        shop.orders.map((_, i) => i),
+        [...Array(shop.market.nextOrder).keys()].filter((number) => hasOrder(shop.market, number)),
       );
     }),
   );

@@ -6,6 +6,7 @@ import type { ItemId, OrderNumber } from "../base/units.ts";
 import type { ItemReference } from "./item-reference.ts";
 import { lookUpByCleanName, lookUpItem } from "./item-table.ts";
 import type { Market } from "./market.ts";
+import { newOrderNumber } from "./order-numbers.ts";
 
 /** What commands will do that are appended and not yet applied. The market does not show their effects yet. */
 export interface Forecast {
@@ -105,7 +106,7 @@ export class Scope {
   /** The order must be the first that the command loads. */
   addItemsOfOrder(order: OrderNumber): void {
     // No such order can exist yet, so the command changes nothing.
-    if (order >= this.market.nextOrder + this.#earlier.orders + this.forecast.orders) return;
+    if (order >= newOrderNumber(this.market) + this.#earlier.orders + this.forecast.orders) return;
     const items = this.#itemsOfOrder(order);
     if (items === undefined) this.all = true;
     else for (const item of items) this.items.add(item);

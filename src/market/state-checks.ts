@@ -9,6 +9,7 @@ import { foldName } from "./names.ts";
 import type { ItemRow } from "./rows.ts";
 import { itemsTable } from "./rows.ts";
 import type { Rules } from "./rules.ts";
+import { ordersBelow, skippedOrdersTable } from "./skipped-orders.ts";
 import type { MarketState } from "./state.ts";
 import type { StateSchema } from "./state-schema.ts";
 import type { Table } from "./table.ts";
@@ -23,7 +24,7 @@ export function stateProblem(schema: StateSchema, state: MarketState): string | 
     table !== itemsTable && new KeyedRows(table, rowsIn(state, table)).size < rowsIn(state, table).length;
   const repeated = schema.tables.find(hasRepeatedKey);
   return (
-    counterProblem(counters, rules) ??
+    counterProblem(state, rules) ??
     itemProblem(state.items, counters) ??
     (repeated && `a row of ${repeated.name} occurs twice`) ??
     schema.tables.map((table) => table.problem?.(rowsIn(state, table), counters, rules)).find(Boolean) ??
@@ -64,8 +65,12 @@ export function hashOfRows(schema: StateSchema, state: Pick<MarketState, "sessio
   return sum.value();
 }
 
-function counterProblem({ position, ticks, nextOrder, hashes }: Counters, rules: Rules): string | undefined {
-  if (ticks > position || nextOrder > position) return "more ticks or orders than commands";
+export const ordersInState = (state: MarketState): number =>
+  ordersBelow(rowsIn(state, skippedOrdersTable), state.counters.nextOrder);
+
+function counterProblem(state: MarketState, rules: Rules): string | undefined {
+  const { position, ticks, hashes } = state.counters;
+  if (ticks > position || ordersInState(state) > position) return "more ticks or orders than commands";
   if (hashes.length > rules.hashesKept) return `${hashes.length} published hashes are too many`;
   const ascend = hashes.every((each, i) => each.position > (hashes[i - 1]?.position ?? 0));
   return ascend && (hashes.at(-1)?.position ?? 0) <= position

@@ -5,6 +5,7 @@
  */
 import { DecodeError } from "../base/bytes.ts";
 import type { Counters } from "../market/counters.ts";
+import { numberAt, type SkippedRange } from "../market/skipped-orders.ts";
 import { type AppendOnlyRows, type AppendOnlyTable, readRange } from "../store/row-ranges.ts";
 
 const checks: {
@@ -38,7 +39,9 @@ export function checkRange<Table extends AppendOnlyTable>(
   range: Uint8Array,
   cursor: number,
   counters: Counters,
+  skipped: readonly SkippedRange[] = [],
 ): number {
+  let nextOrder = cursor;
   let before = 0;
   return readRange(table, range, cursor, (row) => {
     const { position } = row;
@@ -46,5 +49,10 @@ export function checkRange<Table extends AppendOnlyTable>(
       throw new DecodeError(`among the ${table}, the row at position ${position} is out of order`);
     before = position;
     checks[table](row, counters);
+    if (!("number" in row)) return;
+    const expected = numberAt(skipped, nextOrder);
+    if (row.number !== expected)
+      throw new DecodeError(`found order ${row.number} instead of order ${expected}`);
+    nextOrder = expected + 1;
   });
 }

@@ -11,9 +11,10 @@ import { OperatingFailure } from "../base/failure.ts";
 import { integerBetween, type Random } from "../base/random.ts";
 import { type LogIndex, logIndex, type Term } from "../base/units.ts";
 import { rulesOf, schema } from "../features/schema.ts";
-import type { Counters } from "../market/counters.ts";
+import { skippedOrdersTable } from "../market/skipped-orders.ts";
 import type { MarketState } from "../market/state.ts";
 import { readState } from "../market/state-codec.ts";
+import { rowsIn } from "../market/table.ts";
 import type { IncomingCopy, Store } from "../store/port.ts";
 import type { AppendOnlyTable } from "../store/row-ranges.ts";
 import type { ServiceAddress } from "../wire/address.ts";
@@ -132,13 +133,13 @@ class StateCopy {
     const copy = await store.beginCopy();
     const event = { from: source.name, position: counters.position } as const;
     onEvent({ kind: "snapshot-started", ...event });
-    const orders = await fetchRows(link, copy, "orders", counters);
+    const orders = await fetchRows(link, copy, "orders", copied.state);
     if (orders < counters.nextOrder) {
       throw new SourceFailed(`its orders end at ${orders}, not at ${counters.nextOrder}`, true);
     }
-    await fetchRows(link, copy, "cancellations", counters);
-    if (rulesOf(counters.rules).keepsJournal) await fetchRows(link, copy, "journal", counters);
-    await fetchRows(link, copy, "answers", counters);
+    await fetchRows(link, copy, "cancellations", copied.state);
+    if (rulesOf(counters.rules).keepsJournal) await fetchRows(link, copy, "journal", copied.state);
+    await fetchRows(link, copy, "answers", copied.state);
     signal.throwIfAborted();
     await this.#install(source, copy, copied);
     onEvent({ kind: "snapshot-installed", ...event });
@@ -193,15 +194,17 @@ async function fetchRows(
   link: CopyClient,
   copy: IncomingCopy,
   table: AppendOnlyTable,
-  counters: Counters,
+  state: MarketState,
 ): Promise<number> {
+  const { counters } = state;
+  const skipped = rowsIn(state, skippedOrdersTable);
   const end = table === "orders" ? counters.nextOrder : counters.position;
   let cursor = copy.progress[table];
   let writing = Promise.resolve();
   try {
     while (cursor < end) {
       const { rows } = await link.ask({ kind: table, cursor }, "rows");
-      const next = decoded(() => checkRange(table, rows, cursor, counters));
+      const next = decoded(() => checkRange(table, rows, cursor, counters, skipped));
       await writing;
       // An empty range: there are no more rows.
       if (next === cursor) break;

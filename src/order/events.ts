@@ -4,6 +4,7 @@ import type { LogIndex } from "../base/units.ts";
 import type { EmbeddedEvent } from "../log/embedded/embedded-log-options.ts";
 import type { EngineLogEvent } from "../log/engine/engine-log.ts";
 import type { Market } from "../market/market.ts";
+import { orderCount } from "../market/order-numbers.ts";
 import type { ProcessEvent, ProcessHost } from "../wire/process.ts";
 import type { LeaseTable } from "./lease-table.ts";
 import { groupMembers } from "./status.ts";
@@ -95,7 +96,7 @@ export function diskSpaceEvents(host: ProcessHost): (part: "log" | "store", room
  */
 export function commitEvents(
   host: ProcessHost,
-  market: () => Pick<Market, "position" | "nextOrder">,
+  market: () => Market,
   leases: () => Pick<LeaseTable, "invalidations" | "holders">,
 ): (from: LogIndex, to: LogIndex) => void {
   let from: LogIndex | undefined;
@@ -110,7 +111,7 @@ export function commitEvents(
     from ??= first;
     const now = performance.now();
     if (now - reportedAt < commitEventEveryMs) return;
-    const { position, nextOrder: orders } = market();
+    const [position, orders] = [market().position, orderCount(market())];
     host.emit({ kind: "entries-committed", from, to: last, position, orders });
     from = undefined;
     reportedAt = now;

@@ -15,6 +15,7 @@ import { schema } from "../features/schema.ts";
 import { lookUpByCleanName } from "../market/item-table.ts";
 import { type Item, isFounded, itemRow, type Market } from "../market/market.ts";
 import { changesAsOf } from "../market/order-changes.ts";
+import { hasOrder } from "../market/order-numbers.ts";
 import type { OrderState } from "../market/rows.ts";
 import { orderStateRow } from "../market/rows.ts";
 import { salesReport } from "../market/sales-report.ts";
@@ -53,7 +54,7 @@ export function runQuery({ market, store }: ReplicaReadHost, query: Query): Page
   if (isItemQuery(query)) return queryItems(() => market, itemRow, query);
   switch (query.kind) {
     case "order":
-      if (query.number >= market.nextOrder) return emptyPage;
+      if (!hasOrder(market, query.number)) return emptyPage;
       return store
         .order(orderNumber(query.number))
         .then((state) =>
@@ -71,7 +72,7 @@ export function runQuery({ market, store }: ReplicaReadHost, query: Query): Page
       const item = query.item === undefined ? undefined : findNamed(market, query.item);
       // Without `next`: there is no such item or order.
       if (query.item !== undefined && item === undefined) return emptyPage;
-      if (order !== undefined && order >= market.nextOrder) return emptyPage;
+      if (order !== undefined && !hasOrder(market, order)) return emptyPage;
       const filter = {
         after: toPosition(after),
         through: position,

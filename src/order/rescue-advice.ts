@@ -1,16 +1,15 @@
 /** What an operator is told when the market's log is lost, or cannot be applied: the commands that lead to a running market. */
 import { dirname, join } from "node:path";
 import type { Market } from "../market/market.ts";
+import { orderCount } from "../market/order-numbers.ts";
 import type { OrderConfig } from "../wire/process.ts";
 
 /** A word for a POSIX shell. */
 const quoted = (word: string): string =>
   /^[\w./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
 
-type Progress = Pick<Market, "position" | "nextOrder">;
-
 /** `found`: what is wrong with the log. */
-export function rescueAdvice(found: string, config: OrderConfig, market: Progress): string {
+export function rescueAdvice(found: string, config: OrderConfig, market: Market): string {
   const refusal = `${found} The market does not continue from this log, because it would sell the same units again.`;
   return `${refusal}\n${restoreSteps(config, market)}`;
 }
@@ -19,7 +18,7 @@ export function rescueAdvice(found: string, config: OrderConfig, market: Progres
 export function crashAdvice(
   error: string,
   config: OrderConfig,
-  market: Progress,
+  market: Market,
   highestPosition: number,
 ): string {
   const { name, directory } = config;
@@ -38,7 +37,8 @@ export function crashAdvice(
 }
 
 /** The engine's address is not shown, because it may contain a password. */
-function restoreSteps({ name, directory, engine }: OrderConfig, { position, nextOrder }: Progress): string {
+function restoreSteps({ name, directory, engine }: OrderConfig, market: Market): string {
+  const [position, orders] = [market.position, orderCount(market)];
   const data = quoted(dirname(directory));
   // A service may write only there, and in a container nothing else lasts.
   const restored = quoted(join(dirname(directory), "restored"));
@@ -51,7 +51,7 @@ function restoreSteps({ name, directory, engine }: OrderConfig, { position, next
   ];
   if (position === 0) return `${name} has no data. Restore the market from another replica.`;
   return [
-    `${name} has ${nextOrder} ${nextOrder === 1 ? "order" : "orders"}, up to position ${position}. Restore the market from the failed replica with the highest position. If that is this one:`,
+    `${name} has ${orders} ${orders === 1 ? "order" : "orders"}, up to position ${position}. Restore the market from the failed replica with the highest position. If that is this one:`,
     `    bazaar down --data ${data}`,
     `    bazaar backup ${file} --from ${name} --data ${data}`,
     `    bazaar restore ${file} --data ${restored}${log}`,

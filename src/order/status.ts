@@ -1,6 +1,7 @@
 /** The status and the metrics that an order replica reports to its supervisor. */
 import { schema } from "../features/schema.ts";
 import type { OperatedLog } from "../log/operated-log.ts";
+import { orderCount } from "../market/order-numbers.ts";
 import { raftTimes } from "../raft/raft-times.ts";
 import type { Store } from "../store/port.ts";
 import type { ArchiveStatus } from "../wire/archive.ts";
@@ -39,7 +40,7 @@ export function orderStatus(log: OperatedLog, replica: Replica, refilling: boole
     commitIndex: log.commitIndex,
     lastIndex: log.lastIndex,
     ...replica.hashes(),
-    orders: replica.market.nextOrder,
+    orders: orderCount(replica.market),
     rules: replica.market.rules.version,
     ...(lacking !== undefined && { recovering: lacking }),
     ...(log.inDoubt && { inDoubt: true }),
@@ -79,7 +80,7 @@ export function orderSamples(
     { name: "bazaar_log_write_duration_seconds", value: files.writes },
     { name: "bazaar_log_write_pending_seconds", value: log.writePendingMs / 1_000 },
     { name: "bazaar_position", value: market.position },
-    { name: "bazaar_replica_orders", value: market.nextOrder },
+    { name: "bazaar_replica_orders", value: orderCount(market) },
     ...schema.features
       .flatMap(({ gauges = {} }) => Object.entries(gauges))
       .map(([name, { help, of }]): Sample => ({ name, family: { type: "gauge", help }, value: of(market) })),

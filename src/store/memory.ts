@@ -25,11 +25,13 @@ import type { MarketDefinition } from "../market/definition.ts";
 import { erasuresIn, journalWithout, withoutCustomer } from "../market/erased-rows.ts";
 import { KeyedRows } from "../market/keyed-rows.ts";
 import { changesAsOf, returnsIn } from "../market/order-changes.ts";
+import { findOrder, orderIndex } from "../market/order-numbers.ts";
 import type { Answer } from "../market/reply.ts";
 import type { CancellationRow, OrderRow, OrderState, ReturnRow } from "../market/rows.ts";
 import { itemsTable } from "../market/rows.ts";
 import { type PeriodBounds, type SalesReport, SalesReportBuilder } from "../market/sales-report.ts";
 import { SalesSums } from "../market/sales-sums.ts";
+import { numberAt, skippedOrdersTable } from "../market/skipped-orders.ts";
 import type { MarketState, RowChanges } from "../market/state.ts";
 import { allTablesWith } from "../market/state.ts";
 import type { Table } from "../market/table.ts";
@@ -140,7 +142,8 @@ export class MemoryStore implements Store {
     }
     const { orders, cancellations } = this.#rows;
     for (const order of rows.orders) {
-      assert(order.number === orders.length, () => `order ${order.number} is not the next one`);
+      const next = numberAt(this.rowsOf(skippedOrdersTable).all(), endOf(orders));
+      assert(order.number === next, () => `order ${order.number} is not the next one`);
       orders.push(order);
     }
     for (const row of rows.cancellations) {
@@ -174,7 +177,7 @@ export class MemoryStore implements Store {
   async flush(): Promise<void> {}
 
   async order(number: OrderNumber): Promise<OrderState | undefined> {
-    const order = this.#rows.orders[number];
+    const order = findOrder(this.#rows.orders, number);
     return order && this.#stateOf(order);
   }
 
@@ -191,11 +194,11 @@ export class MemoryStore implements Store {
   async orders(filter: OrderFilter): Promise<OrdersPage> {
     const { orders } = this.#rows;
     const page = new OrdersPageBuilder(filter);
-    const { after = -1, before = orders.length } = filter;
-    let number = Math.min(before, orders.length) - 1;
-    for (const last = number - ordersScannedMax; number > after; number--) {
-      if (page.isFull || number === last) return page.partial(number + 1);
-      const order = present(orders[number], `order ${number}`);
+    const { after = -1, before = endOf(orders) } = filter;
+    const [first, end] = [orderIndex(orders, after + 1), orderIndex(orders, before)];
+    for (let i = end - 1; i >= first; i--) {
+      const order = present(orders[i], "an order");
+      if (page.isFull || end - i > ordersScannedMax) return page.partial(order.number + 1);
       if (matchesFilter(order, filter)) page.add(order, this.#stateOf(order));
     }
     return page.complete();
@@ -206,7 +209,7 @@ export class MemoryStore implements Store {
     const isNew = (row: { readonly position: Position }): boolean => row.position > filter.after;
     let steps = 0;
     const stateOf = (order: OrderNumber): OrderState =>
-      this.#stateOf(present(orders[order], `order ${order}`));
+      this.#stateOf(present(findOrder(orders, order), `order ${order}`));
     return changesPage(
       schema,
       filter,
@@ -227,7 +230,7 @@ export class MemoryStore implements Store {
   async sales(bounds: PeriodBounds): Promise<SalesReport> {
     const { nextOrder = 0, position: at = position(0) } = this.#counters ?? {};
     const sums = new SalesSums();
-    for (const order of this.#rows.orders.slice(0, nextOrder))
+    for (const order of this.#rows.orders.filter(({ number }) => number < nextOrder))
       sums.addState({ order, ...changesAsOf(this.#stateOf(order), at) });
     const report = new SalesReportBuilder(bounds);
     report.add(sums);
@@ -288,7 +291,7 @@ export class MemoryStore implements Store {
     const after = (rows: readonly { readonly position: Position }[]): number =>
       Math.max(own.position, rows.at(-1)?.position ?? 0);
     const progress = (): CopyProgress => ({
-      orders: orders.length,
+      orders: endOf(orders),
       cancellations: after(cancellations),
       journal: after(journal),
       answers: after(answers),
@@ -326,7 +329,7 @@ export class MemoryStore implements Store {
     const { counters } = state;
     if (counters.position < own.position) throw refused("the state is older than the store's own");
     this.#removeBeyond(counters);
-    if (this.#rows.orders.length < counters.nextOrder) throw refused("orders are missing");
+    if (endOf(this.#rows.orders) < counters.nextOrder) throw refused("orders are missing");
     const copied = { orders: [...this.#rows.orders], journal: [...this.#rows.journal] };
     erase(
       copied,
@@ -358,7 +361,7 @@ export class MemoryStore implements Store {
 
   #removeBeyond({ nextOrder, position }: Extent): void {
     const { orders, cancellations, journal, answers } = this.#rows;
-    if (orders.length > nextOrder) orders.length = nextOrder;
+    orders.length = orderIndex(orders, nextOrder);
     while ((cancellations.at(-1)?.position ?? 0) > position)
       this.#cancelled.delete(present(cancellations.pop(), "a cancellation").order);
     for (const rows of [journal, answers]) while ((rows.at(-1)?.position ?? 0) > position) rows.pop();
@@ -379,11 +382,16 @@ export class MemoryStore implements Store {
   async close(): Promise<void> {}
 }
 
+/** One more than the number of the last order. */
+const endOf = (orders: readonly OrderRow[]): number => (orders.at(-1)?.number ?? -1) + 1;
+
 /** Removes customers from the rows, as the newest rows of the journal record it. */
 function erase({ orders, journal }: Pick<Tables, "orders" | "journal">, newest: readonly JournalRow[]): void {
   for (const erasure of erasuresIn(newest)) {
     for (const number of erasure.orders)
-      orders[number] = withoutCustomer(present(orders[number], `order ${number}`));
+      orders[orderIndex(orders, number)] = withoutCustomer(
+        present(findOrder(orders, number), `order ${number}`),
+      );
     for (const position of erasure.changes) {
       const index = journal.findIndex((row) => row.position === position);
       journal[index] = journalWithout(

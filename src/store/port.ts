@@ -57,7 +57,7 @@ export interface IncomingCopy {
   readonly progress: CopyProgress;
   /**
    * Add a range from a `Snapshot`, which must begin at the table's progress. Its rows are durable when the promise
-   * resolves. If they are malformed or leave a gap, none is kept, and the promise rejects with
+   * resolves. If they are malformed or do not ascend, none is kept, and the promise rejects with
    * `OperatingFailure("wrong-data")`.
    */
   add(table: AppendOnlyTable, range: Uint8Array): Promise<void>;

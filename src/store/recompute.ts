@@ -14,8 +14,10 @@ import { partsOf } from "../market/order-line.ts";
 import type { Answer } from "../market/reply.ts";
 import type { ItemRow, OrderState } from "../market/rows.ts";
 import { cancellationHash, orderHash } from "../market/rows.ts";
+import { numberAt, skippedOrdersTable } from "../market/skipped-orders.ts";
 import type { MarketState } from "../market/state.ts";
 import { hashOfRows, reservedUnits } from "../market/state-checks.ts";
+import { rowsIn } from "../market/table.ts";
 import { UnitSums } from "../market/unit-sums.ts";
 import type { Digest } from "./port.ts";
 
@@ -45,17 +47,21 @@ export function recompute(rows: RowSource): Digest {
   const held = reservedUnits(schema, rows.state);
   const traded: Totals = { bought: new UnitSums(), sold: new UnitSums(), volume: new UnitSums(), held };
 
+  const skipped = rowsIn(rows.state, skippedOrdersTable);
   let orders = 0;
+  let nextOrder = 0;
   for (const state of rows.orders) {
     const { order, cancellation } = state;
     hash.add(orderHash(order));
     if (cancellation !== undefined) hash.add(cancellationHash(cancellation));
-    if (order.number !== orders) report(`found order ${order.number} instead of order ${orders}`);
-    orders = order.number + 1;
+    const expected = numberAt(skipped, nextOrder);
+    if (order.number !== expected) report(`found order ${order.number} instead of order ${expected}`);
+    nextOrder = order.number + 1;
+    orders++;
     addOrder(state, traded, report);
   }
-  if (orders !== counters.nextOrder) {
-    report(`the next order number is ${counters.nextOrder}, but the last row is order ${orders - 1}`);
+  if (nextOrder !== counters.nextOrder) {
+    report(`the next order number is ${counters.nextOrder}, but the last row is order ${nextOrder - 1}`);
   }
 
   const unknown = new Set([...traded.volume.ids, ...traded.bought.ids, ...held.ids]);

@@ -2,8 +2,8 @@
  * Ranges of rows, for snapshots and copies: a count, followed by that many encoded rows. Only the append-only tables are
  * read and copied in ranges.
  *
- * A *cursor* says where a range begins. For orders it is the number of the first order, which is also the number of
- * orders before it. For the other tables it is the position of the last row before the range.
+ * A *cursor* says where a range begins. For orders it is one more than the number of the last order
+ * before the range. For the other tables it is the position of the last row before the range.
  */
 
 import { ByteReader, ByteWriter, DecodeError } from "../base/bytes.ts";
@@ -36,7 +36,7 @@ export const rowFormats: { readonly [Table in AppendOnlyTable]: RowFormat<Append
     ...orderRow,
     hash: orderHash,
     advance(cursor, { number }) {
-      if (number !== cursor) throw new DecodeError(`found order ${number} instead of order ${cursor}`);
+      if (number < cursor) throw new DecodeError(`found order ${number} instead of order ${cursor}`);
       return number + 1;
     },
   },
@@ -94,7 +94,7 @@ export function* decodeRange<Row>(range: Uint8Array, read: (reader: ByteReader) 
 
 /**
  * Calls `each` with every row of a range that begins at `cursor`, and returns the cursor after it. Throws `DecodeError`
- * if the range is malformed, or does not continue there without a gap.
+ * if the range is malformed, or if its rows do not ascend from there.
  */
 export function readRange<Table extends AppendOnlyTable>(
   table: Table,

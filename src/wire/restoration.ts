@@ -1,13 +1,15 @@
 /**
  * What a restored market remembers of the market that was backed up. That one continued after the backup, and its
  * clients may still have positions, order numbers and keys from the lost time. The restored market reuses the lost
- * order numbers, because order numbers have no gaps. Its positions start far above any that the earlier market can
+ * order numbers that no archive knows. Its positions start far above any that the earlier market can
  * have reached.
  */
 export interface Restoration {
-  /** The last position in the backup, and its number of orders. */
+  /** The last position in the backup, and one more than the number of its last order. */
   readonly backupPosition: number;
   readonly backupOrders: number;
+  /** After a restore from an archive: the number of the first new order. Those from `backupOrders` up to it are skipped. */
+  readonly nextOrder?: number;
   /** The first command of the restored market has the next position. */
   readonly resumedAfter: number;
 }
@@ -17,6 +19,12 @@ export function isLostPosition(restorations: readonly Restoration[], position: n
   return restorations.some(
     ({ backupPosition, resumedAfter }) => position > backupPosition && position <= resumedAfter,
   );
+}
+
+/** Whether a lost order may have had this number, and a new one may get it. */
+export function mayBeReused(restorations: readonly Restoration[], order: number): boolean {
+  const restoration = restorationOfOrder(restorations, order);
+  return restoration !== undefined && order >= (restoration.nextOrder ?? 0);
 }
 
 /** The last restoration after which this order number was reassigned; `undefined`: it never was. */

@@ -64,6 +64,19 @@ test("a restore to the moment before a wrong import has the old prices, and toda
   assert.match(readFileSync(join(earlier.data, "dropped-returns.csv"), "utf8"), /\n1,.*cancelled/);
   assert.equal(await earlier.differences("--deep"), "");
 
+  await t.test("the numbers of dropped orders name no other order", async () => {
+    await succeed(earlier, "access", "open");
+    const orders = `${earlier.url}/orders`;
+    assert.equal((await call(`${orders}?after=3`)).status, 200);
+    assert.equal(dataOf(await call(orders, { body: { name: "FishCo", quantity: 1 } })).number, 4);
+    assert.equal((await call(`${orders}/2`)).status, 404);
+    assert.equal((await call(`${orders}/2/cancel`, { body: {} })).status, 404);
+    assert.equal((await earlier.process("order-1")).orders, 3);
+    await succeed(earlier, "backup", earlier.file("with-gap"));
+    assert.match((await bazaar("restore", earlier.file("with-gap"), "--check")).stdout, / 3 orders/);
+    assert.equal(await earlier.differences("--deep"), "");
+  });
+
   await t.test("damage is found, and the moment before it is named", async () => {
     const last = globSync(join(archive, "*/log/*/*/*.gz")).sort().at(-1) ?? "";
     writeFileSync(last, readFileSync(last).subarray(0, -1));

@@ -122,4 +122,8 @@ export const generator: CommandGenerator<typeof items> = {
   "add-item": { weight: 3, arbitrary: addItemCommand },
   "change-item": { weight: 3, arbitrary: changeItemCommand },
   "edit-item": { weight: 9, arbitrary: editItemCommand },
+  "skip-items": {
+    weight: 1,
+    arbitrary: fc.integer({ min: 1, max: 6 }).map((through) => ({ kind: "skip-items", through })),
+  },
 };

@@ -59,4 +59,8 @@ const cancelCommand: fc.Arbitrary<CommandOf<"cancel">> = fc
 export const generator: CommandGenerator<typeof orders> = {
   place: { weight: 24, arbitrary: placeCommand },
   cancel: { weight: 12, arbitrary: cancelCommand },
+  "skip-orders": {
+    weight: 1,
+    arbitrary: fc.constantFrom(2, 3, 9).map((next) => ({ kind: "skip-orders", next: orderNumber(next) })),
+  },
 };

@@ -1,6 +1,6 @@
 /** Random settlements of payments. */
 import fc from "fast-check";
-import { position } from "../../../src/base/units.ts";
+import { itemId, position, ticks } from "../../../src/base/units.ts";
 import type { payments } from "../../../src/features/payments/feature.ts";
 import type { CommandOf } from "../../../src/features/schema.ts";
 import { type CommandGenerator, requestId } from "../generator.test-support.ts";
@@ -25,6 +25,18 @@ const settle: fc.Arbitrary<CommandOf<"settle-hold">> = fc
     ...(reference !== null && { reference }),
   }));
 
+const keepRefund: fc.Arbitrary<CommandOf<"keep-refund">> = holdId.map((hold) => ({
+  kind: "keep-refund",
+  refunded: {
+    ...{ hold, position: position(5), at: 1, tick: ticks(7), expires: ticks(9), totalMinor: 1 },
+    shape: "single",
+    lines: [{ id: itemId(2), name: "Rope", quantity: 1, priceMinor: 1 }],
+    end: { how: "expired", position: position(900), at: 2, tick: ticks(9) },
+    marks: { refundCause: "insufficient-stock" },
+  },
+}));
+
 export const generator: CommandGenerator<typeof payments> = {
   "settle-hold": { weight: 6, arbitrary: settle },
+  "keep-refund": { weight: 1, arbitrary: keepRefund },
 };

@@ -1,17 +1,22 @@
 /** Restores an archive to its end, or to a moment. */
 
 import { rmSync } from "node:fs";
+import { present } from "../../base/assert.ts";
 import { CommandFailure, exitCodes } from "../../base/command-failure.ts";
 import { isoTime } from "../../base/iso-time.ts";
+import { position } from "../../base/units.ts";
 import { restoreMarket } from "../../features/schema.ts";
 import type { AnyCommand } from "../../market/command.ts";
-import { counters, marketState } from "../../market/market.ts";
+import { counters, marketState, replaceMarket } from "../../market/market.ts";
+import { newOrderNumber } from "../../market/order-numbers.ts";
 import type { Store } from "../../store/port.ts";
 import { withNewStore } from "../new-store.ts";
 import type { Filled } from "../restored-replicas.ts";
 import { restorationOf, restoredState } from "../restored-state.ts";
+import type { Relative } from "./relatives.ts";
 import { type ArchivedMarket, type Replayed, replay, type SoundCopy, soundCopy } from "./replay.ts";
-import { protect, protectingCommands } from "./rewind.ts";
+import { type DroppedSink, finalCommands, protect, protectingCommands } from "./rewind.ts";
+import { skippingCommands, type UsedNumbers, usedNumbers } from "./used-numbers.ts";
 
 export const newest = Number.POSITIVE_INFINITY;
 
@@ -23,6 +28,8 @@ export interface ArchiveRestore {
   readonly scratch: string;
   warn(message: string): void;
   onFull(full: boolean): void;
+  readonly relatives?: readonly Relative[];
+  readonly dropped?: DroppedSink;
   /** With a moment: called while `scratch` has the closed database of the newest state. */
   onNewest?(moment: Replayed): void;
 }
@@ -88,7 +95,7 @@ export async function fillFromArchive(
   store: Store,
 ): Promise<Filled & { readonly atMs: number; readonly kept: readonly string[] }> {
   const moment = await replayToGoal(restore, copy, store);
-  const commands = restore.untilMs === newest ? [] : await laterProtection(restore, moment);
+  const commands = await firstCommands(restore, moment);
   const restoration = restorationOf(counters(moment.market));
   const state = restoredState(marketState(moment.market), restoration);
   await store.flush();
@@ -96,27 +103,90 @@ export async function fillFromArchive(
   const restored = { ...moment, market: restoreMarket(state) };
   await protect(restored, commands);
   const kept = commands.map(({ kind }) => kind);
-  return { state: marketState(restored.market), base: restored.last, restoration, atMs: moment.atMs, kept };
+  const nextOrder = newOrderNumber(restored.market);
+  return {
+    state: marketState(restored.market),
+    base: restored.last,
+    restoration: { ...restoration, nextOrder },
+    atMs: moment.atMs,
+    kept,
+  };
 }
 
-/** Restores the newest state too, as far as it can be read. */
-async function laterProtection(restore: ArchiveRestore, moment: Replayed): Promise<readonly AnyCommand[]> {
-  const { archive, warn, onNewest } = restore;
+/** What the restored market keeps of a history that it does not continue. */
+interface Kept {
+  readonly used: UsedNumbers;
+  readonly commands: readonly AnyCommand[];
+}
+
+async function firstCommands(restore: ArchiveRestore, moment: Replayed): Promise<readonly AnyCommand[]> {
+  const kept = restore.untilMs === newest ? [] : [await keptOfLater(restore, moment)];
+  for (const relative of restore.relatives ?? []) {
+    try {
+      kept.push(await keptOfRelative(restore, moment, relative));
+    } catch (error) {
+      // Another market's damage must not prevent this restore.
+      restore.warn(
+        `${relative.location} is related to this market, but cannot be read (${(error as Error).message}). Its order numbers may be used again, and its refunds are unknown.`,
+      );
+    }
+  }
+  const skipping = skippingCommands(
+    moment.market,
+    kept.map(({ used }) => used),
+    restore.warn,
+  );
+  return [...skipping, ...kept.flatMap(({ commands }) => commands)];
+}
+
+/** Restores the newest state into the scratch directory, as far as it can be read. */
+async function keptOfNewest(
+  restore: ArchiveRestore,
+  commandsOf: (end: Replayed & { readonly problem?: string }) => Promise<readonly AnyCommand[]>,
+  after?: () => void,
+): Promise<Kept> {
   const copy = await startingCopy({ ...restore, untilMs: newest });
-  const end = await inScratch(
+  const keep = async (store: Store): Promise<Kept> => {
+    const end = await replay(restore.archive, copy, newest, store);
+    if (end.problem !== undefined) {
+      // The market may have a part of an entry that threw. The store has none of it.
+      await store.flush();
+      replaceMarket(end.market, present((await store.load()).state, "the replayed state"));
+    }
+    return { used: await usedNumbers(restore.archive, end), commands: await commandsOf(end) };
+  };
+  return await inScratch(restore, keep, after);
+}
+
+function keptOfRelative(restore: ArchiveRestore, moment: Replayed, relative: Relative): Promise<Kept> {
+  const { location, sharedThrough } = relative;
+  const shared = position(Math.min(sharedThrough, moment.market.position));
+  return keptOfNewest({ ...restore, archive: relative }, (end) => {
+    const readable = end.problem === undefined ? "" : ` up to ${isoTime(end.atMs)}, where it is damaged,`;
+    restore.warn(
+      `${location} descends from the same market. Its numbers are skipped and its refunds${readable} are kept, but its orders and erasures are neither restored nor listed.`,
+    );
+    return finalCommands(moment, end, shared);
+  });
+}
+
+function keptOfLater(restore: ArchiveRestore, moment: Replayed): Promise<Kept> {
+  const { archive, warn, dropped, onNewest } = restore;
+  return keptOfNewest(
     restore,
-    (store) => replay(archive, copy, newest, store),
+    async (end) => {
+      if (end.problem !== undefined) {
+        warn(
+          `The archive cannot be read beyond ${isoTime(end.atMs)}: ${end.problem}. Later orders are not listed, and their units are on sale again. Later refunds and changes of access and keys are lost. Check all of these.`,
+        );
+      }
+      const { commands, isComplete } = await protectingCommands(archive, moment, end, dropped);
+      if (!isComplete)
+        warn(
+          "The archive has a gap after that moment. Erase again the customers who were erased during the gap.",
+        );
+      return commands;
+    },
     () => onNewest?.(moment),
   );
-  if (end.problem !== undefined) {
-    warn(
-      `The archive cannot be read beyond ${isoTime(end.atMs)}: ${end.problem}. Later orders are not listed, and later changes of access and keys are lost: check both.`,
-    );
-  }
-  const { commands, isComplete } = await protectingCommands(archive, moment, end);
-  if (!isComplete)
-    warn(
-      "The archive has a gap after that moment. Erase again the customers who were erased during the gap.",
-    );
-  return commands;
 }

@@ -32,6 +32,7 @@ import {
 import type { ItemEdit } from "./edit-fields.ts";
 import { editFields, linkFields } from "./edit-fields.ts";
 import { addItem, additionRefusal, applyEdit, editRefusal, restockItems, restockRuleAt } from "./rules.ts";
+import { skipItems } from "./skip-items.ts";
 
 const common = { from: "client", loads: nothing, work: smallWork } as const;
 
@@ -192,7 +193,7 @@ const changeItem = command({
 export const items = {
   name: "items",
   tables: [],
-  commands: [add, edit, changeItem],
+  commands: [add, edit, changeItem, skipItems],
   queries: [],
   tick: {
     changes: [itemRestocked],

@@ -5,6 +5,7 @@ import type { OrderNumber } from "../../base/units.ts";
 import { command, nothing } from "../../market/command.ts";
 import type { Feature } from "../../market/feature.ts";
 import { orderCancelled, orderPlaced } from "../../market/order-changes.ts";
+import { skippedOrdersTable } from "../../market/skipped-orders.ts";
 import { outOfRange, stockRefusals } from "../../market/stock-refusals.ts";
 import { orderWork, unknownLinesWork } from "../../market/work.ts";
 import { cancelOrder } from "./cancel-order.ts";
@@ -20,6 +21,7 @@ import {
 } from "./order-request.ts";
 import { placeOrder } from "./place-order.ts";
 import { cancelledReply, lineRefusals, placedReply, returnedReply, reversalRefusals } from "./replies.ts";
+import { skipOrders } from "./skip-orders.ts";
 
 const place = command({
   kind: "place",
@@ -69,7 +71,7 @@ const cancel = command({
 export const orders = {
   name: "orders",
   rules: orderRules,
-  tables: [],
-  commands: [place, cancel],
+  tables: [skippedOrdersTable],
+  commands: [place, cancel, skipOrders],
   queries: [],
 } as const satisfies Feature;

@@ -13,6 +13,7 @@ import { stockRefusal, tradeLine } from "../../market/ledger.ts";
 import type { Item, Market } from "../../market/market.ts";
 import { resolveItem } from "../../market/market.ts";
 import type { OrderLine } from "../../market/order-line.ts";
+import { newOrderNumber } from "../../market/order-numbers.ts";
 import type { OneOf } from "../../market/reply.ts";
 import type { Mutable, OrderRow } from "../../market/rows.ts";
 import { countLines } from "../customers/purchases.ts";
@@ -191,10 +192,9 @@ export function addOrder(
   lines: readonly OrderLine[],
   totalMinor: number,
 ): Placed {
-  const { nextOrder: number, position } = entry.market;
   const order: Mutable<OrderRow> = {
-    number,
-    position,
+    number: newOrderNumber(entry.market),
+    position: entry.market.position,
     side,
     shape: request.shape,
     lines,

@@ -7,7 +7,6 @@
  */
 import { type RecordOf, varint } from "../../base/codec.ts";
 import type { OrderNumber, Position } from "../../base/units.ts";
-import { change } from "../../market/change.ts";
 import { hasKey } from "../../market/changes-page.ts";
 import { command, outsideBody } from "../../market/command.ts";
 import { type Entry, journalRow } from "../../market/entry.ts";
@@ -28,16 +27,16 @@ import {
   holdEnded,
   inactiveRefusals,
   keyedByHold,
-  showHold,
 } from "../holds/replies.ts";
 import { confirmationBody, holdRules } from "../holds/requests.ts";
 import { expireHold, orderHeld, storeEnded, versionRefusal } from "../holds/rules.ts";
-import { type HoldEnd, type HoldRow, holdRow, holdsTable } from "../holds/tables.ts";
+import { type HoldEnd, type HoldRow, holdsTable } from "../holds/tables.ts";
 import { takenLines } from "../holds/taking-guards.ts";
 import { addOrder, selectLines } from "../orders/place-order.ts";
 import { placedReply } from "../orders/replies.ts";
 import { salesSince } from "../sales/admission.ts";
 import { withheldRefusal } from "../waiting-lists/offers.ts";
+import { finalRefund, keepRefund, refundDue } from "./refunds.ts";
 
 /** For how long after its end a hold can be taken again: 30 days. */
 const retakeTicks = 30 * 24 * 60 * 60;
@@ -52,20 +51,6 @@ const settlementBody = {
 export type Settlement = RecordOf<typeof settlementBody>;
 
 const holdRetaken = keyedByHold(holdChange("hold-retaken", 120, 0));
-
-const refundDue = keyedByHold(
-  change({
-    kind: "refund-due",
-    code: 121,
-    fields: { hold: holdRow },
-    personal: "hold",
-    movements: () => [],
-    show(shown, renderer) {
-      const { number, details } = showHold(shown, renderer);
-      return { number, details: `${details},"cause":${JSON.stringify(shown.hold.marks?.refundCause)}` };
-    },
-  }),
-);
 
 const unloaded = { reason: "hold-unloaded" } as const;
 
@@ -171,7 +156,8 @@ const settle = command({
 export const payments = {
   name: "payments",
   tables: [],
-  commands: [settle],
+  commands: [settle, keepRefund],
   queries: [],
+  rewind: { final: [finalRefund] },
   guards: { "settle-hold": buyerGuards["confirm-hold"] },
 } as const satisfies Feature;

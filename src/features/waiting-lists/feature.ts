@@ -119,7 +119,7 @@ const join = command({
   describe: ({ item, quantity }) => `wait for ${quantity} of ${describeReference(item)}`,
 });
 
-function drop(entry: Entry, row: EntryRow): void {
+export function drop(entry: Entry, row: EntryRow): void {
   removeRows(entry, entriesTable, row.position);
   recordChange(entry, listLeft, { entry: row });
 }

@@ -117,9 +117,12 @@ export class TableReads {
 
   async *orders(period: Period): AsyncGenerator<readonly OrderState[], void> {
     const end = ((await this.#newestOrder(period))?.number ?? -1) + 1;
-    for (let from = await this.#firstOrder(period, end); from < end; from += exportLimits.rowsPerPage) {
+    for (let from = await this.#firstOrder(period, end); from < end; ) {
       const orders = await this.#ordersBetween(from, Math.min(end, from + exportLimits.rowsPerPage));
       yield orders.filter(({ order: { at } }) => isIn(period, at));
+      // A restore may have skipped millions of numbers.
+      from =
+        orders.length === 0 ? await this.#searchOrder(period, from, end) : from + exportLimits.rowsPerPage;
     }
   }
 
@@ -155,11 +158,16 @@ export class TableReads {
 
   /** The number of the period's first order, or `end` if none is below that. Times need not ascend with the numbers. */
   async #firstOrder(period: Period, end: number): Promise<number> {
-    let [low, high] = [0, (period.since ?? 0) > 0 ? end : 0];
+    return (period.since ?? 0) > 0 ? await this.#searchOrder(period, 0, end) : 0;
+  }
+
+  /** The same among the numbers from `from` on. */
+  async #searchOrder(period: Period, from: number, end: number): Promise<number> {
+    let [low, high] = [from, end];
     while (low < high) {
       const middle = Math.floor((low + high) / 2);
       const found = await this.#newestOrder(period, middle + 1);
-      if (found === undefined) low = middle + 1;
+      if (found === undefined || found.number < from) low = middle + 1;
       else high = found.number;
     }
     return low;

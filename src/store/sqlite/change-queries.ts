@@ -27,7 +27,9 @@ export function changeQueries(
   orderNumbered: (number: number) => OrderState | undefined,
   now: () => number = () => performance.now(),
 ): (filter: ChangesFilter) => ChangesPage {
-  const positionOf = database.prepare("SELECT position FROM orders WHERE number = +?").pluck();
+  const positionOf = database
+    .prepare("SELECT position FROM orders WHERE number >= +? ORDER BY number LIMIT 1")
+    .pluck();
   const orderCount = database.prepare("SELECT next_order FROM state").pluck();
   const journalRow = database.prepare("SELECT * FROM journal WHERE position = +?");
 

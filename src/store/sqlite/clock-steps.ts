@@ -15,16 +15,16 @@ const stepMsMin = 10_000;
 /** A search looks this far beyond the ends of a period, for orders after several smaller steps. */
 const marginMs = 120_000;
 
-const selectTime = "SELECT at FROM orders WHERE number = +?";
-
 /** Call `end` at the end of each transaction. */
 export function stepWriter(database: Database.Database): RowWriter<OrderRow> {
-  const timeOf = database.prepare(selectTime).pluck();
+  const timeBefore = database
+    .prepare("SELECT at FROM orders WHERE number < +? ORDER BY number DESC LIMIT 1")
+    .pluck();
   const insert = database.prepare("INSERT OR IGNORE INTO clock_steps VALUES (?)");
   let before: number | undefined;
   return {
     add({ number, at }) {
-      before ??= (timeOf.get(number - 1) as number | undefined) ?? 0;
+      before ??= (timeBefore.get(number) as number | undefined) ?? 0;
       if (before - at >= stepMsMin) insert.run(number);
       before = at;
     },
@@ -50,11 +50,18 @@ interface NumberRange {
 
 /** Returns a function that yields, newest first, a range for each stretch. Together they have all orders of the period. */
 export function periodRanges(database: Database.Database): (filter: OrderFilter) => Iterable<NumberRange> {
-  const timeOf = database.prepare(selectTime).pluck();
+  // A skipped number has the time of the order before it, because the one after it may begin another stretch.
+  const timeOf = database
+    .prepare("SELECT at FROM orders WHERE number <= +? ORDER BY number DESC LIMIT 1")
+    .pluck();
   const count = database.prepare("SELECT max(number) + 1 FROM orders").pluck();
   const stepBelow = database.prepare("SELECT max(number) FROM clock_steps WHERE number < +?").pluck();
   const firstAt = (time: number, from: number, to: number): number =>
-    firstWhere(from, to, (number) => (timeOf.get(number) as number) >= time);
+    firstWhere(
+      from,
+      to,
+      (number) => ((timeOf.get(number) as number | undefined) ?? Number.NEGATIVE_INFINITY) >= time,
+    );
   return function* ({ since, until, after = -1, before = Number.MAX_SAFE_INTEGER }) {
     if (since === undefined && until === undefined) return yield { after, before };
     for (let to = Math.min(before, (count.get() as number | null) ?? 0); to > after + 1; ) {

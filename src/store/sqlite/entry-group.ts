@@ -9,6 +9,7 @@
  */
 
 import { present } from "../../base/assert.ts";
+import { firstWhere } from "../../base/binary-search.ts";
 import { ByteReader, ByteWriter } from "../../base/bytes.ts";
 import type { Hash128 } from "../../base/hash128.ts";
 import type { LogIndex, OrderNumber, SessionId, Term } from "../../base/units.ts";
@@ -61,8 +62,8 @@ export class EntryGroup {
   state: NewState | undefined;
   /** The approximate number of rows to write. Order lines count too, because they take memory and time. */
   weight = 0;
-  /** The number of the first order. The others follow without gaps. */
-  firstOrder: OrderNumber | undefined;
+  /** Ascending. */
+  readonly orderNumbers: OrderNumber[] = [];
   readonly cancellations = new Map<OrderNumber, CancellationRow>();
   readonly returns = new Map<OrderNumber, ReturnRow[]>();
   /** Orders from which a customer was erased. */
@@ -78,8 +79,10 @@ export class EntryGroup {
   readonly #forgotten: SequenceRange[] = [];
   readonly #journal: JournalRow[] = [];
 
-  get orderCount(): number {
-    return this.#orderOffsets.length;
+  /** How many of the group's orders have a lower number. */
+  ordersBelow(number: number): number {
+    const numbers = this.orderNumbers;
+    return firstWhere(0, numbers.length, (place) => (numbers[place] as number) >= number);
   }
 
   /** Merge the entry at `index` into the group. */
@@ -94,7 +97,7 @@ export class EntryGroup {
         if (this.#tables.put(table, row)) this.weight += table.weight?.(row) ?? 1;
     }
     for (const order of rows.orders) {
-      this.firstOrder ??= order.number;
+      this.orderNumbers.push(order.number);
       this.#orderOffsets.push(this.#orderBytes.length);
       orderRow.write(this.#orderBytes, order);
       this.weight += 1 + order.lines.length;
@@ -159,17 +162,15 @@ export class EntryGroup {
   }
 
   order(number: OrderNumber): OrderRow | undefined {
-    const encoded = this.encodedOrder(number);
-    return encoded === undefined ? undefined : orderRow.read(new ByteReader(encoded));
+    const place = this.ordersBelow(number);
+    return this.orderNumbers[place] === number
+      ? orderRow.read(new ByteReader(this.encodedOrder(place)))
+      : undefined;
   }
 
-  /** The same order encoded as `orderRow`. Valid until the group changes. */
-  encodedOrder(number: number): Uint8Array | undefined {
-    if (this.firstOrder === undefined) return undefined;
-    const place = number - this.firstOrder;
-    const offset = this.#orderOffsets[place];
-    if (offset === undefined) return undefined;
-    return this.#orderBytes.peek().subarray(offset, this.#orderOffsets[place + 1]);
+  /** The order at this place of `orderNumbers`, encoded as `orderRow`. Valid until the group changes. */
+  encodedOrder(place: number): Uint8Array {
+    return this.#orderBytes.peek().subarray(this.#orderOffsets[place], this.#orderOffsets[place + 1]);
   }
 
   /** The message for the writer's thread. Nothing may be added afterwards. */

@@ -9,7 +9,7 @@ import { itemOrdersWriter } from "./item-orders.ts";
 import { isNewestFormat, upgradeToNewestFormat } from "./newest-format.ts";
 import { runWriter } from "./run-writer.ts";
 
-/** Numbers must ascend without gaps. */
+/** Numbers must ascend. */
 export interface OrderIndexWriter extends RowWriter<OrderRow> {
   /** Upgrade the file to the newest format. Call it in a transaction, between two groups. */
   upgradeFile(): void;

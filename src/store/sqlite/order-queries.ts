@@ -59,13 +59,14 @@ export function orderQueries(
   const newest = database.prepare(`${orderStates} WHERE number > +? AND number < +? ORDER BY number DESC`);
   // A single statement, so that it sees one state: the order may have been written since the first look-up.
   const missingOrder = database.prepare(
-    "SELECT 1 FROM state WHERE next_order > +$number AND NOT EXISTS (SELECT 1 FROM orders WHERE number = +$number)",
+    "SELECT 1 FROM state WHERE next_order > +$number AND NOT EXISTS (SELECT 1 FROM orders WHERE number = +$number) " +
+      "AND NOT EXISTS (SELECT 1 FROM skipped_orders WHERE first <= +$number AND next > +$number)",
   );
   const finder = orderFinder(database);
   const rangesOf = periodRanges(database);
   const withReturns = returnsFinder(database);
 
-  /** Order numbers have no gaps. So a missing order is damage, and must not be reported as "no such order". */
+  /** Unless a restore has skipped its number, a missing order is damage, and must not be reported as "no such order". */
   const byNumber = (number: number): OrderState | undefined => {
     const row = one.get(number) as CheckedColumns | undefined;
     if (row !== undefined) return checkedState(row, withReturns);

@@ -9,8 +9,10 @@ import type Database from "better-sqlite3";
 import { type ItemId, type LogIndex, logIndex, type OrderNumber, type Position } from "../../base/units.ts";
 import type { MarketDefinition } from "../../market/definition.ts";
 import type { OrderState } from "../../market/rows.ts";
+import { type SkippedRange, skippedOrdersTable } from "../../market/skipped-orders.ts";
 import { storeFile } from "./damage.ts";
 import { openFromOutside, setUp } from "./database.ts";
+import { readTable } from "./described-tables.ts";
 import { readFailure } from "./file-failure.ts";
 import { allOrderStates, countersFromColumns, readCopyMark, readState } from "./tables.ts";
 
@@ -19,6 +21,7 @@ export interface ReadOnlyView {
   readonly index: LogIndex;
   readonly position: Position;
   readonly nextOrder: OrderNumber;
+  readonly skippedOrders: readonly SkippedRange[];
   readonly definition: MarketDefinition;
   /** Another replica's state is being copied, so there may be more orders than the state covers. */
   readonly copying: boolean;
@@ -67,6 +70,7 @@ function readView(database: Database.Database): ReadOnlyView | undefined {
     index: logIndex(state.log_index),
     position,
     nextOrder,
+    skippedOrders: [...readTable(database, skippedOrdersTable)],
     definition: JSON.parse(definition) as MarketDefinition,
     copying: readCopyMark(database) !== undefined,
     skus: new Map(database.prepare<[], [ItemId, string]>("SELECT item, sku FROM skus").raw().all()),

@@ -12,7 +12,7 @@ import { blockWriter, forEachHash } from "./order-runs.ts";
  */
 const placesMax = 2 ** 21;
 
-/** Numbers must ascend without gaps. `end` also does the group's share of the merging. `limits` are for tests. */
+/** Numbers must ascend. `end` also does the group's share of the merging. `limits` are for tests. */
 export function runWriter(database: Database.Database, limits?: MergeLimits): RowWriter<OrderRow> {
   const insert = database.prepare("INSERT INTO order_runs (level, live, first, next) VALUES (0, 1, ?, ?)");
   const blocks = blockWriter(database);

@@ -29,7 +29,7 @@ export function salesWriter(
   let isBehind = false;
   return {
     add(order) {
-      if (order.number === unsummed.mark.nextOrder) addNextOrder(unsummed, order);
+      if (order.number === unsummed.mark.nextOrder) addNextOrder(unsummed, order.number, order);
     },
     step() {
       try {

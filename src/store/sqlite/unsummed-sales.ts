@@ -33,13 +33,13 @@ export const unsummedFrom = (mark: SalesMark): UnsummedSales => ({
 });
 
 /** The order must be the one that follows the mark. */
-export function addNextOrder(unsummed: UnsummedSales, order: SummedOrder): void {
+export function addNextOrder(unsummed: UnsummedSales, number: number, order: SummedOrder): void {
   unsummed.sums.addOrder(order);
-  unsummed.mark.nextOrder++;
+  unsummed.mark.nextOrder = number + 1;
   unsummed.work += order.lines.length;
 }
 
-type OrderColumns = readonly [side: OrderRow["side"], at: number, lines: string];
+type OrderColumns = readonly [side: OrderRow["side"], at: number, lines: string, number: number];
 
 function orderFromColumns([side, at, lines]: OrderColumns): SummedOrder {
   return { side, at, lines: JSON.parse(lines) as OrderRow["lines"] };
@@ -53,9 +53,10 @@ export function unsummedReader(
   database: Database.Database,
 ): (unsummed: UnsummedSales, workMax: number) => boolean {
   const state = database.prepare("SELECT next_order AS nextOrder, position FROM state");
-  const selectOrders = "SELECT side, at, lines FROM orders WHERE";
+  const selectOrders = "SELECT side, at, lines, number FROM orders WHERE";
   const orders = database.prepare(`${selectOrders} number >= +? AND number < +? ORDER BY number`).raw();
   const oneOrder = database.prepare(`${selectOrders} number = +?`).raw();
+  const afterGap = database.prepare("SELECT next FROM skipped_orders WHERE first = +?").pluck();
   const between = "WHERE position > +? AND position <= +? ORDER BY position";
   const returns = database.prepare(`SELECT * FROM returns ${between}`);
   const cancellations = database.prepare(`SELECT position, number FROM cancellations ${between}`).raw();
@@ -72,7 +73,10 @@ export function unsummedReader(
     };
     for (const row of orders.iterate(mark.nextOrder, nextOrder) as Iterable<OrderColumns>) {
       if (unsummed.work >= workEnd) return false;
-      addNextOrder(unsummed, orderFromColumns(row));
+      const [, , , number] = row;
+      const isNext = number === mark.nextOrder || number === afterGap.get(mark.nextOrder);
+      assert(isNext, () => `order ${mark.nextOrder} is missing`);
+      addNextOrder(unsummed, number, orderFromColumns(row));
     }
     assert(
       mark.nextOrder === nextOrder,

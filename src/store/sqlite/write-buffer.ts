@@ -130,18 +130,18 @@ export class WriteBuffer {
     let bytes = 0;
     let below = before;
     for (const group of this.#groups.toReversed()) {
-      const { firstOrder } = group;
+      const [firstOrder] = group.orderNumbers;
       if (firstOrder === undefined || firstOrder >= below) continue;
-      const last = Math.min(below, firstOrder + group.orderCount) - 1;
-      for (let number = last; number >= firstOrder; number--) {
+      for (let place = group.ordersBelow(below) - 1; place >= 0; place--) {
+        const number = group.orderNumbers[place] as OrderNumber;
         if (number <= after) return { page: page.complete(), remaining: undefined };
         if (page.isFull || bytes > searchedBytes)
           return { page: page.partial(number + 1), remaining: undefined };
-        const encoded = present(group.encodedOrder(number), "an order in the write buffer");
+        const encoded = group.encodedOrder(place);
         bytes += encoded.length;
-        const changes = changesOf(number as OrderNumber);
+        const changes = changesOf(number);
         if (isAnything && changes?.isErased !== true) {
-          page.addWritten(number as OrderNumber, encoded, changes ?? unchanged);
+          page.addWritten(number, encoded, changes ?? unchanged);
           continue;
         }
         const written = { order: orderRow.read(new ByteReader(encoded)), cancellation: undefined };

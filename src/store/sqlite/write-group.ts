@@ -62,7 +62,7 @@ export function groupWriter(
   }).immediate;
 }
 
-/** Orders must ascend by number without gaps. A second cancellation of an order throws `DecodeError`. */
+/** Orders must ascend by number. A second cancellation of an order throws `DecodeError`. */
 export function appendOnlyWriters(
   database: Database.Database,
   orderIndex: OrderIndexWriter,

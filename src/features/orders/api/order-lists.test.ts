@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
 import { connect } from "node:net";
 import { before, describe, test } from "node:test";
+import { orderNumber } from "../../../base/units.ts";
 import { listLimits } from "../../../frontend/common/limits.ts";
 import { fateOf, shareWorld, until, worldFor } from "../../../frontend/testing/fake-world.test-support.ts";
+import { encodeCommand } from "../../schema.ts";
 
 const fish = { name: "FishCo", quantity: 1 };
 
@@ -20,6 +22,15 @@ test("a client that continues after an order that was lost in a restore gets an 
   assert.deepEqual(await listed("after=4"), [410, "position-lost"]);
   assert.deepEqual(await listed("after=900&customer=nobody"), [410, "position-lost"]);
   assert.deepEqual(await listed("after=900&consistency=stale"), [], "it may know more than who answers");
+});
+
+test("an export passes over a hundred million skipped numbers", async (t) => {
+  const world = await worldFor(t);
+  await world.post("/orders", fish);
+  world.market.submit([encodeCommand({ kind: "skip-orders", next: orderNumber(1e8) })]);
+  await world.post("/orders", fish);
+  const text = await (await fetch(`${world.url}/orders?format=csv`)).text();
+  assert.deepEqual(text.match(/^\d+/gm), ["0", "100000000"]);
 });
 
 describe("a list of orders", () => {

@@ -41,7 +41,7 @@ import type { ValuesOf } from "../../../frontend/schemas/reader.ts";
 import { digits, freshness, limit, parameter } from "../../../frontend/schemas/url.ts";
 import { requestLimits } from "../../../market/request-limits.ts";
 import type { Freshness } from "../../../reads/read-request.ts";
-import { restorationOfOrder } from "../../../wire/restoration.ts";
+import { mayBeReused } from "../../../wire/restoration.ts";
 import { otherCustomer } from "./order-privacy.ts";
 
 export const orderFilters = {
@@ -184,7 +184,7 @@ export class OrderLists {
    */
   #possiblyLostOrder({ filter: { after }, consistency }: OrdersRead): OrderNumber | undefined {
     if (after === undefined || consistency.stale) return undefined;
-    return restorationOfOrder(this.#services.restorations, after) && orderNumber(after);
+    return mayBeReused(this.#services.restorations, after) ? orderNumber(after) : undefined;
   }
 
   /**

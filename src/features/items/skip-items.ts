@@ -1,0 +1,37 @@
+/**
+ * A restored market begins with this command, so that a dropped item's id never names other goods. Ids are places in
+ * arrays and have no gaps, so a retired item without stock takes each id.
+ */
+import { whole } from "../../base/codec.ts";
+import { allItemsAffected, command, nothing } from "../../market/command.ts";
+import { requestLimits } from "../../market/request-limits.ts";
+import { workPerTurn } from "../../market/work.ts";
+import { itemAdded } from "./changes.ts";
+import { addItem } from "./rules.ts";
+
+export const skipItems = command({
+  kind: "skip-items",
+  code: 126,
+  since: 9,
+  from: "leader",
+  /** The highest id that no new item may get. */
+  body: { through: whole(1, requestLimits.itemsMax, "an item's id") },
+  loads: nothing,
+  affects(request, scope) {
+    allItemsAffected(request, scope);
+    scope.forecast.additions++;
+  },
+  work: workPerTurn,
+  replies: [],
+  refusals: [],
+  changes: [itemAdded],
+  decide(entry, { through }) {
+    const { items, itemsByName } = entry.market;
+    for (let id = items.length + 1; id <= through; id++) {
+      let name = `Dropped item ${id}`;
+      for (let copy = 2; itemsByName.has(name); copy++) name = `Dropped item ${id} (${copy})`;
+      addItem(entry, { name, priceMinor: 0, quantity: 0, terms: { retired: true } });
+    }
+  },
+  describe: ({ through }) => `retire the unused ids of items up to ${through}`,
+});
