@@ -150,7 +150,6 @@ async function keptOfNewest(
     const end = await replay(restore.archive, copy, newest, store);
     if (end.problem !== undefined) {
       // The market may have a part of an entry that threw. The store has none of it.
-      await store.flush();
       replaceMarket(end.market, present((await store.load()).state, "the replayed state"));
     }
     return { used: await usedNumbers(restore.archive, end), commands: await commandsOf(end) };
