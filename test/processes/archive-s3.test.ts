@@ -1,0 +1,53 @@
+/** What crosses processes when S3 misbehaves. src/archive tests the single faults. */
+import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { promisify } from "node:util";
+import { call, dataOf } from "../../lab/harness/http.ts";
+import { eventually } from "../../lab/harness/wait.ts";
+import { MockS3 } from "../../src/archive/mock-s3.test-support.ts";
+import { caughtUp } from "./archive.test-support.ts";
+import { cleanUp, startMarket, temporaryDirectory } from "./market.test-support.ts";
+
+test("a market takes a replaced key and stops while S3 hangs, and a restore outlasts an outage", async (t) => {
+  const s3 = await MockS3.start();
+  cleanUp(t, () => s3.close());
+  const keyFile = join(temporaryDirectory(t), "key");
+  writeFileSync(keyFile, "old");
+  const environment = { ...s3.environment, AWS_ACCESS_KEY_ID: "", AWS_ACCESS_KEY_ID_FILE: keyFile };
+  const market = await startMarket(t, {
+    orders: 1,
+    catalogs: 0,
+    environment,
+    words: ["--archive", "s3://shop"],
+  });
+  const buy = async () =>
+    dataOf(await call(`${market.url}/orders`, { body: { name: "FishCo", quantity: 1 } }));
+  await caughtUp(market);
+
+  s3.fault = ({ headers }) =>
+    headers.authorization?.includes("=new/")
+      ? undefined
+      : { kind: "refused", status: 403, code: "InvalidAccessKeyId" };
+  await buy();
+  await buy();
+  await eventually("the warning", () => market.said.includes("InvalidAccessKeyId"));
+  writeFileSync(keyFile, "new");
+  await caughtUp(market);
+
+  s3.fault = () => ({ kind: "slow", ms: 3_600_000 });
+  await buy();
+  await market.stop();
+
+  // Six failures take at least three seconds, which is longer than a running market tries.
+  let failures = 6;
+  s3.fault = ({ method }) => {
+    if (method !== "GET" || failures-- <= 0) return undefined;
+    return failures % 2 === 0 ? { kind: "reset-in-reply" } : { kind: "refused", status: 503 };
+  };
+  const words = [join(import.meta.dirname, "../../bin/bazaar.mjs"), "restore", "s3://shop", "--check"];
+  const { stdout } = await promisify(execFile)(process.execPath, words, { env: environment });
+  assert.match(stdout, /\b2 orders/);
+});
