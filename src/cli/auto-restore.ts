@@ -1,4 +1,5 @@
 /** `up --auto-restore`: restores a lost market from its archive. Wherever a person would have to decide, it refuses. */
+
 import { forgetNotes, notesIn, raiseWarning, standingWarnings } from "../archive/local-notes.ts";
 import { openArchive, patiently } from "../archive/location.ts";
 import { ArchiveFailure } from "../archive/objects.ts";
@@ -8,6 +9,7 @@ import { readCurrent } from "../backup/archive/find-market.ts";
 import { type MarketSummary, marketFolders, marketLines } from "../backup/archive/market-summary.ts";
 import { CommandFailure, exitCodes, usageFailure } from "../base/command-failure.ts";
 import { isoTime } from "../base/iso-time.ts";
+import { shellWord } from "../base/shell-word.ts";
 import { refuseInterruptedRestore } from "../supervisor/data-directory.ts";
 import { poll } from "../supervisor/waiting.ts";
 import type { EmptyStart } from "./creation-guard.ts";
@@ -79,13 +81,13 @@ async function lostMarket({ data, location, name, ignored }: EmptyStart): Promis
   if (market === undefined) {
     throw usageFailure(
       `--auto-restore cannot tell which of these markets is the current one:\n${marketLines(markets)}`,
-      `Run \`bazaar restore FOLDER --data ${data}\`, or add --ignore-archived ID for each of the others.`,
+      `Run \`bazaar restore FOLDER --data ${shellWord(data)}\`, or add --ignore-archived ID for each of the others.`,
     );
   }
   if ((await readCurrent(market.objects)) !== undefined) return market;
   throw usageFailure(
     `${market.location}/market.json is missing or damaged, so the market's token is unknown.`,
-    `Run \`bazaar restore ${market.location} --data ${data}\`, and start with BAZAAR_TOKEN if it had one.`,
+    `Run \`bazaar restore ${shellWord(market.location)} --data ${shellWord(data)}\`, and start with BAZAAR_TOKEN if it had one.`,
   );
 }
 

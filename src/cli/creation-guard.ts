@@ -1,4 +1,5 @@
 /** Keeps `up` from creating a market whose units an earlier one in its archive has sold, as after the loss of a volume. */
+
 import { stat } from "node:fs/promises";
 import { dirname } from "node:path";
 import { forgetNotes, notesIn } from "../archive/local-notes.ts";
@@ -14,6 +15,7 @@ import {
 } from "../backup/archive/market-summary.ts";
 import { usageFailure } from "../base/command-failure.ts";
 import { systemCode } from "../base/failure.ts";
+import { shellWord } from "../base/shell-word.ts";
 import { within } from "../supervisor/waiting.ts";
 
 /** A server or a mount that is silent for this long counts as unreadable. */
@@ -88,7 +90,7 @@ export async function guardCreation(
     throw usageFailure(
       `${data} has no market, but the archive has the market ${JSON.stringify(name)}. A new one would sell its units again, so none was created.\n${marketLines(earlier)}`,
       "If its data is elsewhere, mount that volume or correct --data.",
-      `If the data is lost, run \`bazaar restore ${earlier.length === 1 ? last.location : "FOLDER"} --data ${data}\`, or start with --auto-restore.`,
+      `If the data is lost, run \`bazaar restore ${shellWord(earlier.length === 1 ? last.location : "FOLDER")} --data ${shellWord(data)}\`, or start with --auto-restore.`,
       `To create a new market anyway, add ${earlier.map(({ id }) => `--ignore-archived ${id}`).join(" ")}.`,
     );
   }

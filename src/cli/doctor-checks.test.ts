@@ -54,7 +54,7 @@ const healthy: Facts = {
 };
 
 test("a healthy market passes the topics that apply to it", () => {
-  const passed = ["processes", "access", "tls", "disks", "limits", "archive", "webhooks"];
+  const passed = ["processes", "access", "tls", "disks", "limits", "archive", "sales", "webhooks"];
   assert.deepEqual(diagnose(healthy), { findings: [], unchecked: [], passed });
 });
 
@@ -164,7 +164,7 @@ test("a topic without its facts does not pass", () => {
     unchecked.map(({ topic }) => topic),
     ["access", "tls", "limits", "webhooks"],
   );
-  assert.deepEqual([findings, passed], [[], ["processes", "disks", "archive"]]);
+  assert.deepEqual([findings, passed], [[], ["processes", "disks", "archive", "sales"]]);
 });
 
 test("the disks do not pass while that of one host is not measured", () => {

@@ -85,6 +85,8 @@ export interface Feature {
     repeat?(market: Market, later: AnyCommand): AnyCommand | undefined;
     readonly final?: readonly FinalChange[];
   };
+  /** What waits until an operator resumes it, such as after a restore. `status` and `doctor` show it. */
+  paused?(market: Market): readonly Readonly<Record<"title" | "meaning" | "advice", string>>[];
   /** Metrics of order replicas, by their names. */
   readonly gauges?: Readonly<Record<string, { readonly help: string; of(market: Market): number }>>;
   readonly gate?: GateRules;

@@ -1,12 +1,10 @@
 /** What an operator is told when the market's log is lost, or cannot be applied: the commands that lead to a running market. */
+
 import { dirname, join } from "node:path";
+import { shellWord } from "../base/shell-word.ts";
 import type { Market } from "../market/market.ts";
 import { orderCount } from "../market/order-numbers.ts";
 import type { OrderConfig } from "../wire/process.ts";
-
-/** A word for a POSIX shell. */
-const quoted = (word: string): string =>
-  /^[\w./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
 
 /** `found`: what is wrong with the log. */
 export function rescueAdvice(found: string, config: OrderConfig, market: Market): string {
@@ -39,10 +37,10 @@ export function crashAdvice(
 /** The engine's address is not shown, because it may contain a password. */
 function restoreSteps({ name, directory, engine }: OrderConfig, market: Market): string {
   const [position, orders] = [market.position, orderCount(market)];
-  const data = quoted(dirname(directory));
+  const data = shellWord(dirname(directory));
   // A service may write only there, and in a container nothing else lasts.
-  const restored = quoted(join(dirname(directory), "restored"));
-  const file = quoted(join(dirname(directory), "rescue.backup"));
+  const restored = shellWord(join(dirname(directory), "restored"));
+  const file = shellWord(join(dirname(directory), "rescue.backup"));
   const log = engine === undefined ? "" : ' --log "$NEW_LOG"';
   const onEngine = [
     "Run the first command on every host. NEW_LOG is the engine's address with a new name, as in etcd://HOSTS/second or",

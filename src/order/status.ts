@@ -31,6 +31,9 @@ function recovering(log: OperatedLog, { copying }: Replica, refilling: boolean):
 export function orderStatus(log: OperatedLog, replica: Replica, refilling: boolean): ProcessStatus {
   const { term, leader } = log.leadership;
   const lacking = recovering(log, replica, refilling);
+  const paused = (log.leadership.leading ? schema.features : []).flatMap(
+    (feature) => feature.paused?.(replica.market).map((each) => ({ feature: feature.name, ...each })) ?? [],
+  );
   return {
     incarnation: log.incarnation,
     state: lacking === undefined ? stateOf(log.role) : "recovering",
@@ -43,6 +46,7 @@ export function orderStatus(log: OperatedLog, replica: Replica, refilling: boole
     orders: orderCount(replica.market),
     rules: replica.market.rules.version,
     ...(lacking !== undefined && { recovering: lacking }),
+    ...(paused.length > 0 && { paused }),
     ...(log.inDoubt && { inDoubt: true }),
     members: groupMembers(log.members),
     membersCommitted: log.membersCommitted,

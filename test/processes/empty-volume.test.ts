@@ -22,7 +22,7 @@ import { autoRestore } from "../../src/cli/auto-restore.ts";
 import { type EmptyStart, guardCreation } from "../../src/cli/creation-guard.ts";
 import { EtcdCluster, hasEtcd } from "../../src/log/engine/etcd/etcd-cluster.test-support.ts";
 import { caughtUp } from "./archive.test-support.ts";
-import { cleanUp, startMarket, temporaryDirectory } from "./market.test-support.ts";
+import { cleanUp, startMarket, succeed, temporaryDirectory } from "./market.test-support.ts";
 
 const buy = async ({ url }: Market) =>
   dataOf(await call(`${url}/orders`, { body: { name: "FishCo", quantity: 1 } })).number;
@@ -169,10 +169,19 @@ test("a market whose data is lost is not created again", async (t) => {
       for (const path of globSync(`${damaged}/*/log/*/*/*`)) truncateSync(path, 5);
       await assert.rejects(restore({ ...emptyStart(damaged), data: market.data }));
       assert.ok(existsSync(join(market.data, "restoring")));
-      await market.up({ ...small, words: ["--archive", archive, "--auto-restore", "--market", "stocks"] });
+      await market.up({
+        ...small,
+        words: ["--archive", archive, "--auto-restore", "--market", "stocks", "--allow-private-webhooks"],
+      });
       assert.match(market.said, /has no protection/);
       await eventually("the warning", () => /was restored automatically/.test(market.said));
       assert.equal(await buy(market), orders);
+      for (const [path, body] of [
+        ["sales", { name: "drop", items: ["BoarCo"] }],
+        ["webhooks", { url: `${market.url}/livez` }],
+      ] as const)
+        dataOf(await call(`${market.url}/${path}`, { body }));
+      await succeed(market, "key", "add", "web", "--scope", "checkout");
       await caughtUp(market);
       await market.stop();
       rmSync(market.data, { recursive: true });
@@ -185,4 +194,15 @@ test("a market whose data is lost is not created again", async (t) => {
       assert.equal(await buy(market), orders + 1);
     },
   );
+
+  await t.test("status and doctor name what the restore has paused, until it is resumed", async () => {
+    for (const verb of ["status", "doctor"]) {
+      const { stdout } = await market.run(verb);
+      for (const pattern of [/sale resume drop/g, /webhook resume \d/g, /Keys are suspended/g])
+        assert.equal(stdout.match(pattern)?.length, 1, stdout);
+    }
+    assert.doesNotMatch((await call(`${market.url}/cluster`)).body, /drop|webhook/);
+    dataOf(await call(`${market.url}/sales/drop/resume`, { body: {} }));
+    assert.doesNotMatch(JSON.stringify(await market.status()), /sale resume/);
+  });
 });

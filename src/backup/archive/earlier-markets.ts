@@ -1,6 +1,8 @@
 /** Finds the markets in an archive whose units a new market of the same name would sell again. */
+
 import { raiseWarning, readNote, writeNote } from "../../archive/local-notes.ts";
 import { ArchiveFailure, type MarketObjects, type Objects } from "../../archive/objects.ts";
+import { shellWord } from "../../base/shell-word.ts";
 import type { Origin } from "../metadata.ts";
 import { readCurrent } from "./find-market.ts";
 import {
@@ -77,7 +79,7 @@ export async function reportEarlierMarkets(
       await raiseWarning(notes, `earlier-market-${market.id}`, {
         title: "has an earlier market of this name, whose units may be sold twice",
         meaning: `${market.location} has ${ordersText(market)}. This market was created with full stock while that one could not be seen.`,
-        advice: `If its data was lost, export this market's orders, stop it, and run \`bazaar restore ${market.location} --data DIR\`.`,
+        advice: `If its data was lost, export this market's orders, stop it, and run \`bazaar restore ${shellWord(market.location)} --data DIR\`.`,
       });
     }
     checked.push(folder.id);

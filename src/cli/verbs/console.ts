@@ -9,6 +9,7 @@ import type { Socket } from "node:net";
 import { relative, resolve } from "node:path";
 import { type ExitCode, exitCodes, usageFailure } from "../../base/command-failure.ts";
 import { systemCode } from "../../base/failure.ts";
+import { shellWord } from "../../base/shell-word.ts";
 import { connectionMessage, servesMessage } from "../../console/console-port.ts";
 import { createConsoleServer, type LabRequest } from "../../console/console-server.ts";
 import { type EventReader, LiveMarket } from "../../console/live-market.ts";
@@ -53,10 +54,6 @@ function commandFor(data: string): string {
   const command = invocationOf("VERB", { npm_lifecycle_event: script });
   return data === "data" ? command : `${command} --data ${data}`;
 }
-
-/** A path as a word for a shell. */
-const shellWord = (path: string): string =>
-  /^[\w./@%+=:,-]+$/.test(path) ? path : `'${path.replaceAll("'", String.raw`'\''`)}'`;
 
 /**
  * Sends requests to the market that runs now, which may have another address after a restart. The file is read each time,

@@ -10,6 +10,7 @@ import {
   drainingHosts,
   engineProblems,
   failedRenewals,
+  pausedIn,
 } from "../../console/model/problems.ts";
 import { latestRules } from "../../features/schema.ts";
 import { askStatus } from "../../supervisor/control-client.ts";
@@ -191,6 +192,7 @@ export function statusText(cluster: ClusterStatus): string {
   const links = linkNotes(cluster.links ?? noLinkRules);
   const below = [
     ...accessNotes(cluster),
+    ...pausedIn(cluster).map(({ title, meaning, advice }) => `${title}. ${meaning} ${advice}\n`),
     ...(cluster.disks ?? []).map(diskNote),
     ...archiveNotes(cluster),
     ...hostNotes(cluster),

@@ -15,6 +15,7 @@ export const topics = [
   "limits",
   "engine",
   "archive",
+  "sales",
   "webhooks",
 ] as const;
 export type Topic = (typeof topics)[number];
@@ -88,6 +89,18 @@ function accessProblems(cluster: ClusterStatus): readonly Problem[] {
     const [title = "", ...others] = warning.split(". ");
     return { topic: "access", severity: "warning", title, meaning: others.join(". ") };
   });
+}
+
+export const pausedIn = ({ processes, leader }: ClusterStatus): NonNullable<ProcessRow["paused"]> =>
+  processes.find(({ name }) => name === leader)?.paused ?? [];
+
+function pausedProblems(cluster: ClusterStatus): readonly Problem[] {
+  return pausedIn(cluster).map(({ feature, advice, ...note }) => ({
+    topic: topics.find((topic) => topic === feature) ?? "processes",
+    severity: "warning",
+    ...note,
+    remedy: { advice },
+  }));
 }
 
 function archiveProblems(cluster: ClusterStatus): readonly Problem[] {
@@ -173,7 +186,9 @@ function renewalProblems(cluster: ClusterStatus): readonly Problem[] {
     severity: "warning",
     title: `The certificate of ${host} was not renewed`,
     meaning,
-    remedy: { advice: "Mend the files before the next start, which would refuse them." },
+    remedy: {
+      advice: "Put a valid certificate and its key into the files. A start refuses files that it cannot use.",
+    },
   }));
 }
 
@@ -343,6 +358,7 @@ export function problemsOf(cluster: ClusterStatus): readonly Problem[] {
     ...majorityProblem(cluster),
     ...protocolProblem(cluster),
     ...accessProblems(cluster),
+    ...pausedProblems(cluster),
     ...renewalProblems(cluster),
     ...archiveProblems(cluster),
     ...hostProblems(cluster),

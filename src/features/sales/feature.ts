@@ -6,7 +6,9 @@
  * stops asking counts as gone, but keeps their place. The leader passes as many present buyers as there are free units, less
  * the admitted buyers who may still take some. Its threshold travels in the log entry of its tick.
  */
+
 import { list, optional, varint } from "../../base/codec.ts";
+import { shellWord } from "../../base/shell-word.ts";
 import { ticks } from "../../base/units.ts";
 import { command, noItems, nothing, outsideBody } from "../../market/command.ts";
 import { type Entry, putRow, recordChange, removeRows } from "../../market/entry.ts";
@@ -217,4 +219,12 @@ export const sales = {
   queries: saleQueries,
   guards: saleGuards,
   verbs: saleVerbs,
+  paused: (market) =>
+    rowsOf(market, salesTable)
+      .all(({ state }) => state === "paused")
+      .map(({ name }) => ({
+        title: `The sale ${name} is paused`,
+        meaning: "No further buyers are admitted. A restore pauses every sale.",
+        advice: `Run \`bazaar sale resume ${shellWord(name)}\`, or \`bazaar sale end ${shellWord(name)}\`.`,
+      })),
 } as const satisfies Feature;

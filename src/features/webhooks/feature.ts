@@ -16,7 +16,14 @@ import { webhookEvents } from "./events.ts";
 import { overlapSeconds } from "./overlap.ts";
 import { endClaims, recordReport, webhookReport } from "./reports.ts";
 import { webhookSettings } from "./settings.ts";
-import { currentSecret, webhookRow, webhookRules, webhooksTable, webhookUrl } from "./tables.ts";
+import {
+  currentSecret,
+  restoredError,
+  webhookRow,
+  webhookRules,
+  webhooksTable,
+  webhookUrl,
+} from "./tables.ts";
 import { webhookVerbs } from "./verbs.ts";
 
 const webhookReply = <const Kind extends string>(kind: Kind, code: number) =>
@@ -171,5 +178,13 @@ export const webhooks = {
   events: webhookEvents,
   tick: { changes: [], affects: noItems, run: endClaims },
   rewind: { carryOver },
+  paused: (market) =>
+    rowsOf(market, webhooksTable)
+      .all(({ failure }) => failure?.error === restoredError)
+      .map(({ id }) => ({
+        title: `Nothing is delivered to webhook ${id}`,
+        meaning: `The reason: ${restoredError}.`,
+        advice: `Run \`bazaar webhook resume ${id}\`, or \`bazaar webhook remove ${id}\`.`,
+      })),
   needsFrontends: (market) => rowsOf(market, webhooksTable).size > 0,
 } as const satisfies Feature;

@@ -93,6 +93,9 @@ export const webhooksTable = table({
   // It waits until it is resumed: the restored market may be a copy, and the original may still deliver to the receiver.
   restored: ({ claim: _, ...row }, { ticks: tick }, at) => ({
     ...row,
-    failure: { error: "the market was restored", tick, at, isFinal: true },
+    failure: { error: restoredError, tick, at, isFinal: true },
   }),
 });
+
+/** The error of a webhook that a restore has stopped. */
+export const restoredError = "the market was restored";

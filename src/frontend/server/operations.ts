@@ -50,9 +50,16 @@ const notInstalled = problem(
 
 /** Anybody may read `/cluster`, and these fields have paths, addresses and lines of logs. */
 const withoutPrivateTexts = (name: string, value: unknown): unknown =>
-  ["failure", "crashing", "warnings", "engineProblem", "certificateProblem", "archive", "disks"].includes(
-    name,
-  )
+  [
+    "failure",
+    "crashing",
+    "warnings",
+    "paused",
+    "engineProblem",
+    "certificateProblem",
+    "archive",
+    "disks",
+  ].includes(name)
     ? undefined
     : value;
 
