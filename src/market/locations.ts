@@ -3,7 +3,7 @@ import { type Described, flag, record, whole } from "../base/codec.ts";
 import { type Entry, putRow } from "./entry.ts";
 import { stockSince } from "./item-links.ts";
 import { defaultLocation, locationName } from "./item-stock.ts";
-import { indexOf, type Market } from "./market.ts";
+import { indexOf, type Market, rowsOf } from "./market.ts";
 import { foldName } from "./names.ts";
 import { requestLimits } from "./request-limits.ts";
 import { type TableIndex, table } from "./table.ts";
@@ -62,3 +62,7 @@ export function createLocation(entry: Entry, { name, sells }: Omit<Location, "id
   putRow(entry, locationsTable, row);
   return row;
 }
+
+/** Whether a new line can have several parts (order-line.ts): an item uses others, or there are locations. */
+export const hasParts = (market: Market): boolean =>
+  market.users.size > 0 || rowsOf(market, locationsTable).size > 0;

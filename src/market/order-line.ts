@@ -89,6 +89,16 @@ export function partsOf(lines: readonly OrderLine[]): readonly LinePart[] {
   return parts;
 }
 
+/** The length of `partsOf(lines)`. */
+export function countParts(lines: readonly OrderLine[]): number {
+  let count = 0;
+  for (const { from, uses } of lines) {
+    count += from?.length || 1;
+    if (uses !== undefined) for (const use of uses) count += use.from?.length ?? 1;
+  }
+  return count;
+}
+
 /** The movements of the lines' units. `free` and `held` are 1, 0 or -1: in which direction these counts change. */
 export function lineMovements(
   lines: readonly OrderLine[],

@@ -43,7 +43,7 @@ export class OrderItems {
     );
   }
 
-  /** `undefined`: they are unknown. */
+  /** One for each part of the order. `undefined`: they are unknown. */
   readonly itemsOfOrder = (command: AnyCommand): readonly ItemId[] | undefined =>
     this.#itemsOfOrder.get(command);
 }

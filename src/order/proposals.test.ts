@@ -13,7 +13,7 @@ const bytes = encodeCommand(command);
 const settled = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 /** Proposals over a fake log, which is a list, and a link that records its answers. */
-function desk(options: { refuses?: OperatingFailure } = {}) {
+function desk(options: { refuses?: OperatingFailure; parts?: number } = {}) {
   const appended: { payload: Uint8Array; token: number }[] = [];
   const failed: string[] = [];
   const state: { fence: Term | undefined } = { fence: term(1) };
@@ -24,6 +24,7 @@ function desk(options: { refuses?: OperatingFailure } = {}) {
       appended.push({ payload, token });
     },
     wallClock: () => 1_000,
+    partsOfOrder: () => options.parts,
   });
   const link = {
     fail: (ticket: number, code: string) => failed.push(`${ticket} ${code}`),
@@ -134,4 +135,16 @@ test("large orders are split over several entries, each applied without a pause,
     proposals.take(token);
   }
   assert.deepEqual(commands, orders);
+});
+
+test("the parts of the orders that commands name limit each entry, and the commands that may wait", async () => {
+  const { appended, failed, add } = desk({ parts: 1_000 });
+  for (let ticket = 0; ticket < 2_000; ticket++) add(ticket);
+  await settled();
+  assert.deepEqual(
+    appended.map(({ payload }) => decodeBatch(payload).commands.length),
+    [2, 2],
+  );
+  add(2_000);
+  assert.deepEqual([failed[0], failed.at(-1)], ["1497 unavailable", "1999 unavailable"]);
 });

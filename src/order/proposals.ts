@@ -10,7 +10,7 @@ import type { Term } from "../base/units.ts";
 import type { Command } from "../features/schema.ts";
 import { commandWork, encodeBatch, schema } from "../features/schema.ts";
 import type { Market } from "../market/market.ts";
-import { workPerTurn } from "../market/work.ts";
+import { workPerPart, workPerTurn } from "../market/work.ts";
 import type { FrontendLink } from "./frontend-link.ts";
 
 const limits = {
@@ -25,6 +25,8 @@ const limits = {
   /** Commands that wait for an entry. At either limit a command is refused, and is certain not to be carried out. */
   waitingCommands: 100_000,
   waitingBytes: 64 * 1024 * 1024,
+  /** The same for the commands of clients: some seconds of work. Those behind it would miss their deadlines. */
+  waitingWork: 3_000_000,
 } as const;
 
 /** The connection that submitted a command, and its ticket there. The replica's own commands have no submitter. */
@@ -36,6 +38,8 @@ export interface Submitter {
 interface Proposal {
   readonly bytes: Uint8Array;
   readonly command: Command;
+  /** Its share of the waiting work. Entries are filled by a new estimate, because items may change meanwhile. */
+  readonly work: number;
   readonly submitter: Submitter | undefined;
 }
 
@@ -56,6 +60,8 @@ export interface ProposalsHost {
   append(payload: Uint8Array, commands: readonly Command[], fence: Term, token: number): void;
   /** Unix milliseconds, recorded in the entry as `at`. */
   wallClock(): number;
+  /** The number of parts of the order that the command cancels or returns, if it is known. */
+  partsOfOrder?(command: Command): number | undefined;
   /** For trials: less than `limits.workPerEntry`. */
   readonly entryWork?: number | undefined;
 }
@@ -66,6 +72,8 @@ export class Proposals {
   readonly #host: ProposalsHost;
   #waiting: Proposal[] = [];
   #waitingBytes = 0;
+  /** Of the commands that have submitters. */
+  #waitingWork = 0;
   readonly #inFlight = new Map<number, ProposedEntry>();
   #lastToken = 0;
   #scheduled = false;
@@ -81,11 +89,17 @@ export class Proposals {
 
   /** `bytes` is the encoded `command`. The submitter always gets a reply or a failure. */
   add(command: Command, bytes: Uint8Array, submitter: Submitter | undefined): void {
-    if (this.#waiting.length >= limits.waitingCommands || this.#waitingBytes >= limits.waitingBytes) {
+    const isBusy = submitter !== undefined && this.#waitingWork >= limits.waitingWork;
+    if (
+      isBusy ||
+      this.#waiting.length >= limits.waitingCommands ||
+      this.#waitingBytes >= limits.waitingBytes
+    ) {
       submitter?.link.fail(submitter.ticket, "unavailable");
       return;
     }
-    const proposal = { command, bytes, submitter };
+    const proposal = { command, bytes, submitter, work: submitter === undefined ? 0 : this.#workOf(command) };
+    this.#waitingWork += proposal.work;
     // Time does not wait: a hold that queues behind a tick would lose that second.
     if (command.kind === "tick") this.#waiting.unshift(proposal);
     else if (submitter === undefined && schema.kindOf(command).propose) this.#addBehindTick(proposal);
@@ -159,6 +173,10 @@ export class Proposals {
     }
   }
 
+  #workOf(command: Command): number {
+    return commandWork(command, this.#host.market) + workPerPart * (this.#host.partsOfOrder?.(command) ?? 0);
+  }
+
   #nextEntry(): readonly Proposal[] {
     const waiting = this.#waiting;
     const { entryWork = limits.workPerEntry } = this.#host;
@@ -168,9 +186,10 @@ export class Proposals {
     for (; count < waiting.length; count++) {
       const proposal = waiting[count] as Proposal;
       const { length } = proposal.bytes;
-      work += commandWork(proposal.command, this.#host.market);
+      work += this.#workOf(proposal.command);
       if (count > 0 && (work > entryWork || bytes + length > limits.bytesPerEntry)) break;
       bytes += length;
+      this.#waitingWork -= proposal.work;
     }
     this.#waitingBytes -= bytes;
     this.#waiting = waiting.slice(count);
@@ -181,6 +200,7 @@ export class Proposals {
     const waiting = this.#waiting;
     this.#waiting = [];
     this.#waitingBytes = 0;
+    this.#waitingWork = 0;
     for (const { submitter } of waiting) submitter?.link.fail(submitter.ticket, code);
   }
 }

@@ -9,6 +9,7 @@
 
 import { present } from "../base/assert.ts";
 import { ByteWriter } from "../base/bytes.ts";
+import { varint } from "../base/codec.ts";
 import { OperatingFailure } from "../base/failure.ts";
 import { orderNumber, type Position, position as toPosition } from "../base/units.ts";
 import { schema } from "../features/schema.ts";
@@ -90,6 +91,10 @@ export function runQuery({ market, store }: ReplicaReadHost, query: Query): Page
       return store
         .sales(query.bounds, performance.now() + query.withinMs)
         .then((report) => encodeRow(report, salesReport.write));
+    case "answered-at":
+      return store
+        .answers([query.key])
+        .then(([answer]) => (answer === undefined ? emptyPage : encodeRow(answer.position, varint().write)));
     default: {
       const { run, row } = present(
         schema.queries.find(({ name }) => name === query.kind),

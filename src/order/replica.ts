@@ -25,6 +25,7 @@ import {
 import { LostLog } from "../log/lost-log.ts";
 import type { ReplicatedLog } from "../log/port.ts";
 import type { CommandKind } from "../market/command.ts";
+import { hasParts } from "../market/locations.ts";
 import { counters, isFounded, type Market } from "../market/market.ts";
 import { answerReads, refuseReads } from "../reads/answer-reads.ts";
 import { ListQueue } from "../reads/list-queue.ts";
@@ -96,6 +97,7 @@ interface Announcement {
   readonly hasWork: boolean;
   readonly stalled: boolean;
   readonly gate: GateNotice;
+  readonly hasParts: boolean;
 }
 
 /** A leader counts as stalled once it has proposed this many ticks without applying anything. */
@@ -161,6 +163,7 @@ export class Replica {
       fence: () => this.#fence(),
       append: (payload, commands, fence, token) => this.#append(payload, commands, fence, token),
       wallClock,
+      partsOfOrder: (command) => this.#orderItems.itemsOfOrder(command)?.length,
       entryWork: options.entryWork,
     });
     this.#orderItems = new OrderItems(store);
@@ -260,7 +263,8 @@ export class Replica {
         return;
       }
       const add = (): void => this.#proposals.add(command, bytes, { link, ticket });
-      const loading = this.leases.held ? this.#orderItems.load(command) : undefined;
+      const loading =
+        this.leases.held || this.#announced.hasParts ? this.#orderItems.load(command) : undefined;
       if (loading === undefined) add();
       else void loading.then(add);
     });
@@ -304,7 +308,7 @@ export class Replica {
   #notice(): LeadershipNotice {
     const { term, leader } = this.#log.leadership;
     const { rules, earlierKeysUntil, ticks } = this.#market;
-    const { hasWork, stalled, gate } = this.#announcement();
+    const { hasWork, stalled, gate, hasParts } = this.#announcement();
     const earlierKeys = ticks <= earlierKeysUntil && earlierKeysUntil > 0;
     return {
       term,
@@ -315,6 +319,7 @@ export class Replica {
       ...((hasWork || stalled) && { hasWork }),
       ...(stalled && { stalled }),
       ...(gate.changed > 0 && { hasWork, stalled, gate }),
+      ...(hasParts && { hasWork, stalled, gate, hasParts }),
     };
   }
 
@@ -480,14 +485,24 @@ export class Replica {
     const hasWork = schema.features.some(({ needsFrontends }) => needsFrontends?.(this.#market));
     const stalled = this.#unappliedTicks >= stalledAfterTicks;
     const gate = schema.gate?.state(this.#market) ?? openGate;
-    return { founded: isFounded(this.#market), rules: rules.version, hasWork, stalled, gate };
+    return {
+      founded: isFounded(this.#market),
+      rules: rules.version,
+      hasWork,
+      stalled,
+      gate,
+      hasParts: hasParts(this.#market),
+    };
   }
 
   #announceIfChanged(): void {
     const before = this.#announced;
     const now = this.#announcement();
     const isSame =
-      before.founded === now.founded && before.rules === now.rules && before.hasWork === now.hasWork;
+      before.founded === now.founded &&
+      before.rules === now.rules &&
+      before.hasWork === now.hasWork &&
+      before.hasParts === now.hasParts;
     if (isSame && before.stalled === now.stalled && before.gate.changed === now.gate.changed) return;
     this.#announced = now;
     this.#announce();

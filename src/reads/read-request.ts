@@ -124,6 +124,8 @@ const storeQueries = [
   ),
   /** Since version 4 of the protocol. The reply has one row, a `salesReport`. */
   member("kind", "sales-report", 14, { bounds: periodBounds, withinMs }),
+  /** Since version 5 of the protocol. One row, a position, if a request with this idempotency key was answered. */
+  member("kind", "answered-at", 16, { key: hash }),
 ] as const;
 
 export type Query = ItemQuery | OrdersQuery | OneOf<typeof storeQueries> | FeatureQuery;
@@ -150,8 +152,9 @@ export const readRequests = frame(17, untilEnd(readRequest));
 
 /** Whether a replica with this version of the protocol can decode the request, if need be after `inFirstProtocol`. */
 export function isUnderstood({ query }: ReadRequest, protocol: number): boolean {
-  const isNewest = query.kind === "sales-report" || (query.kind === "changes" && query.order !== undefined);
-  return !isNewest || protocol >= protocolSince.reports;
+  if (query.kind === "stock-work" || query.kind === "answered-at") return protocol >= protocolSince.parts;
+  const isReport = query.kind === "sales-report" || (query.kind === "changes" && query.order !== undefined);
+  return !isReport || protocol >= protocolSince.reports;
 }
 
 /** The same request for a replica that understands only version 1 of the protocol. */

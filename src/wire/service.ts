@@ -129,9 +129,9 @@ const knownLeader: Codec<ReplicaId | undefined> = {
 };
 
 /** The first version of this protocol that has each of these. Programs that do not send a version use version 1. */
-export const protocolSince = { readDeadlines: 2, claims: 3, reports: 4 } as const;
+export const protocolSince = { readDeadlines: 2, claims: 3, reports: 4, parts: 5 } as const;
 
-export const latestProtocol = protocolSince.reports;
+export const latestProtocol = protocolSince.parts;
 
 /** Replica → front-end: sent after connecting and at every change. */
 const leadership = record("a message", {
@@ -149,6 +149,8 @@ const leadership = record("a message", {
   stalled: added(boolean),
   /** Who is served (`GateRules` in market/feature.ts). Sent only with `stalled`, and also to catalogs. */
   gate: added(gateNotice),
+  /** Set if lines can have several parts, so that their number says little about their work. Sent only with `gate`. */
+  hasParts: added(boolean),
 });
 export type LeadershipNotice = Described<typeof leadership>;
 

@@ -4,7 +4,7 @@
  */
 
 import { assert } from "../../base/assert.ts";
-import { ByteWriter } from "../../base/bytes.ts";
+import { ByteReader, ByteWriter, DecodeError } from "../../base/bytes.ts";
 import { record } from "../../base/codec.ts";
 import type { Hash128 } from "../../base/hash128.ts";
 import type { Actor } from "../../market/actor.ts";
@@ -21,6 +21,16 @@ const scratch = new ByteWriter(4_096);
 
 /** The request id follows it in the command. */
 const body = record("an order", orderBody);
+
+/** Reads the result of `EncodedOrders.bodies`. */
+export function readBodies(bytes: Uint8Array): readonly OrderRequest[] {
+  const orders: OrderRequest[] = [];
+  for (const reader = new ByteReader(bytes); reader.remaining > 0; ) {
+    if (reader.u8() !== placeCode) throw new DecodeError("a command that is no order");
+    orders.push(body.read(reader));
+  }
+  return orders;
+}
 
 export class EncodedOrders {
   readonly #bodies = new ByteWriter(4_096);
@@ -59,6 +69,24 @@ export class EncodedOrders {
 
   workOf(place: number): number {
     return this.#works[place] ?? 0;
+  }
+
+  addWork(place: number, work: number): void {
+    this.#works[place] = this.workOf(place) + work;
+    this.work += work;
+  }
+
+  /** The orders from `from` up to just before `to` are the fewest that have `partWork`, or all that are left. */
+  partFrom(from: number, partWork: number): { readonly to: number; readonly work: number } {
+    let to = from;
+    let work = 0;
+    while (to < this.count && work < partWork) work += this.workOf(to++);
+    return { to, work };
+  }
+
+  /** The orders from `from` up to just before `to`, without request ids. */
+  bodies(from: number, to: number): Uint8Array {
+    return this.#bodies.peek().subarray(this.#ends[from - 1] ?? 0, this.#ends[to - 1]);
   }
 
   /** Encode the command that places the order at `place` under the request id `id`. */

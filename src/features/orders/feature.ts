@@ -1,14 +1,16 @@
 /** Orders are placed and cancelled. Their rows grow without bound, so the store keeps them, in tables that are tuned by hand. */
 
-import { varint } from "../../base/codec.ts";
+import { bytes, varint } from "../../base/codec.ts";
 import type { OrderNumber } from "../../base/units.ts";
 import { command, nothing } from "../../market/command.ts";
 import type { Feature } from "../../market/feature.ts";
 import { orderCancelled, orderPlaced } from "../../market/order-changes.ts";
+import { query } from "../../market/query.ts";
 import { skippedOrdersTable } from "../../market/skipped-orders.ts";
 import { outOfRange, stockRefusals } from "../../market/stock-refusals.ts";
 import { orderWork, unknownLinesWork } from "../../market/work.ts";
 import { cancelOrder } from "./cancel-order.ts";
+import { readBodies } from "./encoded-orders.ts";
 import {
   affectsLines,
   describeLines,
@@ -68,10 +70,19 @@ const cancel = command({
   describe: ({ order }) => `cancel order ${order}`,
 });
 
+/** Since version 5 of the protocol. One row for each order of `EncodedOrders.bodies`. */
+const workOfOrders = query({
+  kind: "stock-work",
+  code: 15,
+  fields: { orders: bytes },
+  row: varint(),
+  run: (market, { orders }) => readBodies(orders).map((order) => Math.ceil(stockWork(market, order))),
+});
+
 export const orders = {
   name: "orders",
   rules: orderRules,
   tables: [skippedOrdersTable],
   commands: [place, cancel, skipOrders],
-  queries: [],
+  queries: [workOfOrders],
 } as const satisfies Feature;

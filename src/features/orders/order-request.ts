@@ -6,12 +6,12 @@ import { orderFields, quantity } from "../../market/field-codecs.ts";
 import { stockSince } from "../../market/item-links.ts";
 import { describeReference, itemReference } from "../../market/item-reference.ts";
 import { locationName, perLocation } from "../../market/item-stock.ts";
-import { locationsTable } from "../../market/locations.ts";
-import { type Item, type Market, resolveItem, rowsOf } from "../../market/market.ts";
+import { hasParts } from "../../market/locations.ts";
+import { type Item, type Market, resolveItem } from "../../market/market.ts";
 import { requestLimits } from "../../market/request-limits.ts";
 import { ruleSet } from "../../market/rules.ts";
 import type { Scope } from "../../market/scope.ts";
-import { placesPerWork } from "../../market/work.ts";
+import { placesPerWork, workPerPart } from "../../market/work.ts";
 import { admission, salesSince } from "../sales/admission.ts";
 
 const line = record("a line", {
@@ -58,15 +58,23 @@ export function affectsLines({ lines }: Pick<LinesRequest, "lines">, scope: Scop
   for (const { item } of lines) scope.addItem(item);
 }
 
+/** Assumption: a line that takes a share of an item's units has a part at the same share of its locations. */
+function placesWork(item: Item | undefined, units: number): number {
+  if (item?.places === undefined) return 0;
+  const { length } = item.places;
+  const parts = units > item.quantity ? 0 : Math.min(units, Math.floor((length * units) / item.quantity));
+  return length / placesPerWork + workPerPart * parts;
+}
+
 /** The work for the items that the lines use, and for their locations. */
 export function stockWork(market: Market, { lines }: Pick<LinesRequest, "lines">): number {
-  if (market.users.size === 0 && rowsOf(market, locationsTable).size === 0) return 0;
-  const forPlaces = (item: Item | undefined): number => (item?.places?.length ?? 0) / placesPerWork;
+  if (!hasParts(market)) return 0;
   let work = 0;
   for (const line of lines) {
     const item = resolveItem(market, line.item);
-    work += forPlaces(item);
-    for (const { id } of item?.links?.uses ?? []) work += 2 + forPlaces(market.items[id - 1]);
+    work += placesWork(item, line.quantity);
+    for (const { id, units } of item?.links?.uses ?? [])
+      work += workPerPart + placesWork(market.items[id - 1], units * line.quantity);
   }
   return work;
 }

@@ -109,6 +109,7 @@ export class Replicas {
   #resendsReported = 0;
   #rules: RulesNotice | undefined;
   #hasWork = false;
+  #hasParts = false;
   #gate = openGate;
   /** Callers that wait for the rules. */
   #awaitingRules: (() => void)[] = [];
@@ -196,6 +197,11 @@ export class Replicas {
   /** Who is served, by the newest notice of any replica. */
   get gate(): GateNotice {
     return this.#gate;
+  }
+
+  /** Whether lines can have several parts, as the leader last reported. */
+  get hasParts(): boolean {
+    return this.#hasParts;
   }
 
   /** Whether a feature has work for front-ends without any request, as its leader last reported. */
@@ -359,11 +365,12 @@ export class Replicas {
     if (this.#reads.hasOutgoing) this.#scheduleFlush();
   }
 
-  #rulesReceived({ link }: Replica, { leading, rules, hasWork, gate }: LeadershipNotice): void {
+  #rulesReceived({ link }: Replica, { leading, rules, hasWork, gate, hasParts }: LeadershipNotice): void {
     this.#gate = newerGate(this.#gate, gate);
     if (leading) {
       this.#rules = rules ?? { version: 1, earlierKeys: false };
       this.#hasWork = hasWork === true;
+      this.#hasParts = hasParts === true;
     }
     if (rules === undefined) return;
     this.#links.send(link, serviceFrames.knownRules, latestRules);

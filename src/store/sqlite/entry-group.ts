@@ -22,6 +22,7 @@ import { firstWord, hasKey } from "../../market/key-answers.ts";
 import type { TableChanges } from "../../market/keyed-rows.ts";
 import { ChangeSet } from "../../market/keyed-rows.ts";
 import { returnsIn } from "../../market/order-changes.ts";
+import { countParts } from "../../market/order-line.ts";
 import type { Answer } from "../../market/reply.ts";
 import type { CancellationRow, OrderRow, ReturnRow } from "../../market/rows.ts";
 import { orderRow } from "../../market/rows.ts";
@@ -60,7 +61,7 @@ export interface SealedGroup {
 export class EntryGroup {
   /** The state after the last entry; undefined while the group is empty. */
   state: NewState | undefined;
-  /** The approximate number of rows to write. Order lines count too, because they take memory and time. */
+  /** The approximate number of rows to write. The parts of orders count too, because they take memory and time. */
   weight = 0;
   /** Ascending. */
   readonly orderNumbers: OrderNumber[] = [];
@@ -100,7 +101,7 @@ export class EntryGroup {
       this.orderNumbers.push(order.number);
       this.#orderOffsets.push(this.#orderBytes.length);
       orderRow.write(this.#orderBytes, order);
-      this.weight += 1 + order.lines.length;
+      this.weight += 1 + countParts(order.lines);
     }
     for (const cancellation of rows.cancellations) {
       this.cancellations.set(cancellation.order, cancellation);
@@ -111,6 +112,7 @@ export class EntryGroup {
       this.weight += 1 + row.entries.length;
     }
     for (const row of returnsIn(rows.journal)) {
+      for (const { moved } of row.lines) this.weight += moved?.length ?? 0;
       const returns = this.returns.get(row.order);
       if (returns === undefined) this.returns.set(row.order, [row]);
       else returns.push(row);

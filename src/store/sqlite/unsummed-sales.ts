@@ -1,13 +1,14 @@
 /** Sums, in memory, the rows of the file that lie beyond the mark of the stored sums (sales-tables.ts). */
 import type Database from "better-sqlite3";
 import { assert, present } from "../../base/assert.ts";
+import { countParts } from "../../market/order-line.ts";
 import type { OrderRow } from "../../market/rows.ts";
 import { SalesSums, type SummedOrder } from "../../market/sales-sums.ts";
 import { type ReturnColumns, returnFromColumns } from "./columns.ts";
 import type { SalesMark } from "./sales-tables.ts";
 import type { StateBounds } from "./tables.ts";
 
-/** Work is counted in lines of orders, which take a few microseconds each. */
+/** Work is counted in parts of orders, which take a few microseconds each. */
 export const salesWork = {
   /** The writer stores its sums once they have this much. Each report reads the rest from the orders. */
   stored: 8_192,
@@ -36,7 +37,7 @@ export const unsummedFrom = (mark: SalesMark): UnsummedSales => ({
 export function addNextOrder(unsummed: UnsummedSales, number: number, order: SummedOrder): void {
   unsummed.sums.addOrder(order);
   unsummed.mark.nextOrder = number + 1;
-  unsummed.work += order.lines.length;
+  unsummed.work += countParts(order.lines);
 }
 
 type OrderColumns = readonly [side: OrderRow["side"], at: number, lines: string, number: number];
@@ -68,7 +69,7 @@ export function unsummedReader(
     const workEnd = unsummed.work + workMax;
     const lookUp = (number: number): SummedOrder => {
       const order = orderFromColumns(present(oneOrder.get(number) as OrderColumns, `order ${number}`));
-      unsummed.work += salesWork.lookUp + order.lines.length;
+      unsummed.work += salesWork.lookUp + countParts(order.lines);
       return order;
     };
     for (const row of orders.iterate(mark.nextOrder, nextOrder) as Iterable<OrderColumns>) {

@@ -59,7 +59,7 @@ export class BatchSubmission {
     const { batchWindow } = this.#context;
     const { count } = this.#orders;
     for (let from = 0; from < count; ) {
-      const { to, work } = this.#partFrom(from);
+      const { to, work } = this.#orders.partFrom(from, batchWindow.partWork);
       await batchWindow.reserve(work);
       if (this.#isTooLate()) {
         batchWindow.release(this.#batch, work);
@@ -71,15 +71,6 @@ export class BatchSubmission {
       if (from < count) await setImmediate();
     }
     await this.#completed.promise;
-  }
-
-  #partFrom(from: number): { readonly to: number; readonly work: number } {
-    const orders = this.#orders;
-    let to = from;
-    let work = 0;
-    const { partWork } = this.#context.batchWindow;
-    while (to < orders.count && work < partWork) work += orders.workOf(to++);
-    return { to, work };
   }
 
   /**

@@ -32,6 +32,7 @@ import {
 import { withAdmission } from "../../sales/api/ticket.ts";
 import { readBatchBody } from "./batch-body.ts";
 import { BatchSubmission } from "./batch-submission.ts";
+import { addStockWork } from "./batch-work.ts";
 import { ordersProblem } from "./place-order.ts";
 
 export function placeBatch(call: Call): void {
@@ -57,6 +58,8 @@ export function placeBatch(call: Call): void {
     const refused = ordersProblem(context, exchange, batch);
     if (refused !== undefined) return reject(exchange, refused);
     const { orders } = batch;
+    const unfit = await addStockWork(context, exchange, orders);
+    if (unfit !== undefined) return rejectChange(context, exchange, unfit, outcomesOf(call), orders.count);
     const { count, work } = orders;
     const { startedMs } = exchange;
     const identity = identifyRequest(context, exchange, context.now(), {

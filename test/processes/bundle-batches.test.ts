@@ -1,0 +1,45 @@
+/** Batches whose lines are bundles: their work depends on the market, so front-end and leader measure it together. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { call, dataOf } from "../../lab/harness/http.ts";
+import { shareMarket } from "./market.test-support.ts";
+
+const parts = Array.from({ length: 20 }, (_, i) => ({ name: `Part ${i}`, price: 1, quantity: 1_000_000 }));
+const uses = parts.map(({ name }) => ({ name }));
+const items = [
+  { name: "Box", price: 1, quantity: 47 },
+  { name: "Crate", price: 1, quantity: 1_000_000 },
+  ...parts,
+];
+const market = shareMarket({
+  orders: 1,
+  catalogs: 0,
+  definition: { name: "boxes", resource: "goods", items },
+});
+
+function batch(id: number, count: number, key?: string) {
+  const orders = new Array(count).fill({ lines: new Array(47).fill({ id, quantity: 1 }) });
+  return call(`${market().url}/orders/batch`, { body: { orders }, ...(key !== undefined && { key }) });
+}
+
+async function makeBundle(name: string): Promise<void> {
+  dataOf(await call(`${market().url}/goods/${name}`, { method: "PATCH", body: { uses } }));
+}
+
+test("a batch that was accepted is not refused when it is repeated after its items have become bundles", async () => {
+  const first = dataOf(await batch(1, 520, "early"));
+  await makeBundle("Box");
+  assert.equal((await batch(1, 520, "late")).status, 413);
+  assert.deepEqual(dataOf(await batch(1, 520, "early"))[0], first[0]);
+});
+
+test("a batch with too many parts is refused before any order is placed, and its key stays unused", async () => {
+  await makeBundle("Crate");
+  for (const key of [undefined, "large"]) {
+    const { status, body } = await batch(2, 3_800, key);
+    assert.equal(status, 413);
+    assert.match(body, /the first 517 orders fit/);
+  }
+  dataOf(await batch(2, 10, "large"));
+  assert.equal(dataOf(await call(`${market().url}/goods/Crate`)).quantity, 1_000_000 - 470);
+});
