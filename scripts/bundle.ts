@@ -30,6 +30,9 @@ const documents = ["src/frontend/docs/reference.html", "src/frontend/docs/manual
 /** Of the command line only this part keeps running. It has the programs of few verbs: see src/cli/verb-program.ts. */
 const supervisor = "src/cli/verbs/up.ts";
 
+/** Parts that are needed only before a market exists. Loading them later would only cost memory. */
+const firstStartParts = ["src/cli/creation-guard.ts", "src/cli/auto-restore.ts"];
+
 /** Before the processes write their compile cache (src/cli/programs/run-role.ts). */
 const partsAfterMs = 2_500;
 
@@ -53,8 +56,8 @@ async function bundle(program: string, directory: string): Promise<readonly stri
   });
   const parts = Object.entries(metafile.outputs).filter(([, { entryPoint }]) => entryPoint !== undefined);
   const resident = parts.some(([, { entryPoint }]) => entryPoint === supervisor) ? supervisor : program;
-  const later = parts.flatMap(([path, { entryPoint }]) =>
-    entryPoint === program || entryPoint === resident ? [] : [basename(path)],
+  const later = parts.flatMap(([path, { entryPoint = "" }]) =>
+    [program, resident, ...firstStartParts].includes(entryPoint) ? [] : [basename(path)],
   );
   for (const [path, { entryPoint }] of parts)
     if (entryPoint === resident && later.length > 0) appendFileSync(join(root, path), loadLater(later));
