@@ -102,6 +102,7 @@ const samples: readonly Sample[] = [
     17,
     "01020e0204c80146",
   ),
+  sample(readRequests, read({ kind: "stock-work", orders: new Uint8Array([7]) }), 17, "01020f0107"),
   sample(
     service.readReplies,
     [

@@ -26,8 +26,8 @@ export const outboxLimits = {
 
 /** Batches of orders. Work is measured as in market/work.ts. */
 export const batchLimits = {
-  /** Work of one batch. Beyond this: 413. Without used items and locations, the largest has a quarter of it. */
-  work: 1_000_000,
+  /** Work of one batch. Beyond this: 413. Without used items and locations, the largest has an eighth of it. */
+  work: 2_000_000,
   /** Work of one batch that is submitted at once. Half as much while single changes are contended (base/pacing.ts). */
   partWork: workPerTurn / 2,
   /**

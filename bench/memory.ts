@@ -1,0 +1,44 @@
+/** The most memory that a market takes while two clients send the largest batches: `npm run bench:memory`. */
+import { call } from "../lab/harness/http.ts";
+import { Market } from "../lab/harness/market.ts";
+import { present } from "../src/base/assert.ts";
+import { memoryMiB, processorTime, processTree } from "./processes.ts";
+
+const rounds = 3;
+const parts = Array.from({ length: 20 }, (_, i) => ({ name: `Part ${i}`, price: 1, quantity: 1e9 }));
+const items = [...parts, { name: "Box", price: 1, uses: parts.map(({ name }) => ({ name })) }];
+const loads = [
+  { name: "3,800 orders of 47 plain lines", id: 1, count: 3_800 },
+  { name: "1,035 orders of 47 bundles with 20 uses", id: items.length, count: 1_035 },
+  { name: "3,800 such orders", id: items.length, count: 3_800 },
+];
+
+const market = await Market.start({ definition: { name: "boxes", resource: "goods", items } });
+const pids = processTree(present(market.supervisor.pid, "a pid"));
+const memory = (): number => Math.round(memoryMiB(pids));
+const seconds = (): number => processorTime(pids).userSeconds + processorTime(pids).systemSeconds;
+let peak = 0;
+const sampler = setInterval(() => {
+  peak = Math.max(peak, memory());
+}, 500);
+try {
+  console.log(`at rest: ${memory()} MiB`);
+  for (const { name, id, count } of loads) {
+    const body = { orders: new Array(count).fill({ lines: new Array(47).fill({ id, quantity: 1 }) }) };
+    const client = async (): Promise<void> => {
+      for (let round = 0; round < rounds; round++) {
+        const reply = await call(`${market.url}/orders/batch`, { body });
+        const placed = reply.body.match(/"number":/g)?.length ?? 0;
+        console.log(`  status ${reply.status}, ${placed} placed, ${Math.round(reply.tookMs)} ms`);
+      }
+    };
+    const before = seconds();
+    peak = memory();
+    await Promise.all([client(), client()]);
+    await market.whole();
+    console.log(`${name}: ${peak} MiB, ${Math.round(seconds() - before)} s of processor time`);
+  }
+} finally {
+  clearInterval(sampler);
+  await market.close();
+}
