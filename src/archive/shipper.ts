@@ -235,8 +235,10 @@ export class Shipper {
   /** Their writer may have ended before it could read them back. */
   async #checkUnread(segments: readonly Segment[]): Promise<void> {
     const { objects, onGap } = this.#host;
-    for (const segment of segments.slice(-recentSegments))
-      if (!(await isIntact(segment, await objects.get(segment.key)))) return onGap(undefined);
+    for (const segment of segments.slice(-recentSegments)) {
+      const bytes = await objects.get(segment.key).catch(() => undefined);
+      if (bytes === undefined || !(await isIntact(segment, bytes))) return onGap(undefined);
+    }
   }
 
   /** Also compares the archive's last entry with this replica's, if that has it. */

@@ -4,9 +4,10 @@
  * concurrent run, the work is done again. A restore does not need it.
  */
 import { gunzipSync, gzipSync } from "node:zlib";
-import { getIfPresent, type MarketObjects } from "../../archive/objects.ts";
+import type { MarketObjects } from "../../archive/objects.ts";
 import type { Segment } from "../../archive/segment.ts";
 import type { ArchiveSurvey } from "../../wire/archive.ts";
+import { persistentRead } from "./persistent-read.ts";
 
 /** The number is that of the format. */
 const findingsKey = "findings-1.json.gz";
@@ -37,12 +38,9 @@ export const freshFindings = ({ surveyors = [], damaged = {} }: Partial<Findings
 });
 
 export async function readFindings(objects: MarketObjects): Promise<Findings> {
-  const bytes = await getIfPresent(objects, findingsKey);
-  try {
-    return JSON.parse(gunzipSync(bytes ?? "").toString());
-  } catch {
-    return freshFindings();
-  }
+  const read = async (): Promise<Findings> =>
+    JSON.parse(gunzipSync(await objects.get(findingsKey)).toString());
+  return (await persistentRead(objects, read)) ?? freshFindings();
 }
 
 export const writeFindings = (objects: MarketObjects, findings: Findings): Promise<void> =>

@@ -12,6 +12,7 @@ import { type Examination, examine } from "./examination.ts";
 import { type Findings, freshFindings, readFindings, writeFindings } from "./findings.ts";
 import { checkMarker } from "./folder-marker.ts";
 import { CopyOutput, damageOfCopy, deleteCopy, hasAllParts, isAlive, listCopies } from "./full-copy.ts";
+import { persistentRead } from "./persistent-read.ts";
 import { verifySegments } from "./verification.ts";
 
 /** More than a market has replicas. */
@@ -87,7 +88,8 @@ async function renew(
   await checkMarker(objects, notes, folder);
   const current = Buffer.from(JSON.stringify({ market: origin.market, tokenHash: origin.tokenHash }));
   // Some providers allow only one write a second to a key.
-  if (!(await isStored(objects, currentKey, current))) await putVerified(objects, currentKey, current);
+  if (!(await persistentRead(objects, () => isStored(objects, currentKey, current))))
+    await putVerified(objects, currentKey, current);
   await writeFindings(objects, findings);
   report(survey);
   const isRequested = await isCopyRequested(notes);

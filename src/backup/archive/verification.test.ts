@@ -93,6 +93,24 @@ test("verification begins with the newest segments, keeps its budget, and reache
   assert.deepEqual([read[keys.length], findings.damaged], [keys.at(-1), {}]);
 });
 
+test("an outage is no damage, but a single object that cannot be read is", async (t) => {
+  const { objects, market, copies, assertWhole } = await started(t);
+  const [, bad] = await keysOf(objects, "log/");
+  const get = objects.get.bind(objects);
+  let isOutage = true;
+  objects.get = async (key) => {
+    if (key !== bad) return await get(key);
+    if (isOutage) t.mock.method(objects, "list", () => assert.fail("the storage is down"), { times: 1 });
+    throw new ArchiveFailure("EIO");
+  };
+  await market.skip();
+  assert.deepEqual([market.status.problem, market.status.damaged], ["the storage is down", undefined]);
+  isOutage = false;
+  await market.skip();
+  assert.deepEqual([market.status.damaged, await copies()], [bad, 2]);
+  await assertWhole();
+});
+
 test("a request brings one full copy", async (t) => {
   const { market, copies } = await started(t);
   await requestCopy(market.notes);

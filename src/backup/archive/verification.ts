@@ -1,10 +1,10 @@
 /** Reads a bounded part of an archive in each run of the upkeep, and records in the findings what is damaged. */
 import { getIfPresent, type MarketObjects } from "../../archive/objects.ts";
 import { isIntact, type Segment, segmentsFrom } from "../../archive/segment.ts";
-import { OperatingFailure } from "../../base/failure.ts";
 import { dayMs } from "../../base/iso-time.ts";
 import type { Findings } from "./findings.ts";
-import { damageOfCopy, type FullCopy, hasAllParts, listCopies } from "./full-copy.ts";
+import { damageOfCopy, hasAllParts, listCopies } from "./full-copy.ts";
+import { persistentRead } from "./persistent-read.ts";
 
 const mebibyte = 1024 * 1024;
 /** What is read in a period. A busy market writes about 750 segments in that time. */
@@ -34,8 +34,7 @@ export async function verifySegments(
   };
   const verify = async (segment: Segment): Promise<void> => {
     left.segments--;
-    // The first read may have been damaged on its way.
-    if ((await read(segment)) || (await read(segment))) delete findings.damaged[segment.key];
+    if (await persistentRead(objects, () => read(segment))) delete findings.damaged[segment.key];
     else findings.damaged[segment.key] = segment.last;
     findings.verifiedThrough = Math.max(findings.verifiedThrough, segment.last);
   };
@@ -92,21 +91,11 @@ export async function verifyCopies(
     if (folder in damaged) continue;
     const pauseMs = Math.ceil(bytes / budget.copyBytes) * budget.periodMs;
     if (verifiedCopy?.folder === folder && Math.abs(nowMs - verifiedCopy.atMs) < pauseMs) break;
-    if ((await isReadable(objects, copy)) || (await isReadable(objects, copy))) {
+    if (await persistentRead(objects, async () => (await damageOfCopy(objects, copy)) === undefined)) {
       findings.verifiedCopy = { folder, atMs: nowMs };
       break;
     }
     damaged[folder] = index;
   }
   return listed;
-}
-
-async function isReadable(objects: MarketObjects, copy: FullCopy): Promise<boolean> {
-  try {
-    return (await damageOfCopy(objects, copy)) === undefined;
-  } catch (error) {
-    // Its header names an unknown format.
-    if (error instanceof OperatingFailure && error.code === "wrong-data") return false;
-    throw error;
-  }
 }
