@@ -84,6 +84,10 @@ groups:
         for: 30m
         annotations:
           summary: "The archive of {{ $labels.process }} gets no full copy, or cannot be cleaned up."
+      - alert: BazaarArchiveWarning
+        expr: max(bazaar_archive_warnings) > 0
+        annotations:
+          summary: A warning about the archive awaits an operator.
       - alert: BazaarArchiveGap
         expr: max(bazaar_archive_gaps) > 0
         annotations:

@@ -109,6 +109,9 @@ async function fileSource(path: string, { print, progress }: RestoreOutput): Pro
   };
 }
 
+const copyAdvice =
+  "If the market still runs, `bazaar archive copy` repairs the archive with a new full copy.";
+
 async function archiveSource(
   location: string,
   { until, data }: SourceFlags,
@@ -127,7 +130,12 @@ async function archiveSource(
   };
   for (const [i, { fromMs, toMs }] of spansOf(archive.inventory).entries())
     print(`${i === 0 ? "archive    " : "after a gap"} from ${isoTime(fromMs)} to ${isoTime(toMs)}\n`);
-  const copy = await startingCopy(restore);
+  /** A new full copy repairs the newest state, but no past moment. */
+  const adviseCopy = (error: unknown): never => {
+    if (!(error instanceof CommandFailure) || untilMs !== newest) throw error;
+    throw new CommandFailure(error.exitCode, error.message, [copyAdvice, ...error.advice]);
+  };
+  const copy = await startingCopy(restore).catch(adviseCopy);
   const { tokenHash, ...rest } = copy.backup.origin;
   const current = await readCurrent(archive.objects);
   if (current === undefined)
@@ -143,12 +151,15 @@ async function archiveSource(
       for (const line of damage) print(`damaged     ${line}\n`);
       const scratch = await mkdtemp(join(tmpdir(), "bazaar-check-"));
       const trial = { ...restore, scratch, onFull: refuseFullDisk(scratch) };
-      const { market, atMs } = await inScratch(trial, (store) => replayToGoal(trial, copy, store));
+      const { market, atMs } = await inScratch(trial, (store) => replayToGoal(trial, copy, store)).catch(
+        adviseCopy,
+      );
       print(describeState(origin, marketState(market), moment(atMs)));
       if (damage.length === 0) return;
       throw new CommandFailure(
         exitCodes.verification,
         "The archive is damaged. This state can be restored, but perhaps not every earlier one.",
+        copy.copy === archive.inventory.copies.at(-1) && current !== undefined ? [] : [copyAdvice],
       );
     },
     async fill(store) {

@@ -146,6 +146,17 @@ tests:
         exp_alerts:
           - exp_annotations: { summary: "Some past moments cannot be restored from the archive." }
 
+  - name: a warning about the archive, until it is acknowledged
+    interval: 1m
+    input_series:
+      - { series: 'bazaar_archive_warnings{process="order-1"}', values: 0x5 1x10 0x5 }
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: BazaarArchiveWarning
+        exp_alerts:
+          - exp_annotations: { summary: "A warning about the archive awaits an operator." }
+      - { eval_time: 20m, alertname: BazaarArchiveWarning, exp_alerts: [] }
+
   - name: a certificate that is not renewed
     interval: 1m
     input_series:

@@ -22,10 +22,11 @@ test("`archive copy` repairs a truncated segment, and a vanished folder awaits `
   await buy();
   truncateSync(segment, 10);
   const before = await bazaar("restore", archive, "--check");
-  assert.match(before.stderr, /cannot be restored beyond/);
+  assert.match(before.stderr, /cannot be restored beyond.*archive copy/s);
   await succeed(market, "archive", "copy");
   const after = await bazaar("restore", archive, "--check");
   assert.match(after.stdout, /items, 2 orders/);
+  assert.doesNotMatch(after.stderr, /archive copy/);
   assert.match((await market.run("status")).stdout, /damaged file: log\/.* newest state does not need it/);
 
   await market.stop();
