@@ -11,9 +11,9 @@ import { latestRules } from "../../src/features/schema.ts";
 export const releasedFile = (format: number, name: string): string =>
   fileURLToPath(new URL(`../released/format-${format}/${name}`, import.meta.url));
 
-export function unpack(format: number, data: string): void {
+export function unpack(format: number, data: string, name = "data.tar.gz"): void {
   mkdirSync(data);
-  const archive = releasedFile(format, "data.tar.gz");
+  const archive = releasedFile(format, name);
   execFileSync("tar", ["-xzf", archive, "-C", data, "--strip-components=1", "--no-same-owner"]);
 }
 

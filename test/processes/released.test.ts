@@ -1,4 +1,4 @@
-/** A data directory and a backup of format 2 are opened whole, and everything that programs could use then is still there. */
+/** The data directories, backups and archives of releases are opened whole, and everything that programs could use then is still there. */
 
 import assert from "node:assert/strict";
 import { readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
@@ -8,7 +8,7 @@ import { gunzipSync } from "node:zlib";
 import { call } from "../../lab/harness/http.ts";
 import type { Market } from "../../lab/harness/market.ts";
 import { bazaar } from "../../lab/harness/processes.ts";
-import { type VerbSpec, verbs } from "../../src/cli/verbs.ts";
+import { flagsOf } from "../../src/cli/parse.ts";
 import * as client from "../../src/client/index.ts";
 import { featureMetrics } from "../../src/frontend/server/feature-apis.ts";
 import { lockDirectory } from "../../src/store/sqlite/directory-lock.ts";
@@ -29,20 +29,20 @@ async function restored(t: TestContext, backup: string): Promise<Market> {
   return await startMarket(t, { catalogs: 0, prepare: (data) => renameSync(`${backup}.restored`, data) });
 }
 
-test("what the second release wrote is opened whole, and answers as it did", async (t) => {
+async function opensWhole(t: TestContext, format: number, rules: number): Promise<void> {
   const held = { release: (): void => undefined };
   const market = await startMarket(t, {
     catalogs: 1,
     prepare: (data) => {
-      unpack(2, data);
+      unpack(format, data);
       // One replica cannot start: nobody knows whether it knows newer rules.
       Object.assign(held, lockDirectory(join(data, "order-1")));
     },
   });
 
   await t.test("under the rules of that version", async () => {
-    await answersAsReleased(market, 2);
-    assert.deepEqual(await rulesOf(market), [4, 4]);
+    await answersAsReleased(market, format);
+    assert.deepEqual(await rulesOf(market), [rules, rules]);
   });
 
   await t.test("once it has adopted the newest rules, also by a replica that replayed the log", async () => {
@@ -50,15 +50,14 @@ test("what the second release wrote is opened whole, and answers as it did", asy
     held.release();
     await market.start("order-1");
     await adoptsNewestRules(market);
-    await answersAsReleased(market, 2);
+    await answersAsReleased(market, format);
     await agree(market);
     assert.equal((await market.run("log", "show", "order-1", "--last", "1")).code, 0);
   });
 
   await t.test("with all of its routes, verbs, flags, metrics and methods of the client", async () => {
-    const surface = JSON.parse(readFileSync(releasedFile(2, "surface.json"), "utf8"));
+    const surface = JSON.parse(readFileSync(releasedFile(format, "surface.json"), "utf8"));
     const { paths } = JSON.parse((await call(`${market.url}/openapi.json`)).body);
-    const specs: Record<string, VerbSpec> = verbs;
     const example = new client.BazaarClient({ url: market.url });
     const missing = [
       ...surface.routes.filter((route: string) => {
@@ -66,9 +65,7 @@ test("what the second release wrote is opened whole, and answers as it did", asy
         return paths[path]?.[method.toLowerCase()] === undefined;
       }),
       ...Object.entries<string[]>(surface.verbs).flatMap(([verb, flags]) =>
-        flags
-          .filter((flag) => specs[verb]?.flags[flag.slice(2)] === undefined)
-          .map((flag) => `${verb} ${flag}`),
+        flags.filter((flag) => flagsOf(verb)[flag.slice(2)] === undefined).map((flag) => `${verb} ${flag}`),
       ),
       ...surface.metrics.filter((name: string) => !(name in metricFamilies || name in featureMetrics)),
       ...surface.client.exports.filter((name: string) => !(name in client)),
@@ -77,17 +74,33 @@ test("what the second release wrote is opened whole, and answers as it did", asy
     example.close();
     assert.deepEqual(missing, []);
   });
-});
+}
 
-test("the second release's backup is restored whole", async (t) => {
-  const backup = join(temporaryDirectory(t), "market.backup");
-  writeFileSync(backup, gunzipSync(readFileSync(releasedFile(2, "market.backup.gz"))));
-  const market = await restored(t, backup);
-  await answersAsReleased(market, 2);
+for (const { format, rules } of [
+  { format: 2, rules: 4 },
+  { format: 6, rules: 8 },
+]) {
+  test(`a data directory of format ${format} is opened whole, and answers as it did`, (t) =>
+    opensWhole(t, format, rules));
+
+  test(`a backup of format ${format} is restored whole`, async (t) => {
+    const backup = join(temporaryDirectory(t), "market.backup");
+    writeFileSync(backup, gunzipSync(readFileSync(releasedFile(format, "market.backup.gz"))));
+    const market = await restored(t, backup);
+    await answersAsReleased(market, format);
+    await agree(market);
+  });
+}
+
+test("an archive of format 6 is restored whole", async (t) => {
+  const archive = join(temporaryDirectory(t), "archive");
+  unpack(6, archive, "archive.tar.gz");
+  const market = await restored(t, archive);
+  await answersAsReleased(market, 6);
   await agree(market);
 });
 
-for (const format of [1, 2]) {
+for (const format of [1, 2, 6]) {
   test(`a stopped replica of format ${format} is backed up as it is`, async (t) => {
     const [data, backup] = ["data", "backup"].map((name) => join(temporaryDirectory(t), name)) as [
       string,
