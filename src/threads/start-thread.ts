@@ -60,7 +60,8 @@ export function startThread<Data>(entry: URL, data: Data, resourceLimits: Resour
 function addSources(url: string): void {
   if (sources.has(url)) return;
   const text = readFileSync(new URL(url), "utf8");
-  const source = url.endsWith(".ts") ? stripTypes(text) : text;
+  // Node appends this comment too. With another text, threads and processes would evict each other from the compile cache.
+  const source = url.endsWith(".ts") ? `${stripTypes(text)}\n\n//# sourceURL=${url}` : text;
   sources.set(url, source);
   for (const [, path = ""] of source.matchAll(/^\s*(?:import|export)\b[^"]*"(\.[^"]+\.[jt]s)";/gm)) {
     addSources(new URL(path, url).href);
