@@ -4,6 +4,7 @@ import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "n
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
+import { longTest } from "../src/base/depth.test-support.ts";
 import { clientTypes, clientTypesFile, description, typesOf } from "./api-types.ts";
 import { environment, root } from "./check.ts";
 
@@ -66,24 +67,27 @@ export function receive({ data: change }: Delivery): number | string {
 }
 `;
 
-test("a client that openapi-typescript generates needs no casts, and tells errors and changes apart", async (t) => {
-  const directory = mkdtempSync(join(tmpdir(), "bazaar-api-types-"));
-  t.after(() => rmSync(directory, { recursive: true }));
-  symlinkSync(join(root, "node_modules"), join(directory, "node_modules"));
-  writeFileSync(join(directory, "api.ts"), await typesOf(description));
-  writeFileSync(join(directory, "program.mts"), program);
-  const flags = [
-    "--strict",
-    "--noEmit",
-    "--skipLibCheck",
-    "--module",
-    "nodenext",
-    "--allowImportingTsExtensions",
-  ];
-  const { status, stdout } = spawnSync("tsc", [...flags, "program.mts"], {
-    cwd: directory,
-    env: environment,
-    encoding: "utf8",
-  });
-  assert.deepEqual([stdout, status], ["", 0]);
-});
+longTest(
+  "a client that openapi-typescript generates needs no casts, and tells errors and changes apart",
+  async (t) => {
+    const directory = mkdtempSync(join(tmpdir(), "bazaar-api-types-"));
+    t.after(() => rmSync(directory, { recursive: true }));
+    symlinkSync(join(root, "node_modules"), join(directory, "node_modules"));
+    writeFileSync(join(directory, "api.ts"), await typesOf(description));
+    writeFileSync(join(directory, "program.mts"), program);
+    const flags = [
+      "--strict",
+      "--noEmit",
+      "--skipLibCheck",
+      "--module",
+      "nodenext",
+      "--allowImportingTsExtensions",
+    ];
+    const { status, stdout } = spawnSync("tsc", [...flags, "program.mts"], {
+      cwd: directory,
+      env: environment,
+      encoding: "utf8",
+    });
+    assert.deepEqual([stdout, status], ["", 0]);
+  },
+);

@@ -11,20 +11,29 @@ interface Check {
   readonly name: string;
   readonly command: string;
   readonly arguments: readonly string[];
+  /** It analyses the whole program once more, so `npm test` leaves it out. */
+  readonly isLong?: true;
+}
+
+/** Several checkers would each resolve the same types. A later run checks only what has changed. */
+function typeCheck(name: string, project: string): Check {
+  const state = `node_modules/.cache/${name.replace(" ", "-")}.tsbuildinfo`;
+  const flags = ["--noEmit", "--checkers", "1", "--incremental", "--tsBuildInfoFile", state];
+  return { name, command: "tsc", arguments: ["-p", project, ...flags] };
 }
 
 /** The slowest first, so that they overlap with the others. */
 const checks: readonly Check[] = [
-  { name: "types", command: "tsc", arguments: ["-p", "."] },
-  { name: "dead code", command: "knip", arguments: ["--no-progress", "--no-config-hints"] },
-  { name: "layers", command: "node", arguments: ["scripts/layers.ts"] },
-  { name: "promises", command: "oxlint", arguments: ["--deny-warnings"] },
+  typeCheck("types", "."),
+  { name: "dead code", command: "knip", arguments: ["--no-progress", "--no-config-hints"], isLong: true },
+  { name: "layers", command: "node", arguments: ["scripts/layers.ts"], isLong: true },
+  { name: "promises", command: "oxlint", arguments: ["--deny-warnings"], isLong: true },
   { name: "format and lint", command: "biome", arguments: ["check", "--error-on-warnings", "."] },
   // Loading the read requests assembles all features, which refuses a code or a flag that is taken.
   { name: "features", command: "node", arguments: ["src/reads/read-request.ts"] },
-  { name: "page types", command: "tsc", arguments: ["-p", "src/console/page"] },
-  { name: "example types", command: "tsc", arguments: ["-p", "examples/drop/page"] },
-  { name: "client types", command: "tsc", arguments: ["-p", "tsconfig.client.json", "--noEmit"] },
+  typeCheck("page types", "src/console/page"),
+  typeCheck("example types", "examples/drop/page"),
+  typeCheck("client types", "tsconfig.client.json"),
 ];
 
 export interface CheckTally {
@@ -53,7 +62,8 @@ function runCheck(check: Check): Promise<Finished> {
   return new Promise((resolve) => {
     const child = spawn(check.command, check.arguments, {
       cwd: root,
-      env: environment,
+      // The type checkers are Go programs, which otherwise spend much of their time collecting garbage.
+      env: { GOGC: "400", ...environment },
       stdio: ["ignore", "pipe", "pipe"],
     });
     let output = "";
@@ -72,10 +82,10 @@ function runCheck(check: Check): Promise<Finished> {
   });
 }
 
-/** Run all checks, with one for each core at a time, and print their results. */
-export async function runChecks(): Promise<CheckTally> {
+/** Run the checks, with one for each core at a time, and print their results. */
+export async function runChecks(which: "quick" | "all"): Promise<CheckTally> {
   const started = performance.now();
-  const waiting = [...checks];
+  const waiting = checks.filter(({ isLong }) => which === "all" || !isLong);
   const finished: Finished[] = [];
   const lane = async (): Promise<void> => {
     for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
@@ -95,6 +105,6 @@ export async function runChecks(): Promise<CheckTally> {
 }
 
 if (import.meta.main) {
-  const { failed } = await runChecks();
+  const { failed } = await runChecks("all");
   if (failed > 0) process.exitCode = 1;
 }

@@ -331,6 +331,7 @@ export async function checkLayers(root: string): Promise<LayerReport> {
     parser: "swc",
     doNotFollow: { path: "node_modules" },
     validate: true,
+    skipAnalysisNotInRules: true,
     ruleSet: { forbidden },
   });
   if (typeof output === "string") throw new Error("dependency-cruiser answered with text");

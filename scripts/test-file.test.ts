@@ -5,27 +5,31 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { test } from "node:test";
+import { longTest } from "../src/base/depth.test-support.ts";
 import { type FileTally, runProgram } from "./test-file.ts";
 
 const program = `
-  import { runTestFile } from ${JSON.stringify(new URL("./test-file.ts", import.meta.url).href)};
-  console.log(JSON.stringify(await runTestFile(process.env.PLANTED_FILE, Number(process.env.PLANTED_LIMIT_MS))));
+  import { runTestFiles } from ${JSON.stringify(new URL("./test-file.ts", import.meta.url).href)};
+  console.log(JSON.stringify(await runTestFiles(JSON.parse(process.env.PLANTED_FILES), Number(process.env.PLANTED_LIMIT_MS))));
 `;
 
-/** Run a test file with this source, in its own process because a test cannot run other tests. */
-async function tallyOf(source: string, limitMs = 20_000): Promise<FileTally> {
+/** Run test files with these sources, from another process because a test cannot run other tests. */
+async function tallyOf(sources: string | readonly string[], limitMs = 20_000): Promise<FileTally> {
   const folder = mkdtempSync(join(tmpdir(), "bazaar-test-file-"));
   try {
-    const file = join(folder, "planted.test.mjs");
-    writeFileSync(
-      file,
-      `import assert from "node:assert/strict";\nimport { suite, test } from "node:test";\n${source}`,
-    );
+    const files = [sources].flat().map((source, i) => {
+      const file = join(folder, `planted-${i}.test.mjs`);
+      writeFileSync(
+        file,
+        `import assert from "node:assert/strict";\nimport { suite, test } from "node:test";\n${source}`,
+      );
+      return file;
+    });
     const { NODE_TEST_CONTEXT: _, ...inherited } = process.env;
     const runner = join(folder, "runner.mjs");
     writeFileSync(runner, program);
     const child = spawn(process.execPath, [runner], {
-      env: { ...inherited, PLANTED_FILE: file, PLANTED_LIMIT_MS: String(limitMs) },
+      env: { ...inherited, PLANTED_FILES: JSON.stringify(files), PLANTED_LIMIT_MS: String(limitMs) },
       stdio: ["ignore", "pipe", "inherit"],
     });
     return JSON.parse(await text(child.stdout)) as FileTally;
@@ -51,7 +55,7 @@ test("a failure is reported once, under the names around it, with the file's out
   assert.match(report[1] ?? "", /a clue/);
 });
 
-test("skipped tests and suites are named, with the reason", async () => {
+longTest("skipped tests and suites are named, with the reason", async () => {
   const { passed, skipped } = await tallyOf(`
     test("runs", () => {});
     test("needs strace", { skip: "no strace here" }, () => {});
@@ -65,7 +69,7 @@ test("skipped tests and suites are named, with the reason", async () => {
   );
 });
 
-test("a file without tests, with an error while loading, or with an early exit has failed", async () => {
+longTest("a file without tests, with an error while loading, or with an early exit has failed", async () => {
   const sources = ["", "throw new Error('at once');", "test('cut short', async () => process.exit(0));"];
   for (const source of sources) {
     const { passed, failed } = await tallyOf(source);
@@ -73,7 +77,7 @@ test("a file without tests, with an error while loading, or with an early exit h
   }
 });
 
-test("a failing hook is a failure though every test passed", async () => {
+longTest("a failing hook is a failure though every test passed", async () => {
   const { failed } = await tallyOf(`
     import { after } from "node:test";
     suite("hooked", () => { after(() => assert.fail("after")); test("fine", () => {}); });
@@ -81,13 +85,38 @@ test("a failing hook is a failure though every test passed", async () => {
   assert.equal(failed, 1);
 });
 
-test("a file that hangs is killed at its limit and has failed", async () => {
+longTest("a file that hangs is killed at its limit and has failed", async () => {
   const { failed, report } = await tallyOf(`setInterval(() => {}, 1_000); test("fine", () => {});`, 1_000);
   assert.ok(failed > 0);
   assert.match(report.join("\n"), /killed after 1 s/);
 });
 
-test("a program passes if it exits with 0, and its output is reported in any case", async () => {
+test("files that share a process run one after another, each with its own hooks and failures", async () => {
+  const { passed, failed, report } = await tallyOf([
+    `test.beforeEach(() => { globalThis.hooks = 1; }); test.after(() => { globalThis.hooks++; }); test("one", () => {});`,
+    `assert.equal(globalThis.hooks, 2); await 0; test("two", () => assert.equal(globalThis.hooks, 2));`,
+    "",
+    "throw new Error('at once');",
+    `test("wrong", () => assert.fail());`,
+    `test("three", () => new Promise((resolve) => setTimeout(resolve, 20).unref()));`,
+  ]);
+  assert.deepEqual({ passed, failed }, { passed: 3, failed: 3 });
+  assert.deepEqual(
+    report.map((text) => /planted-(.*)/.exec(text)?.[1]),
+    ["2.test.mjs: holds no test", "3.test.mjs: outside its tests", "4.test.mjs: wrong"],
+  );
+});
+
+longTest("a shared process that ends early, or has an error after its test, has failed", async () => {
+  const fine = `test("fine", () => {});`;
+  const early = await tallyOf([fine, `${fine} test("cut short", () => process.exit(0));`, fine]);
+  assert.match(early.report.join(), /Unfinished: .*planted-1.*planted-2/);
+  const late = await tallyOf([`test("leaks", () => void setTimeout(assert.fail, 20));`, fine]);
+  assert.ok(early.failed > 0 && late.failed > 0);
+  assert.match(late.report.join(), /leaks/);
+});
+
+longTest("a program passes if it exits with 0, and its output is reported in any case", async () => {
   const good = await runProgram("bin/bazaar.mjs --version", 20_000);
   assert.deepEqual([good.passed, good.failed], [1, 0]);
   assert.match(good.report.join(), /\d+\.\d+\.\d+/);

@@ -1,5 +1,5 @@
 /**
- * Runs one test file in its own process and counts its results.
+ * Runs test files in a child process and counts their results.
  *
  * Node's totals count a file without tests as one passed test, and do not count skipped suites. Here a file without
  * tests has failed, and skipped suites are listed.
@@ -7,17 +7,19 @@
 import { execFile } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { run } from "node:test";
+import { fileURLToPath } from "node:url";
 import { inspect } from "node:util";
 import { root } from "./check.ts";
 
 export interface FileTally {
-  readonly file: string;
   passed: number;
   failed: number;
   /** Names of skipped and `todo` tests and suites. */
   readonly skipped: string[];
   /** Texts that describe the failures, including the output of the file. */
   readonly report: string[];
+  /** How long each file or program took. */
+  readonly seconds: Record<string, number>;
 }
 
 /** The number of lines that are shown of a failed file's output. */
@@ -39,57 +41,81 @@ function argumentsFor(file: string): string[] {
   return readFileSync(file, "utf8").includes('"fast-check"') ? ["--import", seedProperties] : [];
 }
 
-/** After `limitMs` the process is killed, and the file has failed. */
-export async function runTestFile(file: string, limitMs: number): Promise<FileTally> {
-  const tally: FileTally = { file, passed: 0, failed: 0, skipped: [], report: [] };
-  const limit = AbortSignal.timeout(limitMs);
+const host = fileURLToPath(new URL("test-host.ts", import.meta.url));
+
+/** Run files in one process. When one of them has taken `limitMs`, the process is killed, and the file has failed. */
+export async function runTestFiles(files: readonly string[], limitMs: number): Promise<FileTally> {
+  const tally: FileTally = { passed: 0, failed: 0, skipped: [], report: [], seconds: {} };
+  const isShared = files.length > 1;
+  const [first = "", ...waiting] = files;
+  const program = isShared ? host : first;
+  const limit = new AbortController();
+  const timer = setTimeout(() => limit.abort(), limitMs);
+  const results = (): number => tally.passed + tally.failed + tally.skipped.length;
+  const begin = (file: string) => ({ file, atMs: performance.now(), results: results() });
+  let current = begin(first);
+  let unfinished = isShared ? files.length : 0;
   /** The names of the current test and the suites around it, the outermost first. */
   const path: string[] = [];
   let output = "";
-  const fail = (title: string, details: string): void => {
+  const fail = (title: string, details: string, file = current.file): void => {
     tally.failed++;
     tally.report.push(`✖ ${file}: ${title}\n${indented(details)}`);
   };
+  const end = (): void => {
+    if (results() === current.results)
+      fail("holds no test", "A file that tests nothing must not look like one that passed.");
+    tally.seconds[current.file] = (performance.now() - current.atMs) / 1_000;
+  };
   for await (const { type, data } of run({
-    files: [file],
+    files: [program],
     concurrency: 1,
-    signal: limit,
-    execArgv: argumentsFor(file),
+    signal: limit.signal,
+    ...(isShared ? { argv: files } : { execArgv: argumentsFor(first) }),
   })) {
     if (type === "test:start") {
       path.length = data.nesting;
       path.push(data.name);
     } else if (type === "test:stdout" || type === "test:stderr") {
       output += data.message;
+    } else if (type === "test:diagnostic" && data.message.startsWith("Error:")) {
+      // An error that came after its test had ended. The message names the test.
+      output += `${data.message}\n`;
     } else if (type === "test:pass" || type === "test:fail") {
-      const title = [...path.slice(0, data.nesting), data.name].join(" › ");
-      const isFile = data.nesting === 0 && data.name === file;
+      const title = [...path.slice(0, data.nesting), data.name].slice(isShared ? 1 : 0).join(" › ");
       const isSuite = data.details.type === "suite";
-      if (data.skip !== undefined || data.todo !== undefined) {
-        const reason = data.skip ?? data.todo;
-        tally.skipped.push(
-          `${file}: ${title}${typeof reason === "string" && reason !== "" ? ` (${reason})` : ""}`,
-        );
-      } else if (type === "test:pass") {
-        if (isFile) fail("holds no test", "A file that tests nothing must not look like one that passed.");
-        else if (!isSuite) tally.passed++;
-      } else if (isFile) {
+      if (data.nesting === 0 && data.name === program) {
+        if (type === "test:pass") continue;
         fail(
           "its process failed",
-          limit.aborted
-            ? `killed after ${limitMs / 1_000} s, after the start of "${path.join(" › ")}"`
-            : describe(data.details.error),
+          limit.signal.aborted ? `killed after ${limitMs / 1_000} s` : describe(data.details.error),
+          unfinished > 0 ? current.file : files.join(" "),
         );
+      } else if (data.nesting === 0 && data.file === host && !isSuite) {
+        if (type === "test:fail" || --unfinished === 0) continue;
+        end();
+        current = begin(waiting.shift() ?? "");
+        timer.refresh();
+      } else if (data.skip !== undefined || data.todo !== undefined) {
+        const reason = data.skip ?? data.todo;
+        tally.skipped.push(
+          `${current.file}: ${title}${typeof reason === "string" && reason !== "" ? ` (${reason})` : ""}`,
+        );
+      } else if (type === "test:pass") {
+        if (!isSuite) tally.passed++;
       } else if (failedByItself(data.details.error)) {
-        fail(title, describe(data.details.error));
+        fail(title || "outside its tests", describe(data.details.error));
       } else if (!isSuite) {
         tally.failed++;
       }
     }
   }
+  clearTimeout(timer);
+  if (unfinished > 0) fail("its process ended early", `Unfinished: ${files.slice(-unfinished).join(" ")}`);
+  end();
   if (tally.failed > 0 && output !== "") {
     const lines = output.trimEnd().split("\n").slice(-outputLinesMax);
-    tally.report.push(`  output of ${file}:\n${indented(lines.join("\n"))}`);
+    tally.report.push(`  output of the process:\n${indented(lines.join("\n"))}`);
   }
   return tally;
 }
@@ -102,13 +128,15 @@ export async function runProgram(command: string, limitMs: number): Promise<File
     killSignal: "SIGKILL",
     maxBuffer: Number.POSITIVE_INFINITY,
   } as const;
+  const beganMs = performance.now();
   const { promise, resolve } = Promise.withResolvers<FileTally>();
   execFile(process.execPath, command.split(" "), limit, (error, stdout, stderr) => {
     const lines = `${stdout}${stderr}`.trimEnd().split("\n").slice(-outputLinesMax);
     // Its report has the results that a person compares with earlier ones.
     const report = [`${error === null ? "✔" : "✖"} ${command}\n${indented(lines.join("\n"))}`];
     const failed = error === null ? 0 : 1;
-    resolve({ file: command, passed: 1 - failed, failed, skipped: [], report });
+    const seconds = { [command]: (performance.now() - beganMs) / 1_000 };
+    resolve({ passed: 1 - failed, failed, skipped: [], report, seconds });
   });
   return await promise;
 }

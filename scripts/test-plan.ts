@@ -1,6 +1,6 @@
 /** Which tests and programs there are, in which groups, and in which order they run. `test.ts` runs them. */
 import { readFileSync } from "node:fs";
-import { resolve } from "node:path";
+import { dirname, resolve } from "node:path";
 import { root } from "./check.ts";
 
 export interface Group {
@@ -55,6 +55,19 @@ export const groups: readonly Group[] = [
   group("faults", faultTests, 300_000),
   group("processes", /./, 300_000),
 ];
+
+/** Signs that a test file changes or measures its whole process. */
+const needsOwnProcess = /process\.env\.\w+ = |"node:v8"|\/hooks\.ts"|^\/\/ Needs its own process/m;
+
+/** Divide a group's files among processes. In the quick groups, those of a folder such as `src/market` share one. */
+export function processesOf(group: string, files: readonly string[]): readonly (readonly string[])[] {
+  const mayShare = quickStages.some((stage) => stage.groups.includes(group));
+  const keyOf = (file: string): string =>
+    mayShare && !needsOwnProcess.test(readFileSync(resolve(root, file), "utf8"))
+      ? dirname(file).split("/", 2).join("/")
+      : file;
+  return [...Map.groupBy(files, keyOf).values()];
+}
 
 /** After the static checks. They need nothing but npm's packages. */
 export const quickStages: readonly Stage[] = [

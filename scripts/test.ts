@@ -2,15 +2,16 @@
  * Runs the static checks and the groups of test-plan.ts, and prints a table of results. The last line is
  * `N passed, N failed`. The exit code is 1 if anything failed or a group had no tests.
  *
- *     node scripts/test.ts                  `npm test`: the checks and the quick groups
- *     node scripts/test.ts --all            `npm run test:all`: also the slow groups, and installs what they need
+ *     node scripts/test.ts                  `npm test`: the checks and the quick groups, with small sizes
+ *     node scripts/test.ts --changed        only the files that local changes can affect; also with --all or --only
+ *     node scripts/test.ts --all            `npm run test:all`: standard sizes and the slow groups too; installs what they need
  *     node scripts/test.ts --slow           only the slow groups
  *     node scripts/test.ts --only unit      one group (may be repeated)
- *     node scripts/test.ts FILE…            these files
+ *     node scripts/test.ts FILE…            these files; with --all, at standard sizes
  *     node scripts/test.ts --full           `npm run prove`: the long programs, then all groups at full depth; also with --only
  *     node scripts/test.ts --full --torture-minutes 60
  *
- * With --full, tests see BAZAAR_TEST_DEPTH=full, and a new seed in BAZAAR_TEST_SEED (test-seed.ts).
+ * Tests see the depth in BAZAAR_TEST_DEPTH, and with --full a new seed in BAZAAR_TEST_SEED (test-seed.ts).
  */
 import { randomInt } from "node:crypto";
 import { globSync } from "node:fs";
@@ -21,12 +22,23 @@ import { present } from "../src/base/assert.ts";
 import { isOperatorsVariable } from "../src/base/setting.ts";
 import { environment, root, runChecks } from "./check.ts";
 import { provideTools } from "./debian-tools.ts";
-import { type FileTally, runProgram, runTestFile } from "./test-file.ts";
-import { type Group, groups, longest, programs, proveStages, quickStages, slowStages } from "./test-plan.ts";
+import { affectedByChanges } from "./test-changes.ts";
+import { type FileTally, runProgram, runTestFiles } from "./test-file.ts";
+import {
+  type Group,
+  groups,
+  longest,
+  processesOf,
+  programs,
+  proveStages,
+  quickStages,
+  slowStages,
+} from "./test-plan.ts";
 
 const { values, positionals } = parseArgs({
   options: {
     only: { type: "string", multiple: true },
+    changed: { type: "boolean", default: false },
     all: { type: "boolean", default: false },
     slow: { type: "boolean", default: false },
     full: { type: "boolean", default: false },
@@ -50,15 +62,16 @@ interface Row {
   readonly seconds: number;
 }
 
-/** One test file or program. */
+/** One process: test files, or a program. */
 interface Job {
-  readonly name: string;
+  readonly names: readonly string[];
   readonly group: string;
   readonly run: () => Promise<FileTally>;
 }
 
-const testFile = (name: string, group: string, limitMs: number): Job => {
-  return { name, group, run: () => runTestFile(resolve(root, name), values.full ? fullLimitMs : limitMs) };
+const testFiles = (names: readonly string[], group: string, limitMs: number): Job => {
+  const files = names.map((name) => resolve(root, name));
+  return { names, group, run: () => runTestFiles(files, values.full ? fullLimitMs : limitMs) };
 };
 
 const secondsSince = (then: number): number => (performance.now() - then) / 1_000;
@@ -66,16 +79,16 @@ const secondsSince = (then: number): number => (performance.now() - then) / 1_00
 /** Run jobs concurrently. Returns a row for each group; its `seconds` end with its last job. */
 async function runJobs(jobs: readonly Job[], concurrency: number): Promise<readonly Row[]> {
   const started = performance.now();
-  const rank = ({ name }: Job): number => (longest.includes(name) ? longest.indexOf(name) : longest.length);
-  const waiting = jobs.toSorted((a, b) => rank(a) - rank(b));
+  const rank = ({ names }: Job): number =>
+    Math.min(...names.map((name) => (longest.includes(name) ? longest.indexOf(name) : longest.length)));
+  const waiting = jobs.toSorted((a, b) => rank(a) - rank(b) || b.names.length - a.names.length);
   const ended: { readonly group: string; readonly tally: FileTally; readonly seconds: number }[] = [];
   const slow: string[] = [];
   const lane = async (): Promise<void> => {
     for (let job = waiting.shift(); job !== undefined; job = waiting.shift()) {
-      const began = performance.now();
       const tally = await job.run();
-      const seconds = secondsSince(began);
-      if (seconds >= slowSeconds) slow.push(`${job.name} ${seconds.toFixed(0)} s`);
+      for (const [name, seconds] of Object.entries(tally.seconds))
+        if (seconds >= slowSeconds) slow.push(`${name.replace(`${root}/`, "")} ${seconds.toFixed(0)} s`);
       for (const text of tally.report) console.log(`${text}\n`);
       ended.push({ group: job.group, tally, seconds: secondsSince(started) });
     }
@@ -85,7 +98,7 @@ async function runJobs(jobs: readonly Job[], concurrency: number): Promise<reado
     Map.groupBy(ended, ({ group }) => group),
     ([name, own]): Row => ({
       name,
-      files: own.length,
+      files: own.flatMap(({ tally }) => Object.keys(tally.seconds)).length,
       passed: own.reduce((sum, { tally }) => sum + tally.passed, 0),
       failed: own.reduce((sum, { tally }) => sum + tally.failed, 0),
       skipped: own.flatMap(({ tally }) => tally.skipped),
@@ -107,7 +120,9 @@ function filesByGroup(): ReadonlyMap<string, readonly string[]> {
 }
 
 async function checkRow(): Promise<Row> {
-  const { passed, failed, seconds } = await runChecks();
+  const { passed, failed, seconds } = await runChecks(
+    process.env.BAZAAR_TEST_DEPTH === "quick" ? "quick" : "all",
+  );
   return { name: "check", files: 0, passed, failed, skipped: [], seconds };
 }
 
@@ -148,6 +163,9 @@ if (unknown.length > 0) {
 const selected = new Set(only ?? (all || full ? names : slow ? slowNames : quickNames));
 // Test files and their child processes use the same Node and tools as under npm.
 Object.assign(process.env, environment, full && { BAZAAR_TEST_DEPTH: "full" });
+// The slow groups have no quick form.
+const hasSlow = all || slowNames.some((name) => selected.has(name));
+process.env.BAZAAR_TEST_DEPTH ??= hasSlow ? "standard" : "quick";
 for (const name of Object.keys(process.env).filter(isOperatorsVariable)) delete process.env[name];
 if (full) {
   process.env.BAZAAR_TEST_SEED ??= `${randomInt(2 ** 31)}`;
@@ -156,21 +174,26 @@ if (full) {
 const began = performance.now();
 const rows: Row[] = [];
 if (positionals.length > 0) {
-  const jobs = positionals.map((file) => testFile(relative(root, resolve(file)), "files", 600_000));
+  const jobs = positionals.map((file) => testFiles([relative(root, resolve(file))], "files", 600_000));
   rows.push(...(await runJobs(jobs, 1)));
 } else {
   if (selected.has("check")) rows.push(await checkRow());
   if ([...slowNames, ...proveNames].some((name) => selected.has(name))) provideTools();
   for (const [group, commands] of Object.entries(parts)) {
-    const jobs = commands.map((name): Job => ({ name, group, run: () => runProgram(name, fullLimitMs) }));
+    const jobs = commands.map(
+      (name): Job => ({ names: [name], group, run: () => runProgram(name, fullLimitMs) }),
+    );
     if (selected.has(group)) rows.push(...(await runJobs(jobs, 1)));
   }
   const files = filesByGroup();
+  const isWanted = values.changed ? affectedByChanges(root) : () => true;
   for (const stage of [...quickStages, ...slowStages, ...proveStages]) {
     const jobs = groups
       .filter(({ name }) => stage.groups.includes(name) && selected.has(name))
       .flatMap(({ name, limitMs }) =>
-        present(files.get(name), `files of ${name}`).map((file) => testFile(file, name, limitMs)),
+        processesOf(name, present(files.get(name), `files of ${name}`).filter(isWanted)).map((own) =>
+          testFiles(own, name, limitMs),
+        ),
       );
     if (jobs.length > 0) rows.push(...(await runJobs(jobs, stage.concurrency)));
   }

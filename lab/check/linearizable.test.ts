@@ -1,6 +1,7 @@
 /** What the search checks, what it leaves to the position-based checker, its limit, and its explanations. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { longTest } from "../../src/base/depth.test-support.ts";
 import { seededRandom } from "../../src/base/random.ts";
 import { explain } from "./explanation.ts";
 import type { HistoryHeader, Operation } from "./history.ts";
@@ -98,7 +99,7 @@ test("a fault in one item counts though another is undecided", () => {
   assert.equal(verdict.kind, "illegal");
 });
 
-test("the work grows with the length of a history, not with its power", () => {
+longTest("the work grows with the length of a history, not with its power", () => {
   const items = Array.from({ length: 10 }, (_, i) => `Item${i}`);
   for (const [operations, unknown] of [
     [2_000, 0.01],

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { Readable } from "node:stream";
 import { test } from "node:test";
+import { longTest } from "../../src/base/depth.test-support.ts";
 import { formatVerdict, verdictExitCode, verifyHistory } from "./main.ts";
 
 const order = `{"client":1,"op":"order","start":0,"end":10,"item":"FishCo","side":"buy","quantity":2,"key":"a","status":200,"position":5,"number":0,"value":{"priceMinor":1799}}`;
@@ -200,20 +201,23 @@ test("a person is shown the smallest history first, and no other picture", async
   assert.match(formatVerdict(result), /^Others:\n {2}real-time-read: /m);
 });
 
-test("a search that was asked for and gave up is no success; one that was not asked for is told", async () => {
-  const result = await verifyHistory(Readable.from([order]), { linearizable: true });
-  assert(result.kind === "ok" && result.linearizable !== undefined);
-  assert.equal(verdictExitCode(result), 0);
-  const asked = await verifyHistory(Readable.from([busy()]), { linearizable: true });
-  assert(asked.kind === "undecided");
-  assert.equal(verdictExitCode(asked), 1);
-  const unasked = await verifyHistory(Readable.from([busy()]));
-  assert(unasked.kind === "ok");
-  assert.match(
-    formatVerdict(unasked),
-    /^ok: .*\n.*undecided\nUNDECIDED: FishCo, search given up, no verdict\n$/s,
-  );
-});
+longTest(
+  "a search that was asked for and gave up is no success; one that was not asked for is told",
+  async () => {
+    const result = await verifyHistory(Readable.from([order]), { linearizable: true });
+    assert(result.kind === "ok" && result.linearizable !== undefined);
+    assert.equal(verdictExitCode(result), 0);
+    const asked = await verifyHistory(Readable.from([busy()]), { linearizable: true });
+    assert(asked.kind === "undecided");
+    assert.equal(verdictExitCode(asked), 1);
+    const unasked = await verifyHistory(Readable.from([busy()]));
+    assert(unasked.kind === "ok");
+    assert.match(
+      formatVerdict(unasked),
+      /^ok: .*\n.*undecided\nUNDECIDED: FishCo, search given up, no verdict\n$/s,
+    );
+  },
+);
 
 /** Hundreds of orders of unknown outcome, and a refusal that they explain in more ways than can be tried. */
 function busy(): string {

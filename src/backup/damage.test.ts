@@ -1,6 +1,7 @@
 /** Any change to a backup file is detected, wherever it is. */
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
+import { byDepth } from "../base/depth.test-support.ts";
 import { integerBetween, seededRandom } from "../base/random.ts";
 import { openSource, storeOf } from "../order/copy.test-support.ts";
 import { type BackupFile, backUp, fileOf, MemoryOutput, origin } from "./backup.test-support.ts";
@@ -63,7 +64,7 @@ for (const [what, damage] of Object.entries(damages)) {
   test(`a backup is refused if ${what}`, async (t) => {
     const { bytes, file } = await backupOf(t);
     await file.check();
-    for (let i = 0; i < 25; i++) {
+    for (let i = 0; i < byDepth(3, 25); i++) {
       const changed = damage(bytes, boundaries(bytes));
       await file.change(changed);
       // A flipped bit in the first line may change the format number, which gives another error.

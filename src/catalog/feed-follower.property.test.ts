@@ -8,6 +8,7 @@ import fc from "fast-check";
 import { someCommand } from "../../lab/features/commands.test-support.ts";
 import { present } from "../base/assert.ts";
 import { DecodeError } from "../base/bytes.ts";
+import { byDepth } from "../base/depth.test-support.ts";
 import { goods, named, order, underKey } from "../features/fixture.test-support.ts";
 import type { Command } from "../features/schema.ts";
 import { latestRules } from "../features/schema.ts";
@@ -151,6 +152,6 @@ test("the served position never decreases, its items are always right, and in th
       while (world.deliver());
       assert.equal(world.follower.served?.index, history.last.index);
     }),
-    { numRuns: 500 },
+    { numRuns: byDepth(50, 500) },
   );
 });

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
+import { byDepth } from "../base/depth.test-support.ts";
 import { decodeTextFile, parseJsonText } from "./json-file.ts";
 
 const text = '{\n  "name": "Käse 🧀"\n}';
@@ -47,7 +48,7 @@ test("any bytes are decoded or refused with a message", () => {
         decoded.ok ? decoded.text.isWellFormed() : decoded.problem.endsWith("Save the file as UTF-8."),
       );
     }),
-    { numRuns: 2_000 },
+    { numRuns: byDepth(200, 2_000) },
   );
 });
 
@@ -111,6 +112,6 @@ test("every other text gives a message", () => {
       const parsed = parseJsonText(parts.join(""));
       assert.ok(parsed.ok || /\(line \d+ column \d+\)|Unexpected end/.test(parsed.problem), parts.join(""));
     }),
-    { numRuns: 2_000 },
+    { numRuns: byDepth(200, 2_000) },
   );
 });

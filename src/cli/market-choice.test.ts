@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, describe, test } from "node:test";
 import { CommandFailure } from "../base/command-failure.ts";
+import { longTest } from "../base/depth.test-support.ts";
 import { marketHash } from "../supervisor/cluster-file.ts";
 import { chooseMarket } from "./market-choice.ts";
 
@@ -102,7 +103,7 @@ describe("--market", () => {
     assert.match((await refusal(file)).message, /is not UTF-8/);
   });
 
-  test("tells the large file of an existing market from an edited one", async () => {
+  longTest("tells the large file of an existing market from an edited one", async () => {
     const item = { name: "Rose", priceMinor: 450, quantity: 1 };
     // A new market would refuse this currency.
     const market = { ...garden, currency: "EUE", sides: ["buy"], items: [item] } as const;
@@ -118,7 +119,7 @@ describe("--market", () => {
     assert.equal((await chooseMarket(file, directory)).currency, "EUR");
   });
 
-  test("refuses a device without an end", async () => {
+  longTest("refuses a device without an end", async () => {
     assert.match((await refusal("/dev/zero")).message, /^\/dev\/zero has more than 256 MiB/);
   });
 

@@ -4,6 +4,7 @@ import fc from "fast-check";
 import { someCommand } from "../../lab/features/commands.test-support.ts";
 import { importPart } from "../../lab/features/imports/generator.test-support.ts";
 import { ByteReader, ByteWriter, DecodeError } from "../base/bytes.ts";
+import { byDepth } from "../base/depth.test-support.ts";
 import { equalHash } from "../base/hash128.ts";
 import { orderNumber, position } from "../base/units.ts";
 import { at, goods, inSession, named, openShop, order, underKey } from "../features/fixture.test-support.ts";
@@ -156,7 +157,7 @@ test("decoding random bytes throws nothing but DecodeError", () => {
       refused(() => decodeReply(bytes));
       refused(() => decodeCommand(bytes));
     }),
-    { numRuns: 2_000 },
+    { numRuns: byDepth(200, 2_000) },
   );
 });
 
@@ -170,7 +171,7 @@ test("an entry with flipped bits is refused, or a market can apply it", () => {
       if (batch.commands.some((command) => command.kind === "found")) return;
       openShop().run(batch.commands);
     }),
-    { numRuns: 1_000 },
+    { numRuns: byDepth(100, 1_000) },
   );
 });
 

@@ -3,6 +3,7 @@ import { createHash } from "node:crypto";
 import { test } from "node:test";
 import fc from "fast-check";
 import { anyCharacter } from "../base/characters.test-support.ts";
+import { byDepth } from "../base/depth.test-support.ts";
 import { customerKey } from "./customer-key.ts";
 import { tooManyCodePoints } from "./names.ts";
 
@@ -37,7 +38,7 @@ test("a key is its own key, and can be stored", () => {
     const key = customerKey(customer);
     return key !== "" && customerKey(key) === key && !tooManyCodePoints(key);
   };
-  fc.assert(fc.property(fc.oneof(text, address), holds), { numRuns: 3_000, examples });
+  fc.assert(fc.property(fc.oneof(text, address), holds), { numRuns: byDepth(300, 3_000), examples });
 });
 
 test("keys are the same under this version of Node as when rules version 5 was released", () => {

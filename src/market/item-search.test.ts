@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
+import { byDepth } from "../base/depth.test-support.ts";
 import { itemId } from "../base/units.ts";
 import { type ItemFilter, ItemSearch, selectItems } from "./item-search.ts";
 import {
@@ -138,6 +139,6 @@ test("the result of a paused search is consistent with its end, whatever changed
         assert.deepEqual(search.run(), plainly(table, filter));
       },
     ),
-    { numRuns: 50 },
+    { numRuns: byDepth(10, 50) },
   );
 });

@@ -3,6 +3,7 @@ import { test } from "node:test";
 import fc from "fast-check";
 import { someCommand } from "../../lab/features/commands.test-support.ts";
 import { ByteReader, ByteWriter, DecodeError } from "../base/bytes.ts";
+import { byDepth } from "../base/depth.test-support.ts";
 import { itemId, position, sessionId } from "../base/units.ts";
 import { inSession, named, openShop, order, Shop, tick } from "../features/fixture.test-support.ts";
 import type { Command } from "../features/schema.ts";
@@ -45,6 +46,7 @@ test("a state is the same after encoding and decoding", () => {
       answers = Math.max(answers, state.sessionAnswers.length);
       assert.deepEqual(decoded(encoded(state)), state);
     }),
+    { numRuns: 100 },
   );
   assert.ok(sessions > 1 && answers > 1, "the states had several sessions and answers");
 });
@@ -96,7 +98,7 @@ test("decoding a damaged or truncated state throws DecodeError, or a market can 
       }
       restoreMarket(state);
     }),
-    { numRuns: 1_000 },
+    { numRuns: byDepth(100, 1_000) },
   );
 });
 

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { ByteReader } from "../base/bytes.ts";
+import { longTest } from "../base/depth.test-support.ts";
 import type { Term } from "../base/units.ts";
 import { logIndex, position } from "../base/units.ts";
 import {
@@ -141,7 +142,7 @@ test("many items are sent in parts of one state, followed by the changes made me
   assert.equal(at?.position, shop.market.position);
 });
 
-test("parts wait for a catalog that reads slowly", (t) => {
+longTest("parts wait for a catalog that reads slowly", (t) => {
   t.mock.timers.enable({ apis: ["setTimeout"] });
   const { feed, catalog } = desk(t, 40_000);
   const { connection, link } = catalog();
@@ -156,7 +157,7 @@ test("parts wait for a catalog that reads slowly", (t) => {
   }
 });
 
-test("a catalog that does not read its items while many changes queue up is disconnected", (t) => {
+longTest("a catalog that does not read its items while many changes queue up is disconnected", (t) => {
   t.mock.timers.enable({ apis: ["setTimeout"] });
   const { feed, catalog } = desk(t, 40_000);
   const { connection, link } = catalog();
@@ -205,17 +206,20 @@ test("when the feed restarts from a new state, its catalogs are disconnected", (
   assert.equal(connection.sent(change).length, 0);
 });
 
-test("a change that exceeds a frame disconnects catalogs, and lease holders receive only its position", (t) => {
-  const { shop, feed, holders, catalog } = desk(t, 100_000);
-  holders.held = true;
-  const { connection, link } = catalog();
-  feed.follow(link);
-  feed.publish(logIndex(2), marketRows(shop));
-  assert.equal(connection.closed, true);
-  assert.equal(holders.sent.length, 1);
-  const pushed = change.read(new ByteReader(holders.sent[0]?.body ?? new Uint8Array()));
-  assert.deepEqual([pushed.position, rowsOf(pushed.rows)], [shop.market.position, []]);
-});
+longTest(
+  "a change that exceeds a frame disconnects catalogs, and lease holders receive only its position",
+  (t) => {
+    const { shop, feed, holders, catalog } = desk(t, 100_000);
+    holders.held = true;
+    const { connection, link } = catalog();
+    feed.follow(link);
+    feed.publish(logIndex(2), marketRows(shop));
+    assert.equal(connection.closed, true);
+    assert.equal(holders.sent.length, 1);
+    const pushed = change.read(new ByteReader(holders.sent[0]?.body ?? new Uint8Array()));
+    assert.deepEqual([pushed.position, rowsOf(pushed.rows)], [shop.market.position, []]);
+  },
+);
 
 test("a catalog that waits for the market to be founded counts for the supported rules", (t) => {
   const market = emptyMarket();

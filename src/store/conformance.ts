@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { after, afterEach, before, beforeEach, describe, it } from "node:test";
+import { byDepth, longTest } from "../base/depth.test-support.ts";
 import { equalHash } from "../base/hash128.ts";
 import { itemId, type LogIndex, logIndex, orderNumber, type Term, term } from "../base/units.ts";
 import { changedItems, withItems } from "../features/fixture.test-support.ts";
@@ -85,7 +86,7 @@ const filters: readonly Omit<OrderFilter, "limit">[] = [
 
 export async function assertSameOrders(store: Store, model: Store): Promise<void> {
   for (const filter of filters) {
-    for (const limit of [1, 7, 100_000]) {
+    for (const limit of byDepth([7], [1, 7, 100_000])) {
       const asked = { ...filter, limit };
       assert.deepEqual(await findOrders(store, asked), await findOrders(model, asked), JSON.stringify(asked));
     }
@@ -160,7 +161,7 @@ export function describeStore(name: string, subject: StoreSubject): void {
     it("returns each order, at once and after it was written to disk", async () => {
       const next = await nextOrder();
       for (const when of ["at once", "after a flush"]) {
-        for (let number = 0; number < next; number += 3) {
+        for (let number = 0; number < next; number += byDepth(37, 3)) {
           const order = await store.order(orderNumber(number));
           assert.deepEqual(order, await model.order(orderNumber(number)), when);
         }
@@ -302,15 +303,18 @@ export function describeStore(name: string, subject: StoreSubject): void {
     });
   });
 
-  it(`a ${name} store recomputes the hash and the sums from its rows and finds nothing wrong`, async () => {
-    await open();
-    append(300);
-    await store.flush();
-    const digest = await store.digest();
-    assert.deepEqual(digest.problems, []);
-    assert.ok(equalHash(digest.computed, digest.stored));
-    assert.deepEqual(digest, await model.digest());
-    await assertSameState(store, model);
-    await subject.close();
-  });
+  longTest(
+    `a ${name} store recomputes the hash and the sums from its rows and finds nothing wrong`,
+    async () => {
+      await open();
+      append(300);
+      await store.flush();
+      const digest = await store.digest();
+      assert.deepEqual(digest.problems, []);
+      assert.ok(equalHash(digest.computed, digest.stored));
+      assert.deepEqual(digest, await model.digest());
+      await assertSameState(store, model);
+      await subject.close();
+    },
+  );
 }

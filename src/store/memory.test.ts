@@ -1,3 +1,4 @@
+import { isQuick } from "../base/depth.test-support.ts";
 import { describeStore, type StoreSubject } from "./conformance.ts";
 import { describeCopying } from "./copying.test-support.ts";
 import { describeErasing } from "./erasing.test-support.ts";
@@ -7,6 +8,7 @@ const subject: StoreSubject = {
   open: async () => openMemoryStore(),
   close: async () => {},
 };
-describeStore("memory", subject);
+// In the quick form, the tests of the SQLite store compare it with this one.
+if (!isQuick) describeStore("memory", subject);
 describeCopying("memory", subject);
-describeErasing("memory", subject);
+if (!isQuick) describeErasing("memory", subject);

@@ -4,6 +4,7 @@ import { test } from "node:test";
 import fc from "fast-check";
 import { generators } from "../../lab/features/commands.test-support.ts";
 import { ByteReader, ByteWriter } from "../base/bytes.ts";
+import { byDepth } from "../base/depth.test-support.ts";
 import { orderNumber } from "../base/units.ts";
 import { goods, inSession, openShop, Shop } from "../features/fixture.test-support.ts";
 import { type Command, decodeReply, encodeReply, restoreMarket, schema } from "../features/schema.ts";
@@ -111,7 +112,7 @@ test("units add up at every location, the feed shows each movement, and a restor
       });
       assert.deepEqual(problems, []);
     }),
-    { numRuns: process.env.BAZAAR_TEST_DEPTH === "full" ? 2_000 : 60 },
+    { numRuns: byDepth(20, 60, 2_000) },
   );
   const expected = [
     "place",

@@ -23,6 +23,8 @@ function pathOf(t: TestContext): string {
 }
 
 test("when the file is closed it has all lines in order, and later ones are dropped", async (t) => {
+  // On a busy machine `close` would give up waiting.
+  t.mock.timers.enable({ apis: ["setTimeout"] });
   const path = pathOf(t);
   const file = new LogFile(path);
   const lines = Array.from({ length: 100 }, (_, i) => `${i}\n`);

@@ -1,17 +1,18 @@
 /**
  * Runs seeded histories of whole groups, then the seeds that once failed, and a few histories without faults.
- * `node test/cluster/run.ts --seed N` replays one with its trace. `BAZAAR_TEST_DEPTH=full` runs ten times as many.
+ * `node test/cluster/run.ts --seed N` replays one with its trace.
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Coverage } from "../../lab/sim/coverage.ts";
 import { testSeed } from "../../scripts/test-seed.ts";
+import { byDepth, isQuick, longTest } from "../../src/base/depth.test-support.ts";
 import { type HistoryOptions, runHistory } from "./history.ts";
 import keptSeeds from "./kept-seeds.json" with { type: "json" };
 import type { Broken } from "./rule-breaker.ts";
 
-/** With fewer histories some situations would not occur. */
-const histories = process.env.BAZAAR_TEST_DEPTH === "full" ? 8_000 : 800;
+/** With fewer than 800 histories some situations would not occur. */
+const histories = byDepth(10, 800, 8_000);
 
 const from = testSeed * 10_000;
 
@@ -30,21 +31,21 @@ function run(options: HistoryOptions): void {
 test("histories with many faults violate no invariant, and end in agreement", () => {
   const coverage = new Coverage("log");
   for (let seed = from; seed < from + histories; seed++) run({ seed, coverage });
-  assert.deepEqual(coverage.missing, [], "situations that none of the histories reached");
+  if (!isQuick) assert.deepEqual(coverage.missing, [], "situations that none of the histories reached");
 });
 
-test("the seeds that once failed pass", () => {
+longTest("the seeds that once failed pass", () => {
   for (const { seed, changes } of keptSeeds.seeds) run({ seed, ...(changes !== undefined && { changes }) });
 });
 
 test("groups of one to five without faults have a leader, few elections, and commit everything", () => {
   for (let members = 1; members <= 5; members++) {
-    for (let i = 0; i < 5; i++) run({ seed: from + i, members, faults: false });
+    for (let i = 0; i < byDepth(1, 5); i++) run({ seed: from + i, members, faults: false });
   }
 });
 
 test("the same seed gives the same history", () => {
-  for (let i = 0; i < 10; i++) assert.deepEqual(runHistory({ seed: i }), runHistory({ seed: i }));
+  for (let i = 0; i < byDepth(1, 10); i++) assert.deepEqual(runHistory({ seed: i }), runHistory({ seed: i }));
 });
 
 /** What the invariants must say of each broken rule, and of each broken rule of membership changes. */
@@ -70,7 +71,7 @@ const searched = 2_000;
 
 function testBroken(table: Readonly<Record<string, RegExp>>, changes: { readonly changes?: true }): void {
   for (const [broken, violation] of Object.entries(table)) {
-    test(`the invariants catch a broken rule: ${broken}`, () => {
+    longTest(`the invariants catch a broken rule: ${broken}`, () => {
       // A broken rule may first show in another way.
       for (let seed = 1; seed <= searched; seed++) {
         try {

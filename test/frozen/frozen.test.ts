@@ -8,6 +8,7 @@ import { present } from "../../src/base/assert.ts";
 import { ByteReader, ByteWriter } from "../../src/base/bytes.ts";
 import type { Codec } from "../../src/base/codec.ts";
 import { variants } from "../../src/base/codec.ts";
+import { byDepth } from "../../src/base/depth.test-support.ts";
 import { decodeBatch, encodeBatch, encodeCommand, schema } from "../../src/features/schema.ts";
 import { cancellationRow, orderRow } from "../../src/market/rows.ts";
 import { readRequests } from "../../src/reads/read-request.ts";
@@ -18,8 +19,9 @@ import { replay, type Summary } from "./replay.test-support.ts";
 
 const read = (name: string): Buffer => readFileSync(new URL(name, import.meta.url));
 const histories = readdirSync(import.meta.dirname).filter((name) => name.endsWith(".json.gz"));
+const released = Math.max(...histories.map((name) => Number(/^rules-(\d+)/.exec(name)?.[1] ?? 0)));
 
-for (const name of histories) {
+for (const name of byDepth([`rules-${released}.json.gz`], histories)) {
   test(`${name} leads to the same hashes, replies, changes and tables`, async () => {
     const frozen: Summary & { entries: string[] } = JSON.parse(gunzipSync(read(name)).toString());
     const entries = frozen.entries.map((hex) => new Uint8Array(Buffer.from(hex, "hex")));
@@ -76,7 +78,6 @@ test("every command, reply, row and frame has the bytes that it had", () => {
 });
 
 test("no new command, table or rule claims a version that was released", () => {
-  const released = Math.max(...histories.map((name) => Number(/^rules-(\d+)/.exec(name)?.[1] ?? 0)));
   const frozen = new Set(samples.map(({ type, value }) => (type === "command" ? value.kind : type)));
   const claims = [...schema.commands, ...schema.featureTables].filter(
     ({ since }) => typeof since === "number" && since <= released,

@@ -10,6 +10,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { isAlive } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
+import { isQuick, longTest } from "../../src/base/depth.test-support.ts";
 import { root, signalGroup, Terminal } from "./terminal.test-support.ts";
 
 const install = "npm ci && ";
@@ -67,7 +68,8 @@ test("the README's quick start does what it says", async (t) => {
     recoveredWithinMs,
   );
 
-  assert.match(await terminal.run(shop[0]), /^5 clients.*\n[\s\S]*verified/m);
+  // Ten seconds of full load.
+  if (!isQuick) assert.match(await terminal.run(shop[0]), /^5 clients.*\n[\s\S]*verified/m);
   await terminal.run(shop[1]);
 
   await terminal.status();
@@ -78,7 +80,7 @@ test("the README's quick start does what it says", async (t) => {
   assert.ok(existsSync(join(terminal.data, "cluster.json")), "the data stays");
 });
 
-test("a taken port suggests a flag that npm lets through, and one that npm kept is missed", async (t) => {
+longTest("a taken port suggests a flag that npm lets through, and one that npm kept is missed", async (t) => {
   const terminal = new Terminal();
   t.after(() => terminal.close());
   const server = createServer().listen(0, "127.0.0.1");

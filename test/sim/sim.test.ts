@@ -1,11 +1,11 @@
 /** The whole system in the simulator: the seeds that once found something, and a few others. */
 import assert from "node:assert/strict";
-import { test } from "node:test";
 import { runTasks } from "../../lab/sim/runner.ts";
+import { byDepth, longTest } from "../../src/base/depth.test-support.ts";
 import { testHistories } from "./histories.test-support.ts";
 import keptSeeds from "./kept-seeds.json" with { type: "json" };
 
-test("seeds that once broke a promise keep it", async () => {
+longTest("seeds that once broke a promise keep it", async () => {
   const broken: string[] = [];
   const tasks = keptSeeds.map(({ seed, seconds: virtual }) => {
     return { seed, ms: virtual * 1_000, faults: true, traced: false };
@@ -20,5 +20,5 @@ test("seeds that once broke a promise keep it", async () => {
   assert.deepEqual(broken, []);
 });
 
-testHistories({ from: 2e6, hasEngine: false, seeds: 8, seconds: 20 });
-testHistories({ from: 2e6, hasEngine: true, seeds: 4, seconds: 10 });
+testHistories({ from: 2e6, hasEngine: false, seeds: byDepth(2, 8), seconds: byDepth(10, 20) });
+testHistories({ from: 2e6, hasEngine: true, seeds: byDepth(1, 4), seconds: 10 });

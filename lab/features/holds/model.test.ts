@@ -1,6 +1,7 @@
 /** Random histories with holds: both checkers accept every legal one, and notice one changed answer. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { byDepth } from "../../../src/base/depth.test-support.ts";
 import { integerBetween, seededRandom } from "../../../src/base/random.ts";
 import { checkByPosition } from "../../check/by-position.ts";
 import type { Operation } from "../../check/history.ts";
@@ -8,8 +9,6 @@ import { checkLinearizable } from "../../check/linearizable.ts";
 import { minimize } from "../../check/minimize.ts";
 import { firstSeed, generate, type Plan } from "../../check/random-history.test-support.ts";
 import type { Rule } from "../../check/verdict.ts";
-
-const isFull = process.env.BAZAAR_TEST_DEPTH === "full";
 
 const plans: readonly (Plan & { readonly what: string })[] = [
   { what: "known", operations: 150, unknown: 0, unrecorded: 0, holds: true },
@@ -21,7 +20,7 @@ const plans: readonly (Plan & { readonly what: string })[] = [
 for (const plan of plans) {
   test(`every history with holds, ${plan.what}, that a market can have answered is accepted`, () => {
     const from = firstSeed();
-    for (let seed = from; seed < from + (isFull ? 300 : 50); seed++) {
+    for (let seed = from; seed < from + byDepth(5, 50, 300); seed++) {
       const history = generate(seededRandom(seed), plan);
       const positions = checkByPosition(history);
       assert.equal(positions.kind, "ok", `seed ${seed}: ${JSON.stringify(positions, null, 1)}`);

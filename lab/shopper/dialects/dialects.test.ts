@@ -3,6 +3,7 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
+import { longTest } from "../../../src/base/depth.test-support.ts";
 import {
   type Answer,
   type FakeHttp,
@@ -64,7 +65,7 @@ for (const dialect of names) {
     assert.equal(shopExitCode(report), 0);
   });
 
-  test(`a refusal by ${dialect} is counted, and is no error`, async (t) => {
+  longTest(`a refusal by ${dialect} is counted, and is no error`, async (t) => {
     const { report } = await visit(t, dialect, {
       mode: "order",
       sides: "buy",
@@ -134,7 +135,7 @@ test("an order of unknown outcome is asked for again if the reply gives its key"
 });
 
 for (const dialect of names) {
-  test(`a ${dialect} that returns a different order than was placed is detected`, async (t) => {
+  longTest(`a ${dialect} that returns a different order than was placed is detected`, async (t) => {
     const lie = (text: string): string =>
       text
         .replace("Bought RPCs", "Bought XPCs")

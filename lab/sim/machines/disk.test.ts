@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { longTest } from "../../../src/base/depth.test-support.ts";
 import { integerBetween, seededRandom } from "../../../src/base/random.ts";
 import { replicaId, term } from "../../../src/base/units.ts";
 import { markBehind, markedBehind } from "../../../src/log/embedded/behind-mark.ts";
@@ -57,40 +58,43 @@ async function logOf(machine: LogMachine, entries: number): Promise<void> {
   await wal.close();
 }
 
-test("acknowledged log entries survive on a simulated disk, whenever the process or the machine fails", async () => {
-  let unacknowledged = 0;
-  for (let seed = 1; seed <= 20; seed++) {
-    const machine = new LogMachine(seed);
-    const random = seededRandom(seed + 1_000);
-    await machine.format();
-    let acknowledged = 0;
-    for (let life = 0; life < 6; life++) {
-      const { wal, recovered } = await machine.open();
-      assert.ok(
-        recovered.lastIndex >= acknowledged,
-        `seed ${seed}: ${recovered.lastIndex} of ${acknowledged}`,
-      );
-      if (recovered.lastIndex > acknowledged) unacknowledged++;
-      acknowledged = recovered.lastIndex;
-      let isDead = false;
-      let next = acknowledged + 1;
-      const write = (): void => {
-        const index = next++;
-        wal.write({ entries: [entry(index, 1, integerBetween(random, 0, 900))] }, () => {
-          assert.ok(!isDead, "the dead hear nothing");
-          acknowledged = index;
-          write();
-        });
-      };
-      write();
-      await machine.pass(random() * 30);
-      isDead = true;
-      machine.crash(random() < 0.5 ? "die" : "losePower");
+longTest(
+  "acknowledged log entries survive on a simulated disk, whenever the process or the machine fails",
+  async () => {
+    let unacknowledged = 0;
+    for (let seed = 1; seed <= 20; seed++) {
+      const machine = new LogMachine(seed);
+      const random = seededRandom(seed + 1_000);
+      await machine.format();
+      let acknowledged = 0;
+      for (let life = 0; life < 6; life++) {
+        const { wal, recovered } = await machine.open();
+        assert.ok(
+          recovered.lastIndex >= acknowledged,
+          `seed ${seed}: ${recovered.lastIndex} of ${acknowledged}`,
+        );
+        if (recovered.lastIndex > acknowledged) unacknowledged++;
+        acknowledged = recovered.lastIndex;
+        let isDead = false;
+        let next = acknowledged + 1;
+        const write = (): void => {
+          const index = next++;
+          wal.write({ entries: [entry(index, 1, integerBetween(random, 0, 900))] }, () => {
+            assert.ok(!isDead, "the dead hear nothing");
+            acknowledged = index;
+            write();
+          });
+        };
+        write();
+        await machine.pass(random() * 30);
+        isDead = true;
+        machine.crash(random() < 0.5 ? "die" : "losePower");
+      }
+      assert.deepEqual(machine.failures, []);
     }
-    assert.deepEqual(machine.failures, []);
-  }
-  assert.ok(unacknowledged > 10, `${unacknowledged} times there was more than had been acknowledged`);
-});
+    assert.ok(unacknowledged > 10, `${unacknowledged} times there was more than had been acknowledged`);
+  },
+);
 
 test("the same seed gives the same disk times and the same losses", async () => {
   const run = async (seed: number): Promise<string> => {

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import fc from "fast-check";
 import { ByteWriter } from "../../base/bytes.ts";
+import { byDepth } from "../../base/depth.test-support.ts";
 import { position } from "../../base/units.ts";
 import { requestLimits } from "../../market/request-limits.ts";
 import type { Freshness, Query } from "../../reads/read-request.ts";
@@ -349,6 +350,6 @@ test("in any course of events, every read is answered once, by its deadline, and
       pass(4_000);
       assert.equal(dispatcher.size, 0);
     }),
-    { numRuns: 500 },
+    { numRuns: byDepth(50, 500) },
   );
 });

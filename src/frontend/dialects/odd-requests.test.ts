@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { anyCharacter } from "../../base/characters.test-support.ts";
+import { byDepth } from "../../base/depth.test-support.ts";
 import { dialectNames } from "../../wire/dialects.ts";
 import { worldFor } from "../testing/fake-world.test-support.ts";
 import { dialects } from "./all.ts";
@@ -45,7 +46,7 @@ for (const dialect of dialectNames) {
         assert.ok(reply.status < 500, `${reply.status}: ${told}`);
         if (reply.headers.get("content-type")?.startsWith("application/json")) JSON.parse(told);
       }),
-      { numRuns: 400 },
+      { numRuns: byDepth(40, 400) },
     );
   });
 }

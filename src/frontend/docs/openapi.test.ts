@@ -5,6 +5,7 @@ import { readFileSync } from "node:fs";
 import { before, describe, test } from "node:test";
 import { runInNewContext } from "node:vm";
 import { Ajv2020, type ValidateFunction } from "ajv/dist/2020.js";
+import { longTest } from "../../base/depth.test-support.ts";
 import { addKey, local, sending } from "../../features/access/api/access.test-support.ts";
 import { isTime } from "../schemas/reader.test-support.ts";
 import { shareWorld } from "../testing/fake-world.test-support.ts";
@@ -59,7 +60,7 @@ describe("the API's description", () => {
     return ajv.compile({ $ref: `api#/${pointer}` });
   }
 
-  test("is valid OpenAPI 3.1", () => {
+  longTest("is valid OpenAPI 3.1", () => {
     const validate = ajv.compile(JSON.parse(readFileSync(official, "utf8")) as Schema);
     assert.ok(validate(api), ajv.errorsText(validate.errors));
     for (const [name, schema] of Object.entries(api.components.schemas)) {
@@ -107,7 +108,7 @@ describe("the API's description", () => {
     assert.ok(sent >= 4, `${sent} bodies`);
   });
 
-  test("describes the accepted values of every query parameter", async () => {
+  longTest("describes the accepted values of every query parameter", async () => {
     for (let i = 0; i < 5; i++) await world.post("/orders", { name: "FishCo", quantity: 1 });
     const tried = Object.entries(api.paths).flatMap(([path, { get }]) =>
       (get?.parameters ?? [])

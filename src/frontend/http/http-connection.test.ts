@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { type TestContext, test } from "node:test";
+import { longTest } from "../../base/depth.test-support.ts";
 import { raw, until } from "../testing/fake-world.test-support.ts";
 import { listenerFor, type TestListener } from "../testing/listener.test-support.ts";
 import type { Answer, AnswerDirectly } from "./http-connection.ts";
@@ -245,20 +246,23 @@ test("a request that arrives while the server drains is answered as its connecti
   assert.match(text(), /Connection: close\r\n.*node\/direct\/10\.$/s);
 });
 
-test("a client that reads no replies is not read from, and gets all of them when it reads again", async (t) => {
-  const served = await serve(t);
-  const { socket, text } = await connected(served);
-  socket.pause().write(get("/large"));
-  await until("the request is answered", () => served.log.length === 2);
-  const requests = 3_000;
-  socket.end(post("/other", "x".repeat(10_000)).repeat(requests));
-  await new Promise((resolve) => setTimeout(resolve, 500));
-  // Node stops once the waiting replies reach 64 KiB, after about 500 requests.
-  assert.ok(served.log.length < requests / 2, `${served.log.length} requests were executed`);
-  assert.ok(socket.writableLength > 0, "the server has read all requests into its memory");
-  await once(socket.resume(), "end");
-  assert.equal(text().split("node/other.").length - 1, requests);
-});
+longTest(
+  "a client that reads no replies is not read from, and gets all of them when it reads again",
+  async (t) => {
+    const served = await serve(t);
+    const { socket, text } = await connected(served);
+    socket.pause().write(get("/large"));
+    await until("the request is answered", () => served.log.length === 2);
+    const requests = 3_000;
+    socket.end(post("/other", "x".repeat(10_000)).repeat(requests));
+    await new Promise((resolve) => setTimeout(resolve, 500));
+    // Node stops once the waiting replies reach 64 KiB, after about 500 requests.
+    assert.ok(served.log.length < requests / 2, `${served.log.length} requests were executed`);
+    assert.ok(socket.writableLength > 0, "the server has read all requests into its memory");
+    await once(socket.resume(), "end");
+    assert.equal(text().split("node/other.").length - 1, requests);
+  },
+);
 
 const short = { headersTimeoutMs: 300, requestTimeoutMs: 600 };
 

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { afterEach, beforeEach, test } from "node:test";
 import Database from "better-sqlite3";
+import { byDepth } from "../../base/depth.test-support.ts";
 import { logIndex, term } from "../../base/units.ts";
 import { findOrders } from "../all-pages.test-support.ts";
 import type { Store } from "../port.ts";
@@ -28,7 +29,7 @@ test("orders are found by their times although clocks were wrong, also those tha
   const assertFound = async (from: Store): Promise<void> => {
     const bounds = [0, start - hour, start + hour / 2, start + 2 * hour, start + year / 2, start + 2 * year];
     for (const since of bounds)
-      for (const until of bounds) {
+      for (const until of byDepth([start + 2 * hour], bounds)) {
         const found = await findOrders(from, { since, until, limit: 100_000 });
         const expected = times.flatMap((at, i) => (at >= since && at < until ? [i] : [])).reverse();
         assert.deepEqual(

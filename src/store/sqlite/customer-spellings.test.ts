@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { afterEach, beforeEach, test } from "node:test";
 import Database from "better-sqlite3";
+import { byDepth } from "../../base/depth.test-support.ts";
 import { logIndex, term } from "../../base/units.ts";
 import { goods, named, order, Shop, underKey } from "../../features/fixture.test-support.ts";
 import { findOrders } from "../all-pages.test-support.ts";
@@ -28,7 +29,7 @@ async function assertFound(store: Store): Promise<void> {
   assert.deepEqual([await numbersOf("Ann"), await numbersOf("ann")], [[5], []]);
 }
 
-for (const rules of [1, 4]) {
+for (const rules of byDepth([4], [1, 4])) {
   test(`orders are found in every spelling, also those that an older program wrote under rules ${rules}`, async () => {
     const store = await scratch.open();
     const orders = customers.map((customer, i) => ({

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { afterEach, beforeEach, describe, it } from "node:test";
 import Database from "better-sqlite3";
+import { longTest } from "../../base/depth.test-support.ts";
 import { isSameCustomer } from "../../market/customer-key.ts";
 import type { OrderRow } from "../../market/rows.ts";
 import type { RowChanges } from "../../market/state.ts";
@@ -73,28 +74,31 @@ describe("the order finder", () => {
     await findsAllOf(model);
   });
 
-  it("finds them in a file of the first format, also while the file is being upgraded to the newest", async () => {
-    const [store, model] = [await scratch.open(), openMemoryStore()];
-    const entries = sampleRows();
-    appendRange(underFirstRules(entries), 0, 100, [store, model]);
-    await store.flush();
-    assert.equal(formatOf(), 3);
-    await findsAllOf(model);
-    const ofCustomer = { customer: "customer 1", limit: 1_000 };
-    assert.deepEqual(await findOrders(store, ofCustomer), await findOrders(model, ofCustomer));
-    for (let from = 100; from < 300; from += 50) {
-      appendRange(entries, from, from + 50, [store, model]);
+  longTest(
+    "finds them in a file of the first format, also while the file is being upgraded to the newest",
+    async () => {
+      const [store, model] = [await scratch.open(), openMemoryStore()];
+      const entries = sampleRows();
+      appendRange(underFirstRules(entries), 0, 100, [store, model]);
       await store.flush();
-      assert.equal(formatOf(), 5);
+      assert.equal(formatOf(), 3);
       await findsAllOf(model);
-      for (const filter of [{ customer: "customer 1" }, { reference: "reference 2" }, { item: 2 }]) {
-        const limited = { ...filter, limit: 1_000 };
-        assert.deepEqual(await findOrders(store, limited), await findOrders(model, limited));
+      const ofCustomer = { customer: "customer 1", limit: 1_000 };
+      assert.deepEqual(await findOrders(store, ofCustomer), await findOrders(model, ofCustomer));
+      for (let from = 100; from < 300; from += 50) {
+        appendRange(entries, from, from + 50, [store, model]);
+        await store.flush();
+        assert.equal(formatOf(), 5);
+        await findsAllOf(model);
+        for (const filter of [{ customer: "customer 1" }, { reference: "reference 2" }, { item: 2 }]) {
+          const limited = { ...filter, limit: 1_000 };
+          assert.deepEqual(await findOrders(store, limited), await findOrders(model, limited));
+        }
       }
-    }
-  });
+    },
+  );
 
-  it("finds them in a file of the format before the newest", async () => {
+  longTest("finds them in a file of the format before the newest", async () => {
     const model = openMemoryStore();
     const entries = sampleRows();
     let store = await scratch.open();
@@ -116,7 +120,7 @@ describe("the order finder", () => {
     assert.deepEqual((await store.digest()).problems, []);
   });
 
-  it("finds copied orders, whatever the file contained before", async () => {
+  longTest("finds copied orders, whatever the file contained before", async () => {
     for (const had of [0, 40]) {
       await scratch.end();
       scratch.begin();

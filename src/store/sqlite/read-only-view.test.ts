@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { statSync, writeFileSync } from "node:fs";
 import { afterEach, beforeEach, describe, it } from "node:test";
 import Database from "better-sqlite3";
+import { longTest } from "../../base/depth.test-support.ts";
 import { position } from "../../base/units.ts";
 import type { OrderState } from "../../market/rows.ts";
 import { appendRange, sampleRows } from "../sample-entries.test-support.ts";
@@ -37,7 +38,7 @@ describe("a read-only view of a replica's database", () => {
     assert.ok(numbers(Number.MAX_SAFE_INTEGER).length > seen.length);
   });
 
-  it("may stay open for long without making the write-ahead log grow", async () => {
+  longTest("may stay open for long without making the write-ahead log grow", async () => {
     const store = await scratch.open({ checkpointPages: 20 });
     const entries = sampleRows();
     appendRange(entries, 0, 100, [store]);
@@ -77,7 +78,7 @@ describe("a read-only view of a replica's database", () => {
     assert.deepEqual(numbers(tenth.position - 1), all.slice(0, 10));
   });
 
-  it("shows a cancelled order in its state at each position", async () => {
+  longTest("shows a cancelled order in its state at each position", async () => {
     await fill(scratch, 60);
     const view = openReadOnlyView(scratch.dir);
     assert.ok(view !== undefined);

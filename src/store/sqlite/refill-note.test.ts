@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import fs, { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import { afterEach, beforeEach, describe, it, mock } from "node:test";
+import { longTest } from "../../base/depth.test-support.ts";
 import { readRefillNote } from "./damage.ts";
 import { endRefilling, setStoreAside } from "./open-sqlite-store.ts";
 import { fill, Scratch } from "./scratch.test-support.ts";
@@ -51,37 +52,40 @@ describe("an SQLite store that was set aside and is not refilled yet", () => {
     assert.equal((await scratch.openAnyhow()).setAside, undefined);
   });
 
-  it("is complete under one name, and reported, wherever the process is killed while setting it aside", async () => {
-    const lying = { "": "not a database", "-wal": "frames", "-shm": "an index" };
-    for (let calls = 0; ; calls++) {
-      for (const [suffix, content] of Object.entries(lying)) writeFileSync(scratch.file + suffix, content);
-      const ended = endsAfter(calls, () => setStoreAside(scratch.dir));
-      const { store, setAside } = await scratch.openAnyhow();
-      const what = `${calls} calls`;
-      // If it is killed before the first operation, the request is lost; but the damage is found again.
-      assert.match(setAside?.reason ?? "", calls === 0 ? /not an SQLite database/ : /by request/, what);
-      assert.equal(setAside?.file, `${scratch.file}.set-aside-1`, what);
-      for (const [suffix, content] of Object.entries(lying)) {
-        assert.equal(readFileSync(`${setAside.file}${suffix}`, "utf8"), content, what);
+  longTest(
+    "is complete under one name, and reported, wherever the process is killed while setting it aside",
+    async () => {
+      const lying = { "": "not a database", "-wal": "frames", "-shm": "an index" };
+      for (let calls = 0; ; calls++) {
+        for (const [suffix, content] of Object.entries(lying)) writeFileSync(scratch.file + suffix, content);
+        const ended = endsAfter(calls, () => setStoreAside(scratch.dir));
+        const { store, setAside } = await scratch.openAnyhow();
+        const what = `${calls} calls`;
+        // If it is killed before the first operation, the request is lost; but the damage is found again.
+        assert.match(setAside?.reason ?? "", calls === 0 ? /not an SQLite database/ : /by request/, what);
+        assert.equal(setAside?.file, `${scratch.file}.set-aside-1`, what);
+        for (const [suffix, content] of Object.entries(lying)) {
+          assert.equal(readFileSync(`${setAside.file}${suffix}`, "utf8"), content, what);
+        }
+        assert.ok(!existsSync(mark()) && !existsSync(`${scratch.file}.set-aside-2`), what);
+        assert.equal(store.flushed, 0);
+        await scratch.end();
+        if (!ended) {
+          assert.ok(calls >= 6, "there were some steps to end between");
+          return;
+        }
+        scratch.begin();
       }
-      assert.ok(!existsSync(mark()) && !existsSync(`${scratch.file}.set-aside-2`), what);
-      assert.equal(store.flushed, 0);
-      await scratch.end();
-      if (!ended) {
-        assert.ok(calls >= 6, "there were some steps to end between");
-        return;
-      }
-      scratch.begin();
-    }
-  });
+    },
+  );
 
-  it("is set aside even if the disk has no space for a note", async () => {
+  longTest("is set aside even if the disk has no space for a note", async () => {
     writeFileSync(scratch.file, "not a database");
     mkdirSync(note());
     assert.equal((await scratch.openAnyhow()).setAside?.file, `${scratch.file}.set-aside-1`);
   });
 
-  it("may leave an unreadable note, which is reported but stops nothing", async () => {
+  longTest("may leave an unreadable note, which is reported but stops nothing", async () => {
     await fill(scratch, 5);
     const garbage = ["", "{", "null", "7", "[]", '{"reason":1}', '{"reason":"bad","name":"../../elsewhere"}'];
     for (const content of [...garbage, Buffer.alloc(4_096, 0xff)]) {

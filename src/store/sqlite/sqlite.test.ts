@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { afterEach, beforeEach, describe, it } from "node:test";
 import Database from "better-sqlite3";
+import { byDepth, isQuick, longTest } from "../../base/depth.test-support.ts";
 import { OperatingFailure as Failure } from "../../base/failure.ts";
 import { formatHash } from "../../base/hash128.ts";
 import { logIndex, term, ticks } from "../../base/units.ts";
@@ -30,7 +31,8 @@ const subject: StoreSubject = {
   close: () => conforming.end(),
 };
 describeStore("SQLite", subject);
-describeCopying("SQLite", subject);
+// Each of these starts several threads. The tests of erasing, and one below, copy too.
+if (!isQuick) describeCopying("SQLite", subject);
 describeErasing("SQLite", subject);
 
 describe("the SQLite store's file", () => {
@@ -38,7 +40,7 @@ describe("the SQLite store's file", () => {
   beforeEach(() => scratch.begin());
   afterEach(() => scratch.end());
 
-  it("is refused to another replica, another cluster and a cluster that is being created", async () => {
+  longTest("is refused to another replica, another cluster and a cluster that is being created", async () => {
     await fill(scratch, 5);
     const other = scratch.open({ identity: { cluster: "sample", replica: 2 } });
     await assert.rejects(other, refused(/belongs to replica 1 of cluster sample, not to replica 2/));
@@ -59,31 +61,40 @@ describe("the SQLite store's file", () => {
     );
   });
 
-  it("has the first format until its market adopts newer rules, and older programs then refuse it", async () => {
-    const formatOf = (): unknown => {
-      const database = new Database(scratch.file, { readonly: true });
-      const version = database.pragma("user_version", { simple: true });
-      database.close();
-      return version;
-    };
-    const store = await scratch.open();
-    const { value: rows } = sampleEntries({ seed: 1, ordersPerEntry: 2 }).next();
-    assert.ok(rows !== undefined);
-    const first = { ...rows, counters: { ...rows.counters, rules: 1 } };
-    store.append(logIndex(1), term(1), first);
-    await store.flush();
-    assert.equal(formatOf(), 3);
-    const { counters } = first;
-    const adopted = { ...counters, rules: 2, earlierKeysUntil: ticks(77) };
-    store.append(logIndex(2), term(1), { ...first, tables: [], orders: [], answers: [], counters: adopted });
-    await store.flush();
-    assert.equal(formatOf(), 5);
-    await store.close();
-    const { state } = await (await scratch.open()).load();
-    assert.deepEqual([state?.counters.rules, state?.counters.earlierKeysUntil], [2, 77]);
-  });
+  longTest(
+    "has the first format until its market adopts newer rules, and older programs then refuse it",
+    async () => {
+      const formatOf = (): unknown => {
+        const database = new Database(scratch.file, { readonly: true });
+        const version = database.pragma("user_version", { simple: true });
+        database.close();
+        return version;
+      };
+      const store = await scratch.open();
+      const { value: rows } = sampleEntries({ seed: 1, ordersPerEntry: 2 }).next();
+      assert.ok(rows !== undefined);
+      const first = { ...rows, counters: { ...rows.counters, rules: 1 } };
+      store.append(logIndex(1), term(1), first);
+      await store.flush();
+      assert.equal(formatOf(), 3);
+      const { counters } = first;
+      const adopted = { ...counters, rules: 2, earlierKeysUntil: ticks(77) };
+      store.append(logIndex(2), term(1), {
+        ...first,
+        tables: [],
+        orders: [],
+        answers: [],
+        counters: adopted,
+      });
+      await store.flush();
+      assert.equal(formatOf(), 5);
+      await store.close();
+      const { state } = await (await scratch.open()).load();
+      assert.deepEqual([state?.counters.rules, state?.counters.earlierKeysUntil], [2, 77]);
+    },
+  );
 
-  it("is refused if its market uses a rules version that this program does not know", async () => {
+  longTest("is refused if its market uses a rules version that this program does not know", async () => {
     await fill(scratch, 5);
     const database = new Database(scratch.file);
     const later = latestRules + 1;
@@ -94,7 +105,7 @@ describe("the SQLite store's file", () => {
     await assert.rejects(scratch.open(), refused(new RegExp(words)));
   });
 
-  it("is completed if it lacks the tables of later rules versions", async () => {
+  longTest("is completed if it lacks the tables of later rules versions", async () => {
     await fill(scratch, 5);
     const database = new Database(scratch.file);
     database.exec("DROP TABLE rules; DROP TABLE skus; DROP TABLE batches");
@@ -111,14 +122,14 @@ describe("the SQLite store's file", () => {
     await assert.rejects(scratch.open(), refused(/not a replica's/));
   });
 
-  it("can be opened by only one store at a time", async () => {
+  longTest("can be opened by only one store at a time", async () => {
     const first = await scratch.open();
     await assert.rejects(scratch.open(), refused(/in use by another process/));
     await first.close();
     await scratch.open();
   });
 
-  it("can be read with plain SQL while the store is open", async () => {
+  longTest("can be read with plain SQL while the store is open", async () => {
     const store = await scratch.open();
     const model = openMemoryStore();
     const entries = sampleEntries({ seed: 2, ordersPerEntry: 8 });
@@ -150,25 +161,28 @@ describe("the SQLite store's file", () => {
     }
   });
 
-  it("is searched with what waits to be written, and searches of much of that leave time for other work", async () => {
-    const store = await scratch.open();
-    const model = openMemoryStore();
-    appendRange(sampleRows(), 0, 1_000, [store, model]);
-    let turns = 0;
-    const counting = setInterval(() => turns++, 0);
-    const filter = { customer: "customer 1", limit: 1 };
-    const turnOf = async (): Promise<number> => {
-      await store.orders(filter);
-      return turns;
-    };
-    const answered = await Promise.all([turnOf(), turnOf(), turnOf()]);
-    clearInterval(counting);
-    assert.equal(new Set(answered).size, 3, `${answered}`);
-    const all = { ...filter, limit: 100_000 };
-    const found = await findOrders(store, all);
-    assert.ok(found.length > 100);
-    assert.deepEqual(found, await findOrders(model, all));
-  });
+  longTest(
+    "is searched with what waits to be written, and searches of much of that leave time for other work",
+    async () => {
+      const store = await scratch.open();
+      const model = openMemoryStore();
+      appendRange(sampleRows(), 0, 1_000, [store, model]);
+      let turns = 0;
+      const counting = setInterval(() => turns++, 0);
+      const filter = { customer: "customer 1", limit: 1 };
+      const turnOf = async (): Promise<number> => {
+        await store.orders(filter);
+        return turns;
+      };
+      const answered = await Promise.all([turnOf(), turnOf(), turnOf()]);
+      clearInterval(counting);
+      assert.equal(new Set(answered).size, 3, `${answered}`);
+      const all = { ...filter, limit: 100_000 };
+      const found = await findOrders(store, all);
+      assert.ok(found.length > 100);
+      assert.deepEqual(found, await findOrders(model, all));
+    },
+  );
 
   it("fails a digest if somebody alters a row", async () => {
     await fill(scratch, 100);
@@ -196,7 +210,7 @@ describe("the SQLite store's file", () => {
     }
   });
 
-  it("stops the replica and rejects everything pending when a transaction fails", async () => {
+  longTest("stops the replica and rejects everything pending when a transaction fails", async () => {
     const store = await scratch.open();
     const entries = sampleEntries({ seed: 2, ordersPerEntry: 8 });
     store.append(logIndex(1), term(1), entries.next().value);
@@ -213,7 +227,7 @@ describe("the SQLite store's file", () => {
   });
 
   it("has exactly the state after some entry, at least the last flushed one, after kill -9", async () => {
-    for (let round = 0; round < 2; round++) {
+    for (let round = 0; round < byDepth(1, 2); round++) {
       const reported = await appendAndKill(scratch.dir, 2 + round);
       const store = await scratch.open();
       const { index, state } = await store.load();

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { describe, test } from "node:test";
+import { byDepth } from "../../../base/depth.test-support.ts";
 import { featureApis } from "../../../frontend/server/feature-apis.ts";
 import { operationRoutes } from "../../../frontend/server/operations.ts";
 import { worldFor } from "../../../frontend/testing/fake-world.test-support.ts";
@@ -38,7 +39,7 @@ const markets = [
 ];
 
 describe("each caller may do exactly what the table says", { concurrency: true }, () => {
-  for (const { kind, hasToken, strangers } of markets) {
+  for (const { kind, hasToken, strangers } of byDepth(markets.slice(3, 4), markets)) {
     test(`in a market that is ${kind}, ${hasToken ? "with" : "without"} a token`, async (t) => {
       const world = await worldFor(t, {
         ...(hasToken && { token: "sesame" }),
@@ -71,7 +72,7 @@ describe("each caller may do exactly what the table says", { concurrency: true }
         for (const [j, [name, headers]] of Object.entries(callers).entries()) {
           const body = row.method === "GET" ? undefined : { unknown: 1 };
           // Twice, so that the second one may be cached, and answered directly.
-          for (const url of [spellings[0], spellings[(i + j) % spellings.length]]) {
+          for (const url of [spellings[0], spellings[(i + j) % spellings.length]].slice(byDepth(1, 0))) {
             const response = await fetch(world.url + url, sending(row.method, headers, body));
             await response.arrayBuffer();
             const may =

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import fc from "fast-check";
+import { byDepth } from "../../../base/depth.test-support.ts";
 import { readBatchBody } from "./batch-body.ts";
 
 const whole = Number.POSITIVE_INFINITY;
@@ -32,9 +33,9 @@ test("a batch that is read in parts equals one that is read as a whole", async (
       if (typeof batch === "object" && batch !== null && "count" in batch) right++;
       assert.deepEqual(await read(text, partBytes), batch);
     }),
-    { numRuns: 500 },
+    { numRuns: byDepth(100, 500) },
   );
-  assert.ok(right > 50, "many bodies were right");
+  assert.ok(right > byDepth(5, 50), "many bodies were right");
 });
 
 test("errors anywhere have the same message, in parts or as a whole", async () => {

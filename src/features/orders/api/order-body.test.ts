@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { Ajv2020 } from "ajv/dist/2020.js";
 import fc from "fast-check";
+import { byDepth } from "../../../base/depth.test-support.ts";
 import { jsonSchema } from "../../../frontend/docs/json-schema.ts";
 import { isTime, readerOf } from "../../../frontend/schemas/reader.test-support.ts";
 import { confirmation, holdChange, newHold } from "../../holds/api/schemas.ts";
@@ -319,7 +320,7 @@ test("the published schemas accept exactly the bodies that are accepted", () => 
       if (isAccepted) accepted++;
       assert.equal(matches(body), isAccepted, JSON.stringify(result));
     });
-    fc.assert(property, { numRuns: 2_000 });
+    fc.assert(property, { numRuns: byDepth(200, 2_000) });
     assert.ok(accepted > 0, "some bodies were right");
   }
 });

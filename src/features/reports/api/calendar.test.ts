@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { present } from "../../../base/assert.ts";
+import { byDepth } from "../../../base/depth.test-support.ts";
 import { dayMs } from "../../../base/iso-time.ts";
 import { quarterMs } from "../../../market/sales-sums.ts";
 import { dayAt, findTimeZone, periodsOf } from "./calendar.ts";
@@ -50,6 +51,6 @@ test("in any zone, each day's period begins when the zone's calendar turns to th
           assert.equal(dayOf(format(bound * quarterMs - before)), from + i - before);
       assert.equal(dayAt(zoneOf(timeZone), present(bounds[1], "a bound") * quarterMs - 1), from);
     }),
-    { numRuns: process.env.BAZAAR_TEST_DEPTH === "full" ? 2_000 : 20 },
+    { numRuns: byDepth(5, 20, 2_000) },
   );
 });

@@ -5,6 +5,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
+import { byDepth } from "../../../base/depth.test-support.ts";
 import { seededRandom } from "../../../base/random.ts";
 import { logIndex, term } from "../../../base/units.ts";
 import { CrashFiles } from "./crash-files.ts";
@@ -72,7 +73,7 @@ test("a compaction does nothing while another compaction or a reset is in progre
 });
 
 test("entries that are read during a compaction are complete or refused", async () => {
-  for (let turns = 0; turns < 40; turns++) {
+  for (let turns = 0; turns < 40; turns += byDepth(5, 1)) {
     const { files, model } = await fixture(1, 20);
     const { wal } = await open(files, dir, segmentBytes);
     const compacting = compact(wal, model, model.lastIndex - 3);
@@ -153,7 +154,7 @@ test("a flipped bit in a remaining segment or in the base record is still damage
   const whole = paths.filter((path) => image.get(path)?.some((byte) => byte !== 0)).slice(0, -1);
   for (const path of whole) {
     const end = image.get(path)?.findLastIndex((byte) => byte !== 0) ?? 0;
-    for (let at = 0; at < end; at += 23) {
+    for (let at = 0; at < end; at += byDepth(230, 23)) {
       files.restore(image);
       const bytes = files.bytes(path);
       bytes[at] = (bytes[at] ?? 0) ^ (1 << (at % 8));

@@ -4,6 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { byDepth } from "../../../base/depth.test-support.ts";
 import { integerBetween, type Random, seededRandom } from "../../../base/random.ts";
 import { logIndex, replicaId, term } from "../../../base/units.ts";
 import type { HardState } from "../../../raft/effect.ts";
@@ -187,20 +188,23 @@ for (const [what, power] of [
   test(`everything acknowledged survives, as one history: ${what}`, async () => {
     compactions = 0;
     resets = 0;
-    for (let seed = 1; seed <= 15; seed++) {
+    for (let seed = 1; seed <= byDepth(3, 15); seed++) {
       try {
         await torture(seed, power);
       } catch (error) {
         throw new Error(`seed ${seed}: ${(error as Error).message}`, { cause: error });
       }
     }
-    assert.ok(compactions > 20 && resets > 20, `${compactions} compactions and ${resets} resets were tried`);
+    assert.ok(
+      Math.min(compactions, resets) > byDepth(0, 20),
+      `${compactions} compactions and ${resets} resets were tried`,
+    );
   });
 }
 
 test("everything that a start has reported survives a power failure, even if the previous process died before a sync", async () => {
   let unacknowledged = 0;
-  for (let seed = 1; seed <= 60; seed++) {
+  for (let seed = 1; seed <= byDepth(15, 60); seed++) {
     const files = new CrashFiles(seededRandom(seed));
     await WriteAheadLog.format(new LogDirectory(dir, files), identity, { segmentBytes });
     const { wal } = await open(files, dir, segmentBytes);
@@ -225,5 +229,5 @@ test("everything that a start has reported survives a power failure, even if the
     if (first.recovered.lastIndex > count) unacknowledged++;
     files.die();
   }
-  assert.ok(unacknowledged > 30, `${unacknowledged} unsynced groups were found by a start`);
+  assert.ok(unacknowledged > byDepth(7, 30), `${unacknowledged} unsynced groups were found by a start`);
 });

@@ -4,6 +4,7 @@ import { existsSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
+import { byDepth } from "../../../base/depth.test-support.ts";
 import { seededRandom } from "../../../base/random.ts";
 import { logIndex, term } from "../../../base/units.ts";
 import { zeroBase } from "../../../raft/log-view.ts";
@@ -134,7 +135,7 @@ test("an existing log is never replaced by an empty one", async () => {
 
 test("after a crash at any call of setting aside and formatting, the next start completes it", async () => {
   let deaths = 0;
-  for (let seed = 1; seed <= 4; seed++) {
+  for (let seed = 1; seed <= byDepth(1, 4); seed++) {
     const files = await damaged(seed);
     const image = files.image();
     for (let calls = 0; ; calls++) {
@@ -159,7 +160,7 @@ test("after a crash at any call of setting aside and formatting, the next start 
       deaths++;
     }
   }
-  assert.ok(deaths > 60, `${deaths} starts died`);
+  assert.ok(deaths > byDepth(15, 60), `${deaths} starts died`);
 });
 
 test("a crash while the recovering mark is removed leaves the log unchanged, with or without the mark", async () => {

@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import fc from "fast-check";
+import { byDepth } from "../../../base/depth.test-support.ts";
 import { seededRandom } from "../../../base/random.ts";
 import { replicaId, term } from "../../../base/units.ts";
 import { logLimits } from "../../../raft/log-limits.ts";
@@ -81,7 +82,7 @@ test("random writes, truncations, compactions, resets and restarts match a plain
       }
       await wal.close();
     }),
-    { numRuns: 60 },
+    { numRuns: byDepth(10, 60) },
   );
 });
 
