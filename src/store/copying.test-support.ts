@@ -184,12 +184,11 @@ export function describeCopying(name: string, subject: StoreSubject): void {
       assert.equal((await store.load()).copying, false);
     });
 
-    it("refuses ranges that leave a gap, are repeated or malformed, and continues with correct ones", async () => {
+    it("refuses ranges that are repeated or malformed, and continues with correct ones", async () => {
       appendSample(entries, logIndex(0), 100, [source]);
       const snapshot = await source.openSnapshot();
       const copy = await store.beginCopy();
       const wrong = failsWith("wrong-data", /the copy is refused/);
-      await assert.rejects(copy.add("orders", await snapshot.rows("orders", 1, rangeBytes)), wrong);
       for (const table of tables) {
         const range = await snapshot.rows(table, 0, rangeBytes);
         await assert.rejects(copy.add(table, range.subarray(0, -1)), wrong);

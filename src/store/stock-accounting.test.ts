@@ -5,13 +5,13 @@ import fc from "fast-check";
 import { generators } from "../../lab/features/commands.test-support.ts";
 import { ByteReader, ByteWriter } from "../base/bytes.ts";
 import { byDepth } from "../base/depth.test-support.ts";
-import { orderNumber } from "../base/units.ts";
 import { goods, inSession, openShop, Shop } from "../features/fixture.test-support.ts";
 import { type Command, decodeReply, encodeReply, restoreMarket, schema } from "../features/schema.ts";
 import type { MarketDefinition } from "../market/definition.ts";
 import type { StockMovement } from "../market/item-stock.ts";
 import { marketState } from "../market/market.ts";
 import { orderCancelled, orderPlaced, returnsIn } from "../market/order-changes.ts";
+import { findOrder } from "../market/order-numbers.ts";
 import type { OrderState } from "../market/rows.ts";
 import { encodeState, readState } from "../market/state-codec.ts";
 import { recompute } from "./recompute.ts";
@@ -52,7 +52,11 @@ function likely(command: Command, sequence: number): Command {
 function stateOf({ orders, cancellations, journal }: Shop, number: number): OrderState {
   const returns = returnsIn(journal).filter(({ order }) => order === number);
   const cancellation = cancellations.find(({ order }) => order === number);
-  return { order: orders[number] ?? assert.fail(), cancellation, ...(returns.length > 0 && { returns }) };
+  return {
+    order: findOrder(orders, number) ?? assert.fail(),
+    cancellation,
+    ...(returns.length > 0 && { returns }),
+  };
 }
 
 function net(movements: readonly StockMovement[]): readonly string[] {
@@ -103,7 +107,7 @@ test("units add up at every location, the feed shows each movement, and a restor
         assert.deepEqual(net(shown), net(movements), command.kind);
         if (sequence % 20 === 0) copy = throughBytes(shop);
       }
-      const orders = shop.orders.map((_, number) => stateOf(shop, orderNumber(number)));
+      const orders = shop.orders.map(({ number }) => stateOf(shop, number));
       const { problems } = recompute({
         state: marketState(shop.market),
         orders,
