@@ -113,7 +113,9 @@ async function rulesOfOne(link: CopyClient): Promise<number> {
 /** The keys of the segments that a replica has recently archived. Empty if it is unknown, slow, or of an older version. */
 export async function archivedBy(peer: ServiceAddress | undefined, hello: Hello): Promise<readonly string[]> {
   if (peer === undefined) return [];
-  const link = new CopyClient(peer, hello, AbortSignal.timeout(archivedTimeoutMs));
+  const late = new AbortController();
+  const timer = setTimeout(() => late.abort(), archivedTimeoutMs);
+  const link = new CopyClient(peer, hello, late.signal);
   try {
     const { keys } = await link.ask({ kind: "archived" }, "archived");
     return Buffer.from(keys).toString().split("\n");
@@ -121,6 +123,7 @@ export async function archivedBy(peer: ServiceAddress | undefined, hello: Hello)
     if (error instanceof SourceFailed) return [];
     throw error;
   } finally {
+    clearTimeout(timer);
     link.close();
   }
 }
