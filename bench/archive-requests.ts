@@ -1,0 +1,127 @@
+/**
+ * Counts the requests of three replicas to a shared archive in 30 days, at four orders a second. On a virtual clock, it
+ * runs the shippers for ten minutes, and the upkeep for a day on an archive of seven days. Full copies have one part.
+ */
+import { mock } from "node:test";
+import { MemoryObjects } from "../src/archive/objects.test-support.ts";
+import { ArchiveFailure, type MarketObjects } from "../src/archive/objects.ts";
+import { keyBefore, segmentsFolder } from "../src/archive/segment.ts";
+import { Shipper, type ShipperHost } from "../src/archive/shipper.ts";
+import { CopyOutput } from "../src/backup/archive/full-copy.ts";
+import { keepUp } from "../src/backup/archive/upkeep.ts";
+import type { BackupOutput } from "../src/backup/backup-writer.ts";
+import { ChunkEncoder } from "../src/backup/chunks.ts";
+import type { Origin } from "../src/backup/metadata.ts";
+import { dayMs } from "../src/base/iso-time.ts";
+import { logIndex, term } from "../src/base/units.ts";
+import type { LogEntry } from "../src/log/port.ts";
+
+const [orderMs, entriesPerSegment, keepDays, upkeepMs, keysPerPage] = [250, 5, 7, 15 * 60_000, 1_000];
+const replicas = [0, 1, 2];
+const month = { PUT: 0, GET: 0, DELETE: 0, LIST: 0, "listed keys": 0 };
+const now = (): number => Date.now();
+const lastIndex = (): number => Math.floor(now() / orderMs);
+
+/** Adds the requests to `month`, as those of a run of `runMs`. */
+function counted(objects: MarketObjects, runMs: number): MarketObjects {
+  const count = (name: keyof typeof month): MarketObjects => {
+    month[name] += (30 * dayMs) / runMs;
+    return objects;
+  };
+  return {
+    put: (key, bytes) => count("PUT").put(key, bytes),
+    get: (key) => count("GET").get(key),
+    delete: (key) => count("DELETE").delete(key),
+    async *list(folder, after) {
+      const page: string[] = [];
+      for await (const key of count("LIST").list(folder, after)) {
+        if (page.length === keysPerPage) {
+          yield* page.splice(0);
+          count("LIST");
+        }
+        count("listed keys");
+        page.push(key);
+      }
+      yield* page;
+    },
+  };
+}
+
+async function ship(runMs: number): Promise<void> {
+  const objects = counted(new MemoryObjects(), runMs);
+  const entries: LogEntry[] = [];
+  const read = async (from: number): Promise<LogEntry[]> => entries.slice(from - 1);
+  const shippers: Shipper[] = replicas.map((id) => {
+    const log = {
+      leadership: { leading: id === 0, term: 1 },
+      lastIndex: 0,
+      read,
+    } as unknown as ShipperHost["log"];
+    return new Shipper({
+      ...{ objects, log, now, keptBytes: 1, onGap: () => {} },
+      applied: () => ({ index: logIndex(entries.length), stateHash: "" }),
+      writtenByLeader: async () => shippers[0]?.written ?? [],
+    });
+  });
+  for (; now() < runMs; mock.timers.tick(50)) {
+    if (entries.length < lastIndex()) {
+      const index = logIndex(lastIndex());
+      entries.push({ index, term: term(1), payload: new Uint8Array(0) });
+      for (const shipper of shippers) shipper.add(index, true);
+    }
+    if (now() % 200 === 0) for (const shipper of shippers) await shipper.poll();
+  }
+}
+
+/** Its segments follow from the clock. They read as pruned, which takes the same request and no decoding. */
+function growingArchive(): MarketObjects {
+  const others = new MemoryObjects();
+  const missing = new ArchiveFailure("pruned", undefined, true);
+  const indexIn = (key: string): number => Number(/\d{16}/.exec(key)?.[0] ?? 0);
+  let pruned = lastIndex();
+  return {
+    put: (key, bytes) => others.put(key, bytes),
+    get: (key) => (key.startsWith(segmentsFolder) ? Promise.reject(missing) : others.get(key)),
+    delete(key) {
+      pruned = Math.max(pruned, indexIn(key));
+      return others.delete(key);
+    },
+    async *list(folder, after = "") {
+      if (folder !== segmentsFolder) return yield* others.list(folder, after);
+      const from = Math.ceil(Math.max(pruned + 1, indexIn(after)) / entriesPerSegment) * entriesPerSegment;
+      for (let last = from, end = lastIndex(); last <= end; last += entriesPerSegment)
+        yield `${keyBefore(last)}-${last - entriesPerSegment + 1}-${last * orderMs}-0000000000000000.gz`;
+    },
+  };
+}
+
+async function takeBackup(output: BackupOutput): Promise<{ readonly index: number }> {
+  const encoder = new ChunkEncoder();
+  await output.write(encoder.begin());
+  await output.write(encoder.chunk({ kind: "end", bytes: new Uint8Array(1) }));
+  return { index: lastIndex() };
+}
+
+async function maintain(runMs: number): Promise<void> {
+  const archive = growingArchive();
+  for (let day = 0; day <= keepDays; day++) {
+    const output = new CopyOutput(archive);
+    await output.finish((await takeBackup(output)).index);
+    mock.timers.tick(day < keepDays ? dayMs : dayMs / 2);
+  }
+  const common = { notes: new MemoryObjects(), folder: "", origin: {} as Origin, keepDays, now, takeBackup };
+  const round = async (objects: MarketObjects): Promise<void> => {
+    mock.timers.tick(upkeepMs);
+    for (const id of replicas)
+      await keepUp({ ...common, objects, surveyor: `${id}`, through: lastIndex(), report: () => {} });
+  };
+  // The start does not count.
+  await round(archive);
+  for (let ms = 0; ms < runMs; ms += upkeepMs) await round(counted(archive, runMs));
+}
+
+mock.timers.enable({ apis: ["Date"] });
+await ship(10 * 60_000);
+await maintain(dayMs);
+for (const [name, count] of Object.entries(month))
+  process.stdout.write(`${name.padEnd(12)}${count.toLocaleString("en").padStart(14)}\n`);
