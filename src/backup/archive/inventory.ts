@@ -19,10 +19,9 @@ export interface Span {
   readonly lastIndex: number;
 }
 
-/** `isMerged`: see `listSegments`. */
-export async function takeInventory(objects: MarketObjects, isMerged = false): Promise<Inventory> {
+export async function takeInventory(objects: MarketObjects): Promise<Inventory> {
   const before = await listCopies(objects);
-  const segments = await listSegments(objects, 0, isMerged);
+  const segments = await listSegments(objects);
   // A copy that was pruned meanwhile has lost its segments, which would look like a gap.
   const after = await listCopies(objects);
   const copies = before.copies.filter(({ folder }) => after.copies.some((copy) => copy.folder === folder));

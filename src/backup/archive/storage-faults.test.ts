@@ -77,7 +77,15 @@ async function history(t: TestContext, seed: number, seen: Set<string>): Promise
   };
   const market = new SimulatedMarket(t, () => faulty(objects, draw, wait));
 
-  for (let run = 0; run < 8; run++) {
+  // First each kind alone, on a healthy archive: amid other faults, the market reports trouble anyway.
+  for (const fault of faults) {
+    rate = 0;
+    await market.skip();
+    [rate, kinds, slowLeft] = [0.3, [fault], 1];
+    await market.run(6);
+    await judge();
+  }
+  for (let run = 0; run < 6; run++) {
     [rate, kinds, slowLeft] = [pick([0.02, 0.1, 0.3, 1]), pick([faults, [pick(faults)]]), 2];
     if (random() < 0.5) market.compact();
     if (random() < 0.3) market.changeLeader();
