@@ -62,7 +62,7 @@ async function sayAll(
 }
 
 test("a replica tells what it has archived, and one that is gone has archived nothing", async (t) => {
-  t.mock.method(AbortSignal, "timeout", () => new AbortController().signal);
+  t.mock.timers.enable({ apis: ["setTimeout"] });
   const source = await openSource(t, 2, storeOf(1), { archived: () => ["a", "b"] });
   assert.deepEqual(await archivedBy(source.address, copierHello), ["a", "b"]);
   await source.close();
