@@ -78,10 +78,13 @@ function applyBatches(orders: number, seconds: number): Measured {
     items,
   } as const;
   const at = Date.now();
-  const founding: Command[] = [{ kind: "found", rules: latestRules, definition }, { kind: "open-session" }];
-  apply(market, { at, commands: founding }, noStoredRows);
+  const bootstrapCommands: Command[] = [
+    { kind: "found", rules: latestRules, definition },
+    { kind: "open-session" },
+  ];
+  apply(market, { at, commands: bootstrapCommands }, noStoredRows);
   // The id of a session is the position of the command that opened it.
-  const session = sessionId(founding.length);
+  const session = sessionId(bootstrapCommands.length);
   let sequence = 0;
   return repeat(seconds, orders, () => {
     const acknowledge: Command = { kind: "acknowledge", session, below: sequence, open: [] };

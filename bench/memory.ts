@@ -35,7 +35,7 @@ try {
     const before = seconds();
     peak = memory();
     await Promise.all([client(), client()]);
-    await market.whole();
+    await market.untilHealthy();
     console.log(`${name}: ${peak} MiB, ${Math.round(seconds() - before)} s of processor time`);
   }
 } finally {

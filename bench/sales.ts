@@ -23,8 +23,8 @@ import { StoredRowCache } from "../src/market/stored-rows.ts";
 import { openForReading, openForWriting } from "../src/store/sqlite/database.ts";
 import { EntryGroup } from "../src/store/sqlite/entry-group.ts";
 import { orderIndexWriter } from "../src/store/sqlite/order-index-writer.ts";
-import { salesQuery } from "../src/store/sqlite/sales-query.ts";
-import { salesWriter } from "../src/store/sqlite/sales-writer.ts";
+import { revenueQuery } from "../src/store/sqlite/sales-query.ts";
+import { revenueWriter } from "../src/store/sqlite/sales-writer.ts";
 import { groupWriter } from "../src/store/sqlite/write-group.ts";
 import { figure, median, round } from "./numbers.ts";
 
@@ -41,7 +41,7 @@ const dir = mkdtempSync(join(tmpdir(), "bazaar-sales-"));
 const file = join(dir, "orders.sqlite");
 const identity = { cluster: "bench", replica: 1 };
 const database = openForWriting({ file, identity, create: true, checkpointPages: 4_096 });
-const sales = salesWriter(database);
+const sales = revenueWriter(database);
 const step = database.transaction(sales.step);
 
 function timeMs(work: () => void): number {
@@ -132,7 +132,7 @@ function sumEarlierOrders(): void {
 
 function readReports(): void {
   const reader = openForReading(file);
-  const report = salesQuery(reader);
+  const report = revenueQuery(reader);
   const zone = present(findTimeZone("Asia/Kathmandu"), "the zone");
   const last = firstDay + days;
   for (const [length, by] of [

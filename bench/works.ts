@@ -206,7 +206,7 @@ export function catchUp(orders: number): Work["measure"] {
     }
     const began = performance.now();
     await market.start(follower);
-    await market.whole();
+    await market.untilHealthy();
     return { operations: orders, seconds: (performance.now() - began) / 1_000, errors: 0 };
   };
 }

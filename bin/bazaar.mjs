@@ -44,8 +44,8 @@ if (cache !== undefined) nodeModule.enableCompileCache(cache);
 const { bundleOf } = await import("./bundles.mjs");
 const words = process.argv.slice(2);
 // The supervisor runs `process --role ROLE --log ENGINE ...` for each process of a market.
-const [verb, , role = "", , engine] = words;
-const program = verb === "process" && engine !== "course" ? bundleOf(role, isCheckout) : undefined;
+const [subcommand, , role = "", , engine] = words;
+const program = subcommand === "process" && engine !== "course" ? bundleOf(role, isCheckout) : undefined;
 if (program !== undefined && process.send !== undefined) {
   await import(program);
 } else {

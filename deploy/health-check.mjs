@@ -1,5 +1,5 @@
 /**
- * The image's health check: exits with 0 if the market in BAZAAR_DATA can take an order. It asks at the address that the verbs
+ * The image's health check: exits with 0 if the market in BAZAAR_DATA can take an order. It asks at the address that the subcommands
  * use, so it needs to know neither the public port nor its certificate.
  */
 import { readFileSync } from "node:fs";

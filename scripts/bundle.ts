@@ -27,7 +27,7 @@ const programs: Readonly<Record<string, readonly string[]>> = {
 /** Files that the programs read from their own folder. */
 const documents = ["src/frontend/docs/reference.html", "src/frontend/docs/manual.css"];
 
-/** Of the command line only this part keeps running. It has the programs of few verbs: see src/cli/verb-program.ts. */
+/** Of the command line only this part keeps running. It has the programs of few subcommands: see src/cli/verb-program.ts. */
 const supervisor = "src/cli/verbs/up.ts";
 
 /** Parts that are needed only before a market exists. Loading them later would only cost memory. */

@@ -122,7 +122,7 @@ test("production code must not import tests, development dependencies or files o
   ]);
 });
 
-test("in src only verbs may import lab, whose folders have rows too", async () => {
+test("in src only subcommands may import lab, whose folders have rows too", async () => {
   const found = await violationsOf({
     "lab/torture/main.ts": 'import "../../src/order/leaf.ts";\n',
     "src/order/leaf.ts": leaf,
@@ -134,7 +134,10 @@ test("in src only verbs may import lab, whose folders have rows too", async () =
     found[0] ?? "",
     /^lab\/torture imports only .*: lab\/torture\/main\.ts → src\/order\/leaf\.ts$/,
   );
-  assert.equal(found[1], "of the product only verbs import the lab: src/cli/main.ts → lab/torture/main.ts");
+  assert.equal(
+    found[1],
+    "of the product only subcommands import the lab: src/cli/main.ts → lab/torture/main.ts",
+  );
 });
 
 test("neither a feature's model nor a checker can reach the rules, but tests of the rules may use lab/features", async () => {

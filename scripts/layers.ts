@@ -54,7 +54,7 @@ export const layers: Readonly<Record<string, Layer | "anything">> = {
   market: { imports: ["base"], pure: true },
   // What each feature adds to the market. Processes import only the list and what follows from it.
   features: { imports: ["market", "base"], pure: true },
-  // The programs of a feature's verbs. NAME stands for any folder.
+  // The programs of a feature's subcommands. NAME stands for any folder.
   "features/NAME/verbs": { imports: ["features", "supervisor/running-market", "spreadsheet", "base"] },
   // A feature's routes, which run in front-ends.
   "features/NAME/api": {
@@ -279,8 +279,8 @@ const generalRules: readonly IRegularForbiddenRuleType[] = [
     to: { path: "^src/(log/embedded|store/sqlite)/", dependencyTypesNot: ["type-only"] },
   },
   {
-    // Verbs are loaded only when they are used.
-    name: "of the product only verbs import the lab",
+    // Subcommands are loaded only when they are used.
+    name: "of the product only subcommands import the lab",
     severity: "error",
     from: { path: "^src/", pathNot: ["^src/cli/verbs", testFiles] },
     to: { path: "^lab/" },

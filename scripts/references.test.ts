@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { verbs } from "../src/cli/verbs.ts";
+import { subcommands } from "../src/cli/verbs.ts";
 import { referenceFolder, references } from "./references.ts";
 
-test("the pages in docs/reference say what the descriptions of routes, errors and verbs say", () => {
+test("the pages in docs/reference say what the descriptions of routes, errors and subcommands say", () => {
   for (const [name, text] of references()) {
     const isCurrent = readFileSync(new URL(name, referenceFolder), "utf8") === text;
     assert.ok(
@@ -17,10 +17,10 @@ test("the pages in docs/reference say what the descriptions of routes, errors an
 
 test("every command has a section with all of its flags", () => {
   const sections = references().get("commands.md")?.split("\n## ") ?? [];
-  for (const [verb, { internal, flags }] of Object.entries(verbs)) {
-    const section = sections.find((text) => text.startsWith(`${verb}\n`));
-    assert.equal(section === undefined, internal === true, verb);
+  for (const [subcommand, { internal, flags }] of Object.entries(subcommands)) {
+    const section = sections.find((text) => text.startsWith(`${subcommand}\n`));
+    assert.equal(section === undefined, internal === true, subcommand);
     for (const flag of Object.keys(flags).filter((name) => name !== "data" && !internal))
-      assert.match(section ?? "", new RegExp(`^\\| \`--${flag}[ \`]`, "m"), verb);
+      assert.match(section ?? "", new RegExp(`^\\| \`--${flag}[ \`]`, "m"), subcommand);
   }
 });

@@ -1,5 +1,5 @@
 /**
- * `npm run references`: writes the pages in docs/reference from the descriptions of routes, errors and verbs. They are
+ * `npm run references`: writes the pages in docs/reference from the descriptions of routes, errors and subcommands. They are
  * committed, so that readers of the repository have them too. references.test.ts fails if one is outdated.
  */
 import { writeFileSync } from "node:fs";

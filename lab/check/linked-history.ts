@@ -10,20 +10,25 @@ import * as v from "valibot";
 
 const optional = v.exactOptional;
 const text = v.string();
-const whole = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
-const units = v.pipe(whole, v.minValue(1), v.maxValue(1_000));
+const integer = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
+const units = v.pipe(integer, v.minValue(1), v.maxValue(1_000));
 const list = <Schema extends v.GenericSchema>(schema: Schema) => v.pipe(v.array(schema), v.readonly());
 
 /** By location, without zeros. */
-const counts = v.record(text, whole);
+const counts = v.record(text, integer);
 /** By item. */
 const uses = v.record(text, units);
-const limits = { maxPerOrder: whole, maxPerCustomer: whole };
+const limits = { maxPerOrder: integer, maxPerCustomer: integer };
 const location = { location: text, sells: v.boolean() };
 const wanted = list(v.object({ item: text, quantity: units }));
 
 /** `takes`: for each item whose stock the line takes, the location of every unit, in the order in which they were taken. */
-const line = v.object({ item: text, quantity: units, priceMinor: whole, takes: v.record(text, list(text)) });
+const line = v.object({
+  item: text,
+  quantity: units,
+  priceMinor: integer,
+  takes: v.record(text, list(text)),
+});
 export type Line = v.InferOutput<typeof line>;
 
 const purchase = { customer: text, lines: wanted, from: optional(list(text)), split: optional(v.boolean()) };
@@ -36,9 +41,9 @@ const kind = <const Kind extends string, const Entries extends v.ObjectEntries>(
 
 const request = v.variant("kind", [
   kind("order", purchase),
-  kind("hold", { ...purchase, expiresIn: whole }),
-  kind("change-hold", { hold: text, lines: wanted, version: optional(whole) }),
-  kind("confirm", { hold: text, version: optional(whole), totalMinor: optional(whole) }),
+  kind("hold", { ...purchase, expiresIn: integer }),
+  kind("change-hold", { hold: text, lines: wanted, version: optional(integer) }),
+  kind("confirm", { hold: text, version: optional(integer), totalMinor: optional(integer) }),
   kind("release", { hold: text }),
   kind("release-many", holdFilter),
   /** Its lines, and that of a return, are what the customer still has of the order. */
@@ -48,7 +53,7 @@ const request = v.variant("kind", [
   kind("transfer", { from: text, to: text, lines: wanted }),
   kind("edit", {
     item: text,
-    priceMinor: optional(whole),
+    priceMinor: optional(integer),
     uses: optional(uses),
     product: optional(v.nullable(text)),
   }),
@@ -62,8 +67,14 @@ const request = v.variant("kind", [
 export type LinkedRequest = v.InferOutput<typeof request>;
 export type RequestOf<Kind extends LinkedRequest["kind"]> = Extract<LinkedRequest, { kind: Kind }>;
 
-const itemFacts = { item: text, priceMinor: whole, product: optional(text), uses };
-const shownItem = v.object({ ...itemFacts, quantity: whole, unitsSold: whole, free: counts, held: counts });
+const itemFacts = { item: text, priceMinor: integer, product: optional(text), uses };
+const shownItem = v.object({
+  ...itemFacts,
+  quantity: integer,
+  unitsSold: integer,
+  free: counts,
+  held: counts,
+});
 export type ShownItem = v.InferOutput<typeof shownItem>;
 
 const answer = v.partial(
@@ -71,17 +82,17 @@ const answer = v.partial(
     /** Of a refusal, with the item or product that it names, what was available, and what others hold. */
     reason: text,
     name: text,
-    available: whole,
-    held: whole,
+    available: integer,
+    held: integer,
     /** Of a hold. */
     hold: text,
     state: text,
-    version: whole,
+    version: integer,
     /** Of a hold or a new order. */
     lines: list(line),
     items: list(shownItem),
     /** How many holds were released, or are listed. */
-    holds: whole,
+    holds: integer,
   }),
 );
 export type LinkedAnswer = v.InferOutput<typeof answer>;

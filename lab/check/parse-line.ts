@@ -28,7 +28,7 @@ function isWhole(value: unknown): value is number {
 type Kind = readonly [accepts: (value: unknown) => boolean, description: string];
 type Kinds = readonly (readonly [name: string, kind: Kind])[];
 
-const whole: Kind = [isWhole, "a whole number"];
+const integer: Kind = [isWhole, "a whole number"];
 const signed: Kind = [Number.isSafeInteger, "a whole number"];
 const text: Kind = [(value) => typeof value === "string", "a string"];
 const flag: Kind = [(value) => typeof value === "boolean", "true or false"];
@@ -42,10 +42,10 @@ const holdStates: readonly unknown[] = ["active", "confirmed", "released", "expi
 
 /** Fields of an operation that may be absent. */
 const optional: Kinds = [
-  ["position", whole],
-  ["number", whole],
-  ["quantity", whole],
-  ["priceMinor", whole],
+  ["position", integer],
+  ["number", integer],
+  ["quantity", integer],
+  ["priceMinor", integer],
   ["item", text],
   ["key", text],
   ["reason", text],
@@ -53,7 +53,7 @@ const optional: Kinds = [
   ["delta", signed],
   ["cancelled", flag],
   ["hold", text],
-  ["expiresIn", whole],
+  ["expiresIn", integer],
   ["state", [(state) => holdStates.includes(state), "active, confirmed, released or expired"]],
 ];
 
@@ -66,8 +66,8 @@ const lists = {
     kinds: [
       ["item", text],
       ["quantity", [(quantity) => isWhole(quantity) && quantity > 0, "a whole number from 1"]],
-      ["priceMinor", whole],
-      ["limitMinor", whole],
+      ["priceMinor", integer],
+      ["limitMinor", integer],
     ],
   },
   initial: {
@@ -75,9 +75,9 @@ const lists = {
     needs: ["item", "quantity", "volume"],
     kinds: [
       ["item", text],
-      ["quantity", whole],
-      ["volume", whole],
-      ["priceMinor", whole],
+      ["quantity", integer],
+      ["volume", integer],
+      ["priceMinor", integer],
     ],
   },
 } as const satisfies Record<string, { each: string; needs: readonly string[]; kinds: Kinds }>;
@@ -190,8 +190,8 @@ function headerOf(line: Fields): Line {
       ["positions", flag],
     ]) ??
     objectFault(line, "rules", [
-      ["maxQuantity", whole],
-      ["maxPerOrder", whole],
+      ["maxQuantity", integer],
+      ["maxPerOrder", integer],
       ["cancellationsNeedRoom", flag],
     ]) ??
     listFault(line, "initial") ??

@@ -33,7 +33,7 @@ class LinkEnd implements Link {
   readonly #send: (frame: Outgoing<Message>, message: Message) => boolean;
   readonly #handle: Handler;
   readonly #asked = new Map<number, Asked>();
-  #nextTicket = 1;
+  #nextCorrelationId = 1;
 
   constructor(send: (frame: Outgoing<Message>, message: Message) => boolean, handle: Handler) {
     this.#send = send;
@@ -41,32 +41,32 @@ class LinkEnd implements Link {
   }
 
   ask(request: Request, withinMs = answerWithinMs): Promise<Reply> {
-    const ticket = this.#nextTicket++;
+    const correlationId = this.#nextCorrelationId++;
     const { promise, resolve, reject } = Promise.withResolvers<Reply>();
-    if (this.#asked.size >= openMax || !this.#post(frames.request, ticket, request)) {
+    if (this.#asked.size >= openMax || !this.#post(frames.request, correlationId, request)) {
       reject(new NoAnswer(`${request.kind}: not connected`));
       return promise;
     }
     const timer = setTimeout(() => {
-      this.#asked.delete(ticket);
+      this.#asked.delete(correlationId);
       reject(new NoAnswer(`${request.kind}: no answer within ${withinMs} ms`));
     }, withinMs);
-    this.#asked.set(ticket, { resolve, reject, timer });
+    this.#asked.set(correlationId, { resolve, reject, timer });
     return promise;
   }
 
   frame(kind: number, body: ByteReader): void {
-    const ticket = body.varint();
+    const correlationId = body.varint();
     const content = parse(body.string());
     body.end();
     if (kind === frames.request) {
-      void this.#answer(ticket, content as Request);
+      void this.#answer(correlationId, content as Request);
       return;
     }
-    const asked = this.#asked.get(ticket);
+    const asked = this.#asked.get(correlationId);
     // It came after the timeout.
     if (asked === undefined) return;
-    this.#asked.delete(ticket);
+    this.#asked.delete(correlationId);
     clearTimeout(asked.timer);
     if (kind === frames.reply) asked.resolve(content as Reply);
     else if (kind === frames.failed) asked.reject(new NoAnswer(String(content)));
@@ -81,27 +81,27 @@ class LinkEnd implements Link {
     this.#asked.clear();
   }
 
-  async #answer(ticket: number, request: Request): Promise<void> {
+  async #answer(correlationId: number, request: Request): Promise<void> {
     try {
-      this.#post(frames.reply, ticket, await this.#handle(request));
+      this.#post(frames.reply, correlationId, await this.#handle(request));
     } catch (error) {
       if (!(error instanceof NoAnswer)) throw error;
-      this.#post(frames.failed, ticket, error.message);
+      this.#post(frames.failed, correlationId, error.message);
     }
   }
 
-  #post(kind: number, ticket: number, content: unknown): boolean {
-    return this.#send({ kind, write: writeMessage }, { ticket, content });
+  #post(kind: number, correlationId: number, content: unknown): boolean {
+    return this.#send({ kind, write: writeMessage }, { correlationId, content });
   }
 }
 
 interface Message {
-  readonly ticket: number;
+  readonly correlationId: number;
   readonly content: unknown;
 }
 
-function writeMessage(body: ByteWriter, { ticket, content }: Message): void {
-  body.varint(ticket);
+function writeMessage(body: ByteWriter, { correlationId, content }: Message): void {
+  body.varint(correlationId);
   body.string(JSON.stringify(content));
 }
 

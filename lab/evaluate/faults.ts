@@ -89,7 +89,7 @@ async function runFault(fault: Fault, market: Market, { quick, signal }: Trial):
       await pause(down);
       revivedAt = now();
       await market.start(name);
-      await market.whole();
+      await market.untilHealthy();
     }
     await pause(after);
   } finally {
@@ -115,7 +115,7 @@ export async function measureFaults(market: Market, trial: Trial): Promise<Fault
   await startShop({ url: market.url, clients, p: 1, iterations: warmUpRounds, sides: "buy" }).done;
   const runs: FaultRun[] = [];
   for (const fault of faults) runs.push(await runFault(fault, market, trial));
-  await market.whole();
+  await market.untilHealthy();
   const differences = await market.differences("--deep");
   const replicas = (await market.processes("order")).map(({ name, position = 0, orders = 0 }) => ({
     name,

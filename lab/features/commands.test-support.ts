@@ -43,7 +43,7 @@ const actors = fc.oneof(
   fc.integer({ min: 3, max: 12 }).map((id) => ({ key: { id, name: "web" } })),
 );
 
-/** Any command for a market that is founded and keeps its rules. */
+/** Any command for a market that is bootstrapped and keeps its rules. */
 export const someCommand: fc.Arbitrary<Command> = fc
   .tuple(fc.oneof(...Object.values(generators)), actors)
   .map(([command, by]) => (by === undefined || !("id" in command) ? command : { ...command, by }));

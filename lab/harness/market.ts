@@ -287,7 +287,7 @@ export class Market {
    * Wait until all processes run, all replicas follow one leader, and all have applied everything that any of them had
    * applied at the call.
    */
-  async whole(withinMs = 60_000): Promise<ClusterStatus> {
+  async untilHealthy(withinMs = 60_000): Promise<ClusterStatus> {
     let cluster = await this.status();
     const floor = Math.max(0, ...cluster.processes.map(({ position = 0 }) => position));
     const isReached = await poll(async () => {
@@ -385,9 +385,9 @@ export class Market {
     await this.ask({ verb: "start", name });
   }
 
-  /** Run a verb of the command line on this market. */
-  async run(verb: string, ...words: readonly string[]): Promise<Ran> {
-    return await bazaar(verb, ...words, "--data", this.data);
+  /** Run a subcommand of the command line on this market. */
+  async run(subcommand: string, ...words: readonly string[]): Promise<Ran> {
+    return await bazaar(subcommand, ...words, "--data", this.data);
   }
 
   /** Compare the replicas with `check`. Returns what it found, or an empty text. */

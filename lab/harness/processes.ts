@@ -45,7 +45,7 @@ export async function exitOf(child: ChildProcess): Promise<Ran> {
   return { code, ...output };
 }
 
-/** Run a verb of the command line. If it does not end, it is killed, and its code is `null`. */
+/** Run a subcommand of the command line. If it does not end, it is killed, and its code is `null`. */
 export async function bazaar(...words: readonly string[]): Promise<Ran> {
   const limit = { timeout: commandWithinMs, killSignal: "SIGKILL", env: ownEnvironment() } as const;
   return await exitOf(spawn(process.execPath, [entry, ...words], limit));

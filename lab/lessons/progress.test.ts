@@ -108,7 +108,7 @@ test("a reader whose order was refused is told so, and one who sent none how to 
   assert.match(missing([refused]) ?? "", /was refused/);
 });
 
-test("what is broken on purpose is to be mended, by the verb that mends it", () => {
+test("what is broken on purpose is to be mended, by the subcommand that mends it", () => {
   const mend = (changed: object): string | undefined =>
     repairSteps({ ...cluster, ...changed }).find(isMissing)?.missing;
   assert.equal(mend({}), undefined);

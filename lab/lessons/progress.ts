@@ -39,12 +39,18 @@ export function progressOf(lesson: Lesson, reference: string, evidence: Evidence
 /** Checks that everything broken for the lesson works again, because the next lesson uses the same market. */
 export function repairSteps({ processes, links, leader }: ClusterStatus): readonly Step[] {
   const lives = new Set(processes.map(({ life }) => life));
-  const verb = links ? "heal" : lives.has("paused") ? "resume all" : lives.has("down") ? "start all" : "";
+  const subcommand = links
+    ? "heal"
+    : lives.has("paused")
+      ? "resume all"
+      : lives.has("down")
+        ? "start all"
+        : "";
   return [
     readerStep(
-      verb === "" ? verb : undefined,
+      subcommand === "" ? subcommand : undefined,
       () => "Everything works again.",
-      `Repair what you broke: npm run bazaar -- ${verb}`,
+      `Repair what you broke: npm run bazaar -- ${subcommand}`,
     ),
     marketStep(leader ?? undefined, (name) => `${name} leads.`, "Nobody leads yet."),
   ];

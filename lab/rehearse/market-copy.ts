@@ -45,7 +45,7 @@ async function backupFlags(data: string): Promise<readonly string[]> {
   }
 }
 
-/** Runs a verb, for however long a large market takes. */
+/** Runs a subcommand, for however long a large market takes. */
 async function run(words: readonly string[], signal: AbortSignal): Promise<void> {
   const { code, stderr } = await exitOf(
     spawn(process.execPath, [entry, ...words], { signal, env: ownEnvironment() }),

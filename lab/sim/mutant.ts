@@ -35,8 +35,8 @@ export const ofScarceGoods = (table: MutantTable): MutantTable =>
 export const assertions = {
   /** The ledger asserts that no stock goes below zero. */
   stock: { file: "market/ledger.ts", from: "left.quantity >= 0 && left.held >= 0", to: "true" },
-  /** The leader asserts that an entry changed only items in its scope. */
-  scope: { file: "order/leader-term.ts", from: "scope.all ? [] : changed", to: "[]" },
+  /** The leader asserts that an entry changed only items in its write set. */
+  writeSet: { file: "order/leader-term.ts", from: "writeSet.all ? [] : changed", to: "[]" },
 } as const satisfies Readonly<Record<string, Edit>>;
 
 export const editsOf = (mutant: Mutant): readonly Edit[] =>

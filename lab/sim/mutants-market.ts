@@ -12,13 +12,13 @@ export const marketMutants: MutantTable = {
   "orders-not-hashed": {
     rule: "the state's hash is that of all rows",
     file: "market/entry.ts",
-    from: "entry.market.stateHash.add(orderHash(order));",
+    from: "transaction.market.stateHash.add(orderHash(order));",
     to: "",
   },
   "answers-not-hashed-out": {
     rule: "a forgotten answer leaves the hash",
     file: "market/entry.ts",
-    from: "entry.market.stateHash.subtract(held.hash);",
+    from: "transaction.market.stateHash.subtract(held.hash);",
     to: "",
   },
   "keys-not-looked-up": {
@@ -77,7 +77,7 @@ export const marketMutants: MutantTable = {
     rule: "an order is sent again under its own id",
     file: "frontend/backends/outbox.ts",
     from: "frame.push(pending);",
-    to: `if (pending.sent) pending.command[pending.command.length - 1] = pending.ticket & 0x7f;
+    to: `if (pending.sent) pending.command[pending.command.length - 1] = pending.correlationId & 0x7f;
         frame.push(pending);`,
   },
   "session-forgets-too-early": {
@@ -95,8 +95,8 @@ export const marketMutants: MutantTable = {
   "refusal-forgotten": {
     rule: "a refusal is remembered under its key",
     file: "market/apply.ts",
-    from: "rememberKey(entry, makeAnswer(",
-    to: 'if (reply.kind !== "refused") rememberKey(entry, makeAnswer(',
+    from: "rememberKey(transaction, makeAnswer(",
+    to: 'if (reply.kind !== "refused") rememberKey(transaction, makeAnswer(',
   },
   "unknown-told-as-definite": {
     rule: "an order that may have been placed is not reported as certainly not placed",

@@ -108,7 +108,7 @@ export const readMutants: MutantTable = {
     needsOvertakenOrders: true,
   },
   "covered-beyond-the-claim": {
-    rule: "an entry is covered only if all items of its scope are claimed",
+    rule: "an entry is covered only if all items of its write set are claimed",
     file: "order/lease-table.ts",
     from: "toClaim?.every(",
     to: "toClaim?.some(",
@@ -161,7 +161,7 @@ export const readMutants: MutantTable = {
   "list-of-an-earlier-position": {
     rule: "a list reports the position at which its rows were read",
     file: "reads/answer-reads.ts",
-    from: "task: found, position: () => host.applied.position",
+    from: "task: found,\n      position: () => host.applied.position",
     to: "task: found, position: () => position",
   },
 };

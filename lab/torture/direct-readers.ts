@@ -48,7 +48,7 @@ class DirectReader {
   readonly #dialer: Dialer;
   readonly #timer: NodeJS.Timeout;
   readonly #waiting = new Map<number, Asked>();
-  #nextTicket = 1;
+  #nextCorrelationId = 1;
 
   constructor(reading: DirectReading, number: number, port: number, read: Receive) {
     this.#client = firstClient + number;
@@ -80,18 +80,18 @@ class DirectReader {
 
   #ask(): void {
     if (this.#waiting.size > waitingMax) return;
-    const ticket = this.#nextTicket++;
-    const item = present(this.#items[ticket % this.#items.length], "item");
-    const question = { ticket, freshness: { kind: "latest" }, query: { kind: "item", item } } as const;
+    const correlationId = this.#nextCorrelationId++;
+    const item = present(this.#items[correlationId % this.#items.length], "item");
+    const question = { correlationId, freshness: { kind: "latest" }, query: { kind: "item", item } } as const;
     const start = monotonicNs();
     const sent = this.#dialer.send(readRequests, [question]);
-    if (sent) this.#waiting.set(ticket, { item, start });
+    if (sent) this.#waiting.set(correlationId, { item, start });
   }
 
   #answered(answer: ReadReply): void {
     const end = monotonicNs();
-    const asked = this.#waiting.get(answer.ticket);
-    this.#waiting.delete(answer.ticket);
+    const asked = this.#waiting.get(answer.correlationId);
+    this.#waiting.delete(answer.correlationId);
     if (asked === undefined || answer.kind === "failed") return;
     const [row] = readItemRows(answer.rows);
     const found = { client: this.#client, op: "read", ...asked, end, status: row ? 200 : 404 } as const;

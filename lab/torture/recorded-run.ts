@@ -62,7 +62,7 @@ export async function runRecorded(
 ): Promise<RecordedRun> {
   const { history, directReaders, tools, print = () => undefined } = options;
   const anomalies: string[] = [];
-  const { processes, resource } = await market.whole();
+  const { processes, resource } = await market.untilHealthy();
   const timeline = await market.watch();
   const firstEvent = timeline.events.length;
   const recorder = await OperationRecorder.start({
@@ -127,7 +127,7 @@ export async function runRecorded(
 
 /** Wait until the market is healthy. Resolves to `undefined`, or to a description of what is not. */
 export async function whyUnhealthy(market: Market): Promise<string | undefined> {
-  return await market.whole(healthyWithinMs).then(
+  return await market.untilHealthy(healthyWithinMs).then(
     () => undefined,
     (error: unknown) => (error instanceof Error ? error.message : String(error)),
   );

@@ -1,7 +1,7 @@
-/** The reference of verbs and flags, from the table that `--help` prints. */
+/** The reference of subcommands and flags, from the table that `--help` prints. */
 import type { Flag } from "../../src/base/flags.ts";
 import { config, data } from "../../src/base/verb.ts";
-import { listedFlags, publicVerbs } from "../../src/cli/parse.ts";
+import { listedFlags, publicSubcommands } from "../../src/cli/parse.ts";
 import { type Blocks, code, figure, prose, table } from "./blocks.ts";
 
 /** Larger bounds only keep numbers exact, and would tell a reader nothing. */
@@ -28,7 +28,7 @@ const flagTable = (flags: readonly [string, Flag][]): string =>
   table(["flag", "meaning", "default"], flags.map(flagRow));
 
 export function commandsPage(): Blocks {
-  const withoutData = publicVerbs
+  const withoutData = publicSubcommands
     .filter(([, { flags }]) => flags.data === undefined)
     .map(([name]) => code(name));
   return [
@@ -36,11 +36,11 @@ export function commandsPage(): Blocks {
     "`bazaar --help` and `bazaar COMMAND --help` print the same. [Command line](../command-line.md) says how to run commands, and explains their exit codes and output.",
     table(
       ["command", "does"],
-      publicVerbs.map(([name, { summary }]) => [`[${code(name)}](#${name})`, prose(summary)]),
+      publicSubcommands.map(([name, { summary }]) => [`[${code(name)}](#${name})`, prose(summary)]),
     ),
     `All commands have these flags, except ${withoutData.join(", ")}:`,
     flagTable(Object.entries({ data, config })),
-    ...publicVerbs.flatMap(([name, { summary, operands = [], notes = [] }]) => [
+    ...publicSubcommands.flatMap(([name, { summary, operands = [], notes = [] }]) => [
       `## ${name}`,
       `${code(["bazaar", name, ...operands].join(" "))}: ${prose(summary)}.`,
       flagTable(Object.entries(listedFlags(name)).filter(([, flag]) => flag !== data && flag !== config)),

@@ -9,7 +9,7 @@ import { equalHash, HashSum } from "../base/hash128.ts";
 import type { LogIndex, Term } from "../base/units.ts";
 import { schema } from "../features/schema.ts";
 import type { Counters } from "../market/counters.ts";
-import { isFounded } from "../market/market.ts";
+import { isBootstrapped } from "../market/market.ts";
 import type { MarketState } from "../market/state.ts";
 import { hashOfRows } from "../market/state-checks.ts";
 import { encodeState } from "../market/state-codec.ts";
@@ -89,10 +89,10 @@ export class BackupWriter implements IncomingCopy {
 
   async install(index: LogIndex, term: Term, state: MarketState): Promise<void> {
     const { counters, items } = state;
-    if (!isFounded(state)) {
+    if (!isBootstrapped(state)) {
       throw new OperatingFailure(
         "unavailable",
-        `The market is still being founded: ${items.length} of its ${state.definition.itemCount} items are there. Back it up once \`up\` says that it is ready.`,
+        `The market is still being bootstrapped: ${items.length} of its ${state.definition.itemCount} items are there. Back it up once \`up\` says that it is ready.`,
       );
     }
     if (this.#isNewerThan(counters)) throw new RowsOfOtherState("the rows belong to a later state");

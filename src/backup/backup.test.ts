@@ -87,13 +87,16 @@ function failingAfter(frozen: Snapshot, ranges: number): Snapshot {
 }
 
 test("a market that lacks some of its initial items cannot be backed up", async (t) => {
-  const founding = (frozen: Snapshot): Snapshot => {
+  const duringBootstrap = (frozen: Snapshot): Snapshot => {
     const { definition, ...rest } = frozen.state;
     const state = { ...rest, definition: { ...definition, itemCount: 5_000 } };
     return { ...frozen, state };
   };
-  const sources = [await openSource(t, 1, freezingAs(storeOf(3), founding))];
-  await assert.rejects(backUp(new MemoryOutput(), sources), /still being founded: \d+ of its 5000 items/);
+  const sources = [await openSource(t, 1, freezingAs(storeOf(3), duringBootstrap))];
+  await assert.rejects(
+    backUp(new MemoryOutput(), sources),
+    /still being bootstrapped: \d+ of its 5000 items/,
+  );
 });
 
 test("when a source fails, the next one continues the backup", async (t) => {

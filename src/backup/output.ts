@@ -110,7 +110,7 @@ class FileOutput implements OpenedOutput {
   }
 }
 
-/** Other verbs exit with 0 when their reader closes the pipe; a backup fails, because it is incomplete. */
+/** Other subcommands exit with 0 when their reader closes the pipe; a backup fails, because it is incomplete. */
 export function openStandardOutput(): OpenedOutput {
   const { stdout } = process;
   if (stdout.isTTY)

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { present } from "../base/assert.ts";
 import { replicaId } from "../base/units.ts";
 import { EmbeddedLog } from "../log/embedded/embedded-log.ts";
-import { foundLog } from "../log/engine/found-log.ts";
+import { bootstrapLog } from "../log/engine/found-log.ts";
 import { openEngine } from "../log/engine/open-engine.ts";
 import type { EntryId } from "../log/port.ts";
 import type { MarketState } from "../market/state.ts";
@@ -28,7 +28,7 @@ export interface RestoredReplica {
   readonly cluster: string;
   readonly replica: number;
   /** All replicas. */
-  readonly founders: readonly number[];
+  readonly bootstrapIds: readonly number[];
   readonly directory: string;
 }
 
@@ -50,7 +50,7 @@ export async function buildReplicas(
   if (engineUrl !== undefined) {
     const engine = openEngine(engineUrl);
     try {
-      await foundLog(engine, cluster, base);
+      await bootstrapLog(engine, cluster, base);
     } finally {
       await engine.close();
     }
@@ -58,8 +58,8 @@ export async function buildReplicas(
   }
   for (const each of replicas) {
     const identity = { cluster, replica: replicaId(each.replica) };
-    const founders = each.founders.map(replicaId);
-    await EmbeddedLog.format(join(each.directory, "log"), identity, { founders, base });
+    const bootstrapIds = each.bootstrapIds.map(replicaId);
+    await EmbeddedLog.format(join(each.directory, "log"), identity, { bootstrapIds, base });
   }
   return filled;
 }

@@ -4,6 +4,7 @@ import { ByteReader, ByteWriter, DecodeError } from "./bytes.ts";
 import {
   type Codec,
   either,
+  integer,
   later,
   list,
   member,
@@ -13,11 +14,10 @@ import {
   string,
   union,
   varint,
-  whole,
 } from "./codec.ts";
 
 const parcel = record("a parcel", {
-  grams: whole(1, 500, "a weight"),
+  grams: integer(1, 500, "a weight"),
   size: either(1, "small", "large"),
   balance: signed(2),
   stops: optional(4, list(varint(), 1, 3, "a number of stops")),

@@ -42,7 +42,7 @@ export function varint<T extends number = number>(): Codec<T> {
 }
 
 /** A whole number in [low, high]. Writing does not check it. */
-export function whole<T extends number = number>(low: number, high: number, what: string): Codec<T> {
+export function integer<T extends number = number>(low: number, high: number, what: string): Codec<T> {
   return {
     type: "integer",
     write: (writer, value) => writer.varint(value),
@@ -192,7 +192,7 @@ export function list<T>(
   high = Number.MAX_SAFE_INTEGER,
   what = "a length",
 ): Codec<readonly T[]> {
-  const length = whole(low, high, what);
+  const length = integer(low, high, what);
   return {
     write(writer, values) {
       writer.varint(values.length);

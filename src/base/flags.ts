@@ -1,4 +1,4 @@
-/** The kinds of flags that a verb can have. Each knows how to parse its value. */
+/** The kinds of flags that a subcommand can have. Each knows how to parse its value. */
 import { usageFailure } from "./command-failure.ts";
 import { nearest } from "./nearest.ts";
 

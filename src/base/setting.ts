@@ -54,6 +54,6 @@ export interface SettingInForce {
   readonly origin?: string;
 }
 
-/** Whether a variable belongs to an operator's market. A market that a test or a verb starts for itself must not get it. */
+/** Whether a variable belongs to an operator's market. A market that a test or a subcommand starts for itself must not get it. */
 export const isOperatorsVariable = (name: string): boolean =>
   /^BAZAAR_(?!TEST_|SIM_)|^AWS_\w+_FILE$/.test(name);

@@ -47,7 +47,7 @@ export function buildSearchIndex(host: CatalogReadHost): void {
   const { applied, lists } = host;
   lists.add({
     requester: nobody,
-    ticket: 0,
+    correlationId: 0,
     receivedMs: Number.POSITIVE_INFINITY,
     task,
     position: () => applied.position,

@@ -6,12 +6,12 @@
 import { ByteReader } from "../base/bytes.ts";
 import type { ItemRow } from "../market/rows.ts";
 import { itemsTable } from "../market/rows.ts";
-import type { Change, FeedItems } from "../wire/feed.ts";
+import type { AppliedChange, FeedItems } from "../wire/feed.ts";
 import type { FeedInput } from "./feed-follower.ts";
 
 export type FeedFrame =
   | { readonly kind: "items"; readonly part: FeedItems }
-  | { readonly kind: "change"; readonly change: Change };
+  | { readonly kind: "change"; readonly change: AppliedChange };
 
 /** About five milliseconds of work. */
 const rowsPerTurn = 2_000;

@@ -62,7 +62,7 @@ test("nothing is served until all initial items have arrived; then every change 
   }
 });
 
-test("a new item is found by its name, and a market that is still being founded is a valid state", () => {
+test("a new item is found by its name, and a market that is still being bootstrapped is a valid state", () => {
   const of = history();
   const follower = feedFollower(1, 0, silenceMs);
   assert.equal(tellWhole(follower, of, 0).kind, "advanced");

@@ -10,7 +10,7 @@
 import type { LogIndex, Position } from "../base/units.ts";
 import { emptyItemTable } from "../market/item-table.ts";
 import type { ItemRow } from "../market/rows.ts";
-import type { Change, FeedItems } from "../wire/feed.ts";
+import type { AppliedChange, FeedItems } from "../wire/feed.ts";
 import { appendRows, type CatalogItem, type CatalogItems, upsertRows } from "./catalog-items.ts";
 
 /** The items after the entry at `index`, whose last command has `position`. */
@@ -44,7 +44,7 @@ type Decoded<Frame> = Omit<Frame, "rows"> & { readonly rows: readonly ItemRow[] 
 
 export type FeedInput =
   | { readonly kind: "items"; readonly part: Decoded<FeedItems> }
-  | { readonly kind: "change"; readonly change: Decoded<Change> }
+  | { readonly kind: "change"; readonly change: Decoded<AppliedChange> }
   /** The connection has ended, or could not be made. */
   | { readonly kind: "lost" }
   /** This much time has passed. */
@@ -138,7 +138,7 @@ function receiveItems(follower: FeedFollower, part: Decoded<FeedItems>): FeedDec
   return serveIfCurrent(follower, received);
 }
 
-function receiveChange(follower: FeedFollower, change: Decoded<Change>): FeedDecision {
+function receiveChange(follower: FeedFollower, change: Decoded<AppliedChange>): FeedDecision {
   const { received } = follower;
   const next =
     received?.complete === true &&

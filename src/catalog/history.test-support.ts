@@ -10,7 +10,7 @@ import type { ItemRow } from "../market/rows.ts";
 import { itemsTable } from "../market/rows.ts";
 import { StoredRowCache } from "../market/stored-rows.ts";
 import { encodeRows } from "../reads/pages.ts";
-import type { Change, FeedItems } from "../wire/feed.ts";
+import type { AppliedChange, FeedItems } from "../wire/feed.ts";
 import { catalogRow } from "./catalog-items.ts";
 import type { FeedFrame } from "./feed-decoder.ts";
 import type { FeedInput, FeedState } from "./feed-follower.ts";
@@ -57,7 +57,7 @@ export class History {
     return entry;
   }
 
-  change(index: number): Change {
+  change(index: number): AppliedChange {
     const entry = this.at(index);
     return {
       index: entry.index,

@@ -29,7 +29,7 @@ class FakeFrontend {
   readonly #connected = Promise.withResolvers<void>();
   readonly #open = new Map<number, (answered: ReadReply) => void>();
   readonly lost = Promise.withResolvers<void>();
-  #tickets = 0;
+  #correlationIds = 0;
 
   constructor(port: number, role: Hello["role"] = "frontend") {
     this.#dialer = new Dialer(
@@ -42,7 +42,7 @@ class FakeFrontend {
         },
         frame: (_kind, body) => {
           for (const answered of serviceFrames.readReplies.read(body))
-            this.#open.get(answered.ticket)?.(answered);
+            this.#open.get(answered.correlationId)?.(answered);
         },
         lost: () => this.lost.resolve(),
         refused: () => {},
@@ -52,10 +52,10 @@ class FakeFrontend {
 
   async ask(query: Query, freshness: Freshness = { kind: "stale" }): Promise<ReadReply> {
     await this.#connected.promise;
-    const ticket = ++this.#tickets;
+    const correlationId = ++this.#correlationIds;
     const { promise, resolve } = Promise.withResolvers<ReadReply>();
-    this.#open.set(ticket, resolve);
-    const asked = { ticket, freshness, query };
+    this.#open.set(correlationId, resolve);
+    const asked = { correlationId, freshness, query };
     this.#dialer.send(readRequests, [asked]);
     return promise;
   }

@@ -7,11 +7,11 @@ import { programFolder } from "../base/module-url.ts";
 
 export type Environment = Readonly<NodeJS.ProcessEnv>;
 
-/** The beginning of a command with this verb. */
-export function invocationOf(verb: string, { npm_lifecycle_event: script }: Environment): string {
-  if (script === "start" && verb === "up") return "npm start --";
-  if (script === "bazaar") return `npm run bazaar -- ${verb}`;
-  return script === "start" || script === "npx" ? `npx bazaar ${verb}` : `bazaar ${verb}`;
+/** The beginning of a command with this subcommand. */
+export function invocationOf(subcommand: string, { npm_lifecycle_event: script }: Environment): string {
+  if (script === "start" && subcommand === "up") return "npm start --";
+  if (script === "bazaar") return `npm run bazaar -- ${subcommand}`;
+  return script === "start" || script === "npx" ? `npx bazaar ${subcommand}` : `bazaar ${subcommand}`;
 }
 
 /** Some texts name npm scripts, which exist in a checkout but not in a package that another project has installed. */
@@ -21,11 +21,13 @@ export const runsInstalled = !existsSync(new URL("src/cli/main.ts", programFolde
 export function asInvoked(text: string, environment: Environment, isInstalled = runsInstalled): string {
   const rewritten = text.replaceAll(
     /`bazaar ([a-z]+)/g,
-    (_, verb: string) => `\`${invocationOf(verb, environment)}`,
+    (_, subcommand: string) => `\`${invocationOf(subcommand, environment)}`,
   );
   if (!isInstalled) return rewritten;
   return rewritten
-    .replaceAll(/\bnpm run bazaar -- ([a-z]+)/g, (_, verb: string) => invocationOf(verb, environment))
+    .replaceAll(/\bnpm run bazaar -- ([a-z]+)/g, (_, subcommand: string) =>
+      invocationOf(subcommand, environment),
+    )
     .replaceAll(/\bnpm start\b( --)?/g, () => invocationOf("up", environment));
 }
 

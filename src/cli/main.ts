@@ -1,4 +1,4 @@
-/** The entry point of the command line: runs the verb, and turns every failure into a message and an exit code. */
+/** The entry point of the command line: runs the subcommand, and turns every failure into a message and an exit code. */
 import { unreachable } from "../base/assert.ts";
 import { CommandFailure, type ExitCode, exitCodes } from "../base/command-failure.ts";
 import { ask } from "../supervisor/control-client.ts";
@@ -8,18 +8,21 @@ import { misspeltVariables, type Resolved, resolveFlags, withOrigins } from "./s
 import { loadProgram } from "./verb-program.ts";
 import { versionText } from "./version.ts";
 
-async function runVerb({ verb, operands }: Run, { flags, settings }: Resolved): Promise<ExitCode> {
-  const { request, feature } = specOf(verb);
+async function runSubcommand(
+  { subcommand, operands }: Run,
+  { flags, settings }: Resolved,
+): Promise<ExitCode> {
+  const { request, feature } = specOf(subcommand);
   if (request === undefined)
-    return await (await loadProgram(verb, feature)).run(flags as never, operands, settings);
+    return await (await loadProgram(subcommand, feature)).run(flags as never, operands, settings);
   const reply = await ask(String(flags.data), request(operands, flags));
   if (reply.kind === "done") process.stderr.write(`${reply.message}\n`);
   return exitCodes.ok;
 }
 
 /** Warn on standard error if `npm run` has written its own lines before output that a program will read. */
-function warnOfBanner({ verb, given, operands }: Run): void {
-  const writesData = verb === "export" || (verb === "backup" && operands[0] === "-");
+function warnOfBanner({ subcommand, given, operands }: Run): void {
+  const writesData = subcommand === "export" || (subcommand === "backup" && operands[0] === "-");
   const isForPrograms = (writesData || given.has("json")) && process.stdout.isTTY !== true;
   const note = isForPrograms ? bannerNote(process.env) : undefined;
   if (note !== undefined) process.stderr.write(`${note}\n`);
@@ -30,17 +33,17 @@ async function run(words: readonly string[]): Promise<ExitCode> {
   const parsed = parseCommandLine(words);
   switch (parsed.kind) {
     case "help":
-      process.stdout.write(helpText(parsed.verb));
+      process.stdout.write(helpText(parsed.subcommand));
       return exitCodes.ok;
     case "version":
       process.stdout.write(`${versionText()}\n`);
       return exitCodes.ok;
     case "run": {
-      if (specOf(parsed.verb).settings !== undefined)
+      if (specOf(parsed.subcommand).settings !== undefined)
         for (const warning of misspeltVariables(process.env)) process.stderr.write(`${warning}\n`);
       const resolved = await resolveFlags(parsed, process.env);
       warnOfBanner(parsed);
-      return await runVerb(parsed, resolved).catch((error: unknown) => {
+      return await runSubcommand(parsed, resolved).catch((error: unknown) => {
         throw withOrigins(classify(error), resolved.settings);
       });
     }

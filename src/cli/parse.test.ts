@@ -2,12 +2,12 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { CommandFailure } from "../base/command-failure.ts";
 import { editDistance, nearest } from "../base/nearest.ts";
-import { featureSettings, featureVerbs } from "../features/operation.ts";
+import { featureSettings, featureSubcommands } from "../features/operation.ts";
 import { defaultSegmentBytes } from "../log/embedded/wal/segments.ts";
 import { helpText, parseCommandLine } from "./parse.ts";
 import { resolveFlags } from "./settings.ts";
 import { loadProgram } from "./verb-program.ts";
-import { verbs } from "./verbs.ts";
+import { subcommands } from "./verbs.ts";
 
 async function parse(words: readonly string[]) {
   const parsed = parseCommandLine(words);
@@ -84,7 +84,7 @@ test("a cache may be off, and sizes of the log may be fractions of a mebibyte", 
 });
 
 test("the default of --log-segment is the default of the log", () => {
-  assert.equal(Number(verbs.up?.flags["log-segment"]?.default) * 1024 * 1024, defaultSegmentBytes);
+  assert.equal(Number(subcommands.up?.flags["log-segment"]?.default) * 1024 * 1024, defaultSegmentBytes);
 });
 
 test("operands and switches may stand in any order", async () => {
@@ -115,7 +115,7 @@ test("a missing, empty, repeated or out-of-range value is refused", async () => 
   assert.match(await refusal("up", "--log-segment", "0.05"), /--log-segment must be a number from 0.0625/);
 });
 
-test("a misspelt verb, flag or choice is refused with a suggestion", async () => {
+test("a misspelt subcommand, flag or choice is refused with a suggestion", async () => {
   assert.match(await refusal("strat"), /Did you mean `start`\?/);
   assert.match(await refusal("up", "--ordres", "1"), /Did you mean --orders\?/);
   assert.match(await refusal("shop", "--sides", "byu"), /Did you mean --sides buy\?/);
@@ -123,30 +123,32 @@ test("a misspelt verb, flag or choice is refused with a suggestion", async () =>
   assert.doesNotMatch(await refusal("up", "--orders", "4"), /Did you mean/);
 });
 
-test("names that every object has are neither verbs nor flags", async () => {
-  assert.match(await refusal("constructor"), /no verb/);
+test("names that every object has are neither subcommands nor flags", async () => {
+  assert.match(await refusal("constructor"), /no subcommand/);
   assert.match(await refusal("up", "--constructor"), /no flag/);
 });
 
-test("help lists every verb but the internal ones, and every flag of a verb", () => {
+test("help lists every subcommand but the internal ones, and every flag of a subcommand", () => {
   const overview = helpText(undefined);
-  for (const [name, spec] of Object.entries(verbs)) {
+  for (const [name, spec] of Object.entries(subcommands)) {
     assert.equal(overview.includes(`\n  ${name} `), spec.internal !== true, name);
     const help = helpText(name);
     for (const flag of Object.keys(spec.flags)) assert.ok(help.includes(`--${flag}`), `${name} --${flag}`);
   }
-  assert.deepEqual(parseCommandLine(["up", "--help"]), { kind: "help", verb: "up" });
-  assert.deepEqual(parseCommandLine([]), { kind: "help", verb: undefined });
+  assert.deepEqual(parseCommandLine(["up", "--help"]), { kind: "help", subcommand: "up" });
+  assert.deepEqual(parseCommandLine([]), { kind: "help", subcommand: undefined });
 });
 
-test("every verb of a feature is listed, and no name is used twice", () => {
-  for (const verb of featureVerbs) assert.equal(verbs[verb.name], verb, verb.name);
-  for (const setting of featureSettings) assert.equal(verbs.up?.flags[setting.flag], setting, setting.flag);
+test("every subcommand of a feature is listed, and no name is used twice", () => {
+  for (const subcommand of featureSubcommands)
+    assert.equal(subcommands[subcommand.name], subcommand, subcommand.name);
+  for (const setting of featureSettings)
+    assert.equal(subcommands.up?.flags[setting.flag], setting, setting.flag);
   assert.equal(new Set(featureSettings.map(({ name }) => name)).size, featureSettings.length);
 });
 
-test("every verb sends a request or has a program", async () => {
-  for (const [name, { request, feature }] of Object.entries(verbs))
+test("every subcommand sends a request or has a program", async () => {
+  for (const [name, { request, feature }] of Object.entries(subcommands))
     assert.equal(typeof (request ?? (await loadProgram(name, feature)).run), "function", name);
 });
 

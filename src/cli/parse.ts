@@ -1,5 +1,5 @@
 /**
- * Parses the command line: to a verb with its flags and operands, to a request for help, or to a
+ * Parses the command line: to a subcommand with its flags and operands, to a request for help, or to a
  * `CommandFailure`.
  */
 import { parseArgs } from "node:util";
@@ -9,48 +9,48 @@ import { type Flag, type Flags, shown } from "../base/flags.ts";
 import { nearest } from "../base/nearest.ts";
 import { config } from "../base/verb.ts";
 import { type Environment, invocationOf } from "./invocation.ts";
-import { type VerbSpec, verbs } from "./verbs.ts";
+import { type SubcommandSpec, subcommands } from "./verbs.ts";
 
 export interface Run {
   readonly kind: "run";
-  readonly verb: string;
+  readonly subcommand: string;
   /** The texts of the flags, which settings.ts turns into values. */
   readonly given: ReadonlyMap<string, readonly string[]>;
   readonly operands: readonly string[];
 }
 
 type Parsed =
-  | { readonly kind: "help"; readonly verb: string | undefined }
+  | { readonly kind: "help"; readonly subcommand: string | undefined }
   | { readonly kind: "version" }
   | Run;
 
-const isVerb = (word: string): boolean => Object.hasOwn(verbs, word);
-export const specOf = (verb: string): VerbSpec => present(verbs[verb], verb);
+const isSubcommand = (word: string): boolean => Object.hasOwn(subcommands, word);
+export const specOf = (subcommand: string): SubcommandSpec => present(subcommands[subcommand], subcommand);
 
-/** The flags in the verb's `--help`. */
-export function listedFlags(verb: string): Flags {
-  const { flags, internal } = specOf(verb);
+/** The flags in the subcommand's `--help`. */
+export function listedFlags(subcommand: string): Flags {
+  const { flags, internal } = specOf(subcommand);
   return flags.data === undefined || internal ? flags : { ...flags, config };
 }
 
-/** Every flag that the verb accepts. */
-export function flagsOf(verb: string): Flags {
-  return { ...(specOf(verb).settings === "all" && specOf("up").flags), ...listedFlags(verb) };
+/** Every flag that the subcommand accepts. */
+export function flagsOf(subcommand: string): Flags {
+  return { ...(specOf(subcommand).settings === "all" && specOf("up").flags), ...listedFlags(subcommand) };
 }
 
-function unknownFlag(verb: string, flags: VerbSpec["flags"], name: string): Error {
+function unknownFlag(subcommand: string, flags: SubcommandSpec["flags"], name: string): Error {
   const names = Object.keys(flags);
   const meant = nearest(name, [...names, "help"]);
   return usageFailure(
-    `${verb} has no flag --${name.slice(0, 80)}.`,
+    `${subcommand} has no flag --${name.slice(0, 80)}.`,
     ...(meant === undefined ? [] : [`Did you mean --${meant}?`]),
-    `Its flags are ${names.map((known) => `--${known}`).join(", ")}; see \`${verb} --help\`.`,
+    `Its flags are ${names.map((known) => `--${known}`).join(", ")}; see \`${subcommand} --help\`.`,
   );
 }
 
 type Token = ReturnType<typeof tokensOf>[number];
 
-function tokensOf(flags: VerbSpec["flags"], words: readonly string[]) {
+function tokensOf(flags: SubcommandSpec["flags"], words: readonly string[]) {
   const options = Object.fromEntries(
     Object.entries(flags).map(([name, { placeholder }]) => {
       return [name, { type: placeholder === undefined ? ("boolean" as const) : ("string" as const) }];
@@ -74,46 +74,47 @@ function readFlag(flag: Flag, { name, value, inlineValue }: Extract<Token, { kin
   return value;
 }
 
-function parseVerb(verb: string, words: readonly string[]): Parsed {
-  const { operands: names = [] } = specOf(verb);
-  const flags = flagsOf(verb);
+function parseSubcommand(subcommand: string, words: readonly string[]): Parsed {
+  const { operands: names = [] } = specOf(subcommand);
+  const flags = flagsOf(subcommand);
   const given = new Map<string, readonly string[]>();
   const operands: string[] = [];
   for (const token of tokensOf(flags, words)) {
     if (token.kind === "positional") operands.push(token.value);
     if (token.kind !== "option") continue;
     const { name } = token;
-    if (name === "help" || token.rawName === "-h") return { kind: "help", verb };
+    if (name === "help" || token.rawName === "-h") return { kind: "help", subcommand };
     const flag = Object.hasOwn(flags, name) ? flags[name] : undefined;
-    if (flag === undefined) throw unknownFlag(verb, flags, name);
+    if (flag === undefined) throw unknownFlag(subcommand, flags, name);
     const before = given.get(name) ?? [];
     if (before.length > 0 && !flag.isRepeatable) throw usageFailure(`--${name} is given twice.`);
     given.set(name, [...before, readFlag(flag, token)]);
   }
-  checkOperands(verb, names, operands);
-  return { kind: "run", verb, given, operands };
+  checkOperands(subcommand, names, operands);
+  return { kind: "run", subcommand, given, operands };
 }
 
-function checkOperands(verb: string, names: readonly string[], operands: readonly string[]): void {
+function checkOperands(subcommand: string, names: readonly string[], operands: readonly string[]): void {
   const missing = names[operands.length];
-  const usage = `Usage: bazaar ${[verb, ...names].join(" ")}`;
+  const usage = `Usage: bazaar ${[subcommand, ...names].join(" ")}`;
   if (missing !== undefined && !missing.startsWith("["))
-    throw usageFailure(`${verb} needs ${missing}.`, usage);
+    throw usageFailure(`${subcommand} needs ${missing}.`, usage);
   const extra = operands[names.length];
-  if (extra !== undefined) throw usageFailure(`${verb} does not take ${shown(extra)}.`, `${usage} [flags]`);
+  if (extra !== undefined)
+    throw usageFailure(`${subcommand} does not take ${shown(extra)}.`, `${usage} [flags]`);
 }
 
 /** Flags that npm has too: if one is set, the user may have meant npm's. */
 const npmFlags: ReadonlySet<string> = new Set(["all", "cache", "json", "name", "only", "p"]);
 
-/** Throws `CommandFailure` if npm did not pass on a flag of the verb, which would then run without it. */
+/** Throws `CommandFailure` if npm did not pass on a flag of the subcommand, which would then run without it. */
 export function requireFlagsPassedOn(
-  [verb = "", ...words]: readonly string[],
+  [subcommand = "", ...words]: readonly string[],
   environment: Environment,
 ): void {
   const { npm_lifecycle_event: script = "" } = environment;
-  if (!["start", "bazaar"].includes(script) || !isVerb(verb)) return;
-  const notPassedOn = Object.keys(flagsOf(verb)).filter((name) => {
+  if (!["start", "bazaar"].includes(script) || !isSubcommand(subcommand)) return;
+  const notPassedOn = Object.keys(flagsOf(subcommand)).filter((name) => {
     const isGiven = words.some((word) => word === `--${name}` || word.startsWith(`--${name}=`));
     return (
       !npmFlags.has(name) && !isGiven && environment[`npm_config_${name.replaceAll("-", "_")}`] !== undefined
@@ -123,30 +124,34 @@ export function requireFlagsPassedOn(
   const names = notPassedOn.map((name) => `--${name}`).join(" and ");
   throw usageFailure(
     `npm did not pass on ${names}.`,
-    `Put the flags of bazaar after a double dash: \`${invocationOf(verb, environment)} --${notPassedOn[0]} …\`.`,
+    `Put the flags of bazaar after a double dash: \`${invocationOf(subcommand, environment)} --${notPassedOn[0]} …\`.`,
   );
 }
 
 /** Throws `CommandFailure` with exit code 2. */
 export function parseCommandLine(words: readonly string[]): Parsed {
   const [first, ...rest] = words;
-  if (first === undefined || first === "--help" || first === "-h") return { kind: "help", verb: undefined };
+  if (first === undefined || first === "--help" || first === "-h")
+    return { kind: "help", subcommand: undefined };
   if (first === "--version" || first === "-v") return { kind: "version" };
   if (first === "help") {
-    const [verb] = rest;
-    return { kind: "help", verb: verb !== undefined && isVerb(verb) ? verb : undefined };
+    const [subcommand] = rest;
+    return {
+      kind: "help",
+      subcommand: subcommand !== undefined && isSubcommand(subcommand) ? subcommand : undefined,
+    };
   }
-  if (isVerb(first)) return parseVerb(first, rest);
-  const names = publicVerbs.map(([name]) => name);
+  if (isSubcommand(first)) return parseSubcommand(first, rest);
+  const names = publicSubcommands.map(([name]) => name);
   const meant = otherWords.get(first) ?? nearest(first, names);
   throw usageFailure(
-    `There is no verb ${shown(first)}.`,
+    `There is no subcommand ${shown(first)}.`,
     ...(meant === undefined ? [] : [`Did you mean \`${meant}\`?`]),
-    `The verbs are ${names.join(", ")}; see --help.`,
+    `The subcommands are ${names.join(", ")}; see --help.`,
   );
 }
 
-/** Verbs of other programs that people may try here. */
+/** Subcommands of other programs that people may try here. */
 const otherWords: ReadonlyMap<string, string> = new Map([
   ["stop", "down"],
   ["quit", "down"],
@@ -154,26 +159,26 @@ const otherWords: ReadonlyMap<string, string> = new Map([
   ["run", "up"],
 ]);
 
-export const publicVerbs = Object.entries(verbs).filter(([, { internal }]) => internal !== true);
+export const publicSubcommands = Object.entries(subcommands).filter(([, { internal }]) => internal !== true);
 
 function columns(rows: readonly (readonly [string, string])[]): string {
   const width = Math.max(...rows.map(([left]) => left.length));
   return rows.map(([left, right]) => `  ${left.padEnd(width)}  ${right}\n`).join("");
 }
 
-export function helpText(verb: string | undefined): string {
-  if (verb === undefined) {
-    const rows = publicVerbs.map(([name, { operands = [], summary }]): [string, string] => {
+export function helpText(subcommand: string | undefined): string {
+  if (subcommand === undefined) {
+    const rows = publicSubcommands.map(([name, { operands = [], summary }]): [string, string] => {
       return [[name, ...operands].join(" "), summary];
     });
-    return `bazaar: an order-and-inventory service that never oversells.\n\nUsage: bazaar <verb> [flags]\n\n${columns(rows)}\nbazaar <verb> --help lists the flags of a verb.\n`;
+    return `bazaar: an order-and-inventory service that never oversells.\n\nUsage: bazaar <subcommand> [flags]\n\n${columns(rows)}\nbazaar <subcommand> --help lists the flags of a subcommand.\n`;
   }
-  const { summary, operands = [], notes = [] } = specOf(verb);
-  const rows = Object.entries(listedFlags(verb)).map(([name, flag]): [string, string] => {
+  const { summary, operands = [], notes = [] } = specOf(subcommand);
+  const rows = Object.entries(listedFlags(subcommand)).map(([name, flag]): [string, string] => {
     const usage = flag.placeholder === undefined ? `--${name}` : `--${name} ${flag.placeholder}`;
     const hasDefault = typeof flag.default === "string" || typeof flag.default === "number";
     return [usage, flag.help + (hasDefault ? ` (default ${flag.default})` : "")];
   });
   const paragraphs = notes.map((note) => `\n${note}\n`).join("");
-  return `bazaar ${[verb, ...operands].join(" ")}: ${summary}\n\n${columns(rows)}${paragraphs}`;
+  return `bazaar ${[subcommand, ...operands].join(" ")}: ${summary}\n\n${columns(rows)}${paragraphs}`;
 }

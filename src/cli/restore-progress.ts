@@ -22,7 +22,7 @@ export class RestoreProgress {
   }
 
   /** The same file, whose reads count as progress. */
-  ofFile(file: BackupFile, verb: string): BackupFile {
+  ofFile(file: BackupFile, subcommand: string): BackupFile {
     let size = 1;
     return {
       stat: async () => {
@@ -30,7 +30,7 @@ export class RestoreProgress {
         return { size };
       },
       read: (into, offset, length, position) => {
-        this.begin(`${verb} the backup, ${Math.floor((100 * position) / size)} %`);
+        this.begin(`${subcommand} the backup, ${Math.floor((100 * position) / size)} %`);
         return file.read(into, offset, length, position);
       },
     };

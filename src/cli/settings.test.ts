@@ -93,7 +93,7 @@ test("the variables of Kubernetes and of shops are ignored silently, and a missp
   assert.match(misspeltVariables({ BAZAAR_TLS_KEY_FILE: "k" }).join(), /Did you mean BAZAAR_TLS_KEY\?/);
 });
 
-test("other verbs take only the data directory, and read the file only for that", async () => {
+test("other subcommands take only the data directory, and read the file only for that", async () => {
   const environment = { ...withFile({ data: "/srv/a", lab: true }), BAZAAR_PORT: "1", BAZAAR_ORDERS: "5" };
   await assertFlags("console", environment, { data: "/srv/a", port: 0, lab: false });
   await assertFlags("rehearse", { ...environment, BAZAAR_DATA: "b" }, { data: "b", orders: "3" });

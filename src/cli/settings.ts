@@ -1,5 +1,5 @@
 /**
- * Finds the values of a verb's flags. A setting, which is a flag of `up`, comes from the command line, or else from its
+ * Finds the values of a subcommand's flags. A setting, which is a flag of `up`, comes from the command line, or else from its
  * variable, or else from the file of `--config`. All three give text, which the flag's own `parse` checks.
  */
 import { statSync } from "node:fs";
@@ -32,7 +32,7 @@ interface Given {
 
 export interface Resolved {
   readonly flags: Readonly<Record<string, unknown>>;
-  /** The settings that the verb takes, with secrets hidden. */
+  /** The settings that the subcommand takes, with secrets hidden. */
   readonly settings: readonly SettingInForce[];
 }
 
@@ -47,9 +47,9 @@ const plainVariables = [
   "AWS_PROFILE",
 ];
 
-/** The settings that a verb takes from the environment and the file. */
-function settingsTakenBy(verb: string): readonly string[] {
-  const { flags, settings = [], internal } = specOf(verb);
+/** The settings that a subcommand takes from the environment and the file. */
+function settingsTakenBy(subcommand: string): readonly string[] {
+  const { flags, settings = [], internal } = specOf(subcommand);
   if (settings === "all") return Object.keys(upFlags);
   return internal || flags.data === undefined ? [] : ["data", ...settings];
 }
@@ -116,7 +116,7 @@ async function fromFile({ texts: [path = ""], origin }: Given): Promise<Readonly
   return found;
 }
 
-/** `--log` and `--join` both name the log, so the stronger source decides. A verb without `--join` takes it as `--log`. */
+/** `--log` and `--join` both name the log, so the stronger source decides. A subcommand without `--join` takes it as `--log`. */
 function settleLog(given: Map<string, Given>, flags: Flags): void {
   const [log, join] = [given.get("log"), given.get("join")];
   if (join === undefined) return;
@@ -125,10 +125,13 @@ function settleLog(given: Map<string, Given>, flags: Flags): void {
   if (flags.join === undefined && given.has("join")) given.set("log", join);
 }
 
-async function gather({ verb, given: words }: Run, environment: Environment): Promise<Map<string, Given>> {
+async function gather(
+  { subcommand, given: words }: Run,
+  environment: Environment,
+): Promise<Map<string, Given>> {
   const given = new Map<string, Given>();
   for (const [name, texts] of words) given.set(name, { texts, source: "flag", origin: `--${name}` });
-  const names = settingsTakenBy(verb);
+  const names = settingsTakenBy(subcommand);
   const fill = (wanted: readonly string[], find: (name: string) => Given | undefined): void => {
     for (const name of wanted) {
       const found = given.get(name) ?? find(name);
@@ -142,7 +145,7 @@ async function gather({ verb, given: words }: Run, environment: Environment): Pr
     const entries = await fromFile(file);
     fill(names, (name) => entries.get(name));
   }
-  settleLog(given, flagsOf(verb));
+  settleLog(given, flagsOf(subcommand));
   return given;
 }
 
@@ -203,14 +206,14 @@ export function withOrigins(failure: CommandFailure, settings: readonly Origin[]
 
 /** Throws `CommandFailure`. Puts the secrets from files into `environment`. */
 export async function resolveFlags(run: Run, environment: NodeJS.ProcessEnv): Promise<Resolved> {
-  const names = settingsTakenBy(run.verb);
-  // Most verbs only call a running market, and their user may not be allowed to read the other secrets.
-  const needed = specOf(run.verb).settings === undefined ? ["BAZAAR_TOKEN"] : secretVariables;
+  const names = settingsTakenBy(run.subcommand);
+  // Most subcommands only call a running market, and their user may not be allowed to read the other secrets.
+  const needed = specOf(run.subcommand).settings === undefined ? ["BAZAAR_TOKEN"] : secretVariables;
   const secrets = await loadSecrets(names.length === 0 ? [] : needed, environment);
   const given = await gather(run, environment);
   const flags: Record<string, unknown> = {};
   const settings: SettingInForce[] = [];
-  for (const [name, flag] of Object.entries(flagsOf(run.verb))) {
+  for (const [name, flag] of Object.entries(flagsOf(run.subcommand))) {
     const found = given.get(name);
     try {
       const value = found === undefined ? flag.default : valueFrom(name, flag, found);

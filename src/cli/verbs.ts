@@ -1,13 +1,13 @@
 /**
- * The table of all verbs: their help texts and their flags. A verb either sends a request to the supervisor and prints its
- * reply, or has a program (base/verb.ts). Features add verbs, and flags of `up`.
+ * The table of all subcommands: their help texts and their flags. A subcommand either sends a request to the supervisor and prints its
+ * reply, or has a program (base/verb.ts). Features add subcommands, and flags of `up`.
  */
 
 import { allFaultKinds } from "../../lab/torture/fault-kinds.ts";
 import { usageFailure } from "../base/command-failure.ts";
 import { choice, type Flags, type FlagValues, integer, number, text, texts, toggle } from "../base/flags.ts";
-import { data, json, type Verb } from "../base/verb.ts";
-import { featureSettings, featureVerbs } from "../features/operation.ts";
+import { data, json, type Subcommand } from "../base/verb.ts";
+import { featureSettings, featureSubcommands } from "../features/operation.ts";
 import { httpLimits } from "../frontend/common/limits.ts";
 import { requestLimits } from "../market/request-limits.ts";
 import { engines } from "../supervisor/cluster-file.ts";
@@ -18,23 +18,23 @@ import { dialectNames } from "../wire/dialects.ts";
 import { linkLimits } from "../wire/link-faults.ts";
 import { engineFlag, logFlag, optionalEngineFlag } from "./log-flag.ts";
 
-export interface VerbSpec<Given extends Flags = Flags> extends Verb<Given> {
+export interface SubcommandSpec<Given extends Flags = Flags> extends Subcommand<Given> {
   /** The feature whose folder has the program; absent: it is in this folder. */
   readonly feature?: string;
-  /** Run by other verbs, not by people: left out of `--help`. */
+  /** Run by other subcommands, not by people: left out of `--help`. */
   readonly internal?: true;
-  /** The request to the supervisor. Such a verb has the flag `data`, and no program. */
+  /** The request to the supervisor. Such a subcommand has the flag `data`, and no program. */
   request?(operands: readonly string[], flags: FlagValues<Given>): ControlRequest;
 }
 
 /** Lets the compiler infer the types of the flags. */
-const verb = <Given extends Flags>(spec: VerbSpec<Given>): VerbSpec<Given> => spec;
+const subcommand = <Given extends Flags>(spec: SubcommandSpec<Given>): SubcommandSpec<Given> => spec;
 
 const groupNames =
   "NAME is the name of a process as in `status`, or leader, followers (the other order replicas), frontends, catalogs or all.";
 
-/** A verb that does the same to each process of a group. */
-function forGroup(name: "start" | "pause" | "resume", summary: string): VerbSpec {
+/** A subcommand that does the same to each process of a group. */
+function forGroup(name: "start" | "pause" | "resume", summary: string): SubcommandSpec {
   const request = ([group = ""]: readonly string[]): ControlRequest => ({ verb: name, name: group });
   return { summary, operands: ["NAME"], flags: { data }, notes: [groupNames], request };
 }
@@ -52,8 +52,8 @@ const archiveFlags = {
   "archive-keep": number("DAYS", [0.0001, 3_650], "how far back the archive can be restored", 7),
 };
 
-const ownVerbs = {
-  up: verb({
+const ownSubcommands = {
+  up: subcommand({
     summary: "start a market, and run until Ctrl-C",
     settings: "all",
     flags: {
@@ -154,18 +154,18 @@ const ownVerbs = {
       "If the environment variable BAZAAR_TOKEN is set, requests that change items, cancel orders or list them must send it, or a key, as `Authorization: Bearer TOKEN`. The market stays protected at later starts without the variable, until --no-token.",
     ],
   }),
-  status: verb({
+  status: subcommand({
     summary: "show all processes, the leader, and how far each replica is",
     flags: { data, json },
   }),
-  doctor: verb({
+  doctor: subcommand({
     summary: "check the market before a sale, and say what to do about each finding",
     flags: { data, json },
     notes: [
       "It changes nothing. The exit code is 3 if it finds more than notices, and 1 if a check could not be made.",
     ],
   }),
-  config: verb({
+  config: subcommand({
     summary: "show the settings in force, and where each comes from",
     settings: "all",
     flags: { next: toggle("show and check what `up` would use now, even if the market runs"), data, json },
@@ -174,7 +174,7 @@ const ownVerbs = {
       "It also takes the flags of `up`, which imply --next. Exit code 2: `up` would refuse the settings.",
     ],
   }),
-  watch: verb({
+  watch: subcommand({
     summary: "show events of all processes as they happen, such as elections and recoveries",
     flags: {
       only: text("LIST", `only these topics, separated by commas: ${topics.join(", ")}`),
@@ -184,7 +184,7 @@ const ownVerbs = {
     },
     notes: ["Try `kill leader`, `pause`, `cut` or `slow` in another terminal, with `shop` for some load."],
   }),
-  console: verb({
+  console: subcommand({
     summary: "serve a page that shows the market: what is wrong, what happens, orders and stock",
     flags: {
       control: toggle("let the page place orders and change items"),
@@ -196,7 +196,7 @@ const ownVerbs = {
       "`up` prints the address of such a page too. The address contains a token: give it only to people who may see all orders.",
     ],
   }),
-  drain: verb({
+  drain: subcommand({
     summary: "prepare this host for a stop: report not ready, hand over the leadership, and let requests end",
     flags: {
       grace: integer("SECONDS", [0, 3_600], "time for load balancers to notice; wait at least this long", 10),
@@ -213,12 +213,12 @@ const ownVerbs = {
       "Requests that still arrive are served. After a timeout the exit code is 1, and the host goes on draining.",
     ],
   }),
-  down: verb({
+  down: subcommand({
     summary: "stop the market and all its processes",
     flags: { data },
     request: () => ({ verb: "down" }),
   }),
-  kill: verb({
+  kill: subcommand({
     summary: "kill a process (SIGKILL); the supervisor restarts it",
     operands: ["NAME"],
     flags: { "stay-down": toggle("do not restart it until `start NAME`"), data },
@@ -228,7 +228,7 @@ const ownVerbs = {
   start: forGroup("start", "start a process that is down or has failed"),
   pause: forGroup("pause", "suspend a process (SIGSTOP) until `resume`"),
   resume: forGroup("resume", "continue a paused process (SIGCONT)"),
-  cut: verb({
+  cut: subcommand({
     summary: "block all traffic between two processes, as a network partition does, until `heal`",
     operands: ["A", "B"],
     flags: { "one-way": toggle("block only what A sends to B"), data },
@@ -238,7 +238,7 @@ const ownVerbs = {
     ],
     request: ([a = "", b = ""], flags) => ({ verb: "cut", a, b, oneWay: flags["one-way"] }),
   }),
-  slow: verb({
+  slow: subcommand({
     summary: "delay everything that a process sends to or receives from other processes by MS milliseconds",
     operands: ["NAME", "MS"],
     flags: {
@@ -253,12 +253,12 @@ const ownVerbs = {
     notes: ["`slow NAME 0` removes the delay. Connections of clients are not affected.", groupNames],
     request: ([name = "", ms = ""], { loss }) => ({ verb: "slow", name, delayMs: parseDelay(ms), loss }),
   }),
-  heal: verb({
+  heal: subcommand({
     summary: "undo every `cut` and `slow`",
     flags: { data },
     request: () => ({ verb: "heal" }),
   }),
-  member: verb({
+  member: subcommand({
     summary:
       "add or remove an order replica without stopping orders; to replace a lost one, remove it, then add",
     operands: ["add|remove", "[NAME]"],
@@ -275,24 +275,24 @@ const ownVerbs = {
       throw usageFailure("Usage: `member add` or `member remove NAME`.");
     },
   }),
-  repair: verb({
+  repair: subcommand({
     summary:
       "rebuild the database of an order replica from the log and the other replicas; the old file is kept",
     operands: ["NAME"],
     flags: { data },
     request: ([name = ""]) => ({ verb: "repair", name }),
   }),
-  check: verb({
+  check: subcommand({
     summary: "compare the states of the order replicas; exit code 3 if they differ",
     flags: { deep: toggle("recompute each replica's state hash from its database"), data, json },
   }),
-  lesson: verb({
+  lesson: subcommand({
     summary: "check whether you have completed a lesson of docs/course; exit code 3 if not",
     operands: ["[N]"],
     flags: { data },
     notes: ["Without a number it lists all lessons and marks those that you have completed."],
   }),
-  shop: verb({
+  shop: subcommand({
     summary:
       "simulate clients that look up items, place orders and verify each one; exit code 3 on a mismatch",
     flags: {
@@ -325,7 +325,7 @@ const ownVerbs = {
       "In a `shop` or `private` market it sends the token of its machine. With --url it sends only BAZAAR_TOKEN, which may be the secret of a key with the scope `checkout`.",
     ],
   }),
-  rehearse: verb({
+  rehearse: subcommand({
     summary: "play a sale on a copy of the market; exit code 3 if a unit or a payment is not accounted for",
     flags: {
       market: text("NAME|FILE", "play on a new market, as for `up`, instead of a copy of --data"),
@@ -373,7 +373,7 @@ const ownVerbs = {
       "The market in --data may be running or stopped, and is only read. The copy is temporary, and delivers no webhooks. See docs/rehearsal.md.",
     ],
   }),
-  sim: verb({
+  sim: subcommand({
     summary: "run the whole system in a simulation, from seeds; exit code 3 if a guarantee was violated",
     flags: {
       seed: integer("S", [0, anyNumber], "run only this seed, and print every event"),
@@ -397,7 +397,7 @@ const ownVerbs = {
       "With --log course, exit code 0 means that a lost order, a duplicated order and stock taken without an order were found; 3 means that one of them was not.",
     ],
   }),
-  verify: verb({
+  verify: subcommand({
     summary: "check a recorded history for linearizability; exit code 3 if it is not linearizable",
     operands: ["FILE"],
     flags: {
@@ -410,7 +410,7 @@ const ownVerbs = {
       json,
     },
   }),
-  torture: verb({
+  torture: subcommand({
     summary: "start a separate market and inject faults under load; exit code 3 on any anomaly",
     flags: {
       seconds: number("S", [1, 1e6], "how long faults are injected", 60),
@@ -430,7 +430,7 @@ const ownVerbs = {
       "Some faults need root or tools: strace, libfaketime, mount. Faults that are not possible here are listed and skipped.",
     ],
   }),
-  evaluate: verb({
+  evaluate: subcommand({
     summary: "repeat the published systems' experiments on a separate market, and write a page with plots",
     flags: {
       out: text("DIR", "directory for the page, index.html; its other files stay", "report"),
@@ -442,7 +442,7 @@ const ownVerbs = {
       "Exit code 3: a client got an error or a wrong answer, or the databases differed in the end.",
     ],
   }),
-  log: verb({
+  log: subcommand({
     summary: "show the log of an order replica (or `leader`), each command with its outcome",
     operands: ["show", "NAME"],
     flags: {
@@ -457,7 +457,7 @@ const ownVerbs = {
     },
     notes: ["The replica may be down."],
   }),
-  export: verb({
+  export: subcommand({
     summary:
       "print all items, orders or movements of stock; or the orders of one order replica (or `leader`)",
     operands: ["items|orders|movements|NAME"],
@@ -484,7 +484,7 @@ const ownVerbs = {
     },
     notes: ["A replica may be down if it is named. For the whole market, a majority must run."],
   }),
-  backup: verb({
+  backup: subcommand({
     summary: "copy a running market into one file, without stopping orders",
     operands: ["FILE"],
     flags: {
@@ -500,7 +500,7 @@ const ownVerbs = {
       "FILE may be - for standard output.",
     ],
   }),
-  restore: verb({
+  restore: subcommand({
     settings: ["log", "join", "orders", "host-name"],
     summary: "check a backup or an archive, and create a new market from it in an empty data directory",
     operands: ["FILE|ARCHIVE"],
@@ -520,7 +520,7 @@ const ownVerbs = {
     },
     notes: ["Start the new market with `up --data DIR`, and the same --log if you gave one."],
   }),
-  archive: verb({
+  archive: subcommand({
     summary: "take a full copy for the archive now, or acknowledge its warnings",
     operands: ["copy|acknowledge"],
     flags: { data },
@@ -528,7 +528,7 @@ const ownVerbs = {
       "Both concern the archive of this host. `copy` needs a running market, and waits until the copy is verified.",
     ],
   }),
-  "archive-upkeep": verb({
+  "archive-upkeep": subcommand({
     summary: "take a full copy for the archive if one is due, and delete what is too old",
     flags: {
       ...archiveFlags,
@@ -538,7 +538,7 @@ const ownVerbs = {
     },
     internal: true,
   }),
-  process: verb({
+  process: subcommand({
     summary: "run one process under its supervisor",
     flags: {
       role: choice(["order", "catalog", "frontend"], "role of the process"),
@@ -551,12 +551,14 @@ const ownVerbs = {
   }),
 } as const;
 
-export type FlagsOf<Name extends keyof typeof ownVerbs> = FlagValues<(typeof ownVerbs)[Name]["flags"]>;
+export type FlagsOf<Name extends keyof typeof ownSubcommands> = FlagValues<
+  (typeof ownSubcommands)[Name]["flags"]
+>;
 
 /** By their names, in the order of `--help`. */
-export const verbs: Readonly<Record<string, VerbSpec>> = Object.fromEntries(
-  Object.entries<VerbSpec>(ownVerbs).flatMap((own) => {
-    const following = featureVerbs.filter(({ after = "heal" }) => after === own[0]);
+export const subcommands: Readonly<Record<string, SubcommandSpec>> = Object.fromEntries(
+  Object.entries<SubcommandSpec>(ownSubcommands).flatMap((own) => {
+    const following = featureSubcommands.filter(({ after = "heal" }) => after === own[0]);
     return [own, ...following.map((each) => [each.name, each] as const)];
   }),
 );

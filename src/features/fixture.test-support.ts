@@ -11,7 +11,7 @@ import { KeyedRows } from "../market/keyed-rows.ts";
 import type { Market } from "../market/market.ts";
 import { itemRow } from "../market/market.ts";
 import { orderIndex } from "../market/order-numbers.ts";
-import type { Answer } from "../market/reply.ts";
+import type { StoredReply } from "../market/reply.ts";
 import type { RequestId } from "../market/request-id.ts";
 import type { CancellationRow, ItemRow, OrderRow } from "../market/rows.ts";
 import { cancellationHash, itemsTable, orderHash, sessionsTable } from "../market/rows.ts";
@@ -19,7 +19,7 @@ import type { RowChanges } from "../market/state.ts";
 import { StoredRowCache } from "../market/stored-rows.ts";
 import type { Table } from "../market/table.ts";
 import type { LineRequest } from "./orders/order-request.ts";
-import type { Change, Command, CommandOf, Reply } from "./schema.ts";
+import type { Command, CommandOf, JournalChange, Reply } from "./schema.ts";
 import { apply, emptyMarket, latestRules, schema } from "./schema.ts";
 
 export const at = 1_700_000_000_000;
@@ -44,10 +44,10 @@ export class Shop {
   readonly market: Market;
   readonly orders: OrderRow[] = [];
   readonly cancellations: CancellationRow[] = [];
-  readonly journal: JournalRow<Change>[] = [];
+  readonly journal: JournalRow<JournalChange>[] = [];
   readonly tables = new Map(schema.tables.map((each) => [each.name, new KeyedRows(each)]));
-  readonly keyAnswers: Answer[] = [];
-  readonly sessionAnswers = new Map<string, Answer>();
+  readonly keyAnswers: StoredReply[] = [];
+  readonly sessionAnswers = new Map<string, StoredReply>();
   readonly closed: number[] = [];
   lastRows: RowChanges | undefined;
   /** Those that the last entry changed. */
@@ -113,13 +113,13 @@ export class Shop {
     }
     this.orders.push(...rows.orders);
     this.cancellations.push(...rows.cancellations);
-    this.journal.push(...(rows.journal as JournalRow<Change>[]));
+    this.journal.push(...(rows.journal as JournalRow<JournalChange>[]));
     for (const { orders, rows: erased, changes } of erasuresIn(rows.journal)) {
       for (const i of orders.map((number) => orderIndex(this.orders, number)))
         this.orders[i] = withoutCustomer(this.orders[i] as OrderRow);
       for (const [i, row] of this.journal.entries())
         if (changes.includes(row.position))
-          this.journal[i] = journalWithout(schema, row, erased) as JournalRow<Change>;
+          this.journal[i] = journalWithout(schema, row, erased) as JournalRow<JournalChange>;
     }
     for (const { session, sequence } of rows.forgotten) this.sessionAnswers.delete(`${session}/${sequence}`);
     for (const answer of rows.answers) {

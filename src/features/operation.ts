@@ -1,4 +1,4 @@
-/** What the listed features offer to a market's operator: verbs, settings, events and metrics. */
+/** What the listed features offer to a market's operator: subcommands, settings, events and metrics. */
 
 import type { EventKind, EventOf } from "../base/event.ts";
 import type { Family } from "../base/metric.ts";
@@ -19,7 +19,7 @@ function collect<Entry>(tableOf: (feature: Feature) => Readonly<Record<string, E
   );
 }
 
-export const featureVerbs = collect(({ verbs }) => verbs);
+export const featureSubcommands = collect(({ subcommands }) => subcommands);
 export const featureSettings = collect(({ settings }) => settings);
 export const featureEvents = collect<EventKind>(({ events }) => events);
 

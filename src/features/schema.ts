@@ -4,7 +4,7 @@
  */
 
 import { ByteReader, ByteWriter, DecodeError } from "../base/bytes.ts";
-import { type Codec, type ValueOf, whole } from "../base/codec.ts";
+import { type Codec, integer, type ValueOf } from "../base/codec.ts";
 import type { Actor } from "../market/actor.ts";
 import { type acted, actorsSince } from "../market/actor.ts";
 import { type ApplyResult, applyBatch, type Batch } from "../market/apply.ts";
@@ -45,7 +45,7 @@ export type Reply =
   | Replayed<Decision>
   | OneOf<typeof plainReplies>
   | ValueOf<typeof sessionOpened>;
-export type Change = OneOf<(Commands | Ticking)["changes"]> | ValueOf<typeof acted>;
+export type JournalChange = OneOf<(Commands | Ticking)["changes"]> | ValueOf<typeof acted>;
 export type FeatureQuery = OneOf<Listed["queries"]>;
 
 /** The market before its first command. */
@@ -112,7 +112,7 @@ export const decodeCommand = (bytes: Uint8Array): Command => decode(schema.comma
 export const encodeReply = (reply: Reply): Uint8Array => encode(schema.reply, reply);
 export const decodeReply = (bytes: Uint8Array): Reply => decode(schema.reply, bytes) as Reply;
 
-export const readChangeRow = schema.changeRow.read as (reader: ByteReader) => ChangeRow<Change>;
+export const readChangeRow = schema.changeRow.read as (reader: ByteReader) => ChangeRow<JournalChange>;
 
 /** The first byte of every entry. This program refuses any other version. */
 const batchVersion = 2;
@@ -138,7 +138,7 @@ function readBatch(reader: ByteReader): Batch<Command> {
   const version = reader.u8();
   if (version !== batchVersion) throw new DecodeError(`unknown entry version ${version}`);
   const at = reader.varint();
-  const count = whole(0, reader.remaining, "a number of commands").read(reader);
+  const count = integer(0, reader.remaining, "a number of commands").read(reader);
   const commands: Command[] = [];
   while (commands.length < count) commands.push(schema.command.read(reader) as Command);
   return { at, commands };

@@ -24,7 +24,7 @@ import { ReadBarriers } from "./reads/read-barriers.ts";
 import { RowLookups } from "./reads/row-lookups.ts";
 import type { Background } from "./routes/feature-api.ts";
 import { errorKinds } from "./routes/feature-api.ts";
-import type { Host } from "./routes/host.ts";
+import type { RouteContext } from "./routes/host.ts";
 import { changeCounters, featureApis, views } from "./server/feature-apis.ts";
 import { openHttpServer } from "./server/http-server.ts";
 import { metricSamples } from "./server/metric-samples.ts";
@@ -152,7 +152,7 @@ export async function startFrontend(config: FrontendConfig, host: ProcessHost): 
   const connections = new ClientConnections(host.openFilesMax, now, (message) =>
     host.emit({ kind: "warning", message }),
   );
-  const featureHost: Host = {
+  const routeContext: RouteContext = {
     ...{ ...context, ...services, config, items, pages, lease: leased, maxQuantity: market.maxQuantity },
     connectionsMax: connections.max,
     lookups: new RowLookups(services, leased),
@@ -179,10 +179,10 @@ export async function startFrontend(config: FrontendConfig, host: ProcessHost): 
   };
   const started = featureApis.map(({ routes, start }) => ({
     routes,
-    part: start?.(featureHost) as Background | undefined,
+    part: start?.(routeContext) as Background | undefined,
   }));
   const routes = [...started, { routes: operationRoutes, part: operations }].flatMap(({ routes, part }) =>
-    routes.map((route) => serveRoute(route, resource, featureHost, part)),
+    routes.map((route) => serveRoute(route, resource, routeContext, part)),
   );
   const http = await openHttpServer({
     address: config.listen,

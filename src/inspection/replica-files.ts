@@ -1,4 +1,4 @@
-/** Finds the files of an order replica, for verbs that read them while the replica runs or is down. */
+/** Finds the files of an order replica, for subcommands that read them while the replica runs or is down. */
 
 import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";

@@ -16,20 +16,20 @@ import type { Actor } from "./actor.ts";
 import { acted } from "./actor.ts";
 import type { AnyCommand } from "./command.ts";
 import {
-  beginEntry,
-  type Entry,
-  endEntry,
+  beginTransaction,
+  endTransaction,
   orderState,
   publishHash,
   recordChange,
   rememberInSession,
   rememberKey,
+  type Transaction,
 } from "./entry.ts";
 import { withoutCustomer } from "./erased-rows.ts";
 import { deduplicate, replay } from "./idempotency-keys.ts";
 import type { StockMovement } from "./item-stock.ts";
 import type { Market } from "./market.ts";
-import type { Answer, AnyReply, Outcome, Refused } from "./reply.ts";
+import type { AnyReply, Outcome, Refused, StoredReply } from "./reply.ts";
 import type { AnswerId, ClientKeyId, KeyId, SequenceId } from "./request-id.ts";
 import type { ItemRow, Mutable } from "./rows.ts";
 import type { Schema } from "./schema.ts";
@@ -60,14 +60,14 @@ export interface ApplyResult<Reply = AnyReply> {
  * place; if this throws, the market must not be used again.
  */
 export function applyBatch(schema: Schema, market: Market, batch: Batch, stored: StoredRows): ApplyResult {
-  const entry = beginEntry(market, batch.at, stored);
+  const transaction = beginTransaction(market, batch.at, stored);
   const replies: AnyReply[] = [];
   const { gate } = schema;
   for (const command of batch.commands) {
     market.position = position(market.position + 1);
     assert(
       market.definition !== undefined || command.kind === "found",
-      () => `${command.kind} before the market is founded`,
+      () => `${command.kind} before the market is bootstrapped`,
     );
     const { id } = command;
     if (gate?.admits(market, command) === false) {
@@ -77,93 +77,112 @@ export function applyBatch(schema: Schema, market: Market, batch: Batch, stored:
         refusal: { reason: gate.refusal.name },
       };
       replies.push(refused);
-    } else if (id === undefined) replies.push(decide(schema, entry, command));
-    else if (id.kind === "session") replies.push(applyInSession(schema, entry, command, id));
-    else replies.push(applyWithKey(schema, entry, command, id));
-    if (market.position % market.rules.hashEveryCommands === 0) publishHash(entry);
+    } else if (id === undefined) replies.push(decide(schema, transaction, command));
+    else if (id.kind === "session") replies.push(applyInSession(schema, transaction, command, id));
+    else replies.push(applyWithKey(schema, transaction, command, id));
+    if (market.position % market.rules.hashEveryCommands === 0) publishHash(transaction);
   }
-  return { replies, ...endEntry(entry), movements: entry.movements };
+  return { replies, ...endTransaction(transaction), movements: transaction.movements };
 }
 
-function applyInSession(schema: Schema, entry: Entry, command: AnyCommand, id: SequenceId): AnyReply {
-  const { market } = entry;
+function applyInSession(
+  schema: Schema,
+  transaction: Transaction,
+  command: AnyCommand,
+  id: SequenceId,
+): AnyReply {
+  const { market } = transaction;
   const session = market.sessions.get(id.session);
   if (session === undefined) return { kind: "too-old", position: market.position };
-  touchSession(entry, session);
+  touchSession(transaction, session);
   const body = schema.bodyHash(command);
   const held = findAnswer(session.answers, id.sequence);
   if (held !== undefined) return replay(market, held.answer, body);
   if (id.sequence < session.below && !session.open.includes(id.sequence)) {
     return { kind: "too-old", position: market.position };
   }
-  const reply = decide(schema, entry, command);
+  const reply = decide(schema, transaction, command);
   if (schema.isTransient(reply)) return reply;
-  rememberInSession(entry, session, id.sequence, makeAnswer(schema, market, id, body, reply));
-  limitAnswers(entry, session);
+  rememberInSession(transaction, session, id.sequence, makeAnswer(schema, market, id, body, reply));
+  limitAnswers(transaction, session);
   return reply;
 }
 
-function applyWithKey(schema: Schema, entry: Entry, command: AnyCommand, id: ClientKeyId | KeyId): AnyReply {
-  const request = deduplicate(entry, id, schema.bodyHash(command));
+function applyWithKey(
+  schema: Schema,
+  transaction: Transaction,
+  command: AnyCommand,
+  id: ClientKeyId | KeyId,
+): AnyReply {
+  const request = deduplicate(transaction, id, schema.bodyHash(command));
   if (request.kind !== "fresh") return request;
-  const reply = decide(schema, entry, command);
+  const reply = decide(schema, transaction, command);
   if (!schema.isTransient(reply))
-    rememberKey(entry, makeAnswer(schema, entry.market, request.id, request.body, reply));
+    rememberKey(transaction, makeAnswer(schema, transaction.market, request.id, request.body, reply));
   return reply;
 }
 
-function decide(schema: Schema, entry: Entry, command: AnyCommand): AnyReply {
+function decide(schema: Schema, transaction: Transaction, command: AnyCommand): AnyReply {
   const kind = schema.kindOf(command);
-  const cancellations = entry.cancellations.size;
-  const movements = entry.movements.length;
-  entry.actor = command.by;
-  const result = (kind.decide(entry, command) ?? { kind: "done" }) as object;
-  if (entry.actor !== undefined && (hasRows(entry) || entry.cancellations.size > cancellations))
-    recordActor(entry, entry.actor, command, kind.loads(command).orders?.[0]);
-  runSequels(schema, entry, movements);
+  const cancellations = transaction.cancellations.size;
+  const movements = transaction.movements.length;
+  transaction.actor = command.by;
+  const result = (kind.decide(transaction, command) ?? { kind: "done" }) as object;
+  if (
+    transaction.actor !== undefined &&
+    (hasRows(transaction) || transaction.cancellations.size > cancellations)
+  )
+    recordActor(transaction, transaction.actor, command, kind.loads(command).orders?.[0]);
+  runOnStockReleased(schema, transaction, movements);
   const reply = ("kind" in result ? result : { kind: "refused", refusal: result }) as Mutable<AnyReply>;
-  reply.position = entry.market.position;
+  reply.position = transaction.market.position;
   return reply;
 }
 
 /** `from`: the current command's first movement. */
-function runSequels({ features }: Schema, entry: Entry, from: number): void {
+function runOnStockReleased({ features }: Schema, transaction: Transaction, from: number): void {
   let freed: Set<ItemId> | undefined;
-  for (let i = from; i < entry.movements.length; i++) {
-    const { id, quantity } = entry.movements[i] as StockMovement;
+  for (let i = from; i < transaction.movements.length; i++) {
+    const { id, quantity } = transaction.movements[i] as StockMovement;
     if (quantity > 0) freed = (freed ?? new Set<ItemId>()).add(id);
   }
-  if (freed !== undefined) for (const { sequel } of features) sequel?.run(entry, freed);
+  if (freed !== undefined)
+    for (const { onStockReleased } of features) onStockReleased?.run(transaction, freed);
 }
 
 /** Whether the current command has placed an order, or recorded a change in the journal. */
-function hasRows({ market: { position }, orders, journal }: Entry): boolean {
+function hasRows({ market: { position }, orders, journal }: Transaction): boolean {
   return orders.at(-1)?.position === position || journal.at(-1)?.position === position;
 }
 
 /** A note is erased with the customer of `order`, which the command is about, or with the one that the command names. */
 function recordActor(
-  entry: Entry,
+  transaction: Transaction,
   { key, buyer, note: reference }: Actor,
   command: AnyCommand & { readonly customer?: string },
   order: OrderNumber | undefined,
 ): void {
-  if (key !== undefined && buyer === undefined && reference === undefined && repeatActor(entry, key)) return;
+  if (key !== undefined && buyer === undefined && reference === undefined && repeatActor(transaction, key))
+    return;
   const change: Mutable<Omit<ValueOf<typeof acted>, "kind">> = { isBuyer: buyer !== undefined };
   if (key !== undefined) change.key = key;
   if (reference !== undefined) {
-    const named = entry.market.rules.erasesNotesOfCommands ? command.customer : undefined;
-    const customer = order === undefined ? named : orderState(entry, order)?.order.customer;
-    change.note = { position: entry.market.position, reference, ...(customer !== undefined && { customer }) };
+    const named = transaction.market.rules.erasesNotesOfCommands ? command.customer : undefined;
+    const customer = order === undefined ? named : orderState(transaction, order)?.order.customer;
+    change.note = {
+      position: transaction.market.position,
+      reference,
+      ...(customer !== undefined && { customer }),
+    };
   }
-  recordChange(entry, acted, change);
+  recordChange(transaction, acted, change);
 }
 
 /**
  * If the journal's last row says nothing but that this key has acted, the current command shares its entries. The store
  * then copies and serialises them once for all orders of a batch.
  */
-function repeatActor({ market, at, journal }: Entry, key: NonNullable<Actor["key"]>): boolean {
+function repeatActor({ market, at, journal }: Transaction, key: NonNullable<Actor["key"]>): boolean {
   const { entries = [] } = journal.at(-1) ?? {};
   if (entries.length !== 1 || entries[0]?.kind !== acted.name) return false;
   const last = entries[0] as ValueOf<typeof acted>;
@@ -173,7 +192,13 @@ function repeatActor({ market, at, journal }: Entry, key: NonNullable<Actor["key
   return isSame;
 }
 
-function makeAnswer(schema: Schema, market: Market, id: AnswerId, body: Hash128, reply: AnyReply): Answer {
+function makeAnswer(
+  schema: Schema,
+  market: Market,
+  id: AnswerId,
+  body: Hash128,
+  reply: AnyReply,
+): StoredReply {
   return { id, body, tick: market.ticks, position: market.position, outcome: outcomeOf(schema, reply) };
 }
 

@@ -43,7 +43,7 @@ interface ChangeBehaviour<T> {
   /** Fields that the feed adds to an order of the same command, as JSON without braces. */
   orderFields?(change: T): string | undefined;
   /** It follows from the other changes of its position. The feed shows it after them, and without their actor. */
-  readonly isSequel?: true;
+  readonly followsStockRelease?: true;
   /** A random id by which the store finds its row of the journal. */
   key?(change: T): Hash128;
 }

@@ -130,7 +130,7 @@ function* merge(
   schema: StateSchema,
   { orders, cancellations, journal, orderOf }: ChangeSources,
 ): Iterable<ChangeRow> {
-  const rank = (change: AnyChange): number => (schema.kindOfChange(change).isSequel ? 1 : 0);
+  const rank = (change: AnyChange): number => (schema.kindOfChange(change).followsStockRelease ? 1 : 0);
   const order = peekable(orders);
   const cancellation = peekable(cancellations);
   const record = peekable(journal);

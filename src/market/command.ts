@@ -17,12 +17,12 @@ import {
 } from "../base/codec.ts";
 import type { Actor } from "./actor.ts";
 import type { AnyChange, ChangeKind } from "./change.ts";
-import type { Entry } from "./entry.ts";
+import type { Transaction } from "./entry.ts";
 import type { ItemReference } from "./item-reference.ts";
 import type { Market } from "./market.ts";
 import type { AnyRefusal, AnyReply, RefusalKind, ReplyKind } from "./reply.ts";
 import { type RequestId, requestId } from "./request-id.ts";
-import type { Scope } from "./scope.ts";
+import type { WriteSet } from "./scope.ts";
 import type { Loads } from "./stored-rows.ts";
 
 export interface AnyCommand {
@@ -45,7 +45,7 @@ interface Behaviour<C, Replies, Refusals, Changes> {
   /** The stored rows that `decide` reads. */
   loads(command: C): Loads;
   /** Adds the items that it may change, and what later commands must expect of it. */
-  affects(command: C, scope: Scope): void;
+  affects(command: C, writeSet: WriteSet): void;
   /** The items for its front-end to claim (docs/design/caches.md), if it names all that it usually changes. */
   claims?(command: C): readonly ItemReference[];
   /** See work.ts. */
@@ -59,7 +59,7 @@ interface Behaviour<C, Replies, Refusals, Changes> {
    * Returns a new object; a command without replies returns nothing, and is answered `done`.
    */
   decide(
-    entry: Entry,
+    transaction: Transaction,
     command: C,
   ): NoInfer<[Replies] extends [never] ? void : WithoutPosition<ValueOf<Replies>> | ValueOf<Refusals>>;
   /** Its line in `log show`. */
@@ -95,7 +95,7 @@ export interface CommandKind<
   readonly from: Sender;
   /** Writes only what belongs to the body. */
   readonly body: Member<C>;
-  decide(entry: Entry, command: C): unknown;
+  decide(transaction: Transaction, command: C): unknown;
   workIn?(market: Market, command: C): number;
   due?(market: Market): number;
   propose?(market: Market): object | undefined;
@@ -150,6 +150,6 @@ export const nothing = (): Loads => noLoads;
 /** For `affects`. */
 export const noItems = (): void => {};
 
-export function allItemsAffected(_: unknown, scope: Scope): void {
-  scope.all = true;
+export function allItemsAffected(_: unknown, writeSet: WriteSet): void {
+  writeSet.all = true;
 }

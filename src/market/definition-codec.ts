@@ -2,7 +2,17 @@
 
 import { ByteWriter, DecodeError } from "../base/bytes.ts";
 import type { Fields } from "../base/codec.ts";
-import { type Codec, checked, constant, flag, list, optional, record, varint, whole } from "../base/codec.ts";
+import {
+  type Codec,
+  checked,
+  constant,
+  flag,
+  integer,
+  list,
+  optional,
+  record,
+  varint,
+} from "../base/codec.ts";
 import type { Hash128 } from "../base/hash128.ts";
 import { decimalsMax } from "./currency.ts";
 import type { ItemDefinition, LocationDefinition, MarketDefinition, Side } from "./definition.ts";
@@ -17,7 +27,7 @@ function firstProblem([first]: readonly DefinitionProblem[]): string | undefined
   return first && `a definition whose ${first.path} ${first.problem}`;
 }
 
-const stock = whole(0, requestLimits.stockMax, "a stock");
+const stock = integer(0, requestLimits.stockMax, "a stock");
 
 export const locationFields = { name: locationName, sells: flag(1) } satisfies Fields<LocationDefinition>;
 
@@ -71,7 +81,7 @@ const withoutLocations = record("a definition", {
   resource: text("a resource"),
   currency: text("a currency"),
   sides,
-  decimals: optional(64, whole(0, decimalsMax, "a number of decimals")),
+  decimals: optional(64, integer(0, decimalsMax, "a number of decimals")),
   restock: optional(8, record("a restock rule", { everyTicks: varint(), when: varint(), to: varint() })),
   maxQuantity: optional(16, varint()),
   maxPerOrder: optional(32, varint()),

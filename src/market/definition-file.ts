@@ -35,7 +35,7 @@ export function parseDefinition(value: unknown): ParsedDefinition {
 }
 
 /**
- * Whether the market was founded with the file `value` (parsed JSON). An earlier version may have stored texts that
+ * Whether the market was bootstrapped with the file `value` (parsed JSON). An earlier version may have stored texts that
  * were not cleaned, or an unknown currency; the same file must still match. Pass `hash`, the hash of the whole
  * definition, if `market` has only the first items.
  */

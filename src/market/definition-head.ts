@@ -4,13 +4,13 @@
  */
 import type { MarketDefinition } from "./definition.ts";
 
-/** Items per founding command. With the longest texts they take 2 MB. */
-export const itemsPerFoundingCommand = 1_000;
+/** Items per bootstrap command. With the longest texts they take 2 MB. */
+export const itemsPerBootstrapCommand = 1_000;
 
 /** Returns the definition itself if it has at most `itemsMax` items. */
 export function definitionHead(
   definition: MarketDefinition,
-  itemsMax: number = itemsPerFoundingCommand,
+  itemsMax: number = itemsPerBootstrapCommand,
 ): MarketDefinition {
   const { items } = definition;
   if (items.length <= itemsMax) return definition;

@@ -7,7 +7,7 @@
 
 import { isCurrency } from "./currency.ts";
 import type { ItemDefinition, MarketDefinition } from "./definition.ts";
-import { itemsPerFoundingCommand } from "./definition-head.ts";
+import { itemsPerBootstrapCommand } from "./definition-head.ts";
 import { hasRepeatedName } from "./item-links.ts";
 import { referenceText } from "./item-reference.ts";
 import { defaultLocation } from "./item-stock.ts";
@@ -51,7 +51,7 @@ const restockTicksMax = 30 * 24 * 60 * 60;
  */
 const restockedItemsMax = 100_000;
 
-/** Of the items of one founding command, which must fit into a log entry: about 25 locations for each item. */
+/** Of the items of one bootstrap command, which must fit into a log entry: about 25 locations for each item. */
 const stockCharactersMax = 600_000;
 
 function stockCharacters(items: readonly ItemDefinition[]): number {
@@ -184,11 +184,11 @@ export function validateNewDefinition(definition: MarketDefinition): readonly De
   if (/^[A-Z]{3}$/.test(currency) && !isCurrency(currency))
     problems.add("currency", "is not a current ISO 4217 code, such as USD, EUR or JPY");
   problems.add("name", newTextProblem(name));
-  for (let first = 0; first < items.length; first += itemsPerFoundingCommand)
-    if (stockCharacters(items.slice(first, first + itemsPerFoundingCommand)) > stockCharactersMax)
+  for (let first = 0; first < items.length; first += itemsPerBootstrapCommand)
+    if (stockCharacters(items.slice(first, first + itemsPerBootstrapCommand)) > stockCharactersMax)
       problems.add(
         `items[${first}]`,
-        `and the next ${itemsPerFoundingCommand - 1} items have too many locations, uses and options for a market file; leave them out, and add them with \`bazaar import\``,
+        `and the next ${itemsPerBootstrapCommand - 1} items have too many locations, uses and options for a market file; leave them out, and add them with \`bazaar import\``,
       );
   for (const [i, item] of items.entries()) {
     if (problems.found.length >= problemsMax) break;

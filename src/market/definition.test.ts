@@ -296,9 +296,9 @@ for (const [what, [value, ...expected]] of Object.entries(mistakes)) {
   });
 }
 
-test("the file of a market that an earlier version founded still matches it", () => {
+test("the file of a market that an earlier version bootstrapped still matches it", () => {
   const item = { priceMinor: 1_799, quantity: 1 };
-  const founded: MarketDefinition = {
+  const bootstrapped: MarketDefinition = {
     name: "old  shop",
     resource: "things",
     currency: "EUE",
@@ -308,12 +308,12 @@ test("the file of a market that an earlier version founded still matches it", ()
       { ...item, name: "FishCo ", title: "fi\u200bsh" },
     ],
   };
-  const { items: _, ...head } = founded;
-  const items = founded.items.map(({ priceMinor: _, ...rest }) => ({ ...rest, price: 17.99 }));
-  assert.ok(isDefinitionOf(founded, { ...head, items }));
-  assert.ok(isDefinitionOf({ ...founded, currency: "CLF" }, { ...head, currency: "CLF", items }));
-  assert.ok(!isDefinitionOf(founded, { ...head, items: items.slice(1) }));
-  assert.ok(!isDefinitionOf(founded, { ...head, items: [{ ...items[0], price: "17.99" }, items[1]] }));
+  const { items: _, ...head } = bootstrapped;
+  const items = bootstrapped.items.map(({ priceMinor: _, ...rest }) => ({ ...rest, price: 17.99 }));
+  assert.ok(isDefinitionOf(bootstrapped, { ...head, items }));
+  assert.ok(isDefinitionOf({ ...bootstrapped, currency: "CLF" }, { ...head, currency: "CLF", items }));
+  assert.ok(!isDefinitionOf(bootstrapped, { ...head, items: items.slice(1) }));
+  assert.ok(!isDefinitionOf(bootstrapped, { ...head, items: [{ ...items[0], price: "17.99" }, items[1]] }));
   assert.ok(!parseDefinition({ ...head, items }).ok);
 });
 

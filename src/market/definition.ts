@@ -1,6 +1,6 @@
 /**
  * The definition of a market: its name, its rules and its initial items. The definition is in the log's first
- * command, so every replica founds the same market. Later starts compare its hash with that of the file they were
+ * command, so every replica bootstraps the same market. Later starts compare its hash with that of the file they were
  * given.
  */
 

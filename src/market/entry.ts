@@ -1,6 +1,6 @@
 /**
- * Collects the changes of one log entry while it is applied. Only the functions in this file update the state hash,
- * so that every change is part of it.
+ * A transaction collects the changes of one log entry while it is applied. Only the functions in this file update the
+ * state hash, so that every change is part of it.
  */
 
 import { assert, present } from "../base/assert.ts";
@@ -18,7 +18,7 @@ import type { Item, Market, Session } from "./market.ts";
 import { counters, itemRow, memoryTable, sessionRow } from "./market.ts";
 import { unitsReturned, withLaterChanges } from "./order-changes.ts";
 import { findOrder, hasOrder } from "./order-numbers.ts";
-import type { Answer } from "./reply.ts";
+import type { StoredReply } from "./reply.ts";
 import type { CancellationRow, ItemRow, Mutable, OrderRow, OrderState, ReturnRow } from "./rows.ts";
 import { cancellationHash, itemsTable, orderHash, sessionsTable } from "./rows.ts";
 import { addAnswer, allAnswers, removeAnswer } from "./session-answers.ts";
@@ -26,13 +26,13 @@ import type { RowChanges } from "./state.ts";
 import type { StoredRows } from "./stored-rows.ts";
 import type { Table } from "./table.ts";
 
-export interface Entry {
+export interface Transaction {
   readonly market: Market;
   readonly at: number;
   readonly stored: StoredRows;
-  /** The market's position before the entry. Everything with a higher position was created by this entry. */
+  /** The market's position before the transaction. Everything with a higher position was created by this transaction. */
   readonly positionBefore: Position;
-  /** Set only by the entry that founds the market. */
+  /** Set only by the transaction that bootstraps the market. */
   definition: MarketDefinition | undefined;
   /** Of the current command. One that continues the work of another may set it. */
   actor: Actor | undefined;
@@ -41,29 +41,29 @@ export interface Entry {
   readonly orders: OrderRow[];
   /** Ascending by position. */
   readonly cancellations: Map<OrderNumber, CancellationRow>;
-  /** Returns of units by this entry. */
+  /** Returns of units by this transaction. */
   readonly returns: Map<OrderNumber, ReturnRow[]>;
   /** Ascending by position. */
   readonly journal: (JournalRow & { readonly entries: AnyChange[] })[];
   /** How many rows of the journal the state hash includes. */
   journalHashed: number;
-  /** Earlier orders and rows of the journal from which this entry erased a customer. */
+  /** Earlier orders and rows of the journal from which this transaction erased a customer. */
   readonly erasedOrders: Map<OrderNumber, OrderRow>;
   readonly erasedChanges: Map<Position, JournalRow>;
   /** Changes of the described tables, except that of items. */
   readonly tables: ChangeSet;
   /** See ledger.ts. */
   readonly movements: StockMovement[];
-  readonly answers: Answer[];
-  /** The answers to idempotency keys that this entry created. The store does not have them yet. */
+  readonly answers: StoredReply[];
+  /** The answers to idempotency keys that this transaction created. The store does not have them yet. */
   keyAnswers: KeyAnswers | undefined;
   readonly forgotten: { readonly session: SessionId; readonly sequence: number }[];
-  /** Answers that this entry both created and forgot. They are in none of the lists. */
-  readonly shortLived: Set<Answer>;
+  /** Answers that this transaction both created and forgot. They are in none of the lists. */
+  readonly shortLived: Set<StoredReply>;
   readonly sessions: Session[];
 }
 
-export function beginEntry(market: Market, at: number, stored: StoredRows): Entry {
+export function beginTransaction(market: Market, at: number, stored: StoredRows): Transaction {
   const { keepsJournal, clockStepMsMax } = market.rules;
   if (keepsJournal && (at > market.time || market.time - at >= clockStepMsMax)) market.time = at;
   return {
@@ -93,54 +93,61 @@ export function beginEntry(market: Market, at: number, stored: StoredRows): Entr
 }
 
 /** Record that the current command changed `item`. */
-export function recordItemChange(entry: Entry, item: Item): void {
-  item.changed = entry.market.position;
+export function recordItemChange(transaction: Transaction, item: Item): void {
+  item.changed = transaction.market.position;
   item.hash ??= itemsTable.hash(present(item.row, "the row of an unchanged item"));
   item.row = undefined;
   if (!item.hashStale) {
     item.hashStale = true;
-    entry.unhashed.push(item);
+    transaction.unhashed.push(item);
   }
-  if (!item.inEntry) {
-    item.inEntry = true;
-    entry.items.push(item);
+  if (!item.inTransaction) {
+    item.inTransaction = true;
+    transaction.items.push(item);
   }
 }
 
 /** The order must have the market's next number. */
-export function recordOrder(entry: Entry, order: OrderRow): void {
-  entry.market.nextOrder = orderNumber(order.number + 1);
-  entry.orders.push(order);
-  entry.market.stateHash.add(orderHash(order));
+export function recordOrder(transaction: Transaction, order: OrderRow): void {
+  transaction.market.nextOrder = orderNumber(order.number + 1);
+  transaction.orders.push(order);
+  transaction.market.stateHash.add(orderHash(order));
 }
 
-/** The order's current state, including changes by this entry. `undefined` if there is no such order. */
-export function orderState(entry: Entry, number: OrderNumber): OrderState | undefined {
-  const { market, orders, cancellations, stored } = entry;
+/** The order's current state, including changes by this transaction. `undefined` if there is no such order. */
+export function orderState(transaction: Transaction, number: OrderNumber): OrderState | undefined {
+  const { market, orders, cancellations, stored } = transaction;
   if (!hasOrder(market, number)) return undefined;
   const own = findOrder(orders, number);
   const before: OrderState =
     own === undefined
       ? present(stored.order(number), `order ${number}, which is older than the entry`)
       : { order: own, cancellation: undefined };
-  const later = { cancellation: cancellations.get(number), returns: entry.returns.get(number) ?? [] };
-  const erased = entry.erasedOrders.get(number);
+  const later = { cancellation: cancellations.get(number), returns: transaction.returns.get(number) ?? [] };
+  const erased = transaction.erasedOrders.get(number);
   return withLaterChanges(erased === undefined ? before : { ...before, order: erased }, later);
 }
 
-/** A row of the journal from before the entry, without what the entry erased. */
-export function journalRow({ stored, erasedChanges }: Entry, position: Position): JournalRow | undefined {
+/** A row of the journal from before the transaction, without what the transaction erased. */
+export function journalRow(
+  { stored, erasedChanges }: Transaction,
+  position: Position,
+): JournalRow | undefined {
   return erasedChanges.get(position) ?? stored.journalRow(position);
 }
 
-export function eraseFromOrder({ market, erasedOrders }: Entry, before: OrderRow, after: OrderRow): void {
+export function eraseFromOrder(
+  { market, erasedOrders }: Transaction,
+  before: OrderRow,
+  after: OrderRow,
+): void {
   market.stateHash.subtract(orderHash(before));
   market.stateHash.add(orderHash(after));
   erasedOrders.set(before.number, after);
 }
 
 export function eraseFromJournal(
-  { market, erasedChanges }: Entry,
+  { market, erasedChanges }: Transaction,
   before: JournalRow,
   after: JournalRow,
 ): void {
@@ -149,16 +156,16 @@ export function eraseFromJournal(
   erasedChanges.set(before.position, after);
 }
 
-export function recordReturn(entry: Entry, row: ReturnRow): void {
+export function recordReturn(transaction: Transaction, row: ReturnRow): void {
   const { order, lines, restocked } = row;
-  const returns = entry.returns.get(order);
-  if (returns === undefined) entry.returns.set(order, [row]);
+  const returns = transaction.returns.get(order);
+  if (returns === undefined) transaction.returns.set(order, [row]);
   else returns.push(row);
-  recordChange(entry, unitsReturned, { order, lines, restocked });
+  recordChange(transaction, unitsReturned, { order, lines, restocked });
 }
 
-export function recordCancellation(entry: Entry, order: OrderNumber): void {
-  const { market, at, cancellations } = entry;
+export function recordCancellation(transaction: Transaction, order: OrderNumber): void {
+  const { market, at, cancellations } = transaction;
   const row = { order, position: market.position, at };
   cancellations.set(order, row);
   market.stateHash.add(cancellationHash(row));
@@ -166,11 +173,11 @@ export function recordCancellation(entry: Entry, order: OrderNumber): void {
 
 /** Record in the journal what the current command did. */
 export function recordChange<T extends AnyChange>(
-  entry: Entry,
+  transaction: Transaction,
   { name }: ChangeKind<T>,
   fields: Omit<T, "kind">,
 ): void {
-  const { market, at, journal } = entry;
+  const { market, at, journal } = transaction;
   if (!market.rules.keepsJournal) return;
   const change = { kind: name, ...fields };
   const last = journal.at(-1);
@@ -181,114 +188,122 @@ export function recordChange<T extends AnyChange>(
 }
 
 /** Add a row to a feature's table, or replace the one with its key. */
-export function putRow<Row>({ market, tables }: Entry, table: Table<Row>, row: NoInfer<Row>): void {
+export function putRow<Row>({ market, tables }: Transaction, table: Table<Row>, row: NoInfer<Row>): void {
   memoryTable(market, table).put(row, market.stateHash);
   tables.put(table, row);
 }
 
-export function removeRows({ market, tables }: Entry, table: Table, ...key: KeyPrefix): void {
+export function removeRows({ market, tables }: Transaction, table: Table, ...key: KeyPrefix): void {
   memoryTable(market, table).remove(key, market.stateHash);
   tables.remove(table, key);
 }
 
-export function recordSessionChange(entry: Entry, session: Session): void {
-  if (session.inEntry) return;
-  session.inEntry = true;
-  entry.sessions.push(session);
+export function recordSessionChange(transaction: Transaction, session: Session): void {
+  if (session.inTransaction) return;
+  session.inTransaction = true;
+  transaction.sessions.push(session);
 }
 
-export function rememberInSession(entry: Entry, session: Session, sequence: number, answer: Answer): void {
-  const hash = entry.market.schema.answerHash(answer);
+export function rememberInSession(
+  transaction: Transaction,
+  session: Session,
+  sequence: number,
+  answer: StoredReply,
+): void {
+  const hash = transaction.market.schema.answerHash(answer);
   addAnswer(session.answers, { sequence, answer, hash });
-  entry.answers.push(answer);
-  entry.market.stateHash.add(hash);
+  transaction.answers.push(answer);
+  transaction.market.stateHash.add(hash);
 }
 
 /** Remove the answer for `sequence`, if there is one, from the session and from the state hash. */
-export function forgetInSession(entry: Entry, session: Session, sequence: number): void {
+export function forgetInSession(transaction: Transaction, session: Session, sequence: number): void {
   const held = removeAnswer(session.answers, sequence);
   if (held === undefined) return;
-  entry.market.stateHash.subtract(held.hash);
-  if (held.answer.position > entry.positionBefore) entry.shortLived.add(held.answer);
-  else entry.forgotten.push({ session: session.id, sequence });
+  transaction.market.stateHash.subtract(held.hash);
+  if (held.answer.position > transaction.positionBefore) transaction.shortLived.add(held.answer);
+  else transaction.forgotten.push({ session: session.id, sequence });
 }
 
 /** Store the answer to a request with an idempotency key. */
-export function rememberKey(entry: Entry, answer: Answer): void {
+export function rememberKey(transaction: Transaction, answer: StoredReply): void {
   const { id } = answer;
   assert(id.kind === "key", "the answer to a client's key has one");
-  entry.answers.push(answer);
-  entry.market.stateHash.add(entry.market.schema.answerHash(answer));
-  entry.keyAnswers ??= new KeyAnswers();
-  entry.keyAnswers.add(answer);
+  transaction.answers.push(answer);
+  transaction.market.stateHash.add(transaction.market.schema.answerHash(answer));
+  transaction.keyAnswers ??= new KeyAnswers();
+  transaction.keyAnswers.add(answer);
 }
 
-/** The newest answer for the idempotency key: from this entry if it has one, otherwise from the store. */
-export function findKeyAnswer(entry: Entry, key: Hash128): Answer | undefined {
-  return entry.keyAnswers?.get(key) ?? entry.stored.answer(key);
+/** The newest answer for the idempotency key: from this transaction if it has one, otherwise from the store. */
+export function findKeyAnswer(transaction: Transaction, key: Hash128): StoredReply | undefined {
+  return transaction.keyAnswers?.get(key) ?? transaction.stored.answer(key);
 }
 
 /** Remove the session and all of its answers. */
-export function closeSession(entry: Entry, session: Session): void {
-  for (const { sequence } of allAnswers(session.answers)) forgetInSession(entry, session, sequence);
-  entry.market.sessions.delete(session.id);
-  entry.tables.remove(sessionsTable, [session.id]);
+export function closeSession(transaction: Transaction, session: Session): void {
+  for (const { sequence } of allAnswers(session.answers)) forgetInSession(transaction, session, sequence);
+  transaction.market.sessions.delete(session.id);
+  transaction.tables.remove(sessionsTable, [session.id]);
 }
 
 /**
  * Include the changed items and the journal in the state hash. An item that changed several times is hashed once. To be
  * called between commands, because a command may add several entries to its row of the journal.
  */
-function updateStateHash(entry: Entry): void {
-  const { stateHash, schema } = entry.market;
-  for (; entry.journalHashed < entry.journal.length; entry.journalHashed++)
-    stateHash.add(schema.journalHash(entry.journal[entry.journalHashed] as JournalRow));
-  for (const item of entry.unhashed) {
+function updateStateHash(transaction: Transaction): void {
+  const { stateHash, schema } = transaction.market;
+  for (; transaction.journalHashed < transaction.journal.length; transaction.journalHashed++)
+    stateHash.add(schema.journalHash(transaction.journal[transaction.journalHashed] as JournalRow));
+  for (const item of transaction.unhashed) {
     stateHash.subtract(present(item.hash, "the hash of a changed item"));
     item.hash = itemsTable.hash(itemRow(item));
     stateHash.add(item.hash);
     item.hashStale = false;
   }
-  entry.unhashed.length = 0;
+  transaction.unhashed.length = 0;
 }
 
 /** Publish the state hash at the market's current position. */
-export function publishHash(entry: Entry): void {
-  updateStateHash(entry);
-  const { market } = entry;
+export function publishHash(transaction: Transaction): void {
+  updateStateHash(transaction);
+  const { market } = transaction;
   const published = { position: market.position, hash: market.stateHash.value() };
   market.hashes = [...market.hashes.slice(1 - market.rules.hashesKept), published];
 }
 
-/** Finish the entry. Returns its net effect, and the items that it changed. */
-export function endEntry(entry: Entry): { readonly rows: RowChanges; readonly items: readonly ItemRow[] } {
-  updateStateHash(entry);
-  const { market, shortLived, answers } = entry;
-  for (const session of entry.sessions) {
-    session.inEntry = false;
-    if (market.sessions.has(session.id)) entry.tables.put(sessionsTable, sessionRow(session));
+/** Finish the transaction. Returns its net effect, and the items that it changed. */
+export function endTransaction(transaction: Transaction): {
+  readonly rows: RowChanges;
+  readonly items: readonly ItemRow[];
+} {
+  updateStateHash(transaction);
+  const { market, shortLived, answers } = transaction;
+  for (const session of transaction.sessions) {
+    session.inTransaction = false;
+    if (market.sessions.has(session.id)) transaction.tables.put(sessionsTable, sessionRow(session));
   }
-  const items = entry.items.map(finishItem);
-  const tables = entry.tables.list();
+  const items = transaction.items.map(finishItem);
+  const tables = transaction.tables.list();
   if (items.length > 0) tables.push({ table: itemsTable.name, removed: [], rows: items });
   const rows: Mutable<RowChanges> = {
     tables,
-    orders: entry.orders,
-    cancellations: [...entry.cancellations.values()],
-    journal: entry.journal,
+    orders: transaction.orders,
+    cancellations: [...transaction.cancellations.values()],
+    journal: transaction.journal,
     answers: shortLived.size === 0 ? answers : answers.filter((answer) => !shortLived.has(answer)),
-    forgotten: entry.forgotten,
+    forgotten: transaction.forgotten,
     counters: counters(market),
   };
-  if (entry.definition !== undefined) rows.definition = entry.definition;
+  if (transaction.definition !== undefined) rows.definition = transaction.definition;
   return { rows, items };
 }
 
 function finishItem(item: Item): ItemRow {
   assert(
-    item.inEntry && !item.hashStale && item.requested === 0,
+    item.inTransaction && !item.hashStale && item.requested === 0,
     () => `item ${item.id} has unfinished changes`,
   );
-  item.inEntry = false;
+  item.inTransaction = false;
   return itemRow(item);
 }

@@ -3,22 +3,22 @@
 import type { EventKinds } from "../base/event.ts";
 import type { Settings } from "../base/setting.ts";
 import type { ItemId } from "../base/units.ts";
-import type { Verb } from "../base/verb.ts";
+import type { Subcommand } from "../base/verb.ts";
 import type { AnyChange, ChangeKind } from "./change.ts";
 import type { AnyCommand, CommandKind } from "./command.ts";
-import type { Entry } from "./entry.ts";
+import type { Transaction } from "./entry.ts";
 import type { Market } from "./market.ts";
 import type { QueryKind } from "./query.ts";
 import type { RefusalKind } from "./reply.ts";
 import type { RuleSet, Rules } from "./rules.ts";
-import type { Scope } from "./scope.ts";
+import type { WriteSet } from "./scope.ts";
 import type { Table } from "./table.ts";
 
 /** Decides a command of an earlier feature instead of it. It may refuse, or call `decide` with the command or a changed one. */
 export interface Guard<C = AnyCommand, Refusals = RefusalKind> {
   /** Those that it adds. */
   readonly refusals: readonly Refusals[];
-  decide(entry: Entry, command: C, decide: (command: C) => object): object;
+  decide(transaction: Transaction, command: C, decide: (command: C) => object): object;
 }
 
 /** Who is served. One feature decides that. */
@@ -53,8 +53,8 @@ export interface Feature {
   readonly queries: readonly QueryKind[];
   /** By the kind of command. */
   readonly guards?: Readonly<Record<string, Guard>>;
-  /** Its verbs of the command line, by their names. The program of each is `verbs/NAME.ts` in the feature's folder. */
-  readonly verbs?: Readonly<Record<string, Verb>>;
+  /** Its subcommands of the command line, by their names. The program of each is `verbs/NAME.ts` in the feature's folder. */
+  readonly subcommands?: Readonly<Record<string, Subcommand>>;
   /** Its flags of `up`. */
   readonly settings?: Settings;
   /** What its front-end code reports to `watch` and the logs, by the kind of event. */
@@ -62,18 +62,18 @@ export interface Feature {
   /** What it does at every tick, like a command of its own. It runs under all versions of the rules. */
   readonly tick?: {
     readonly changes: readonly ChangeKind[];
-    affects(scope: Scope): void;
-    run(entry: Entry): void;
+    affects(writeSet: WriteSet): void;
+    run(transaction: Transaction): void;
   };
   /** What it adds to every command that frees units, at the same position. `items` have gained free units. */
-  readonly sequel?: {
+  readonly onStockReleased?: {
     readonly changes: readonly ChangeKind[];
     /** Called before and after the commands of a log entry. */
-    affects(scope: Scope): void;
-    run(entry: Entry, items: ReadonlySet<ItemId>): void;
+    affects(writeSet: WriteSet): void;
+    run(transaction: Transaction, items: ReadonlySet<ItemId>): void;
   };
   /** Called when the market has adopted newer rules. `before`: those that it had. */
-  adopted?(entry: Entry, before: Rules): void;
+  adopted?(transaction: Transaction, before: Rules): void;
   /**
    * What must not be undone when a market is restored to an earlier moment. All return commands that the restored market
    * begins with; they need no id. `market` is the state at that moment.

@@ -7,7 +7,7 @@
  */
 
 import { DecodeError } from "../base/bytes.ts";
-import { bytes, type Codec, checked, either, optional, string, varint, whole } from "../base/codec.ts";
+import { bytes, type Codec, checked, either, integer, optional, string, varint } from "../base/codec.ts";
 import type { Hash128 } from "../base/hash128.ts";
 import type { ItemId, Position } from "../base/units.ts";
 import { textProblem, tooManyCodePoints } from "./names.ts";
@@ -51,13 +51,13 @@ export const hash: Codec<Hash128> = {
 };
 
 /** The position of a command. They begin at 1. */
-export const commandPosition = whole<Position>(1, Number.MAX_SAFE_INTEGER, "a position");
-export const existingItemId = whole<ItemId>(1, requestLimits.itemsMax, "an item id");
+export const commandPosition = integer<Position>(1, Number.MAX_SAFE_INTEGER, "a position");
+export const existingItemId = integer<ItemId>(1, requestLimits.itemsMax, "an item id");
 export const itemName = text("an item's name");
-export const price = whole(0, requestLimits.priceMinorMax, "a price");
-export const quantity = whole(requestLimits.quantityMin, requestLimits.quantityMax, "a quantity");
+export const price = integer(0, requestLimits.priceMinorMax, "a price");
+export const quantity = integer(requestLimits.quantityMin, requestLimits.quantityMax, "a quantity");
 /** The index of an order's line, from 0. */
-export const lineIndex = whole(0, requestLimits.linesPerOrder - 1, "a line");
+export const lineIndex = integer(0, requestLimits.linesPerOrder - 1, "a line");
 
 /** The fields that an order has as a request and as a row. */
 export const orderFields = {

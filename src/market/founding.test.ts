@@ -4,8 +4,8 @@ import { goods, inSession, named, order, Shop } from "../features/fixture.test-s
 import { decodeCommand, encodeCommand, latestRules, restoreMarket } from "../features/schema.ts";
 import type { MarketDefinition } from "./definition.ts";
 import { validateDefinition } from "./definition-validation.ts";
-import { foundingCommand } from "./founding.ts";
-import { isFounded, marketState } from "./market.ts";
+import { bootstrapCommand } from "./founding.ts";
+import { isBootstrapped, marketState } from "./market.ts";
 
 const large: MarketDefinition = {
   ...goods,
@@ -13,16 +13,16 @@ const large: MarketDefinition = {
 };
 
 const command = (there?: number) =>
-  decodeCommand(encodeCommand(foundingCommand(latestRules, large, there, 3)));
+  decodeCommand(encodeCommand(bootstrapCommand(latestRules, large, there, 3)));
 
-test("a market founded by several commands has the items of the definition, in the same order", () => {
+test("a market bootstrapped by several commands has the items of the definition, in the same order", () => {
   const shop = new Shop();
-  const founded: boolean[] = [];
+  const bootstrapped: boolean[] = [];
   for (const there of [undefined, 3, 6]) {
     shop.runOne(command(there));
-    founded.push(isFounded(shop.market));
+    bootstrapped.push(isBootstrapped(shop.market));
   }
-  assert.deepEqual(founded, [false, false, true]);
+  assert.deepEqual(bootstrapped, [false, false, true]);
   const items = shop.market.items.map(({ id, name, priceMinor, quantity }) => ({
     id,
     name,
@@ -47,25 +47,25 @@ test("items that the market already has, or that would leave a gap, are ignored"
   assert.deepEqual(counts, [3, 6, 6, 6, 7, 7, 7]);
 });
 
-test("a state saved during the founding says that more items will follow", () => {
+test("a state saved during the bootstrap says that more items will follow", () => {
   const shop = new Shop();
   shop.runOne(command());
   const restored = restoreMarket(marketState(shop.market));
-  assert.equal(isFounded(restored), false);
+  assert.equal(isBootstrapped(restored), false);
   const next = new Shop(restored);
   next.runOne(command(3));
   next.runOne(command(6));
-  assert.ok(isFounded(restored));
+  assert.ok(isBootstrapped(restored));
 });
 
 test("a small definition needs a single command", () => {
-  assert.deepEqual(foundingCommand(latestRules, large, undefined), {
+  assert.deepEqual(bootstrapCommand(latestRules, large, undefined), {
     kind: "found",
     rules: latestRules,
     definition: large,
   });
   const shop = new Shop();
-  shop.run([foundingCommand(latestRules, large, undefined), { kind: "open-session" }]);
+  shop.run([bootstrapCommand(latestRules, large, undefined), { kind: "open-session" }]);
   const reply = shop.runOne(order(inSession(0), "buy", named("item 6.", 6)));
   assert.equal(reply.kind, "placed");
 });

@@ -1,25 +1,25 @@
 /**
- * The commands that found a market. A large market needs several, so that each log entry has an ordinary size and a
+ * The commands that bootstrap a market. A large market needs several, so that each log entry has an ordinary size and a
  * replica can apply it between two heartbeats. Item i of the definition becomes item i of the market. So the
  * market's number of items determines the next command, whichever replica leads.
  */
 
 import type { MarketDefinition } from "./definition.ts";
-import { definitionHead, itemsPerFoundingCommand } from "./definition-head.ts";
+import { definitionHead, itemsPerBootstrapCommand } from "./definition-head.ts";
 import type { KernelCommand } from "./kernel-commands.ts";
 
-export type FoundingCommand = Extract<KernelCommand, { readonly kind: "found" | "found-items" }>;
+export type BootstrapCommand = Extract<KernelCommand, { readonly kind: "found" | "found-items" }>;
 
 /**
- * The next founding command when the market has `existingItems` items; `undefined` for the first command of the
+ * The next bootstrap command when the market has `existingItems` items; `undefined` for the first command of the
  * log.
  */
-export function foundingCommand(
+export function bootstrapCommand(
   rules: number,
   definition: MarketDefinition,
   existingItems: number | undefined,
-  itemsMax: number = itemsPerFoundingCommand,
-): FoundingCommand {
+  itemsMax: number = itemsPerBootstrapCommand,
+): BootstrapCommand {
   if (existingItems === undefined) {
     return { kind: "found", rules, definition: definitionHead(definition, itemsMax) };
   }

@@ -11,11 +11,11 @@
 import { ByteWriter } from "../base/bytes.ts";
 import type { Hash128 } from "../base/hash128.ts";
 import { equalHash } from "../base/hash128.ts";
-import type { Entry } from "./entry.ts";
+import type { Transaction } from "./entry.ts";
 import { findKeyAnswer } from "./entry.ts";
 import { hash } from "./field-codecs.ts";
 import type { Market } from "./market.ts";
-import type { Answer, Undecided } from "./reply.ts";
+import type { StoredReply, Undecided } from "./reply.ts";
 import type { AnswerId, BatchMember, ClientKeyId, KeyId, RequestId } from "./request-id.ts";
 import type { StoredRows } from "./stored-rows.ts";
 
@@ -67,34 +67,38 @@ export function batchKeysToLookUp(ids: Iterable<RequestId>, stored: StoredRows):
 }
 
 /** Returns the reply to a repeated request, or `NewRequest`. `body` is the hash of the single command. */
-export function deduplicate(entry: Entry, id: ClientKeyId | KeyId, body: Hash128): Undecided | NewRequest {
-  if (id.kind === "key") return deduplicateLegacyKey(entry, id.key, body);
+export function deduplicate(
+  transaction: Transaction,
+  id: ClientKeyId | KeyId,
+  body: Hash128,
+): Undecided | NewRequest {
+  if (id.kind === "key") return deduplicateLegacyKey(transaction, id.key, body);
   for (const key of id.earlier) {
-    const earlier = findRecentAnswer(entry, key);
-    if (earlier !== undefined) return replay(entry.market, earlier, body);
+    const earlier = findRecentAnswer(transaction, key);
+    if (earlier !== undefined) return replay(transaction.market, earlier, body);
   }
-  const existing = findRecentAnswer(entry, id.key);
+  const existing = findRecentAnswer(transaction, id.key);
   return id.batch === undefined
-    ? deduplicateSingle(entry, id.key, existing, body)
-    : deduplicateInBatch(entry, id.key, id.batch, existing, body);
+    ? deduplicateSingle(transaction, id.key, existing, body)
+    : deduplicateInBatch(transaction, id.key, id.batch, existing, body);
 }
 
 /**
  * Handle a key in the form of rules version 1. Under later rules a retry may arrive in the new form and would not
  * match. So a request without an earlier answer is refused, not applied.
  */
-function deduplicateLegacyKey(entry: Entry, key: Hash128, body: Hash128): Undecided | NewRequest {
-  const { market } = entry;
-  const earlier = findRecentAnswer(entry, key);
+function deduplicateLegacyKey(transaction: Transaction, key: Hash128, body: Hash128): Undecided | NewRequest {
+  const { market } = transaction;
+  const earlier = findRecentAnswer(transaction, key);
   if (earlier !== undefined) return replay(market, earlier, body);
   if (market.rules.keysCoverBatches) return { kind: "too-old", position: market.position };
   return { kind: "fresh", id: { kind: "key", key }, body };
 }
 
 function deduplicateSingle(
-  { market }: Entry,
+  { market }: Transaction,
   key: Hash128,
-  existing: Answer | undefined,
+  existing: StoredReply | undefined,
   body: Hash128,
 ): Undecided | NewRequest {
   if (existing === undefined) return { kind: "fresh", id: { kind: "key", key }, body };
@@ -102,33 +106,33 @@ function deduplicateSingle(
 }
 
 function deduplicateInBatch(
-  entry: Entry,
+  transaction: Transaction,
   key: Hash128,
   { place, content }: BatchMember,
-  existing: Answer | undefined,
+  existing: StoredReply | undefined,
   body: Hash128,
 ): Undecided | NewRequest {
-  const { market } = entry;
+  const { market } = transaction;
   if (existing === undefined) return { kind: "fresh", id: { kind: "key", key, place }, body: content };
   const existingPlace = placeInBatch(existing);
   if (existingPlace === undefined) return keyReused(market);
   if (existingPlace === place || !equalHash(existing.body, content)) return replay(market, existing, content);
   const own = batchOrderKey(key, place);
-  const earlier = findRecentAnswer(entry, own);
+  const earlier = findRecentAnswer(transaction, own);
   // An answer older than the one under the batch's key belongs to an expired batch with the same key.
   if (earlier !== undefined && earlier.position > existing.position) return replay(market, earlier, body);
   return { kind: "fresh", id: { kind: "key", key: own }, body };
 }
 
 /** The place of the order whose answer is stored under the batch's key; `undefined` for any other answer. */
-function placeInBatch({ id }: Answer): number | undefined {
+function placeInBatch({ id }: StoredReply): number | undefined {
   return id.kind === "key" ? id.place : undefined;
 }
 
 /** The answer stored under the key, unless it has expired. */
-function findRecentAnswer(entry: Entry, key: Hash128): Answer | undefined {
-  const { ticks, rules } = entry.market;
-  const answer = findKeyAnswer(entry, key);
+function findRecentAnswer(transaction: Transaction, key: Hash128): StoredReply | undefined {
+  const { ticks, rules } = transaction.market;
+  const answer = findKeyAnswer(transaction, key);
   return answer !== undefined && ticks - answer.tick <= rules.answerLifetimeTicks ? answer : undefined;
 }
 
@@ -137,7 +141,7 @@ function keyReused(market: Market): Undecided {
 }
 
 /** Replay the earlier answer, or refuse the request if its body differs. */
-export function replay(market: Market, earlier: Answer, body: Hash128): Undecided {
+export function replay(market: Market, earlier: StoredReply, body: Hash128): Undecided {
   if (!equalHash(earlier.body, body)) return keyReused(market);
   return { kind: "replayed", position: market.position, answer: earlier };
 }

@@ -1,6 +1,6 @@
 /** What links an item to others: the product of which it is a variant, and the items whose units it uses. */
 import type { Described } from "../base/codec.ts";
-import { checked, constant, list, optional, record, varint, whole } from "../base/codec.ts";
+import { checked, constant, integer, list, optional, record, varint } from "../base/codec.ts";
 import { existingItemId, itemName, itemText } from "./field-codecs.ts";
 import { itemReference } from "./item-reference.ts";
 import { itemTerms, storedTerms } from "./item-terms.ts";
@@ -39,7 +39,7 @@ export const productRequest = record("a product", {
 export type ProductRequest = Described<typeof productRequest>;
 
 /** How many units of the used item each unit takes. */
-export const usedUnits = whole(1, quantityMax, "a number of used units");
+export const usedUnits = integer(1, quantityMax, "a number of used units");
 
 export const usesRequest = list(
   record("a use", { item: itemReference(1, 2), units: usedUnits }),

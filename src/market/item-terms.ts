@@ -1,6 +1,6 @@
 /** The terms on which items are sold: their encoding, and how they change. */
 import type { Described, Fields } from "../base/codec.ts";
-import { checked, constant, nullable, optional, record, varint, whole } from "../base/codec.ts";
+import { checked, constant, integer, nullable, optional, record, varint } from "../base/codec.ts";
 import type { Position } from "../base/units.ts";
 import { itemText } from "./field-codecs.ts";
 import { requestLimits } from "./request-limits.ts";
@@ -20,8 +20,8 @@ export interface ItemTerms {
   readonly unit?: string;
 }
 
-const limit = whole(1, requestLimits.stockMax, "a limit on units");
-const time = whole(0, requestLimits.timeMax, "a time");
+const limit = integer(1, requestLimits.stockMax, "a limit on units");
+const time = integer(0, requestLimits.timeMax, "a time");
 const unit = itemText("a unit");
 
 const fields = {

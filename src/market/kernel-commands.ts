@@ -1,4 +1,4 @@
-/** The commands that every market has: its founding, new rules, the sessions of front-ends, and the passing of time. */
+/** The commands that every market has: its bootstrap, new rules, the sessions of front-ends, and the passing of time. */
 import { assert } from "../base/assert.ts";
 import { constant, member, type ValueOf, varint } from "../base/codec.ts";
 import { type SessionId, ticks } from "../base/units.ts";
@@ -8,10 +8,10 @@ import type { Feature } from "./feature.ts";
 import { rulesVersion } from "./field-codecs.ts";
 import { createItem } from "./ledger.ts";
 import { createLocation } from "./locations.ts";
-import { isFounded } from "./market.ts";
+import { isBootstrapped } from "./market.ts";
 import { sessionOpened } from "./reply.ts";
 import { openProblem, openSequences } from "./rows.ts";
-import type { Scope } from "./scope.ts";
+import type { WriteSet } from "./scope.ts";
 import { acknowledge, closeIdleSessions, openSession } from "./sessions.ts";
 import { smallWork } from "./work.ts";
 
@@ -20,9 +20,9 @@ const workPerItem = 5;
 
 const common = { since: 1, loads: nothing, replies: [], refusals: [], changes: [] } as const;
 
-function addsItems(_: unknown, scope: Scope): void {
-  allItemsAffected(_, scope);
-  scope.forecast.additions++;
+function addsItems(_: unknown, writeSet: WriteSet): void {
+  allItemsAffected(_, writeSet);
+  writeSet.forecast.additions++;
 }
 
 export function kernelCommands(features: readonly Feature[], latestRules: number) {
@@ -35,17 +35,17 @@ export function kernelCommands(features: readonly Feature[], latestRules: number
     body: { rules: rulesVersion(2, latestRules), definition: marketDefinition },
     affects: addsItems,
     work: ({ definition }) => workPerItem * definition.items.length,
-    decide(entry, { rules, definition }) {
-      const { market } = entry;
+    decide(transaction, { rules, definition }) {
+      const { market } = transaction;
       assert(
         market.definition === undefined && market.position === 1,
-        "a market is founded once, at position 1",
+        "a market is bootstrapped once, at position 1",
       );
       market.rules = market.schema.rulesOf(rules);
       market.definition = definition;
-      entry.definition = definition;
-      for (const location of definition.locations ?? []) createLocation(entry, location);
-      for (const item of definition.items) createItem(entry, item);
+      transaction.definition = definition;
+      for (const location of definition.locations ?? []) createLocation(transaction, location);
+      for (const item of definition.items) createItem(transaction, item);
     },
     describe: ({ definition: { name, items, itemCount } }) =>
       `create market ${name}${itemCount === undefined ? "" : `, items 1 to ${items.length} of ${itemCount}`}`,
@@ -65,9 +65,9 @@ export function kernelCommands(features: readonly Feature[], latestRules: number
       body: { after: varint(), items: itemDefinitions },
       affects: addsItems,
       work: ({ items }) => workPerItem * items.length,
-      decide(entry, { after, items }) {
-        const isNext = entry.market.items.length === after && !isFounded(entry.market);
-        if (isNext) for (const item of items) createItem(entry, item);
+      decide(transaction, { after, items }) {
+        const isNext = transaction.market.items.length === after && !isBootstrapped(transaction.market);
+        if (isNext) for (const item of items) createItem(transaction, item);
       },
       describe: ({ after, items }) => `create items ${after + 1} to ${after + items.length}`,
     }),
@@ -80,14 +80,14 @@ export function kernelCommands(features: readonly Feature[], latestRules: number
       body: { version: rulesVersion(1, latestRules) },
       affects: noItems,
       work: smallWork,
-      decide(entry, { version }) {
-        const { market } = entry;
+      decide(transaction, { version }) {
+        const { market } = transaction;
         const before = market.rules;
         if (version <= before.version) return;
         market.rules = market.schema.rulesOf(version);
         if (market.rules.keysCoverBatches && !before.keysCoverBatches)
           market.earlierKeysUntil = ticks(market.ticks + before.answerLifetimeTicks);
-        for (const feature of features) feature.adopted?.(entry, before);
+        for (const feature of features) feature.adopted?.(transaction, before);
       },
       describe: ({ version }) => `adopt version ${version} of the rules`,
     }),
@@ -100,7 +100,7 @@ export function kernelCommands(features: readonly Feature[], latestRules: number
       affects: noItems,
       work: smallWork,
       replies: [sessionOpened],
-      decide: (entry) => ({ kind: "session-opened", session: openSession(entry) }) as const,
+      decide: (transaction) => ({ kind: "session-opened", session: openSession(transaction) }) as const,
       describe: () => "open session",
     }),
     /**
@@ -126,15 +126,15 @@ export function kernelCommands(features: readonly Feature[], latestRules: number
       code: 6,
       from: "leader",
       body: {},
-      affects(_, scope) {
-        scope.forecast.ticks++;
-        for (const { tick } of features) tick?.affects(scope);
+      affects(_, writeSet) {
+        writeSet.forecast.ticks++;
+        for (const { tick } of features) tick?.affects(writeSet);
       },
       work: smallWork,
-      decide(entry) {
-        entry.market.ticks = ticks(entry.market.ticks + 1);
-        closeIdleSessions(entry);
-        for (const { tick } of features) tick?.run(entry);
+      decide(transaction) {
+        transaction.market.ticks = ticks(transaction.market.ticks + 1);
+        closeIdleSessions(transaction);
+        for (const { tick } of features) tick?.run(transaction);
       },
       describe: () => "tick",
     }),

@@ -6,7 +6,7 @@
 import { assert, present } from "../base/assert.ts";
 import { itemId } from "../base/units.ts";
 import type { ItemDefinition } from "./definition.ts";
-import type { Entry } from "./entry.ts";
+import type { Transaction } from "./entry.ts";
 import { recordItemChange } from "./entry.ts";
 import { defaultLocation, type Place, stockAt } from "./item-stock.ts";
 import { changedTerms } from "./item-terms.ts";
@@ -30,7 +30,7 @@ const net = (account: Account, from: Account, to: Account, units: number): numbe
  * the stock. At a location that does not sell, units move only between `supply` and `free`.
  */
 export function moveUnits(
-  entry: Entry,
+  transaction: Transaction,
   item: Item,
   from: Account,
   to: Account,
@@ -45,18 +45,20 @@ export function moveUnits(
   const place =
     location === defaultLocation
       ? undefined
-      : changePlace(entry.market, item, location, { quantity, held, supplied });
-  if (place?.isAside) entry.movements.push({ id, quantity: 0, held: 0, location, aside: quantity });
+      : changePlace(transaction.market, item, location, { quantity, held, supplied });
+  if (place?.isAside) transaction.movements.push({ id, quantity: 0, held: 0, location, aside: quantity });
   else {
     const counters: Mutable<Item> = item;
     counters.quantity += quantity;
     counters.held += held;
     counters.supplied += supplied;
-    entry.movements.push(place === undefined ? { id, quantity, held } : { id, quantity, held, location });
+    transaction.movements.push(
+      place === undefined ? { id, quantity, held } : { id, quantity, held, location },
+    );
   }
   const left = place ?? (item.places === undefined ? item : stockAt(item));
   assert(left.quantity >= 0 && left.held >= 0, () => `item ${id} lacks ${units} units for ${from} → ${to}`);
-  recordItemChange(entry, item);
+  recordItemChange(transaction, item);
 }
 
 /** Rows share an item's places, so these are replaced and never modified. */
@@ -90,28 +92,28 @@ function changePlace(
 }
 
 /** Moves everything that the line takes. An item without a stock of its own takes its units from `supply`. */
-export function moveLine(entry: Entry, line: OrderLine, from: Account, to: Account): void {
-  const { market } = entry;
-  if (isPlainLine(line)) return moveUnits(entry, itemWithId(market, line.id), from, to, line.quantity);
+export function moveLine(transaction: Transaction, line: OrderLine, from: Account, to: Account): void {
+  const { market } = transaction;
+  if (isPlainLine(line)) return moveUnits(transaction, itemWithId(market, line.id), from, to, line.quantity);
   for (const { id, quantity, location, isUnstocked } of partsOf([line])) {
     const actual = (account: Account): Account => (isUnstocked && account === "free" ? "supply" : account);
-    moveUnits(entry, itemWithId(market, id), actual(from), actual(to), quantity, location);
+    moveUnits(transaction, itemWithId(market, id), actual(from), actual(to), quantity, location);
   }
   return undefined;
 }
 
 /** The same for an order, whose units also count in its item's volume. Reversing an order leaves the volume as it is. */
-export function tradeLine(entry: Entry, line: OrderLine, from: Account, to: Account): void {
-  (itemWithId(entry.market, line.id) as Mutable<Item>).volume += line.quantity;
-  moveLine(entry, line, from, to);
+export function tradeLine(transaction: Transaction, line: OrderLine, from: Account, to: Account): void {
+  (itemWithId(transaction.market, line.id) as Mutable<Item>).volume += line.quantity;
+  moveLine(transaction, line, from, to);
 }
 
 /**
  * Adds an item with the next id. The caller must ensure that its name is free, that the market has room for it, and that
  * what it names exists.
  */
-export function createItem(entry: Entry, definition: ItemDefinition): Item {
-  const { market } = entry;
+export function createItem(transaction: Transaction, definition: ItemDefinition): Item {
+  const { market } = transaction;
   const { items, position } = market;
   const { terms: given, quantity, product, uses, hasNoStock, stocks = [], ...texts } = definition;
   const terms = given && changedTerms(undefined, given, position);
@@ -122,18 +124,20 @@ export function createItem(entry: Entry, definition: ItemDefinition): Item {
   if (product !== undefined) joinProduct(market, item, product);
   if (uses !== undefined) setUses(market, item, uses);
   if (hasNoStock) changeLinks(market, item, { hasNoStock });
-  recordItemChange(entry, item);
-  moveUnits(entry, item, "supply", "free", quantity);
+  recordItemChange(transaction, item);
+  moveUnits(transaction, item, "supply", "free", quantity);
   for (const stock of stocks) {
     const location = findLocation(market, stock.location);
-    if (location !== undefined) moveUnits(entry, item, "supply", "free", stock.quantity, location.name);
+    if (location !== undefined) moveUnits(transaction, item, "supply", "free", stock.quantity, location.name);
   }
   return item;
 }
 
 /** The maximum stock of one item in this market, including held units. */
 export function maxStock(market: Market): number {
-  return present(market.definition, "a founded market's definition").maxQuantity ?? market.rules.stockMax;
+  return (
+    present(market.definition, "a bootstrapped market's definition").maxQuantity ?? market.rules.stockMax
+  );
 }
 
 /**

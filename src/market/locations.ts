@@ -1,6 +1,6 @@
 /** The market's locations. The kernel has their table, because the ledger moves units between them. */
-import { type Described, flag, record, whole } from "../base/codec.ts";
-import { type Entry, putRow } from "./entry.ts";
+import { type Described, flag, integer, record } from "../base/codec.ts";
+import { putRow, type Transaction } from "./entry.ts";
 import { stockSince } from "./item-links.ts";
 import { defaultLocation, locationName } from "./item-stock.ts";
 import { indexOf, type Market, rowsOf } from "./market.ts";
@@ -10,7 +10,7 @@ import { type TableIndex, table } from "./table.ts";
 
 export const locationRow = record("a location", {
   /** They count the locations in the order of their creation. `default` has 0, and no row. */
-  id: whole(0, requestLimits.locationsMax - 1, "a location's id"),
+  id: integer(0, requestLimits.locationsMax - 1, "a location's id"),
   name: locationName,
   sells: flag(1),
 });
@@ -57,9 +57,9 @@ export const findLocation = (market: Market, name: string): Location | undefined
   indexOf(market, locationsTable).byName.get(foldName(name));
 
 /** The caller must ensure that the name is free, and that the market has room. */
-export function createLocation(entry: Entry, { name, sells }: Omit<Location, "id">): Location {
-  const row = { id: indexOf(entry.market, locationsTable).byName.size, name, sells };
-  putRow(entry, locationsTable, row);
+export function createLocation(transaction: Transaction, { name, sells }: Omit<Location, "id">): Location {
+  const row = { id: indexOf(transaction.market, locationsTable).byName.size, name, sells };
+  putRow(transaction, locationsTable, row);
   return row;
 }
 

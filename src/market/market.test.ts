@@ -211,13 +211,16 @@ test("a hash published within an entry includes the items that the entry has cha
   assert.deepEqual(hashes, marketState(parts.market).counters.hashes);
 });
 
-test("the founding command is accepted only as the first command", () => {
+test("the bootstrap command is accepted only as the first command", () => {
   const shop = openShop();
-  assert.throws(() => shop.runOne({ kind: "found", rules: latestRules, definition: goods }), /founded once/);
+  assert.throws(
+    () => shop.runOne({ kind: "found", rules: latestRules, definition: goods }),
+    /bootstrapped once/,
+  );
   assert.throws(() => apply(emptyMarket(), { at, commands: [tick] }, noStoredRows), /before the market/);
 });
 
-test("the founding entry carries the definition and every item, and no later one does", () => {
+test("the bootstrap entry carries the definition and every item, and no later one does", () => {
   const shop = new Shop();
   const { rows } = shop.run([{ kind: "found", rules: latestRules, definition: goods }]);
   assert.deepEqual(rows.definition, goods);

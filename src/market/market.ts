@@ -28,7 +28,7 @@ import {
 } from "./item-table.ts";
 import type { ReadableRows } from "./memory-table.ts";
 import { MemoryTable } from "./memory-table.ts";
-import type { Answer } from "./reply.ts";
+import type { StoredReply } from "./reply.ts";
 import type { ItemRow, Mutable, SessionRow } from "./rows.ts";
 import type { Rules } from "./rules.ts";
 import type { SessionAnswers } from "./session-answers.ts";
@@ -62,7 +62,7 @@ export interface Item extends NamedItem {
   /** Whether the item has changed since `hash` was computed. */
   hashStale: boolean;
   /** Whether the item is in the changed items of the entry being applied. */
-  inEntry: boolean;
+  inTransaction: boolean;
   /** Units that the order being decided requests; 0 between orders. */
   requested: number;
 }
@@ -74,7 +74,7 @@ export interface Session {
   tick: Ticks;
   readonly answers: SessionAnswers;
   /** Whether the session is in the changed sessions of the entry being applied. */
-  inEntry: boolean;
+  inTransaction: boolean;
 }
 
 export interface Market extends ItemTable<Item> {
@@ -151,13 +151,13 @@ export function itemWithId({ items }: Market, id: ItemId): Item {
 }
 
 /** A market, or its state as rows. */
-interface FoundingProgress {
+interface BootstrapProgress {
   readonly definition: MarketDefinition | undefined;
   readonly items: readonly unknown[];
 }
 
 /** Whether the market has all of its initial items. It accepts no other commands before. */
-export function isFounded({ definition, items }: FoundingProgress): boolean {
+export function isBootstrapped({ definition, items }: BootstrapProgress): boolean {
   return definition !== undefined && items.length >= (definition.itemCount ?? 0);
 }
 
@@ -184,7 +184,7 @@ export function insertItem(market: Market, row: ItemRow): Item {
     row,
     hash: undefined,
     hashStale: false,
-    inEntry: false,
+    inTransaction: false,
     requested: 0,
   };
   addToItemTable(market, item);
@@ -239,11 +239,11 @@ export function counters(market: Market): Counters {
   };
 }
 
-/** The state that `replaceMarket` needs. The market must be founded. */
+/** The state that `replaceMarket` needs. The market must be bootstrapped. */
 export function marketState(market: Market): MarketState {
   const sessions = [...market.sessions.values()];
   return {
-    definition: present(market.definition, "a founded market's definition"),
+    definition: present(market.definition, "a bootstrapped market's definition"),
     items: allItems(market),
     sessions: sessions.map(sessionRow),
     sessionAnswers: sessions.flatMap((session) => allAnswers(session.answers).map((held) => held.answer)),
@@ -278,7 +278,7 @@ export function replaceMarket(market: Market, state: MarketState): Market {
   assert(market.items.length + 1 === state.counters.nextItem, "a restored market has all of its items");
   for (const row of [...state.sessions].sort((a, b) => a.session - b.session)) {
     const { session: id, below, open, tick } = row;
-    market.sessions.set(id, { id, below, open, tick, answers: emptyAnswers(), inEntry: false });
+    market.sessions.set(id, { id, below, open, tick, answers: emptyAnswers(), inTransaction: false });
   }
   for (const answer of state.sessionAnswers) restoreAnswer(market, answer);
   for (const table of schema.featureTables)
@@ -286,7 +286,7 @@ export function replaceMarket(market: Market, state: MarketState): Market {
   return market;
 }
 
-function restoreAnswer(market: Market, answer: Answer): void {
+function restoreAnswer(market: Market, answer: StoredReply): void {
   const { id } = answer;
   assert(id.kind === "session", "a session's answer has a session's id");
   const session = present(market.sessions.get(id.session), `session ${id.session} of an answer`);

@@ -3,7 +3,7 @@
  * whatever has become of its item since.
  */
 import type { Described } from "../base/codec.ts";
-import { extendedList, list, optional, record, whole } from "../base/codec.ts";
+import { extendedList, integer, list, optional, record } from "../base/codec.ts";
 import type { ItemId } from "../base/units.ts";
 import { existingItemId, itemName, price, quantity } from "./field-codecs.ts";
 import { usedUnits } from "./item-links.ts";
@@ -14,7 +14,7 @@ const { linesPerOrder, usesPerItem, stockMax } = requestLimits;
 
 const source = record("a source", {
   location: locationName,
-  quantity: whole(1, stockMax, "a number of units"),
+  quantity: integer(1, stockMax, "a number of units"),
 });
 export type Source = Described<typeof source>;
 

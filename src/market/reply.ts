@@ -93,7 +93,7 @@ export type Outcome<Reply = AnyReply> =
   | { readonly kind: "reply"; readonly reply: Reply };
 
 /** The remembered outcome of a request, which a retry gets again. */
-export interface Answer<Reply = AnyReply> {
+export interface StoredReply<Reply = AnyReply> {
   readonly id: AnswerId;
   /**
    * Hash of the command's canonical body, or of the whole batch if the answer is stored under a batch's key. A
@@ -143,7 +143,7 @@ export interface Refused<Refusal = AnyRefusal> extends AnyReply {
 /** The request was answered before. If the answer is an order's number, the recipient fetches the order. */
 export interface Replayed<Reply = AnyReply> extends AnyReply {
   readonly kind: "replayed";
-  readonly answer: Answer<Reply>;
+  readonly answer: StoredReply<Reply>;
 }
 
 /** What the kernel answers instead of deciding a command. */

@@ -3,11 +3,11 @@ import {
   type Codec,
   constant,
   type Described,
+  integer,
   list,
   record,
   variants,
   varint,
-  whole,
 } from "../base/codec.ts";
 import { formatHash } from "../base/hash128.ts";
 import type { SessionId } from "../base/units.ts";
@@ -30,7 +30,7 @@ const keyId = record("a request id", keyFields);
 /** A client's key under rules version 1. For an order of a batch, `key` is the hash of `<key>/<i>`. */
 export type KeyId = Described<typeof keyId>;
 
-const place = whole(0, requestLimits.ordersPerBatch - 1, "a place in a batch");
+const place = integer(0, requestLimits.ordersPerBatch - 1, "a place in a batch");
 const batch = record("a place in a batch", {
   /** The order's index in the batch, from 0. */
   place,

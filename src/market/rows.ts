@@ -6,12 +6,12 @@ import {
   type Described,
   extendedList,
   flag,
+  integer,
   list,
   optional,
   record,
   signed,
   varint,
-  whole,
 } from "../base/codec.ts";
 import { type OrderNumber, type Position, position, type SessionId, type Ticks } from "../base/units.ts";
 import {
@@ -54,7 +54,7 @@ export const itemsTable = table({
     /** Units that can be bought now. A cancellation may have lifted them above the market's maximum. */
     quantity: varint(),
     /** Units that are reserved for buyers; absent if there are none. */
-    held: optional(16, whole(1, Number.MAX_SAFE_INTEGER, "a number of held units")),
+    held: optional(16, integer(1, Number.MAX_SAFE_INTEGER, "a number of held units")),
     /** Units traded so far on both sides, including cancelled orders. */
     volume: varint(),
     /**
@@ -153,7 +153,7 @@ export interface OrderState extends OrderChanges {
   readonly order: OrderRow;
 }
 
-/** No order is cancelled at this position, because the market's first command founds it. */
+/** No order is cancelled at this position, because the market's first command bootstraps it. */
 const returnsFollow = 1;
 
 /**

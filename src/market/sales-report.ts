@@ -1,11 +1,11 @@
-/** Builds a report of sales from sums by quarters of an hour (sales-sums.ts). */
+/** Builds a revenue report from sums by quarters of an hour (sales-sums.ts). */
 import { present } from "../base/assert.ts";
 import { firstWhere } from "../base/binary-search.ts";
 import { checked, type Described, list, record, string, varint } from "../base/codec.ts";
 import type { Position } from "../base/units.ts";
 import { exactSum } from "./exact-sum.ts";
 import { type ItemSum, ItemSums } from "./item-sums.ts";
-import { addTotals, noSales, type SalesSums, type SalesTotals, salesTotals } from "./sales-sums.ts";
+import { addTotals, noRevenue, type RevenueSums, type RevenueTotals, revenueTotals } from "./sales-sums.ts";
 
 const periodsMax = 10_000;
 const bestSellersMax = 10;
@@ -16,34 +16,34 @@ export const periodBounds = checked(list(varint(), 1, periodsMax + 1, "a number 
 );
 export type PeriodBounds = Described<typeof periodBounds>;
 
-export const salesReport = record("a report of sales", {
+export const revenueReport = record("a report of sales", {
   /** Of the state that was summed. */
   position: varint<Position>(),
-  periods: list(salesTotals),
+  periods: list(revenueTotals),
   /** The items with the most revenue, then with the most units, then with the lowest id. Each has its current name. */
   bestSellers: list(
     record("a best seller", { id: varint(), name: string, units: exactSum, revenueMinor: exactSum }),
   ),
 });
-export type SalesReport = Described<typeof salesReport>;
+export type RevenueReport = Described<typeof revenueReport>;
 
-export class SalesReportBuilder {
+export class RevenueReportBuilder {
   /** The report's first quarter, and the one after its last. */
   readonly first: number;
   readonly end: number;
   readonly #bounds: PeriodBounds;
-  readonly #periods: readonly SalesTotals[];
+  readonly #periods: readonly RevenueTotals[];
   readonly #items = new ItemSums();
 
   constructor(bounds: PeriodBounds) {
     this.first = present(bounds[0], "a bound");
     this.end = present(bounds.at(-1), "a bound");
     this.#bounds = bounds;
-    this.#periods = bounds.slice(1).map(noSales);
+    this.#periods = bounds.slice(1).map(noRevenue);
   }
 
   /** The quarter must be one of the report's. */
-  addTotals(quarter: number, totals: SalesTotals): void {
+  addTotals(quarter: number, totals: RevenueTotals): void {
     const next = firstWhere(0, this.#bounds.length, (i) => (this.#bounds[i] as number) > quarter);
     addTotals(present(this.#periods[next - 1], "a quarter's period"), totals);
   }
@@ -53,7 +53,7 @@ export class SalesReportBuilder {
   }
 
   /** Ignores the quarters outside the report. */
-  add({ quarters }: SalesSums): void {
+  add({ quarters }: RevenueSums): void {
     for (const [quarter, { totals, items }] of quarters) {
       if (quarter < this.first || quarter >= this.end) continue;
       this.addTotals(quarter, totals);
@@ -61,7 +61,7 @@ export class SalesReportBuilder {
     }
   }
 
-  finish(position: Position, nameOf: (id: number) => string): SalesReport {
+  finish(position: Position, nameOf: (id: number) => string): RevenueReport {
     const best: ItemSum[] = [];
     this.#items.drain((id, units, revenueMinor) => {
       const sum = { id, units, revenueMinor };

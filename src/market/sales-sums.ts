@@ -14,7 +14,7 @@ import type { Mutable, OrderRow, OrderState, ReturnRow } from "./rows.ts";
 /** Quarters are counted from the Unix epoch. */
 export const quarterMs = 15 * 60_000;
 
-export const salesTotals = record("totals of sales", {
+export const revenueTotals = record("totals of sales", {
   revenueMinor: exactSum,
   /** Without the cancelled ones. */
   orders: exactSum,
@@ -23,13 +23,13 @@ export const salesTotals = record("totals of sales", {
   returnedMinor: exactSum,
   returnedUnits: exactSum,
 });
-export type SalesTotals = Mutable<Described<typeof salesTotals>>;
+export type RevenueTotals = Mutable<Described<typeof revenueTotals>>;
 
-export function noSales(): SalesTotals {
+export function noRevenue(): RevenueTotals {
   return { revenueMinor: 0, orders: 0, units: 0, returnedMinor: 0, returnedUnits: 0 };
 }
 
-export function addTotals(to: SalesTotals, more: SalesTotals): void {
+export function addTotals(to: RevenueTotals, more: RevenueTotals): void {
   to.revenueMinor = plus(to.revenueMinor, more.revenueMinor);
   to.orders = plus(to.orders, more.orders);
   to.units = plus(to.units, more.units);
@@ -38,7 +38,7 @@ export function addTotals(to: SalesTotals, more: SalesTotals): void {
 }
 
 export interface QuarterSums {
-  readonly totals: SalesTotals;
+  readonly totals: RevenueTotals;
   /** A piece with an entry for each line (item-sums.ts). */
   readonly items: ByteWriter;
 }
@@ -46,7 +46,7 @@ export interface QuarterSums {
 export type SummedOrder = Pick<OrderRow, "side" | "at" | "lines">;
 
 /** Ignores orders that sell to the market. */
-export class SalesSums {
+export class RevenueSums {
   readonly quarters = new Map<number, QuarterSums>();
 
   addOrder(order: SummedOrder): void {
@@ -82,7 +82,7 @@ export class SalesSums {
     const quarter = Math.floor(at / quarterMs);
     let sums = this.quarters.get(quarter);
     if (sums === undefined) {
-      sums = { totals: noSales(), items: new ByteWriter(32) };
+      sums = { totals: noRevenue(), items: new ByteWriter(32) };
       this.quarters.set(quarter, sums);
     }
     return sums;

@@ -7,7 +7,7 @@ import { change } from "./change.ts";
 import { type CommandKind, command, noItems, nothing, outsideBody } from "./command.ts";
 import type { Feature } from "./feature.ts";
 import { query } from "./query.ts";
-import { type Answer, type Outcome, type ReplyKind, refusal, reply } from "./reply.ts";
+import { type Outcome, type ReplyKind, refusal, reply, type StoredReply } from "./reply.ts";
 import { ruleSet } from "./rules.ts";
 import { cells, values } from "./sample-tables.test-support.ts";
 import { assemble } from "./schema.ts";
@@ -95,7 +95,7 @@ test("every outcome can be remembered and replayed", () => {
   ] as Outcome[];
   const hashes = outcomes.map((outcome) => {
     const id = { kind: "key", key: [1, 2, 3, 4] } as const;
-    const answer: Answer = { id, body: [5, 6, 7, 8], tick: ticks(2), position: position(3), outcome };
+    const answer: StoredReply = { id, body: [5, 6, 7, 8], tick: ticks(2), position: position(3), outcome };
     const replayed = { kind: "replayed", position: position(4), answer };
     bytesOf(schema.reply, replayed);
     return schema.answerHash(answer).join();

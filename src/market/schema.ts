@@ -16,7 +16,6 @@ import { orderCancelled, orderPlaced } from "./order-changes.ts";
 import type { QueryKind } from "./query.ts";
 import type { Refused } from "./reply.ts";
 import {
-  type Answer,
   type AnyRefusal,
   type AnyReply,
   type Outcome,
@@ -24,6 +23,7 @@ import {
   type ReplyKind,
   refusedReply,
   reply,
+  type StoredReply,
 } from "./reply.ts";
 import { answerId } from "./request-id.ts";
 import { itemsTable, sessionsTable } from "./rows.ts";
@@ -71,7 +71,7 @@ function latestRulesOf(features: readonly Feature[]): number {
 /** The first byte of an outcome that is an order's number. Replies use the other codes. */
 const numberCodes = { order: 0, cancellation: 9 } as const;
 
-function answerCodec(replies: readonly ReplyKind[]): Codec<Answer> {
+function answerCodec(replies: readonly ReplyKind[]): Codec<StoredReply> {
   const remembered = replies.filter((each) => each.remembered === "reply");
   for (const { name, code } of remembered)
     assert(
@@ -187,7 +187,7 @@ function assertDistinct(
       ...tables.flatMap(({ name, later = {} }) => [name, ...Object.values(later).map(([own]) => own)]),
     ],
     rule: ["version", ...ruleSets.flatMap(({ first }) => Object.keys(first))],
-    verb: features.flatMap(({ verbs = {} }) => Object.keys(verbs)),
+    subcommand: features.flatMap(({ subcommands = {} }) => Object.keys(subcommands)),
     setting: features.flatMap(({ settings = {} }) => Object.keys(settings)),
     event: features.flatMap(({ events = {} }) => Object.keys(events)),
     gauge: features.flatMap(({ gauges = {} }) => Object.keys(gauges)),
@@ -204,8 +204,8 @@ function guarded(kind: CommandKind, { guards }: Feature): CommandKind {
   return {
     ...kind,
     refusals: [...kind.refusals, ...guard.refusals],
-    decide: (entry, command) =>
-      guard.decide(entry, command, (passed) => kind.decide(entry, passed) as object),
+    decide: (transaction, command) =>
+      guard.decide(transaction, command, (passed) => kind.decide(transaction, passed) as object),
   };
 }
 
@@ -269,7 +269,7 @@ export function assemble(features: readonly Feature[]): Schema {
     ...changeParts(
       [
         ...commands,
-        ...features.flatMap(({ tick, sequel }) => [tick ?? [], sequel ?? []].flat()),
+        ...features.flatMap(({ tick, onStockReleased }) => [tick ?? [], onStockReleased ?? []].flat()),
         { changes: [acted] },
       ].flatMap((each) => each.changes),
     ),

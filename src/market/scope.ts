@@ -1,6 +1,6 @@
 /**
  * The items that a log entry may change, determined before it is applied. Lease holders must drop these items from their
- * caches before the entry is committed. So a scope may include too much, but never too little.
+ * caches before the entry is committed. So a write set may include too much, but never too little.
  */
 import type { ItemId, OrderNumber } from "../base/units.ts";
 import type { ItemReference } from "./item-reference.ts";
@@ -40,7 +40,7 @@ export function sumForecasts(forecasts: Iterable<Readonly<Forecast>>): Forecast 
   return sum;
 }
 
-export class Scope {
+export class WriteSet {
   /** Before the entry, and before the other unapplied ones. */
   readonly market: Market;
   /** Of this entry's commands so far. */

@@ -5,12 +5,12 @@
  * allocate, until the next full garbage collection.
  */
 import type { Hash128 } from "../base/hash128.ts";
-import type { Answer } from "./reply.ts";
+import type { StoredReply } from "./reply.ts";
 
 /** A remembered answer and its hash, which is subtracted from the state hash when the answer is forgotten. */
 export interface HashedAnswer {
   readonly sequence: number;
-  readonly answer: Answer;
+  readonly answer: StoredReply;
   readonly hash: Hash128;
 }
 

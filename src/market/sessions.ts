@@ -5,16 +5,16 @@
  */
 import type { SessionId } from "../base/units.ts";
 import { sessionId } from "../base/units.ts";
-import type { Entry } from "./entry.ts";
+import type { Transaction } from "./entry.ts";
 import { closeSession, forgetInSession, recordSessionChange } from "./entry.ts";
 import type { Session } from "./market.ts";
 import type { SessionRow } from "./rows.ts";
 import { allAnswers, emptyAnswers } from "./session-answers.ts";
 
 /** The session's id is the command's position. */
-export function openSession(entry: Entry): SessionId {
-  const { market } = entry;
-  if (market.sessions.size >= market.rules.sessionsMax) closeLongestIdle(entry);
+export function openSession(transaction: Transaction): SessionId {
+  const { market } = transaction;
+  if (market.sessions.size >= market.rules.sessionsMax) closeLongestIdle(transaction);
   const id = sessionId(market.position);
   const session: Session = {
     id,
@@ -22,72 +22,78 @@ export function openSession(entry: Entry): SessionId {
     open: [],
     tick: market.ticks,
     answers: emptyAnswers(),
-    inEntry: false,
+    inTransaction: false,
   };
   market.sessions.set(id, session);
-  recordSessionChange(entry, session);
+  recordSessionChange(transaction, session);
   return id;
 }
 
-function closeLongestIdle(entry: Entry): void {
+function closeLongestIdle(transaction: Transaction): void {
   let idlest: Session | undefined;
   // Ids ascend, so the oldest of equally idle sessions is found first.
-  for (const session of entry.market.sessions.values()) {
+  for (const session of transaction.market.sessions.values()) {
     if (idlest === undefined || session.tick < idlest.tick) idlest = session;
   }
-  if (idlest !== undefined) closeSession(entry, idlest);
+  if (idlest !== undefined) closeSession(transaction, idlest);
 }
 
-export function closeIdleSessions(entry: Entry): void {
-  const { market } = entry;
+export function closeIdleSessions(transaction: Transaction): void {
+  const { market } = transaction;
   if (market.ticks % market.rules.idleCheckTicks !== 0) return;
   for (const session of [...market.sessions.values()]) {
-    if (market.ticks - session.tick > market.rules.answerLifetimeTicks) closeSession(entry, session);
+    if (market.ticks - session.tick > market.rules.answerLifetimeTicks) closeSession(transaction, session);
   }
 }
 
 /** Record that the session is in use. */
-export function touchSession(entry: Entry, session: Session): void {
-  if (session.tick === entry.market.ticks) return;
-  session.tick = entry.market.ticks;
-  recordSessionChange(entry, session);
+export function touchSession(transaction: Transaction, session: Session): void {
+  if (session.tick === transaction.market.ticks) return;
+  session.tick = transaction.market.ticks;
+  recordSessionChange(transaction, session);
 }
 
-export function acknowledge(entry: Entry, command: Omit<SessionRow, "tick">): void {
-  const session = entry.market.sessions.get(command.session);
+export function acknowledge(transaction: Transaction, command: Omit<SessionRow, "tick">): void {
+  const session = transaction.market.sessions.get(command.session);
   if (session === undefined) return;
-  touchSession(entry, session);
-  if (command.below >= session.below) acknowledgeBelow(entry, session, command.below, command.open);
+  touchSession(transaction, session);
+  if (command.below >= session.below) acknowledgeBelow(transaction, session, command.below, command.open);
 }
 
 /** Enforce the limit on the session's answers. */
-export function limitAnswers(entry: Entry, session: Session): void {
-  if (session.answers.size <= entry.market.rules.sessionAnswersMax) return;
+export function limitAnswers(transaction: Transaction, session: Session): void {
+  if (session.answers.size <= transaction.market.rules.sessionAnswersMax) return;
   const held = allAnswers(session.answers);
   const below = held[Math.floor(held.length / 4)]?.sequence ?? session.below;
-  if (below > session.below) acknowledgeBelow(entry, session, below, session.open);
+  if (below > session.below) acknowledgeBelow(transaction, session, below, session.open);
 }
 
 /**
  * Forget every answer below `below`, except those in `open`. A sequence that was acknowledged stays acknowledged:
  * if a delayed acknowledgement reopened it, its request could be applied twice.
  */
-function acknowledgeBelow(entry: Entry, session: Session, below: number, open: readonly number[]): void {
+function acknowledgeBelow(
+  transaction: Transaction,
+  session: Session,
+  below: number,
+  open: readonly number[],
+): void {
   const wasOpen = new Set(session.open);
   const stillOpen = open.filter((sequence) => sequence >= session.below || wasOpen.has(sequence));
   const kept = new Set(stillOpen);
   if (below - session.below <= session.answers.size) {
-    for (const sequence of session.open) if (!kept.has(sequence)) forgetInSession(entry, session, sequence);
+    for (const sequence of session.open)
+      if (!kept.has(sequence)) forgetInSession(transaction, session, sequence);
     for (let sequence = session.below; sequence < below; sequence++) {
-      if (!kept.has(sequence)) forgetInSession(entry, session, sequence);
+      if (!kept.has(sequence)) forgetInSession(transaction, session, sequence);
     }
   } else {
     // The range is larger than the number of answers, so iterate over the answers.
     for (const { sequence } of allAnswers(session.answers)) {
-      if (sequence < below && !kept.has(sequence)) forgetInSession(entry, session, sequence);
+      if (sequence < below && !kept.has(sequence)) forgetInSession(transaction, session, sequence);
     }
   }
   session.below = below;
   session.open = stillOpen;
-  recordSessionChange(entry, session);
+  recordSessionChange(transaction, session);
 }

@@ -1,7 +1,7 @@
 /** Encoding of the whole market state, which one replica sends to another. */
 
 import { type ByteReader, ByteWriter, DecodeError } from "../base/bytes.ts";
-import { list, record, varint, whole } from "../base/codec.ts";
+import { integer, list, record, varint } from "../base/codec.ts";
 import type { ItemId, OrderNumber, Position, Ticks } from "../base/units.ts";
 import { ticks } from "../base/units.ts";
 import { marketDefinition } from "./definition-codec.ts";
@@ -28,10 +28,10 @@ const rulesInForce = ({ latestRules }: StateSchema) =>
   record("rules", { rules: rulesVersion(2, latestRules), earlierKeysUntil: varint<Ticks>() });
 
 const otherCounters = record("counters", {
-  position: whole<Position>(0, positionMax, "a position"),
+  position: integer<Position>(0, positionMax, "a position"),
   ticks: varint<Ticks>(),
   nextOrder: varint<OrderNumber>(),
-  nextItem: whole<ItemId>(1, requestLimits.itemsMax + 1, "the next item's id"),
+  nextItem: integer<ItemId>(1, requestLimits.itemsMax + 1, "the next item's id"),
   hash,
   hashes: list(
     record("a published hash", { position: varint<Position>(), hash }),

@@ -4,7 +4,7 @@ import type { Hash128 } from "../base/hash128.ts";
 import type { AnyChange, ChangeKind, ChangeRow, JournalRow } from "./change.ts";
 import type { PersonalFields } from "./erased-rows.ts";
 import type { StockMovement } from "./item-stock.ts";
-import type { Answer } from "./reply.ts";
+import type { StoredReply } from "./reply.ts";
 import type { Rules } from "./rules.ts";
 import type { Table } from "./table.ts";
 
@@ -17,8 +17,8 @@ export interface StateSchema extends PersonalFields {
   readonly tables: readonly Table[];
   readonly featureTables: readonly Table[];
   tableNamed(name: string): Table;
-  readonly answer: Codec<Answer>;
-  answerHash(answer: Answer): Hash128;
+  readonly answer: Codec<StoredReply>;
+  answerHash(answer: StoredReply): Hash128;
   readonly journalRow: Codec<JournalRow>;
   journalHash(row: JournalRow): Hash128;
   readonly changeRow: Codec<ChangeRow>;

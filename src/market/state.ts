@@ -5,14 +5,14 @@ import type { JournalRow } from "./change.ts";
 import type { Counters } from "./counters.ts";
 import type { MarketDefinition } from "./definition.ts";
 import type { TableChanges } from "./keyed-rows.ts";
-import type { Answer } from "./reply.ts";
+import type { StoredReply } from "./reply.ts";
 import type { CancellationRow, ItemRow, OrderRow, SessionRow } from "./rows.ts";
 import type { Table } from "./table.ts";
 import { tablesWith } from "./table.ts";
 
 /** The net effect of one log entry. */
 export interface RowChanges {
-  /** Set only by the entry that founds the market. */
+  /** Set only by the entry that bootstraps the market. */
   readonly definition?: MarketDefinition;
   /** The described tables that have changed, those of items and sessions included. */
   readonly tables: readonly TableChanges[];
@@ -20,7 +20,7 @@ export interface RowChanges {
   readonly cancellations: readonly CancellationRow[];
   readonly journal: readonly JournalRow[];
   /** Without those that the same entry has forgotten again. */
-  readonly answers: readonly Answer[];
+  readonly answers: readonly StoredReply[];
   /** Session answers that were acknowledged, or whose session was closed. */
   readonly forgotten: readonly { readonly session: SessionId; readonly sequence: number }[];
   readonly counters: Counters;
@@ -34,7 +34,7 @@ export interface MarketState {
   readonly definition: MarketDefinition;
   readonly items: readonly ItemRow[];
   readonly sessions: readonly SessionRow[];
-  readonly sessionAnswers: readonly Answer[];
+  readonly sessionAnswers: readonly StoredReply[];
   readonly counters: Counters;
 }
 

@@ -1,11 +1,11 @@
 /** The refusals that several features give. */
-import { type Codec, constant, type OptionalCodec, optional, varint, whole } from "../base/codec.ts";
+import { type Codec, constant, integer, type OptionalCodec, optional, varint } from "../base/codec.ts";
 import { existingItemId, itemName, text } from "./field-codecs.ts";
 import { locationName, perLocation } from "./item-stock.ts";
 import { laterRefusal, refusal } from "./reply.ts";
 import { requestLimits } from "./request-limits.ts";
 
-const lineNumber = whole(0, requestLimits.linesPerOrder, "a line");
+const lineNumber = integer(0, requestLimits.linesPerOrder, "a line");
 
 /** The index of the order's line, from 0. It is absent when an item is changed. */
 const line: OptionalCodec<number> = {

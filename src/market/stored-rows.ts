@@ -10,14 +10,14 @@ import type { PersonalFields } from "./erased-rows.ts";
 import { erasuresIn, journalWithout, withoutCustomer } from "./erased-rows.ts";
 import { KeyAnswers } from "./key-answers.ts";
 import { returnsIn, withLaterChanges } from "./order-changes.ts";
-import type { Answer } from "./reply.ts";
+import type { StoredReply } from "./reply.ts";
 import type { OrderState } from "./rows.ts";
 import type { RowChanges } from "./state.ts";
 
 /** The stored rows that an entry refers to, as they were before the entry. */
 export interface StoredRows {
   /** The newest answer for an idempotency key. */
-  answer(key: Hash128): Answer | undefined;
+  answer(key: Hash128): StoredReply | undefined;
   /** An order that the entry cancels. */
   order(number: OrderNumber): OrderState | undefined;
   /** A row of the journal from which the entry erases a customer. */
@@ -64,7 +64,7 @@ export class StoredRowCache implements StoredRows {
     this.#positions = needed?.journal;
   }
 
-  answer(key: Hash128): Answer | undefined {
+  answer(key: Hash128): StoredReply | undefined {
     return this.#answers.get(key);
   }
 
@@ -80,7 +80,7 @@ export class StoredRowCache implements StoredRows {
     this.#journal.set(row.position, row);
   }
 
-  rememberAnswer(answer: Answer): void {
+  rememberAnswer(answer: StoredReply): void {
     this.#answers.add(answer);
   }
 

@@ -19,9 +19,9 @@ import { latestRules } from "../features/schema.ts";
 import { allItems } from "../market/market.ts";
 import { partsOf } from "../market/order-line.ts";
 import type { ItemRow } from "../market/rows.ts";
-import type { Scope } from "../market/scope.ts";
+import type { WriteSet } from "../market/scope.ts";
 import type { InvalidationScope } from "../wire/lease.ts";
-import { invalidationOf, itemsToClaim, OrderItems, scopeOf } from "./affected-items.ts";
+import { invalidationOf, itemsToClaim, OrderItems, writeSetOf } from "./affected-items.ts";
 import { storeOf } from "./copy.test-support.ts";
 import { LeaderTerm } from "./leader-term.ts";
 
@@ -35,8 +35,8 @@ const nothingAhead = {
   shortestTimer: Number.POSITIVE_INFINITY,
 };
 const unknown = (): undefined => undefined;
-const invalidationScope = (...given: Parameters<typeof scopeOf<Command>>) =>
-  invalidationOf(scopeOf(...given));
+const invalidationScope = (...given: Parameters<typeof writeSetOf<Command>>) =>
+  invalidationOf(writeSetOf(...given));
 const { market } = openShop();
 const addition: Command = {
   kind: "add-item",
@@ -73,13 +73,13 @@ test("every change of an entry is announced when it is appended, with the right 
         leaderTerm.applied(logIndex(applied), shop.market.position, changedItems(rows));
       };
       for (const commands of list) {
-        const scope = scopeOf(shop.market, commands, leaderTerm.unapplied, (command) =>
+        const writeSet = writeSetOf(shop.market, commands, leaderTerm.unapplied, (command) =>
           "order" in command && command.order < shop.orders.length
             ? partsOf(shop.orders[command.order]?.lines ?? []).map(({ id }) => id)
             : undefined,
         );
-        leaderTerm.appended(logIndex(appended.length + 1), commands.length, scope);
-        appended.push({ commands, position: leaderTerm.position, scope: invalidationOf(scope) });
+        leaderTerm.appended(logIndex(appended.length + 1), commands.length, writeSet);
+        appended.push({ commands, position: leaderTerm.position, scope: invalidationOf(writeSet) });
         const behind: number = lag.next().value;
         while (appended.length - applied > behind) applyNext();
       }
@@ -162,7 +162,7 @@ test("a change affects its item, and every list if the item may move between top
   assert.deepEqual(invalidationScope(market, [move], nothingAhead, unknown), { kind: "lists", items: [2] });
 });
 
-test("founding a market affects everything", () => {
+test("bootstrapping a market affects everything", () => {
   assert.equal(
     invalidationScope(
       market,
@@ -208,11 +208,11 @@ test("claims cover an entry only if its items are certain, keep their names, and
   const shop = openShop().market;
   const toClaim = (
     ahead: Partial<typeof nothingAhead> = {},
-    change: Partial<Pick<Scope, "all" | "lists">> = {},
+    change: Partial<Pick<WriteSet, "all" | "lists">> = {},
   ) => {
-    const scope = Object.assign(scopeOf(shop, [], { ...nothingAhead, ...ahead }, unknown), change);
-    scope.items.add(itemId(1));
-    return itemsToClaim(scope)?.map(({ id }) => id);
+    const writeSet = Object.assign(writeSetOf(shop, [], { ...nothingAhead, ...ahead }, unknown), change);
+    writeSet.items.add(itemId(1));
+    return itemsToClaim(writeSet)?.map(({ id }) => id);
   };
   assert.deepEqual(toClaim(), [1]);
   for (const pending of ["additions", "renames", "relinks"])

@@ -11,7 +11,7 @@ import type { AnyCommand } from "../market/command.ts";
 import type { Market } from "../market/market.ts";
 import { partsOf } from "../market/order-line.ts";
 import type { Forecast } from "../market/scope.ts";
-import { Scope } from "../market/scope.ts";
+import { WriteSet } from "../market/scope.ts";
 import type { Store } from "../store/port.ts";
 import type { InvalidationScope } from "../wire/lease.ts";
 
@@ -49,32 +49,32 @@ export class OrderItems {
 }
 
 /** `commands` are those of one entry, which will be applied to `market` after the `earlier` ones. */
-export function scopeOf<C extends AnyCommand>(
+export function writeSetOf<C extends AnyCommand>(
   market: Market,
   commands: readonly C[],
   earlier: Forecast,
   itemsOfOrder: (command: C) => readonly ItemId[] | undefined,
-): Scope {
+): WriteSet {
   let current: C | undefined;
-  const scope = new Scope(market, earlier, () => current && itemsOfOrder(current));
-  for (const { sequel } of schema.features) sequel?.affects(scope);
-  for (current of commands) schema.kindOf(current).affects(current, scope);
-  for (const { sequel } of schema.features) sequel?.affects(scope);
-  return scope;
+  const writeSet = new WriteSet(market, earlier, () => current && itemsOfOrder(current));
+  for (const { onStockReleased } of schema.features) onStockReleased?.affects(writeSet);
+  for (current of commands) schema.kindOf(current).affects(current, writeSet);
+  for (const { onStockReleased } of schema.features) onStockReleased?.affects(writeSet);
+  return writeSet;
 }
 
 /**
  * The items that a front-end must have claimed to cover the entry. `undefined`: no claim covers it, because a front-end
  * could not tell from its cached rows alone which of them the entry outdates.
  */
-export function itemsToClaim(scope: Scope): readonly ClaimableItem[] | undefined {
-  if (scope.all || scope.lists) return undefined;
+export function itemsToClaim(writeSet: WriteSet): readonly ClaimableItem[] | undefined {
+  if (writeSet.all || writeSet.lists) return undefined;
   // The market does not show yet what these items are called then, or what uses them.
-  if (scope.isPending("renames") || scope.isPending("relinks") || scope.isPending("additions"))
+  if (writeSet.isPending("renames") || writeSet.isPending("relinks") || writeSet.isPending("additions"))
     return undefined;
-  const { items, users } = scope.market;
+  const { items, users } = writeSet.market;
   const changed: ClaimableItem[] = [];
-  for (const id of scope.items) {
+  for (const id of writeSet.items) {
     const item = items[id - 1];
     if (item === undefined || users.has(id)) return undefined;
     changed.push(item);
@@ -83,6 +83,6 @@ export function itemsToClaim(scope: Scope): readonly ClaimableItem[] | undefined
 }
 
 /** As lease holders are told. */
-export function invalidationOf({ all, lists, items }: Scope): InvalidationScope {
+export function invalidationOf({ all, lists, items }: WriteSet): InvalidationScope {
   return all ? { kind: "all" } : { kind: lists ? "lists" : "items", items: [...items] };
 }

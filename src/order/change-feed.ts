@@ -6,7 +6,7 @@
 import { ByteWriter } from "../base/bytes.ts";
 import type { LogIndex } from "../base/units.ts";
 import { latestRules } from "../features/schema.ts";
-import { allItems, isFounded, type Market } from "../market/market.ts";
+import { allItems, isBootstrapped, type Market } from "../market/market.ts";
 import type { ItemRow } from "../market/rows.ts";
 import { itemsTable } from "../market/rows.ts";
 import { encodeRows } from "../reads/pages.ts";
@@ -48,7 +48,7 @@ export class ChangeFeed {
    */
   follow(link: CatalogLink): void {
     const { market, applied } = this.#host;
-    if (!isFounded(market)) {
+    if (!isBootstrapped(market)) {
       this.#waiting.add(link);
       return;
     }
@@ -73,7 +73,7 @@ export class ChangeFeed {
 
   /** Starts the catalogs that waited for the market to be complete. */
   #followWaiting(): void {
-    if (this.#waiting.size === 0 || !isFounded(this.#host.market)) return;
+    if (this.#waiting.size === 0 || !isBootstrapped(this.#host.market)) return;
     const waiting = [...this.#waiting];
     this.#waiting.clear();
     for (const link of waiting) this.follow(link);

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DecodeError } from "../base/bytes.ts";
 import { itemId, position, ticks } from "../base/units.ts";
-import type { Answer } from "../market/reply.ts";
+import type { StoredReply } from "../market/reply.ts";
 import type { OrderRow } from "../market/rows.ts";
 import {
   type AppendOnlyRows,
@@ -77,7 +77,7 @@ const damages: { readonly [Table in AppendOnlyTable]: Readonly<Record<string, Ap
   },
   answers: {
     "one twice": answers.toSpliced(3, 0, ...answers.slice(2, 3)),
-    "one of a session": changed(answers, 3, () => ({ id: state.sessionAnswers[0]?.id as Answer["id"] })),
+    "one of a session": changed(answers, 3, () => ({ id: state.sessionAnswers[0]?.id as StoredReply["id"] })),
     "one from after the state": changed(answers, answers.length - 1, () => tooLate),
     "a tick from after the state": changed(answers, 3, () => ({ tick: ticks(counters.ticks + 1) })),
     "an order that is not there": changed(answers, 3, () => ({

@@ -14,10 +14,10 @@ export async function formatReplica(
   segmentBytes: number,
 ): Promise<void> {
   await mkdir(directory, { recursive: true });
-  const { cluster, replica, founders } = identity;
+  const { cluster, replica, bootstrapIds } = identity;
   await EmbeddedLog.format(
     logDirectory(directory),
     { cluster, replica: replicaId(replica) },
-    { segmentBytes, ...(founders !== undefined && { founders: founders.map(replicaId) }) },
+    { segmentBytes, ...(bootstrapIds !== undefined && { bootstrapIds: bootstrapIds.map(replicaId) }) },
   );
 }

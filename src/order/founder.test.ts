@@ -1,4 +1,4 @@
-/** Tests founders over a fake log, in which the test decides when appended commands are applied. */
+/** Tests bootstrappers over a fake log, in which the test decides when appended commands are applied. */
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -8,10 +8,10 @@ import { goods } from "../features/fixture.test-support.ts";
 import type { Command } from "../features/schema.ts";
 import { apply, emptyMarket, latestRules, schema } from "../features/schema.ts";
 import type { MarketDefinition } from "../market/definition.ts";
-import { foundingCommand } from "../market/founding.ts";
-import { isFounded } from "../market/market.ts";
+import { bootstrapCommand } from "../market/founding.ts";
+import { isBootstrapped } from "../market/market.ts";
 import { StoredRowCache } from "../market/stored-rows.ts";
-import { Founder } from "./founder.ts";
+import { Bootstrapper } from "./founder.ts";
 
 const items = Array.from({ length: 20 }, (_, i) => ({ name: `item ${i}.`, priceMinor: 1, quantity: 1 }));
 const large: MarketDefinition = { ...goods, items };
@@ -22,11 +22,11 @@ function log() {
   const state = { refuses: false, unreadable: false, appended: 0, problems: [] as string[] };
   const leader = () => {
     const leaderTerm = { leads: true };
-    const founder = new Founder({
+    const bootstrapper = new Bootstrapper({
       market,
       commands: async (there) => {
         if (state.unreadable) throw new OperatingFailure("wrong-data", "no items");
-        return foundingCommand(latestRules, large, there, 2);
+        return bootstrapCommand(latestRules, large, there, 2);
       },
       leads: () => leaderTerm.leads,
       append: (command) => {
@@ -37,7 +37,7 @@ function log() {
       onProblem: (reason) => state.problems.push(reason),
       onFatal: (error) => assert.fail(String(error)),
     });
-    return { leaderTerm, founder };
+    return { leaderTerm, bootstrapper };
   };
   /** Commits and applies the next entry. */
   const applyNext = () => {
@@ -52,13 +52,13 @@ const names = items.map(({ name }) => name);
 
 test("a leader appends each command once, and never more at a time than allowed", async () => {
   const { market, waiting, state, leader, applyNext } = log();
-  const { founder } = leader();
-  founder.proceed();
-  while (!isFounded(market)) {
+  const { bootstrapper } = leader();
+  bootstrapper.proceed();
+  while (!isBootstrapped(market)) {
     await setImmediate();
     assert.ok(waiting.length <= 4);
     applyNext();
-    founder.proceed();
+    bootstrapper.proceed();
   }
   await setImmediate();
   assert.equal(state.appended, 10);
@@ -72,16 +72,16 @@ test("a new leader continues from the market's applied items, whatever its prede
   for (let applied = 0; applied <= 3; applied++) {
     const { market, waiting, leader, applyNext } = log();
     const first = leader();
-    first.founder.proceed();
+    first.bootstrapper.proceed();
     await setImmediate();
     for (let i = 0; i < applied; i++) applyNext();
     // Entries that are not applied when the next leader starts are lost.
     first.leaderTerm.leads = false;
     waiting.length = 0;
-    first.founder.proceed();
-    const { founder } = leader();
-    while (!isFounded(market)) {
-      founder.proceed();
+    first.bootstrapper.proceed();
+    const { bootstrapper } = leader();
+    while (!isBootstrapped(market)) {
+      bootstrapper.proceed();
       await setImmediate();
       applyNext();
     }
@@ -94,14 +94,14 @@ test("a new leader continues from the market's applied items, whatever its prede
 
 test("a leader that cannot append now continues at the next call", async () => {
   const { market, state, leader, applyNext } = log();
-  const { founder } = leader();
+  const { bootstrapper } = leader();
   state.refuses = true;
-  founder.proceed();
+  bootstrapper.proceed();
   await setImmediate();
   assert.equal(state.appended, 0);
   state.refuses = false;
-  while (!isFounded(market)) {
-    founder.proceed();
+  while (!isBootstrapped(market)) {
+    bootstrapper.proceed();
     await setImmediate();
     applyNext();
   }
@@ -110,16 +110,16 @@ test("a leader that cannot append now continues at the next call", async () => {
 
 test("a leader that cannot read the items reports it once, and continues when it can", async () => {
   const { market, state, leader, applyNext } = log();
-  const { founder } = leader();
+  const { bootstrapper } = leader();
   state.unreadable = true;
   for (let i = 0; i < 3; i++) {
-    founder.proceed();
+    bootstrapper.proceed();
     await setImmediate();
   }
   assert.deepEqual(state.problems, ["no items"]);
   state.unreadable = false;
-  while (!isFounded(market)) {
-    founder.proceed();
+  while (!isBootstrapped(market)) {
+    bootstrapper.proceed();
     await setImmediate();
     applyNext();
   }

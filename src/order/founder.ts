@@ -1,10 +1,10 @@
 /**
- * Founds the market: the leader appends one command after another until the market has all items of its definition. A
+ * Bootstraps the market: the leader appends one command after another until the market has all items of its definition. A
  * new leader continues where the commands of the previous leader ended.
  */
 import { OperatingFailure } from "../base/failure.ts";
 import type { Command } from "../features/schema.ts";
-import { isFounded, type Market } from "../market/market.ts";
+import { isBootstrapped, type Market } from "../market/market.ts";
 
 /** Commands that are appended and not yet applied. With several, the next one is read while the disks write. */
 const inFlightMax = 4;
@@ -13,11 +13,11 @@ const inFlightMax = 4;
  * Returns the command that creates the market, or the one that follows when the market has `existingItems` items.
  * Rejects with `OperatingFailure` if the command cannot be read.
  */
-export type FoundingCommands = (existingItems: number | undefined) => Promise<Command>;
+export type BootstrapCommands = (existingItems: number | undefined) => Promise<Command>;
 
-export interface FounderHost {
+export interface BootstrapperHost {
   readonly market: Market;
-  readonly commands: FoundingCommands;
+  readonly commands: BootstrapCommands;
   /** Whether this replica still leads in the same term. */
   leads(): boolean;
   /** Throws as the log's `append` does. */
@@ -27,8 +27,8 @@ export interface FounderHost {
   onFatal(error: unknown): void;
 }
 
-export class Founder {
-  readonly #host: FounderHost;
+export class Bootstrapper {
+  readonly #host: BootstrapperHost;
   /** Number of items after all appended commands; `undefined` before the first command. */
   #items: number | undefined;
   #itemCount = 0;
@@ -38,7 +38,7 @@ export class Founder {
   /** The last reported reason why a command could not be read. */
   #lastProblem: string | undefined;
 
-  constructor(host: FounderHost) {
+  constructor(host: BootstrapperHost) {
     this.#host = host;
     const { definition, items } = host.market;
     if (definition === undefined) return;
@@ -48,7 +48,7 @@ export class Founder {
 
   /** Appends what is possible now. To be called when the term begins, after each applied entry, and periodically. */
   proceed(): void {
-    if (this.#proceeding || isFounded(this.#host.market)) return;
+    if (this.#proceeding || isBootstrapped(this.#host.market)) return;
     this.#proceeding = true;
     this.#append().then(
       () => {

@@ -6,8 +6,8 @@ import { after, test } from "node:test";
 import { OperatingFailure } from "../base/failure.ts";
 import { latestRules } from "../features/schema.ts";
 import type { MarketDefinition } from "../market/definition.ts";
-import { foundingCommand } from "../market/founding.ts";
-import { encodeFounding, readFounding } from "./founding-file.ts";
+import { bootstrapCommand } from "../market/founding.ts";
+import { encodeBootstrapFile, readBootstrapFile } from "./founding-file.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "bazaar-founding-"));
 after(() => rmSync(directory, { recursive: true }));
@@ -22,26 +22,26 @@ const definition: MarketDefinition = {
 };
 
 test("the commands are read one by one, starting anywhere", async () => {
-  writeFileSync(path, encodeFounding(definition));
-  const read = readFounding(path);
+  writeFileSync(path, encodeBootstrapFile(definition));
+  const read = readBootstrapFile(path);
   for (const there of [undefined, 2_000, 1_000]) {
-    assert.deepEqual(await read(there), foundingCommand(latestRules, definition, there));
+    assert.deepEqual(await read(there), bootstrapCommand(latestRules, definition, there));
   }
 });
 
 test("a missing or damaged file is refused", async () => {
   const refused = (error: unknown) => error instanceof OperatingFailure && error.code === "wrong-data";
-  await assert.rejects(readFounding(join(directory, "none"))(undefined), refused);
-  writeFileSync(path, encodeFounding(definition));
+  await assert.rejects(readBootstrapFile(join(directory, "none"))(undefined), refused);
+  writeFileSync(path, encodeBootstrapFile(definition));
   const bytes = readFileSync(path);
   writeFileSync(path, bytes.subarray(0, -1));
-  await assert.rejects(readFounding(path)(undefined), refused);
+  await assert.rejects(readBootstrapFile(path)(undefined), refused);
   bytes.writeUInt8(bytes.readUInt8(bytes.length - 1) ^ 1, bytes.length - 1);
   writeFileSync(path, bytes);
-  await assert.rejects(readFounding(path)(2_000), refused);
-  const read = readFounding(path);
+  await assert.rejects(readBootstrapFile(path)(2_000), refused);
+  const read = readBootstrapFile(path);
   assert.ok(await read(1_000));
   await assert.rejects(read(2_000), refused);
-  writeFileSync(path, encodeFounding(definition));
-  assert.deepEqual(await read(2_000), foundingCommand(latestRules, definition, 2_000));
+  writeFileSync(path, encodeBootstrapFile(definition));
+  assert.deepEqual(await read(2_000), bootstrapCommand(latestRules, definition, 2_000));
 });

@@ -14,26 +14,26 @@ import { hash128 } from "../base/hash128.ts";
 import type { Command } from "../features/schema.ts";
 import { decodeCommand, encodeCommand, latestRules } from "../features/schema.ts";
 import type { MarketDefinition } from "../market/definition.ts";
-import { itemsPerFoundingCommand } from "../market/definition-head.ts";
-import { foundingCommand } from "../market/founding.ts";
-import type { FoundingCommands } from "./founder.ts";
+import { itemsPerBootstrapCommand } from "../market/definition-head.ts";
+import { bootstrapCommand } from "../market/founding.ts";
+import type { BootstrapCommands } from "./founder.ts";
 
 const version = 1;
 const headBytes = 12;
 const hashBytes = 16;
 const lengthBytes = 4;
 
-export function encodeFounding(definition: MarketDefinition): Uint8Array {
-  const commands = [encodeCommand(foundingCommand(latestRules, definition, undefined))];
+export function encodeBootstrapFile(definition: MarketDefinition): Uint8Array {
+  const commands = [encodeCommand(bootstrapCommand(latestRules, definition, undefined))];
   for (
-    let there = itemsPerFoundingCommand;
+    let there = itemsPerBootstrapCommand;
     there < definition.items.length;
-    there += itemsPerFoundingCommand
+    there += itemsPerBootstrapCommand
   ) {
-    commands.push(encodeCommand(foundingCommand(latestRules, definition, there)));
+    commands.push(encodeCommand(bootstrapCommand(latestRules, definition, there)));
   }
   const writer = new ByteWriter(1024 * 1024);
-  for (const number of [version, itemsPerFoundingCommand, commands.length]) writer.u32(number);
+  for (const number of [version, itemsPerBootstrapCommand, commands.length]) writer.u32(number);
   for (const { length } of commands) writer.u32(length);
   for (const command of commands) {
     for (const word of hash128(command)) writer.u32(word);
@@ -43,7 +43,7 @@ export function encodeFounding(definition: MarketDefinition): Uint8Array {
 }
 
 /** Reads each command from the file when it is requested, which only the leader of an incomplete market does. */
-export function readFounding(path: string): FoundingCommands {
+export function readBootstrapFile(path: string): BootstrapCommands {
   return async (there) => {
     try {
       const file = await open(path);

@@ -23,12 +23,12 @@ export class FrontendLink {
     );
   }
 
-  reply(ticket: number, reply: Uint8Array): void {
-    this.#outcomes.add({ kind: "reply", ticket, reply });
+  reply(correlationId: number, reply: Uint8Array): void {
+    this.#outcomes.add({ kind: "reply", correlationId, reply });
   }
 
-  fail(ticket: number, code: FailureCode): void {
-    this.#outcomes.add({ kind: "failed", ticket, code });
+  fail(correlationId: number, code: FailureCode): void {
+    this.#outcomes.add({ kind: "failed", correlationId, code });
   }
 
   /** Sends a frame at once. A front-end that does not read is disconnected. */

@@ -4,7 +4,7 @@ import { logIndex, position, term } from "../base/units.ts";
 import { goods, inSession, named, openShop, order } from "../features/fixture.test-support.ts";
 import type { Command } from "../features/schema.ts";
 import { allItems } from "../market/market.ts";
-import { scopeOf } from "./affected-items.ts";
+import { writeSetOf } from "./affected-items.ts";
 import { LeaderTerm } from "./leader-term.ts";
 
 const tick: Command = { kind: "tick" };
@@ -12,8 +12,8 @@ const session: Command = { kind: "open-session" };
 const { market } = openShop({ ...goods, restock: { everyTicks: 100, when: 0, to: 1 } });
 
 function append(leaderTerm: LeaderTerm, index: number, commands: readonly Command[]): void {
-  const scope = scopeOf(market, commands, leaderTerm.unapplied, () => undefined);
-  leaderTerm.appended(logIndex(index), commands.length, scope);
+  const writeSet = writeSetOf(market, commands, leaderTerm.unapplied, () => undefined);
+  leaderTerm.appended(logIndex(index), commands.length, writeSet);
 }
 
 test("a change of an item that was not announced ends the replica", () => {
@@ -21,7 +21,7 @@ test("a change of an item that was not announced ends the replica", () => {
   append(leaderTerm, 1, [order(inSession(0), "buy", named("Lamp", 1))]);
   assert.throws(
     () => leaderTerm.applied(logIndex(1), position(1), allItems(market)),
-    /changed item 2 outside its scope/,
+    /changed item 2 outside its write set/,
   );
 });
 

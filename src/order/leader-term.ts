@@ -8,14 +8,14 @@ import { assert } from "../base/assert.ts";
 import { type LogIndex, type Position, position, type Term } from "../base/units.ts";
 import type { ItemRow } from "../market/rows.ts";
 import type { Forecast } from "../market/scope.ts";
-import { type Scope, sumForecasts } from "../market/scope.ts";
+import { sumForecasts, type WriteSet } from "../market/scope.ts";
 
 /** An entry of this term that is appended and not yet applied. */
 interface Pending {
   readonly index: LogIndex;
   /** The position of its last command. */
   readonly position: Position;
-  readonly scope: Scope;
+  readonly writeSet: WriteSet;
   /** The number of items when it was appended. */
   readonly itemCount: number;
 }
@@ -41,13 +41,18 @@ export class LeaderTerm {
 
   /** Of the commands that are appended and not yet applied. */
   get unapplied(): Forecast {
-    return sumForecasts(this.#pending.map(({ scope }) => scope.forecast));
+    return sumForecasts(this.#pending.map(({ writeSet }) => writeSet.forecast));
   }
 
   /** To be called when this replica has appended an entry of so many commands in this term. */
-  appended(index: LogIndex, commands: number, scope: Scope): void {
+  appended(index: LogIndex, commands: number, writeSet: WriteSet): void {
     this.#position = position(this.#position + commands);
-    this.#pending.push({ index, position: this.#position, scope, itemCount: scope.market.items.length });
+    this.#pending.push({
+      index,
+      position: this.#position,
+      writeSet,
+      itemCount: writeSet.market.items.length,
+    });
   }
 
   /** To be called when an entry of this term is applied. `reached` is the market's position after it. */
@@ -60,12 +65,12 @@ export class LeaderTerm {
         `entry ${index} ended at position ${reached}, but entry ${first.index} was to end at ${first.position}`,
     );
     this.#pending.shift();
-    const { scope, itemCount } = first;
+    const { writeSet, itemCount } = first;
     // Otherwise a cache could go on showing the item as it was.
-    for (const { id } of scope.all ? [] : changed)
+    for (const { id } of writeSet.all ? [] : changed)
       assert(
-        id > itemCount ? scope.lists : scope.items.has(id),
-        () => `entry ${index} changed item ${id} outside its scope`,
+        id > itemCount ? writeSet.lists : writeSet.items.has(id),
+        () => `entry ${index} changed item ${id} outside its write set`,
       );
   }
 }

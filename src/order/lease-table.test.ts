@@ -6,7 +6,7 @@ import { sumForecasts } from "../market/scope.ts";
 import type { InvalidationScope, LeaseGrant } from "../wire/lease.ts";
 import { claimLimits } from "../wire/lease.ts";
 import { serviceFrames } from "../wire/service.ts";
-import { scopeOf } from "./affected-items.ts";
+import { writeSetOf } from "./affected-items.ts";
 import { FakeConnection } from "./fake-connection.test-support.ts";
 import { FrontendLink } from "./frontend-link.ts";
 import { LeaderTerm } from "./leader-term.ts";
@@ -74,14 +74,14 @@ test("a session starts at the newest appended position, and can be renewed", () 
   state.leaderTerm?.appended(
     logIndex(9),
     1,
-    scopeOf(emptyMarket(), [], sumForecasts([]), () => undefined),
+    writeSetOf(emptyMarket(), [], sumForecasts([]), () => undefined),
   );
   const one = frontend("frontend-1");
   assert.deepEqual(one.ask(0), { request: 1, term: 3, session: 1, remainingMs: leaseMs, start: 41 });
   state.leaderTerm?.appended(
     logIndex(10),
     1,
-    scopeOf(emptyMarket(), [], sumForecasts([]), () => undefined),
+    writeSetOf(emptyMarket(), [], sumForecasts([]), () => undefined),
   );
   assert.deepEqual(one.ask(1), { request: 2, term: 3, session: 1, remainingMs: leaseMs, start: 41 });
   assert.deepEqual(events, ["lease-granted frontend-1 1"]);

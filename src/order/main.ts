@@ -13,7 +13,7 @@ import type { LogIndex } from "../base/units.ts";
 import { latestRules } from "../features/schema.ts";
 import { LostLog } from "../log/lost-log.ts";
 import type { MarketDefinition } from "../market/definition.ts";
-import { foundingCommand } from "../market/founding.ts";
+import { bootstrapCommand } from "../market/founding.ts";
 import type { Digest } from "../store/port.ts";
 import { markDamaged, StoreDamage } from "../store/sqlite/damage.ts";
 import { endRefilling, type LoadedStore, openSqliteStore } from "../store/sqlite/open-sqlite-store.ts";
@@ -34,7 +34,7 @@ import { archivedBy, rulesKnownBy } from "./copy-client.ts";
 import { CopySource } from "./copy-source.ts";
 import { type CopiedState, copyState } from "./copy-state.ts";
 import { commitEvents, diskSpaceEvents, storeRecovery } from "./events.ts";
-import type { FoundingCommands } from "./founder.ts";
+import type { BootstrapCommands } from "./founder.ts";
 import { openLog } from "./open-log.ts";
 import { Replica } from "./replica.ts";
 import { crashAdvice, rescueAdvice } from "./rescue-advice.ts";
@@ -151,7 +151,7 @@ export async function startOrder(config: OrderConfig, host: ProcessHost): Promis
         orders.filter((order) => order.id !== config.id),
         copier,
       ),
-    founding: await foundingOf(config),
+    bootstrapCommands: await bootstrapCommandsOf(config),
     entryWork: config.entryWork,
     wallClock: () => Date.now(),
     highestPosition: { get: () => host.highestPosition ?? 0, raise: (position) => host.reached?.(position) },
@@ -234,11 +234,15 @@ export async function startOrder(config: OrderConfig, host: ProcessHost): Promis
 }
 
 /** The commands that create the market, which this replica appends if it becomes the first leader. */
-async function foundingOf({ founding, market, foundingItems }: OrderConfig): Promise<FoundingCommands> {
-  if (founding !== undefined) return (await import("./founding-file.ts")).readFounding(founding);
+async function bootstrapCommandsOf({
+  founding,
+  market,
+  foundingItems,
+}: OrderConfig): Promise<BootstrapCommands> {
+  if (founding !== undefined) return (await import("./founding-file.ts")).readBootstrapFile(founding);
   // The supervisor has validated it.
   const definition = market as MarketDefinition;
-  return (there) => Promise.resolve(foundingCommand(latestRules, definition, there, foundingItems));
+  return (there) => Promise.resolve(bootstrapCommand(latestRules, definition, there, foundingItems));
 }
 
 /** `begunAnew`: the database was damaged and was set aside, now or by an earlier run that did not complete the rebuild. */

@@ -27,10 +27,10 @@ function desk(options: { refuses?: OperatingFailure; parts?: number } = {}) {
     partsOfOrder: () => options.parts,
   });
   const link = {
-    fail: (ticket: number, code: string) => failed.push(`${ticket} ${code}`),
+    fail: (correlationId: number, code: string) => failed.push(`${correlationId} ${code}`),
   } as unknown as FrontendLink;
-  const add = (...tickets: number[]): void => {
-    for (const ticket of tickets) proposals.add(command, bytes, { link, ticket });
+  const add = (...correlationIds: number[]): void => {
+    for (const correlationId of correlationIds) proposals.add(command, bytes, { link, correlationId });
   };
   return { proposals, appended, failed, state, add };
 }
@@ -45,8 +45,8 @@ test("commands that arrive in the same turn form one entry", async () => {
 
 test("while two entries are in flight, commands collect for the next one, which is appended after a commit", async () => {
   const { proposals, appended, add } = desk();
-  for (const ticket of [1, 2, 3, 4]) {
-    add(ticket);
+  for (const correlationId of [1, 2, 3, 4]) {
+    add(correlationId);
     await settled();
   }
   assert.equal(appended.length, 2);
@@ -75,7 +75,7 @@ test("a committed entry returns its submitters once", async () => {
   await settled();
   const { token } = appended[0] as { token: number };
   assert.deepEqual(
-    proposals.take(token)?.submitters.map((submitter) => submitter?.ticket),
+    proposals.take(token)?.submitters.map((submitter) => submitter?.correlationId),
     [7, 8],
   );
   assert.equal(proposals.take(token), undefined);
@@ -110,7 +110,7 @@ test("without a term to append in, every submitter is told that this replica doe
 
 test("beyond the limit of waiting commands, further ones are refused and certainly not carried out", () => {
   const { failed, add } = desk();
-  for (let ticket = 1; ticket <= 100_001; ticket++) add(ticket);
+  for (let correlationId = 1; correlationId <= 100_001; correlationId++) add(correlationId);
   assert.deepEqual(failed, ["100001 unavailable"]);
 });
 
@@ -139,7 +139,7 @@ test("large orders are split over several entries, each applied without a pause,
 
 test("the parts of the orders that commands name limit each entry, and the commands that may wait", async () => {
   const { appended, failed, add } = desk({ parts: 1_000 });
-  for (let ticket = 0; ticket < 2_000; ticket++) add(ticket);
+  for (let correlationId = 0; correlationId < 2_000; correlationId++) add(correlationId);
   await settled();
   assert.deepEqual(
     appended.map(({ payload }) => decodeBatch(payload).commands.length),

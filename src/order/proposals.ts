@@ -29,10 +29,10 @@ const limits = {
   waitingWork: 3_000_000,
 } as const;
 
-/** The connection that submitted a command, and its ticket there. The replica's own commands have no submitter. */
+/** The connection that submitted a command, and its correlation id there. The replica's own commands have no submitter. */
 export interface Submitter {
   readonly link: FrontendLink;
-  readonly ticket: number;
+  readonly correlationId: number;
 }
 
 interface Proposal {
@@ -95,7 +95,7 @@ export class Proposals {
       this.#waiting.length >= limits.waitingCommands ||
       this.#waitingBytes >= limits.waitingBytes
     ) {
-      submitter?.link.fail(submitter.ticket, "unavailable");
+      submitter?.link.fail(submitter.correlationId, "unavailable");
       return;
     }
     const proposal = { command, bytes, submitter, work: submitter === undefined ? 0 : this.#workOf(command) };
@@ -130,7 +130,7 @@ export class Proposals {
    */
   abandon(): void {
     for (const { submitters } of this.#inFlight.values()) {
-      for (const submitter of submitters) submitter?.link.fail(submitter.ticket, "outcome-unknown");
+      for (const submitter of submitters) submitter?.link.fail(submitter.correlationId, "outcome-unknown");
     }
     this.#inFlight.clear();
     this.#refuseWaiting("not-leader");
@@ -168,7 +168,7 @@ export class Proposals {
       } catch (error) {
         if (!(error instanceof OperatingFailure)) throw error;
         this.#inFlight.delete(token);
-        for (const { submitter } of entry) submitter?.link.fail(submitter.ticket, error.code);
+        for (const { submitter } of entry) submitter?.link.fail(submitter.correlationId, error.code);
       }
     }
   }
@@ -201,6 +201,6 @@ export class Proposals {
     this.#waiting = [];
     this.#waitingBytes = 0;
     this.#waitingWork = 0;
-    for (const { submitter } of waiting) submitter?.link.fail(submitter.ticket, code);
+    for (const { submitter } of waiting) submitter?.link.fail(submitter.correlationId, code);
   }
 }

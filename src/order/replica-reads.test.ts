@@ -75,7 +75,7 @@ type Page = Extract<ReadReply, { kind: "rows" }>;
 function askAt(host: ReplicaReadHost, freshness: Freshness, query: Query): Promise<ReadReply> {
   const { promise, resolve } = Promise.withResolvers<ReadReply>();
   answerReads(host, runQuery, { reply: resolve, isDisconnected: false, isBacklogged: false }, [
-    { ticket: 1, freshness, query },
+    { correlationId: 1, freshness, query },
   ]);
   return promise;
 }
@@ -182,7 +182,7 @@ test("without a market every request is refused, so that the front-end asks anot
   const least: Freshness = { kind: "at-least", position: position(0) };
   for (const freshness of [{ kind: "stale" }, { kind: "latest" }, least] as const) {
     for (const query of queries) {
-      const refused = { kind: "failed", ticket: 1, code: "unavailable" };
+      const refused = { kind: "failed", correlationId: 1, code: "unavailable" };
       assert.deepEqual(await askAt(host, freshness, query), refused);
     }
   }
@@ -201,6 +201,6 @@ test("an empty page of an unfinished search says how far it searched, or is refu
   const answered = await ask(busy, { ...query, withinMs: 70 });
   assert.deepEqual([answered.more, answered.next, rowsOf(answered, orderStateRow.read)], [true, 17, []]);
   assert.ok((deadlines[0] ?? 0) <= 70, "nobody waits for longer");
-  const refused = { kind: "failed", ticket: 1, code: "unavailable" };
+  const refused = { kind: "failed", correlationId: 1, code: "unavailable" };
   assert.deepEqual(await askAt(busy, { kind: "stale" }, query), refused);
 });

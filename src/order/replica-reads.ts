@@ -14,12 +14,12 @@ import { OperatingFailure } from "../base/failure.ts";
 import { orderNumber, type Position, position as toPosition } from "../base/units.ts";
 import { schema } from "../features/schema.ts";
 import { lookUpByCleanName } from "../market/item-table.ts";
-import { type Item, isFounded, itemRow, type Market } from "../market/market.ts";
+import { type Item, isBootstrapped, itemRow, type Market } from "../market/market.ts";
 import { changesAsOf } from "../market/order-changes.ts";
 import { hasOrder } from "../market/order-numbers.ts";
 import type { OrderState } from "../market/rows.ts";
 import { orderStateRow } from "../market/rows.ts";
-import { salesReport } from "../market/sales-report.ts";
+import { revenueReport } from "../market/sales-report.ts";
 import { queryItems } from "../reads/item-queries.ts";
 import type { ListQueue, ListTask } from "../reads/list-queue.ts";
 import { emptyPage, encodeRow, encodeRows, type Page } from "../reads/pages.ts";
@@ -50,8 +50,8 @@ function asOf(position: Position, state: OrderState): OrderState {
 export function runQuery({ market, store }: ReplicaReadHost, query: Query): Page | Promise<Page> | ListTask {
   const { position } = market;
   // Until all initial items are there, "not found" could be wrong.
-  if (!isFounded(market))
-    return Promise.reject(new OperatingFailure("unavailable", "The market is still being founded."));
+  if (!isBootstrapped(market))
+    return Promise.reject(new OperatingFailure("unavailable", "The market is still being bootstrapped."));
   if (isItemQuery(query)) return queryItems(() => market, itemRow, query);
   switch (query.kind) {
     case "order":
@@ -89,8 +89,8 @@ export function runQuery({ market, store }: ReplicaReadHost, query: Query): Page
     }
     case "sales-report":
       return store
-        .sales(query.bounds, performance.now() + query.withinMs)
-        .then((report) => encodeRow(report, salesReport.write));
+        .revenue(query.bounds, performance.now() + query.withinMs)
+        .then((report) => encodeRow(report, revenueReport.write));
     case "answered-at":
       return store
         .answers([query.key])

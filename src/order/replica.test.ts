@@ -8,9 +8,9 @@ import type { Command, Reply } from "../features/schema.ts";
 import { decodeReply, emptyMarket, encodeBatch, encodeCommand, latestRules } from "../features/schema.ts";
 import { MemoryLogGroup } from "../log/memory-log.test-support.ts";
 import type { MarketDefinition } from "../market/definition.ts";
-import { itemsPerFoundingCommand } from "../market/definition-head.ts";
-import { foundingCommand } from "../market/founding.ts";
-import { isFounded, marketState } from "../market/market.ts";
+import { itemsPerBootstrapCommand } from "../market/definition-head.ts";
+import { bootstrapCommand } from "../market/founding.ts";
+import { isBootstrapped, marketState } from "../market/market.ts";
 import { openMemoryStore } from "../store/memory.ts";
 import { serviceFrames } from "../wire/service.ts";
 import { CatalogLink } from "./catalog-link.ts";
@@ -51,8 +51,8 @@ function groupOf(t: TestContext, definition: MarketDefinition = goods) {
       applied: logIndex(0),
       copying,
       copyState: copyState ?? (() => assert.fail("nothing is to be copied")),
-      rulesKnownElsewhere: () => assert.fail("a market that is founded anew has the latest rules"),
-      founding: async (there) => foundingCommand(latestRules, definition, there),
+      rulesKnownElsewhere: () => assert.fail("a market that is bootstrapped anew has the latest rules"),
+      bootstrapCommands: async (there) => bootstrapCommand(latestRules, definition, there),
       wallClock: () => 1_000,
       onFatal: reject,
       onApplied: () => {},
@@ -70,7 +70,7 @@ function frontendOf({ replica, failed }: Member) {
   const connection = new FakeConnection();
   const link = new FrontendLink("frontend-1", connection.asConnection());
   replica.join(link);
-  let ticket = 0;
+  let correlationId = 0;
   const orFailure = <T>(awaited: Promise<T>): Promise<T> => Promise.race([awaited, failed]);
   return {
     connection,
@@ -79,12 +79,12 @@ function frontendOf({ replica, failed }: Member) {
     leading: () => orFailure(connection.first(serviceFrames.leadership, (n) => n.leading)),
     /** Submits a command. Resolves to its reply or its failure. */
     submit: async (command: Command): Promise<Reply | string> => {
-      const mine = ++ticket;
-      replica.submit(link, [{ ticket: mine, command: encodeCommand(command) }]);
+      const mine = ++correlationId;
+      replica.submit(link, [{ correlationId: mine, command: encodeCommand(command) }]);
       const results = await orFailure(
-        connection.first(serviceFrames.outcomes, (all) => all.some((one) => one.ticket === mine)),
+        connection.first(serviceFrames.outcomes, (all) => all.some((one) => one.correlationId === mine)),
       );
-      const result = results.find((one) => one.ticket === mine);
+      const result = results.find((one) => one.correlationId === mine);
       assert.ok(result);
       return result.kind === "reply" ? decodeReply(result.reply) : result.code;
     },
@@ -101,7 +101,7 @@ function frontendOf({ replica, failed }: Member) {
 
 const lamp = (word: number): Command => order(underKey(word), "buy", named("lamp", 1));
 
-test("a leader founds the market and then accepts commands", async (t) => {
+test("a leader bootstraps the market and then accepts commands", async (t) => {
   const { logs, start } = groupOf(t);
   const member = start(replicaId(1));
   const frontend = frontendOf(member);
@@ -208,26 +208,26 @@ test("if a leader fails between two entries of a batch, the next leader complete
   assert.equal(two.replica.market.items[0]?.quantity, 100_000 - 100 * batch.length);
 });
 
-test("a replica that catches up on the founding of a large market lets its event loop run in between", async (t) => {
+test("a replica that catches up on the bootstrap of a large market lets its event loop run in between", async (t) => {
   const count = 30_000;
   const items = Array.from({ length: count }, (_, i) => ({ name: `item ${i}.`, priceMinor: 1, quantity: 1 }));
   const large = { ...goods, items };
   const { logs, start } = groupOf(t, large);
-  const founder = logs.join(replicaId(2));
-  logs.elect(founder.id);
-  for (let there: number | undefined; (there ?? 0) < count; there = (there ?? 0) + itemsPerFoundingCommand)
-    founder.append(
-      encodeBatch(1_000, [encodeCommand(foundingCommand(latestRules, large, there))]),
-      founder.leadership.term,
+  const bootstrapper = logs.join(replicaId(2));
+  logs.elect(bootstrapper.id);
+  for (let there: number | undefined; (there ?? 0) < count; there = (there ?? 0) + itemsPerBootstrapCommand)
+    bootstrapper.append(
+      encodeBatch(1_000, [encodeCommand(bootstrapCommand(latestRules, large, there))]),
+      bootstrapper.leadership.term,
       0,
     );
   const { replica, failed } = start(replicaId(1));
   let turns = 0;
-  while (!isFounded(replica.market)) {
+  while (!isBootstrapped(replica.market)) {
     await Promise.race([turn(), failed]);
     turns++;
   }
-  assert.ok(turns > count / itemsPerFoundingCommand, `${turns} turns`);
+  assert.ok(turns > count / itemsPerBootstrapCommand, `${turns} turns`);
 });
 
 test("after a failed leadership transfer the leader continues in the same term, with its earlier entries", async (t) => {
@@ -292,7 +292,7 @@ test("a replica that is behind installs a copied state, wakes those who wait for
   const frontend = frontendOf(late);
   const query = { kind: "item", item: "Lamp" } as const;
   const freshness = { kind: "at-least", position: position(4) } as const;
-  late.replica.read(frontend.link, [{ ticket: 5, freshness, query }]);
+  late.replica.read(frontend.link, [{ correlationId: 5, freshness, query }]);
   permitted.resolve();
   const [answer] = await frontend.connection.first(serviceFrames.readReplies);
   assert.ok(answer?.kind === "rows" && answer.position >= 4);
@@ -303,9 +303,9 @@ test("a replica that is behind installs a copied state, wakes those who wait for
   const others = frontendOf(leader);
   await others.submit(session);
   late.replica.read(frontend.link, [
-    { ticket: 6, freshness: { kind: "at-least", position: position(5) }, query },
+    { correlationId: 6, freshness: { kind: "at-least", position: position(5) }, query },
   ]);
-  await frontend.connection.first(serviceFrames.readReplies, ([one]) => one?.ticket === 6);
+  await frontend.connection.first(serviceFrames.readReplies, ([one]) => one?.correlationId === 6);
   assert.deepEqual(late.log.restored, [[copied.index, 1]]);
   assert.deepEqual(late.replica.hashes(), leader.replica.hashes());
 });
@@ -319,7 +319,7 @@ test("a copy that was interrupted by a restart is completed before any entry is 
   const late = start(replicaId(2), { copying: true, copyState: () => permitted.promise });
   const frontend = frontendOf(late);
   late.replica.read(frontend.link, [
-    { ticket: 1, freshness: { kind: "at-least", position: position(3) }, query: { kind: "position" } },
+    { correlationId: 1, freshness: { kind: "at-least", position: position(3) }, query: { kind: "position" } },
   ]);
   assert.equal(late.replica.appliedIndex, 0);
   permitted.resolve(install(late, copied));
@@ -426,7 +426,9 @@ test("a follower applies entries in bulk, and at once if a read waits for them",
   assert.equal(await settle(), 0);
   assert.equal(await order(), 1);
   const freshness = { kind: "at-least", position: leader.replica.market.position } as const;
-  follower.replica.read(frontendOf(follower).link, [{ ticket: 1, freshness, query: { kind: "position" } }]);
+  follower.replica.read(frontendOf(follower).link, [
+    { correlationId: 1, freshness, query: { kind: "position" } },
+  ]);
   assert.equal(await settle(), 0);
 });
 

@@ -26,7 +26,7 @@ import { LostLog } from "../log/lost-log.ts";
 import type { ReplicatedLog } from "../log/port.ts";
 import type { CommandKind } from "../market/command.ts";
 import { hasParts } from "../market/locations.ts";
-import { counters, isFounded, type Market } from "../market/market.ts";
+import { counters, isBootstrapped, type Market } from "../market/market.ts";
 import { answerReads, refuseReads } from "../reads/answer-reads.ts";
 import { ListQueue } from "../reads/list-queue.ts";
 import type { ReadRequest } from "../reads/read-request.ts";
@@ -40,12 +40,12 @@ import {
   type Submission,
   serviceFrames,
 } from "../wire/service.ts";
-import { invalidationOf, itemsToClaim, OrderItems, scopeOf } from "./affected-items.ts";
+import { invalidationOf, itemsToClaim, OrderItems, writeSetOf } from "./affected-items.ts";
 import { AppliedProgress } from "./applied-progress.ts";
 import { type AppliedEntry, Applier, type ApplierHost } from "./applier.ts";
 import { ApplyPace } from "./apply-pace.ts";
 import { ChangeFeed } from "./change-feed.ts";
-import { Founder, type FoundingCommands } from "./founder.ts";
+import { type BootstrapCommands, Bootstrapper } from "./founder.ts";
 import type { FrontendLink } from "./frontend-link.ts";
 import { LeaderTerm } from "./leader-term.ts";
 import { LeaseTable, type LeaseTableHost } from "./lease-table.ts";
@@ -73,7 +73,7 @@ export interface ReplicaOptions {
   /** The newest version of the rules that all other replicas and the processes connected to them support. */
   readonly rulesKnownElsewhere: () => Promise<number>;
   /** The commands that create the market in an empty log. */
-  readonly founding: FoundingCommands;
+  readonly bootstrapCommands: BootstrapCommands;
   /** For trials: the most work per entry. */
   readonly entryWork?: number | undefined;
   readonly wallClock: () => number;
@@ -92,7 +92,7 @@ export interface ReplicaOptions {
 }
 
 interface Announcement {
-  readonly founded: boolean;
+  readonly bootstrapped: boolean;
   readonly rules: number;
   readonly hasWork: boolean;
   readonly stalled: boolean;
@@ -128,8 +128,8 @@ export class Replica {
    * Set while this replica leads in the current term, also while it may not append because of a leadership transfer.
    */
   #leaderTerm: LeaderTerm | undefined;
-  /** Founds the market in this term. */
-  #founder: Founder | undefined;
+  /** Bootstraps the market in this term. */
+  #bootstrapper: Bootstrapper | undefined;
   /** The term for which this replica is still applying the entries of earlier leaders. */
   #startingTerm: Term | undefined;
   /** What front-ends were last told. */
@@ -251,18 +251,18 @@ export class Replica {
    */
   submit(link: FrontendLink, submissions: readonly Submission[]): void {
     if (this.#fence() === undefined || !this.serves(link)) {
-      for (const { ticket } of submissions)
-        link.fail(ticket, this.serves(link) ? "not-leader" : "unavailable");
+      for (const { correlationId } of submissions)
+        link.fail(correlationId, this.serves(link) ? "not-leader" : "unavailable");
       return;
     }
     const commands = submissions.map(({ command }) => decodeSubmitted(command));
-    submissions.forEach(({ ticket, command: bytes }, i) => {
+    submissions.forEach(({ correlationId, command: bytes }, i) => {
       const command = commands[i] as Command;
       if (requiredRules(command) > this.#market.rules.version) {
-        link.fail(ticket, "unavailable");
+        link.fail(correlationId, "unavailable");
         return;
       }
-      const add = (): void => this.#proposals.add(command, bytes, { link, ticket });
+      const add = (): void => this.#proposals.add(command, bytes, { link, correlationId });
       const loading =
         this.leases.held || this.#announced.hasParts ? this.#orderItems.load(command) : undefined;
       if (loading === undefined) add();
@@ -302,7 +302,7 @@ export class Replica {
   #fence(): Term | undefined {
     const { leading, term } = this.#log.leadership;
     const established = leading && this.#leaderTerm?.term === term && !this.#isLogLost;
-    return established && isFounded(this.#market) ? term : undefined;
+    return established && isBootstrapped(this.#market) ? term : undefined;
   }
 
   #notice(): LeadershipNotice {
@@ -333,7 +333,7 @@ export class Replica {
     const { leading, term } = this.#log.leadership;
     if (this.#leaderTerm !== undefined && this.#leaderTerm.term !== term) {
       this.#leaderTerm = undefined;
-      this.#founder = undefined;
+      this.#bootstrapper = undefined;
       this.leases.dropAll();
     }
     if (leading) this.#startTerm(term);
@@ -349,7 +349,7 @@ export class Replica {
    */
   #startTerm(term: Term): void {
     if (this.#leaderTerm !== undefined) {
-      this.#founder?.proceed();
+      this.#bootstrapper?.proceed();
       return;
     }
     if (this.#startingTerm === term) return;
@@ -364,8 +364,8 @@ export class Replica {
         const leaderTerm = new LeaderTerm(term, this.#market.position);
         this.#leaderTerm = leaderTerm;
         this.pace.hurry();
-        this.#founder = this.#createFounder(leaderTerm);
-        this.#founder.proceed();
+        this.#bootstrapper = this.#createBootstrapper(leaderTerm);
+        this.#bootstrapper.proceed();
         this.#announce();
       },
       (error) => {
@@ -392,12 +392,12 @@ export class Replica {
     this.#options.onLostLog?.(new LostLog(found));
   }
 
-  /** Founds the market if the log holds none, or only a part of it. */
-  #createFounder(leaderTerm: LeaderTerm): Founder {
-    const { founding, wallClock, onFatal, onEvent } = this.#options;
-    return new Founder({
+  /** Bootstraps the market if the log holds none, or only a part of it. */
+  #createBootstrapper(leaderTerm: LeaderTerm): Bootstrapper {
+    const { bootstrapCommands, wallClock, onFatal, onEvent } = this.#options;
+    return new Bootstrapper({
       market: this.#market,
-      commands: founding,
+      commands: bootstrapCommands,
       leads: () => this.#leaderTerm === leaderTerm && this.#log.leadership.leading,
       append: (command) => {
         const payload = encodeBatch(wallClock(), [encodeCommand(command)]);
@@ -443,11 +443,11 @@ export class Replica {
     const leaderTerm = this.#leaderTerm;
     assert(leaderTerm?.term === fence, () => `append in term ${fence}, in which this replica does not lead`);
     const index = this.#log.append(payload, fence, token);
-    const scope = scopeOf(this.#market, commands, leaderTerm.unapplied, this.#orderItems.itemsOfOrder);
-    leaderTerm.appended(index, commands.length, scope);
+    const writeSet = writeSetOf(this.#market, commands, leaderTerm.unapplied, this.#orderItems.itemsOfOrder);
+    leaderTerm.appended(index, commands.length, writeSet);
     if (!this.leases.held) return;
-    const toClaim = this.leases.hasClaims ? itemsToClaim(scope) : undefined;
-    this.leases.invalidate(index, leaderTerm.position, invalidationOf(scope), toClaim);
+    const toClaim = this.leases.hasClaims ? itemsToClaim(writeSet) : undefined;
+    this.leases.invalidate(index, leaderTerm.position, invalidationOf(writeSet), toClaim);
     if (this.#proposals.waiting === 0) this.leases.endClaims();
   }
 
@@ -463,7 +463,7 @@ export class Replica {
         const submitter = proposed.submitters[i];
         const reply = replies[i];
         if (submitter !== undefined && reply !== undefined)
-          submitter.link.reply(submitter.ticket, encodeReply(reply));
+          submitter.link.reply(submitter.correlationId, encodeReply(reply));
       }
       // Such a command does a limited amount of work, and the next one continues it.
       const first = proposed.commands[0] && schema.kindOf(proposed.commands[0]);
@@ -471,7 +471,7 @@ export class Replica {
     }
     this.#unappliedTicks = 0;
     this.feed.publish(index, items);
-    this.#founder?.proceed();
+    this.#bootstrapper?.proceed();
     this.#announceIfChanged();
   }
 
@@ -486,7 +486,7 @@ export class Replica {
     const stalled = this.#unappliedTicks >= stalledAfterTicks;
     const gate = schema.gate?.state(this.#market) ?? openGate;
     return {
-      founded: isFounded(this.#market),
+      bootstrapped: isBootstrapped(this.#market),
       rules: rules.version,
       hasWork,
       stalled,
@@ -499,7 +499,7 @@ export class Replica {
     const before = this.#announced;
     const now = this.#announcement();
     const isSame =
-      before.founded === now.founded &&
+      before.bootstrapped === now.bootstrapped &&
       before.rules === now.rules &&
       before.hasWork === now.hasWork &&
       before.hasParts === now.hasParts;

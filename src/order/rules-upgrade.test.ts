@@ -6,7 +6,7 @@ import { goods } from "../features/fixture.test-support.ts";
 import type { Command } from "../features/schema.ts";
 import { emptyMarket, encodeBatch, encodeCommand, latestRules, rulesOf } from "../features/schema.ts";
 import { MemoryLogGroup } from "../log/memory-log.test-support.ts";
-import { foundingCommand } from "../market/founding.ts";
+import { bootstrapCommand } from "../market/founding.ts";
 import { openMemoryStore } from "../store/memory.ts";
 import { Listener } from "../wire/listener.ts";
 import { copierHello, openSource, storeOf } from "./copy.test-support.ts";
@@ -109,10 +109,10 @@ test("a replica answers for itself and its connected processes; one of an older 
 /** Replicas of a market with the first version of the rules. */
 function earlierMarket(t: TestContext) {
   const logs = new MemoryLogGroup();
-  const founder = logs.join(replicaId(9));
+  const bootstrapper = logs.join(replicaId(9));
   logs.elect(replicaId(9));
   const found: Command = { kind: "found", rules: 1, definition: goods };
-  founder.append(encodeBatch(1_000, [encodeCommand(found)]), founder.leadership.term, 0);
+  bootstrapper.append(encodeBatch(1_000, [encodeCommand(found)]), bootstrapper.leadership.term, 0);
   const start = (id: ReplicaId) => {
     const questions: PromiseWithResolvers<number>[] = [];
     const market = emptyMarket();
@@ -128,7 +128,7 @@ function earlierMarket(t: TestContext) {
         questions.push(question);
         return question.promise;
       },
-      founding: async (there) => foundingCommand(latestRules, goods, there),
+      bootstrapCommands: async (there) => bootstrapCommand(latestRules, goods, there),
       wallClock: () => 1_000,
       onFatal: (error) => assert.fail(`${error}`),
       onApplied: () => {},

@@ -4,7 +4,7 @@
  */
 import type { LogIndex, ReplicaId, Term } from "../base/units.ts";
 import type { LogBase } from "./log-view.ts";
-import type { Change, Membership } from "./membership.ts";
+import type { Membership, MembershipChange } from "./membership.ts";
 import type { DiskSpace, Entry, Message } from "./message.ts";
 
 export type Input =
@@ -16,7 +16,7 @@ export type Input =
    */
   | { readonly kind: "propose"; readonly payload: Uint8Array }
   /** Change the members. Ignored if `changeRefusal` gives a reason. Leaders promote learners without being asked. */
-  | { readonly kind: "change-membership"; readonly change: Change }
+  | { readonly kind: "change-membership"; readonly change: MembershipChange }
   /**
    * For `forMs`, a leader does not transfer leadership merely because it prefers another replica: somebody is about
    * to act on the present leader.

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { logIndex, term } from "../base/units.ts";
-import { encodeMembership, founders } from "./membership.ts";
+import { bootstrapMembership, encodeMembership } from "./membership.ts";
 import { acknowledge, Replica } from "./one-replica.test-support.ts";
 
 /** A candidate of term 1 whose term and vote are not durable yet. */
@@ -86,7 +86,7 @@ test("a vote for an earlier incarnation is not counted", () => {
 
 test("a learner with a newer log abstains, because it cannot campaign", () => {
   const replica = new Replica();
-  const members = founders(replica.raft.config.knownReplicas).map((member) =>
+  const members = bootstrapMembership(replica.raft.config.knownReplicas).map((member) =>
     member.id === 1 ? { ...member, role: "learner" as const } : member,
   );
   const payload = encodeMembership(members);

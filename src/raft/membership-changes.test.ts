@@ -2,12 +2,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { logIndex, replicaId } from "../base/units.ts";
-import type { Change } from "./membership.ts";
+import type { MembershipChange } from "./membership.ts";
 import { changeRefusal } from "./membership-changes.ts";
 import { acknowledge, Replica } from "./one-replica.test-support.ts";
 
-const add: Change = { kind: "add", id: replicaId(4), address: "" };
-const remove = (id: number): Change => ({ kind: "remove", id: replicaId(id) });
+const add: MembershipChange = { kind: "add", id: replicaId(4), address: "" };
+const remove = (id: number): MembershipChange => ({ kind: "remove", id: replicaId(id) });
 
 /** A leader whose followers answer and whose entries are all committed. */
 function settled(): Replica {
@@ -17,7 +17,7 @@ function settled(): Replica {
   return replica;
 }
 
-function ask(replica: Replica, change: Change) {
+function ask(replica: Replica, change: MembershipChange) {
   const refusal = changeRefusal(replica.raft, change);
   replica.input({ kind: "change-membership", change });
   return refusal;

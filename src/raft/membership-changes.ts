@@ -14,10 +14,10 @@ import { advanceCommit } from "./commit.ts";
 import { transferLeadership } from "./leadership-transfer.ts";
 import {
   applyChange,
-  type Change,
   encodeMembership,
   isVoter,
   type Membership,
+  type MembershipChange,
   voterCount,
 } from "./membership.ts";
 import { isResponsive, newProgress, type Progress } from "./progress.ts";
@@ -38,7 +38,7 @@ export type ChangeRefusal =
   /** The change would remove the leader. The leader transfers leadership instead; ask its successor. */
   | "leads";
 
-export function changeRefusal(raft: Raft, change: Change): ChangeRefusal | undefined {
+export function changeRefusal(raft: Raft, change: MembershipChange): ChangeRefusal | undefined {
   const { leaderState, log } = raft;
   if (leaderState === undefined || leaderState.transfer !== undefined || !mayAppend(raft))
     return "not-leading";
@@ -91,7 +91,7 @@ function majorityAnswers(
 }
 
 /** Begin the change, unless `changeRefusal` gives a reason against it. */
-export function changeMembership(raft: Raft, change: Change): void {
+export function changeMembership(raft: Raft, change: MembershipChange): void {
   const refusal = changeRefusal(raft, change);
   if (refusal === "leads" && raft.leaderState !== undefined) transferLeadership(raft, raft.leaderState);
   if (refusal !== undefined) return;
@@ -102,7 +102,7 @@ export function changeMembership(raft: Raft, change: Change): void {
 export function promoteLearner(raft: Raft, leaderState: LeaderState): void {
   for (const [id, progress] of leaderState.progress) {
     if (progress.voter || !isPromotable(progress)) continue;
-    const change: Change = { kind: "promote", id };
+    const change: MembershipChange = { kind: "promote", id };
     if (changeRefusal(raft, change) !== undefined) continue;
     changeMembership(raft, change);
     return;

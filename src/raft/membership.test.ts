@@ -5,18 +5,18 @@ import { DecodeError } from "../base/bytes.ts";
 import { type LogIndex, logIndex, replicaId } from "../base/units.ts";
 import {
   applyChange,
-  type Change,
+  bootstrapMembership,
   decodeMembership,
   encodeMembership,
-  founders,
   isVoter,
   type Membership,
+  type MembershipChange,
   voterCount,
 } from "./membership.ts";
 import { MembershipHistory } from "./membership-history.ts";
 
 const anId = fc.integer({ min: 1, max: 9 }).map(replicaId);
-const aChange: fc.Arbitrary<Change> = fc.oneof(
+const aChange: fc.Arbitrary<MembershipChange> = fc.oneof(
   fc.record({ kind: fc.constant("add" as const), id: anId, address: fc.string() }),
   fc.record({ kind: fc.constantFrom("promote" as const, "remove" as const), id: anId }),
 );
@@ -29,7 +29,7 @@ function ids(members: Membership): readonly number[] {
 test("after any changes the members are sorted and unique, at most one voter has changed, and one remains", () => {
   fc.assert(
     fc.property(changes, (all) => {
-      let members = founders([replicaId(2), replicaId(1)]);
+      let members = bootstrapMembership([replicaId(2), replicaId(1)]);
       for (const change of all) {
         const after = applyChange(members, change);
         if (after === undefined) continue;
@@ -45,7 +45,7 @@ test("after any changes the members are sorted and unique, at most one voter has
 });
 
 test("a new member is a learner, and a change without effect is none", () => {
-  const members = founders([1, 2].map(replicaId));
+  const members = bootstrapMembership([1, 2].map(replicaId));
   assert.equal(applyChange(members, { kind: "add", id: replicaId(2), address: "" }), undefined);
   assert.equal(applyChange(members, { kind: "promote", id: replicaId(2) }), undefined);
   assert.equal(applyChange(members, { kind: "remove", id: replicaId(3) }), undefined);
@@ -54,13 +54,15 @@ test("a new member is a learner, and a change without effect is none", () => {
 });
 
 test("invalid bytes are a DecodeError", () => {
-  const good = encodeMembership(founders([1, 2].map(replicaId)));
+  const good = encodeMembership(bootstrapMembership([1, 2].map(replicaId)));
   for (const bytes of [new Uint8Array(0), good.subarray(0, 2), good.toReversed()])
     assert.throws(() => decodeMembership(bytes), DecodeError);
 });
 
 test("truncation undoes a change, compaction keeps the current members, and a reset removes them", () => {
-  const [one, two, three] = [1, 2, 3].map((count) => founders([1, 2, 3].slice(0, count).map(replicaId)));
+  const [one, two, three] = [1, 2, 3].map((count) =>
+    bootstrapMembership([1, 2, 3].slice(0, count).map(replicaId)),
+  );
   assert.ok(one && two && three);
   const at = (index: number): LogIndex => logIndex(index);
   const history = new MembershipHistory([{ from: at(0), members: one }]);

@@ -19,7 +19,7 @@ export interface Member {
 /** Sorted by id, without duplicates, and with at least one voter. */
 export type Membership = readonly Member[];
 
-export type Change =
+export type MembershipChange =
   /** The new member begins as a learner. */
   | { readonly kind: "add"; readonly id: ReplicaId; readonly address: string }
   | { readonly kind: "promote"; readonly id: ReplicaId }
@@ -28,7 +28,7 @@ export type Change =
 const membershipLimits = { members: 15 } as const;
 
 /** The members that a new group begins with, all of them voters. */
-export function founders(ids: readonly ReplicaId[]): Membership {
+export function bootstrapMembership(ids: readonly ReplicaId[]): Membership {
   return ids.toSorted((a, b) => a - b).map((id) => ({ id, role: "voter", address: "" }));
 }
 
@@ -51,7 +51,7 @@ export function sameMembers(a: Membership, b: Membership): boolean {
 }
 
 /** The members after the change. `undefined` if it would change nothing, leave no voter, or exceed the limit. */
-export function applyChange(members: Membership, change: Change): Membership | undefined {
+export function applyChange(members: Membership, change: MembershipChange): Membership | undefined {
   const { id } = change;
   const before = members.find((member) => member.id === id);
   const others = members.filter((member) => member.id !== id);

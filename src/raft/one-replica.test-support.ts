@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { logIndex, replicaId, term } from "../base/units.ts";
 import type { Effect, Input } from "./effect.ts";
 import { LogView, type TermRun, zeroBase } from "./log-view.ts";
-import { founders } from "./membership.ts";
+import { bootstrapMembership } from "./membership.ts";
 import type { Entry, Message } from "./message.ts";
 import { createRaft, type Raft } from "./raft.ts";
 import { step } from "./step.ts";
@@ -82,7 +82,7 @@ export class Replica {
     const runs: TermRun[] = entries.map((each) => ({ from: each.index, term: each.term }));
     const lastTerm = entries.at(-1)?.term ?? 0;
     const members = Array.from({ length: start.members ?? 3 }, (_, i) => replicaId(i + 1));
-    const founded = [{ from: logIndex(0), members: founders(members) }];
+    const memberships = [{ from: logIndex(0), members: bootstrapMembership(members) }];
     const votedFor = start.votedFor === undefined ? undefined : replicaId(start.votedFor);
     this.raft = createRaft(
       {
@@ -94,7 +94,7 @@ export class Replica {
       },
       {
         hardState: { term: term(start.term ?? lastTerm), votedFor },
-        log: new LogView(zeroBase, runs, founded, logIndex(entries.length), entries, tailBytes),
+        log: new LogView(zeroBase, runs, memberships, logIndex(entries.length), entries, tailBytes),
         commit: logIndex(0),
         doubtful: false,
         recovering: start.recovering ?? false,

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { replicaId } from "../base/units.ts";
-import { founders, type Membership } from "./membership.ts";
+import { bootstrapMembership, type Membership } from "./membership.ts";
 import type { Ballot } from "./message.ts";
 import { largestOfMajority, type Tally, tally } from "./quorum.ts";
 
@@ -28,7 +28,7 @@ function tallied(ballots: readonly Ballot[], members: Membership): Tally {
 }
 
 function group(voters: number, learners = 0): Membership {
-  const members = founders(Array.from({ length: voters + learners }, (_, i) => replicaId(i + 1)));
+  const members = bootstrapMembership(Array.from({ length: voters + learners }, (_, i) => replicaId(i + 1)));
   return members.map((member, i) => (i < voters ? member : { ...member, role: "learner" }));
 }
 

@@ -2,17 +2,17 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { logIndex, replicaId, term } from "../base/units.ts";
 import { LogView, zeroBase } from "./log-view.ts";
-import { founders } from "./membership.ts";
+import { bootstrapMembership } from "./membership.ts";
 import { createRaft, type Raft } from "./raft.ts";
 
 function restarted(doubtful: boolean, commit: number): Raft {
   const members = [replicaId(1), replicaId(2), replicaId(3)];
-  const founded = [{ from: logIndex(0), members: founders(members) }];
+  const memberships = [{ from: logIndex(0), members: bootstrapMembership(members) }];
   const entry = { index: logIndex(1), term: term(1), kind: "command", payload: new Uint8Array(1) } as const;
   const log = new LogView(
     zeroBase,
     [{ from: logIndex(1), term: term(1) }],
-    founded,
+    memberships,
     logIndex(1),
     [entry],
     1_000,

@@ -10,7 +10,7 @@ import { logIndex, replicaId, term } from "../base/units.ts";
 import type { Input } from "./effect.ts";
 import { logLimits } from "./log-limits.ts";
 import { LogView, zeroBase } from "./log-view.ts";
-import { founders } from "./membership.ts";
+import { bootstrapMembership } from "./membership.ts";
 import { createRaft, type Raft } from "./raft.ts";
 import { step } from "./step.ts";
 
@@ -48,7 +48,7 @@ function run({ disks, seed, forMs, proposeEveryMs }: Options, look: Look): void 
         log: new LogView(
           zeroBase,
           [],
-          [{ from: logIndex(0), members: founders(members) }],
+          [{ from: logIndex(0), members: bootstrapMembership(members) }],
           logIndex(0),
           [],
           logLimits.tailBytes,

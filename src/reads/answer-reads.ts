@@ -77,14 +77,16 @@ export function answerReads<Host extends ReadHost>(
 }
 
 export function refuseReads(requester: Requester, requests: readonly ReadRequest[]): void {
-  for (const { ticket } of requests) requester.reply({ kind: "failed", ticket, code: "unavailable" });
+  for (const { correlationId } of requests)
+    requester.reply({ kind: "failed", correlationId, code: "unavailable" });
 }
 
 /** Reports an operating failure to the requester. Any other error is a broken invariant and must end the process. */
 function refusal(requester: Requester, requests: readonly ReadRequest[]): (error: unknown) => void {
   return (error) => {
     if (!(error instanceof OperatingFailure)) throw error;
-    for (const { ticket } of requests) requester.reply({ kind: "failed", ticket, code: error.code });
+    for (const { correlationId } of requests)
+      requester.reply({ kind: "failed", correlationId, code: error.code });
   };
 }
 
@@ -95,17 +97,23 @@ function answerRead<Host extends ReadHost>(
   request: ReadRequest,
   receivedMs: number,
 ): void {
-  const { ticket, query } = request;
+  const { correlationId, query } = request;
   const { position } = host.applied;
   // Position 0: the market does not exist yet, since its first command creates it.
   if (position === 0) {
-    requester.reply({ kind: "failed", ticket, code: "unavailable" });
+    requester.reply({ kind: "failed", correlationId, code: "unavailable" });
     return;
   }
-  const send = (page: Page): void => requester.reply({ kind: "rows", ticket, position, ...page });
+  const send = (page: Page): void => requester.reply({ kind: "rows", correlationId, position, ...page });
   const found = runQuery(host, query);
   if (typeof found === "function") {
-    host.lists.add({ requester, ticket, receivedMs, task: found, position: () => host.applied.position });
+    host.lists.add({
+      requester,
+      correlationId,
+      receivedMs,
+      task: found,
+      position: () => host.applied.position,
+    });
   } else if (found instanceof Promise) found.then(send, refusal(requester, [request]));
   else send(found);
 }

@@ -44,9 +44,9 @@ function connectionWith(room: number) {
   return { frames, closedBy, connection: connection as Connection };
 }
 
-const rows = (ticket: number, bytes: number): ReadReply => ({
+const rows = (correlationId: number, bytes: number): ReadReply => ({
   kind: "rows",
-  ticket,
+  correlationId,
   position: position(7),
   more: false,
   rows: new Uint8Array(bytes),
@@ -56,13 +56,13 @@ test("the answers of one turn are sent in one frame", async () => {
   const { frames, connection } = connectionWith(9);
   const requester = requesterAt(connection);
   requester.reply(rows(1, 3));
-  requester.reply({ kind: "failed", ticket: 2, code: "unavailable" });
+  requester.reply({ kind: "failed", correlationId: 2, code: "unavailable" });
   assert.equal(frames.length, 0);
   await Promise.resolve();
   requester.reply(rows(3, 1));
   await Promise.resolve();
   assert.deepEqual(
-    frames.map((frame) => frame.map(({ ticket }) => ticket)),
+    frames.map((frame) => frame.map(({ correlationId }) => correlationId)),
     [[1, 2], [3]],
   );
 });
@@ -70,7 +70,8 @@ test("the answers of one turn are sent in one frame", async () => {
 test("a requester that does not read its answers is disconnected", async () => {
   const { frames, closedBy, connection } = connectionWith(1);
   const requester = requesterAt(connection);
-  for (let ticket = 1; ticket <= 3; ticket++) requester.reply(rows(ticket, frameBytesMax - 100));
+  for (let correlationId = 1; correlationId <= 3; correlationId++)
+    requester.reply(rows(correlationId, frameBytesMax - 100));
   await Promise.resolve();
   assert.deepEqual([frames.length, closedBy.length], [1, 1]);
 });

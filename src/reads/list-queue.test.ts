@@ -48,7 +48,9 @@ class FakeRequester implements Requester {
   isBacklogged = false;
 
   reply(answered: ReadReply): void {
-    this.answers.push(`${answered.ticket} ${answered.kind === "rows" ? answered.position : answered.code}`);
+    this.answers.push(
+      `${answered.correlationId} ${answered.kind === "rows" ? answered.position : answered.code}`,
+    );
   }
 }
 
@@ -59,8 +61,8 @@ test("lists run in time slices with pauses in between, and a long one lets the o
   const { lists, pieces, takes, pass } = queueAt(t);
   const requester = new FakeRequester();
   const works = [takes("short", 1), takes("long", 6), takes("last", 1)];
-  for (const [ticket, task] of works.entries())
-    lists.add({ requester, ticket, receivedMs: 0, task, position: now });
+  for (const [correlationId, task] of works.entries())
+    lists.add({ requester, correlationId, receivedMs: 0, task, position: now });
   assert.deepEqual(pieces, []);
   pass(0);
   assert.deepEqual(pieces, ["short", "long pauses"]);
@@ -75,9 +77,9 @@ test("lists run in time slices with pauses in between, and a long one lets the o
 test("beyond the limit a list is refused at once, and closing the queue refuses all that wait", (t) => {
   const { lists, pieces, takes, pass } = queueAt(t);
   const requester = new FakeRequester();
-  const add = (ticket: number): void =>
-    lists.add({ requester, ticket, receivedMs: 0, task: takes("one", 1), position: now });
-  for (let ticket = 1; ticket <= listsMax; ticket++) add(ticket);
+  const add = (correlationId: number): void =>
+    lists.add({ requester, correlationId, receivedMs: 0, task: takes("one", 1), position: now });
+  for (let correlationId = 1; correlationId <= listsMax; correlationId++) add(correlationId);
   assert.deepEqual(requester.answers, []);
   add(0);
   assert.deepEqual(requester.answers, ["0 unavailable"]);
@@ -99,9 +101,15 @@ test("a list that nobody waits for any more is not started", (t) => {
   const late = new FakeRequester();
   const requester = new FakeRequester();
   pass(orderTimes.readDeadlineMs);
-  lists.add({ requester: gone, ticket: 1, receivedMs: 1, task: takes("of one who left", 1), position: now });
-  lists.add({ requester: late, ticket: 2, receivedMs: 0, task: takes("too late", 1), position: now });
-  lists.add({ requester, ticket: 3, receivedMs: 1, task: takes("wanted", 1), position: now });
+  lists.add({
+    requester: gone,
+    correlationId: 1,
+    receivedMs: 1,
+    task: takes("of one who left", 1),
+    position: now,
+  });
+  lists.add({ requester: late, correlationId: 2, receivedMs: 0, task: takes("too late", 1), position: now });
+  lists.add({ requester, correlationId: 3, receivedMs: 1, task: takes("wanted", 1), position: now });
   gone.isDisconnected = true;
   pass(0);
   assert.deepEqual(pieces, ["wanted"]);
@@ -112,10 +120,10 @@ test("a requester that does not read its lists gets no more of them, and delays 
   const { lists, pieces, takes, pass } = queueAt(t);
   const behind = new FakeRequester();
   behind.isBacklogged = true;
-  lists.add({ requester: behind, ticket: 1, receivedMs: 0, task: takes("first", 1), position: now });
+  lists.add({ requester: behind, correlationId: 1, receivedMs: 0, task: takes("first", 1), position: now });
   lists.add({
     requester: new FakeRequester(),
-    ticket: 2,
+    correlationId: 2,
     receivedMs: 0,
     task: takes("second", 1),
     position: now,
@@ -143,8 +151,8 @@ test("lookups and position requests are answered at once, however many lists wai
     { kind: "item", item: 1 },
     { kind: "position" },
   ];
-  const requests = queries.map((query, ticket) => {
-    return { ticket, freshness: { kind: "stale" } as const, query };
+  const requests = queries.map((query, correlationId) => {
+    return { correlationId, freshness: { kind: "stale" } as const, query };
   });
   answerReads(host, find, requester, requests);
   assert.deepEqual(requester.answers, ["1 3", "2 3"]);

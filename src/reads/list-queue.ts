@@ -15,7 +15,7 @@ export type ListTask = (isTimeUp: () => boolean) => Page | undefined;
 
 export interface QueuedList {
   readonly requester: Requester;
-  readonly ticket: number;
+  readonly correlationId: number;
   /** When the request arrived (monotonic milliseconds). */
   readonly receivedMs: number;
   readonly task: ListTask;
@@ -104,8 +104,8 @@ export class ListQueue {
         this.#waiting.push(list);
         break;
       }
-      const { ticket, requester } = list;
-      requester.reply({ kind: "rows", ticket, position: list.position(), ...page });
+      const { correlationId, requester } = list;
+      requester.reply({ kind: "rows", correlationId, position: list.position(), ...page });
     } while (this.#waiting.length > 0 && !isTimeUp());
     return this.#options.pauseMs;
   }
@@ -122,8 +122,8 @@ export class ListQueue {
     });
   }
 
-  #refuse({ requester, ticket }: QueuedList): void {
+  #refuse({ requester, correlationId }: QueuedList): void {
     this.#refused++;
-    requester.reply({ kind: "failed", ticket, code: "unavailable" });
+    requester.reply({ kind: "failed", correlationId, code: "unavailable" });
   }
 }

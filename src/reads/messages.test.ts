@@ -25,7 +25,7 @@ function sample<T>(frame: Frame<T>, value: T, kind: number, hex: string): Sample
 }
 
 const read = (query: Query, freshness: Freshness = { kind: "stale" }): readonly ReadRequest[] => [
-  { ticket: 1, freshness, query },
+  { correlationId: 1, freshness, query },
 ];
 
 const rows = Uint8Array.of(1, 2, 3);
@@ -39,8 +39,8 @@ const samples: readonly Sample[] = [
   sample(
     service.submissions,
     [
-      { ticket: 300, command: rows },
-      { ticket: 301, command: rows },
+      { correlationId: 300, command: rows },
+      { correlationId: 301, command: rows },
     ],
     16,
     "ac0203010203ad0203010203",
@@ -48,8 +48,8 @@ const samples: readonly Sample[] = [
   sample(
     service.outcomes,
     [
-      { kind: "reply", ticket: 300, reply: rows },
-      { kind: "failed", ticket: 301, code: "not-leader" },
+      { kind: "reply", correlationId: 300, reply: rows },
+      { kind: "failed", correlationId: 301, code: "not-leader" },
     ],
     19,
     "ac020003010203ad020101",
@@ -106,10 +106,10 @@ const samples: readonly Sample[] = [
   sample(
     service.readReplies,
     [
-      { kind: "rows", ticket: 1, position: position(9), more: false, rows },
-      { kind: "rows", ticket: 2, position: position(9), more: true, rows },
-      { kind: "rows", ticket: 3, position: position(9), more: true, next: 5, rows },
-      { kind: "failed", ticket: 4, code: "unavailable" },
+      { kind: "rows", correlationId: 1, position: position(9), more: false, rows },
+      { kind: "rows", correlationId: 2, position: position(9), more: true, rows },
+      { kind: "rows", correlationId: 3, position: position(9), more: true, next: 5, rows },
+      { kind: "failed", correlationId: 4, code: "unavailable" },
     ],
     20,
     "01000900030102030200090103010203030009020503010203040100",
@@ -231,11 +231,15 @@ test("for any bytes, readers throw nothing but a DecodeError", () => {
 
 const count = fc.maxSafeNat();
 const bytes = fc.uint8Array({ maxLength: 200 });
-const ticket = { ticket: count };
-const failed = { kind: fc.constant("failed"), ...ticket, code: fc.constantFrom(...Object.keys(failures)) };
+const correlationId = { correlationId: count };
+const failed = {
+  kind: fc.constant("failed"),
+  ...correlationId,
+  code: fc.constantFrom(...Object.keys(failures)),
+};
 const text = fc.string({ unit: anyCharacter, maxLength: 40 });
 const kind = <K extends string>(name: K) => fc.constant(name);
-const found = { kind: kind("rows"), ...ticket, position: count, rows: bytes };
+const found = { kind: kind("rows"), ...correlationId, position: count, rows: bytes };
 const filter = { item: text, customer: text, reference: text, after: count, before: count, withinMs: count };
 const query = fc.oneof(
   fc.record({ kind: kind("item"), item: fc.oneof(text, count) }),
@@ -252,12 +256,12 @@ const freshness = fc.oneof(
 
 test("any batch of requests and replies survives a round trip", () => {
   const messages: readonly (readonly [Frame<unknown>, fc.Arbitrary<unknown>])[] = [
-    [serviceFrames.submissions, fc.record({ ...ticket, command: bytes })],
+    [serviceFrames.submissions, fc.record({ ...correlationId, command: bytes })],
     [
       serviceFrames.outcomes,
-      fc.oneof(fc.record({ kind: kind("reply"), ...ticket, reply: bytes }), fc.record(failed)),
+      fc.oneof(fc.record({ kind: kind("reply"), ...correlationId, reply: bytes }), fc.record(failed)),
     ],
-    [readRequests, fc.record({ ...ticket, freshness, query })],
+    [readRequests, fc.record({ ...correlationId, freshness, query })],
     [
       serviceFrames.readReplies,
       fc.oneof(

@@ -122,7 +122,7 @@ const storeQueries = [
     // `key` since version 8 of the rules, `order` since version 4 of the protocol.
     { key: optional(1, hash), order: optional(2, varint<OrderNumber>()) },
   ),
-  /** Since version 4 of the protocol. The reply has one row, a `salesReport`. */
+  /** Since version 4 of the protocol. The reply has one row, a `revenueReport`. */
   member("kind", "sales-report", 14, { bounds: periodBounds, withinMs }),
   /** Since version 5 of the protocol. One row, a position, if a request with this idempotency key was answered. */
   member("kind", "answered-at", 16, { key: hash }),
@@ -136,7 +136,7 @@ function nameOf(query: Query): string {
 }
 
 const readRequest = record("a read request", {
-  ticket: varint(),
+  correlationId: varint(),
   freshness: union("a freshness", kindOf, freshnessKinds),
   query: union("a query", nameOf, [
     ...itemQueries,

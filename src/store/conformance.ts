@@ -9,7 +9,7 @@ import { changedItems, withItems } from "../features/fixture.test-support.ts";
 import { schema } from "../features/schema.ts";
 import type { ChangesFilter } from "../market/changes-page.ts";
 import { KeyedRows } from "../market/keyed-rows.ts";
-import type { Answer } from "../market/reply.ts";
+import type { StoredReply } from "../market/reply.ts";
 import type { MarketState, RowChanges } from "../market/state.ts";
 import { allTablesWith } from "../market/state.ts";
 import { rowsIn } from "../market/table.ts";
@@ -274,7 +274,7 @@ export function describeStore(name: string, subject: StoreSubject): void {
       const [old] = await model.answers([sampleKey(0)]);
       const rows = entries.next().value as RowChanges;
       assert.ok(old !== undefined);
-      const again: Answer = { ...old, position: rows.counters.position, body: [9, 9, 9, 9] };
+      const again: StoredReply = { ...old, position: rows.counters.position, body: [9, 9, 9, 9] };
       last = logIndex(last + 1);
       for (const each of [store, model]) {
         each.append(last, term(9), { ...rows, answers: [...rows.answers, again] });

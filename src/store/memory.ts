@@ -26,11 +26,11 @@ import { erasuresIn, journalWithout, withoutCustomer } from "../market/erased-ro
 import { KeyedRows } from "../market/keyed-rows.ts";
 import { changesAsOf, returnsIn } from "../market/order-changes.ts";
 import { findOrder, orderIndex } from "../market/order-numbers.ts";
-import type { Answer } from "../market/reply.ts";
+import type { StoredReply } from "../market/reply.ts";
 import type { CancellationRow, OrderRow, OrderState, ReturnRow } from "../market/rows.ts";
 import { itemsTable } from "../market/rows.ts";
-import { type PeriodBounds, type SalesReport, SalesReportBuilder } from "../market/sales-report.ts";
-import { SalesSums } from "../market/sales-sums.ts";
+import { type PeriodBounds, type RevenueReport, RevenueReportBuilder } from "../market/sales-report.ts";
+import { RevenueSums } from "../market/sales-sums.ts";
 import { numberAt, skippedOrdersTable } from "../market/skipped-orders.ts";
 import type { MarketState, RowChanges } from "../market/state.ts";
 import { allTablesWith } from "../market/state.ts";
@@ -80,8 +80,8 @@ export class MemoryStore implements Store {
   readonly #cancelled = new Map<OrderNumber, CancellationRow>();
   readonly #returns = new Map<OrderNumber, ReturnRow[]>();
   /** The newest answer of each key. */
-  readonly #answers = new Map<string, Answer>();
-  readonly #sessionAnswers = new Map<SessionId, Map<number, Answer>>();
+  readonly #answers = new Map<string, StoredReply>();
+  readonly #sessionAnswers = new Map<SessionId, Map<number, StoredReply>>();
 
   get flushed(): LogIndex {
     return this.#index;
@@ -124,7 +124,7 @@ export class MemoryStore implements Store {
     };
   }
 
-  #openAnswers(): Answer[] {
+  #openAnswers(): StoredReply[] {
     return [...this.#sessionAnswers.values()].flatMap((answers) => [...answers.values()]);
   }
 
@@ -158,7 +158,7 @@ export class MemoryStore implements Store {
     for (const { session, sequence } of rows.forgotten) this.#sessionAnswers.get(session)?.delete(sequence);
   }
 
-  #remember(answer: Answer): void {
+  #remember(answer: StoredReply): void {
     if (answer.id.kind === "key") {
       this.#rows.answers.push(answer);
       this.#answers.set(formatHash(answer.id.key), answer);
@@ -227,12 +227,12 @@ export class MemoryStore implements Store {
     );
   }
 
-  async sales(bounds: PeriodBounds): Promise<SalesReport> {
+  async revenue(bounds: PeriodBounds): Promise<RevenueReport> {
     const { nextOrder = 0, position: at = position(0) } = this.#counters ?? {};
-    const sums = new SalesSums();
+    const sums = new RevenueSums();
     for (const order of this.#rows.orders.filter(({ number }) => number < nextOrder))
       sums.addState({ order, ...changesAsOf(this.#stateOf(order), at) });
-    const report = new SalesReportBuilder(bounds);
+    const report = new RevenueReportBuilder(bounds);
     report.add(sums);
     return report.finish(at, (id) => present(this.rowsOf(itemsTable).get(id), `item ${id}`).name);
   }
@@ -245,12 +245,12 @@ export class MemoryStore implements Store {
     return positions.map((position) => this.#rows.journal.find((row) => row.position === position));
   }
 
-  async answers(keys: readonly Hash128[]): Promise<readonly (Answer | undefined)[]> {
+  async answers(keys: readonly Hash128[]): Promise<readonly (StoredReply | undefined)[]> {
     return keys.map((key) => this.#answers.get(formatHash(key)));
   }
 
   /** The answers to idempotency keys after a position, ascending. */
-  answersAfter(position: number): readonly Answer[] {
+  answersAfter(position: number): readonly StoredReply[] {
     return this.#rows.answers.filter((answer) => answer.position > position);
   }
 

@@ -17,9 +17,9 @@ import type { Hash128 } from "../base/hash128.ts";
 import type { LogIndex, OrderNumber, Position, Term } from "../base/units.ts";
 import type { JournalRow } from "../market/change.ts";
 import type { ChangesFilter, ChangesPage } from "../market/changes-page.ts";
-import type { Answer } from "../market/reply.ts";
+import type { StoredReply } from "../market/reply.ts";
 import type { OrderState } from "../market/rows.ts";
-import type { PeriodBounds, SalesReport } from "../market/sales-report.ts";
+import type { PeriodBounds, RevenueReport } from "../market/sales-report.ts";
 import type { MarketState, RowChanges } from "../market/state.ts";
 import type { AppendOnlyTable } from "./row-ranges.ts";
 
@@ -154,7 +154,7 @@ export interface Store {
    * What was sold in these periods, in a state that includes everything appended before the call. Like `orders`, but it
    * also rejects while the store is summing many orders that an older program or a copy has written.
    */
-  sales(bounds: PeriodBounds, deadlineMs?: number): Promise<SalesReport>;
+  revenue(bounds: PeriodBounds, deadlineMs?: number): Promise<RevenueReport>;
 
   /** The orders with these numbers, in the given order. Needed to apply entries that cancel orders. */
   ordersNumbered(numbers: readonly OrderNumber[]): Promise<readonly (OrderState | undefined)[]>;
@@ -169,7 +169,7 @@ export interface Store {
    * The stored answers for these idempotency keys, in the given order. If a key was answered again after its
    * lifetime, the newest answer counts. Includes everything appended before the call.
    */
-  answers(keys: readonly Hash128[]): Promise<readonly (Answer | undefined)[]>;
+  answers(keys: readonly Hash128[]): Promise<readonly (StoredReply | undefined)[]>;
 
   /**
    * Open a snapshot that includes everything appended before the call. The caller must close it. Rejects with

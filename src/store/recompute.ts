@@ -11,7 +11,7 @@ import type { JournalRow } from "../market/change.ts";
 import { stockAt } from "../market/item-stock.ts";
 import { remainingLines } from "../market/order-changes.ts";
 import { partsOf } from "../market/order-line.ts";
-import type { Answer } from "../market/reply.ts";
+import type { StoredReply } from "../market/reply.ts";
 import type { ItemRow, OrderState } from "../market/rows.ts";
 import { cancellationHash, orderHash } from "../market/rows.ts";
 import { numberAt, skippedOrdersTable } from "../market/skipped-orders.ts";
@@ -28,7 +28,7 @@ export interface RowSource {
   readonly orders: Iterable<OrderState>;
   readonly journal: Iterable<JournalRow>;
   /** Those to idempotency keys. */
-  readonly answers: Iterable<Answer>;
+  readonly answers: Iterable<StoredReply>;
 }
 
 /** Further problems usually repeat the first ones. */

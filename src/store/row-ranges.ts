@@ -11,7 +11,7 @@ import type { Codec } from "../base/codec.ts";
 import type { Hash128 } from "../base/hash128.ts";
 import { schema } from "../features/schema.ts";
 import type { JournalRow } from "../market/change.ts";
-import type { Answer } from "../market/reply.ts";
+import type { StoredReply } from "../market/reply.ts";
 import type { CancellationRow, OrderRow } from "../market/rows.ts";
 import { cancellationHash, cancellationRow, orderHash, orderRow } from "../market/rows.ts";
 
@@ -20,7 +20,7 @@ export interface AppendOnlyRows {
   readonly orders: OrderRow;
   readonly cancellations: CancellationRow;
   readonly journal: JournalRow;
-  readonly answers: Answer;
+  readonly answers: StoredReply;
 }
 
 export type AppendOnlyTable = keyof AppendOnlyRows;

@@ -50,7 +50,7 @@ export function sampleKey(n: number): Hash128 {
   return hash128(new TextEncoder().encode(`key-${n}`));
 }
 
-/** An endless sequence of entries 1, 2, 3, … The first founds the market; the others trade in it. */
+/** An endless sequence of entries 1, 2, 3, … The first bootstraps the market; the others trade in it. */
 export function* sampleEntries({
   seed,
   ordersPerEntry,

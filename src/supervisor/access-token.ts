@@ -3,7 +3,7 @@
  * variable BAZAAR_TOKEN. Its hash is stored, so that a start without the variable does not leave the market open.
  *
  * Without the variable, a market that had it or that other machines can reach creates a token of its own, in a file from
- * which the verbs read it.
+ * which the subcommands read it.
  */
 import { hash, randomBytes } from "node:crypto";
 import { readFileSync, rmSync } from "node:fs";

@@ -1,4 +1,4 @@
-/** The client side of the control socket, for verbs. */
+/** The client side of the control socket, for subcommands. */
 import { existsSync } from "node:fs";
 import { connect, type Socket } from "node:net";
 import { join, resolve as resolvePath } from "node:path";
@@ -101,7 +101,7 @@ export async function askSupervisor(
 }
 
 /**
- * Like `askSupervisor`, for a verb's flag `--data`. The reply is never `refused`: that is thrown as `CommandFailure`.
+ * Like `askSupervisor`, for a subcommand's flag `--data`. The reply is never `refused`: that is thrown as `CommandFailure`.
  */
 export async function ask(data: string, request: ControlRequest): Promise<ControlReply> {
   const reply = await askSupervisor(resolvePath(data), request);

@@ -1,5 +1,5 @@
 /**
- * The protocol between verbs and a running supervisor, over a Unix socket in the data directory: one JSON object per
+ * The protocol between subcommands and a running supervisor, over a Unix socket in the data directory: one JSON object per
  * line. Each request has one reply. After the reply to `watch`, events follow until the client disconnects.
  */
 

@@ -46,7 +46,7 @@ export interface SystemFormats {
   /** Create the directory of one replica, durably. */
   readonly format: (directory: string, identity: NewReplica) => Promise<void>;
   /** Write the commands that create this market to a file, durably. */
-  readonly writeFounding: (path: string, market: MarketDefinition) => void;
+  readonly writeBootstrapFile: (path: string, market: MarketDefinition) => void;
 }
 
 export interface OpenedCluster {
@@ -72,7 +72,7 @@ const marketLine = /^Its market: (".*")$/m;
 const restoringMarker = "restoring";
 const secretFile = "secret";
 /** The commands that create a market with many items. */
-const foundingFile = "founding";
+const bootstrapFileName = "founding";
 /** Files that a directory without a cluster may contain: the lock, leftovers of an interrupted creation, and a volume's own folders. */
 const ignoredEntries =
   /^(lock\.sqlite(-[a-z]+)?|.*\.tmp|logs|archive-notes|supervisor\.json|control\.sock|lost\+found|\.snapshots?|\.zfs)$/;
@@ -221,15 +221,15 @@ export function readCluster(directory: string, requested: RequestedCluster): Ope
  * earlier version created the cluster, the file is written now: that version may have failed to create the market
  * with a single log entry.
  */
-export function foundingOf(
+export function bootstrapFileOf(
   directory: string,
   { engine, market }: ClusterFile,
-  writeFounding: SystemFormats["writeFounding"],
+  writeBootstrapFile: SystemFormats["writeBootstrapFile"],
 ): string | undefined {
   if (engine === "course" || (definitionHead(market) === market && market.itemCount === undefined))
     return undefined;
-  const path = join(directory, foundingFile);
-  if (market.itemCount === undefined && !existsSync(path)) writeFounding(path, market);
+  const path = join(directory, bootstrapFileName);
+  if (market.itemCount === undefined && !existsSync(path)) writeBootstrapFile(path, market);
   return path;
 }
 
@@ -283,9 +283,9 @@ async function buildCluster(
   for (const entry of readdirSync(directory).filter(isReplica))
     rmSync(join(directory, entry), { recursive: true });
   writeDurably(join(directory, secretFile), `${secret}\n`);
-  const founders = replicaIds(orders, host);
-  const replicas = founders.map((replica) => {
-    return { cluster, replica, founders, directory: join(directory, orderName(replica)) };
+  const bootstrapIds = replicaIds(orders, host);
+  const replicas = bootstrapIds.map((replica) => {
+    return { cluster, replica, bootstrapIds, directory: join(directory, orderName(replica)) };
   });
   const { format, engine, ...others } = await build(replicas);
   syncDirectory(directory);
@@ -295,7 +295,7 @@ async function buildCluster(
     engine,
     orders,
     ...others,
-    ...(host && ofHost(host, founders)),
+    ...(host && ofHost(host, bootstrapIds)),
   };
   rewriteCluster(directory, file);
   rmSync(join(directory, marker.name), { force: true });
@@ -338,7 +338,7 @@ export async function createCluster(
   market: MarketDefinition,
   { orders, secret }: { readonly orders: number; readonly secret: string },
   engine: Engine,
-  { format, writeFounding }: SystemFormats,
+  { format, writeBootstrapFile }: SystemFormats,
   external?: { readonly host: HostIdentity; readonly beginLog: (cluster: string) => Promise<void> },
 ): Promise<OpenedCluster> {
   const text = `A cluster is being created here; see cluster.json when it is done.\nIts market: ${JSON.stringify(market.name)}\n`;
@@ -353,7 +353,7 @@ export async function createCluster(
       const head = engine === "course" ? market : definitionHead(market);
       const stored = { engine, market: head, marketHash: marketHash(head) };
       if (head === market) return { format: dataFormat, ...stored };
-      writeFounding(join(directory, foundingFile), market);
+      writeBootstrapFile(join(directory, bootstrapFileName), market);
       return { format: largeDataFormat, ...stored, definitionHash: formatHash(definitionHash(market)) };
     },
   );

@@ -10,7 +10,7 @@ import { join } from "node:path";
 import { systemCode } from "../base/failure.ts";
 import { readTextFile } from "./text-file.ts";
 
-/** All that a host knows when it has just joined: the market was founded. */
+/** All that a host knows when it has just joined: the market was bootstrapped. */
 export const newHostPosition = 1;
 
 const pathIn = (directory: string): string => join(directory, "highest-position");

@@ -98,7 +98,7 @@ export interface Layout {
   readonly ports: PortBlocks;
   readonly publicAddress: Address;
   /**
-   * With TLS: a port on loopback that speaks plain HTTP, for the verbs and the console. They could not verify the
+   * With TLS: a port on loopback that speaks plain HTTP, for the subcommands and the console. They could not verify the
    * certificate, which names the market's public host and may be self-signed.
    */
   readonly plainAddress: Address | undefined;
@@ -192,7 +192,7 @@ export interface ConfiguredCluster extends OpenedCluster, Tokens {
   /** See `FrontendConfig`. */
   readonly localToken?: string;
   /** The file with the commands that create a large market. */
-  readonly founding: string | undefined;
+  readonly bootstrapFile: string | undefined;
 }
 
 /** Another order replica, with a free port. `orders`: the existing ones. */
@@ -213,18 +213,18 @@ export async function layOutReplica(
 
 function orderConfig(
   { directory, engineUrl, shape: { keptLogBytes, segmentBytes, archive } }: LayoutOptions,
-  { file: { cluster, market }, founding }: ConfiguredCluster,
+  { file: { cluster, market }, bootstrapFile }: ConfiguredCluster,
   orders: readonly ServiceAddress[],
   { id, name }: ServiceAddress,
   outside: Address | undefined,
 ): OrderConfig {
   const own = { directory: join(directory, name), keptLogBytes, segmentBytes, ...(archive && { archive }) };
-  const founded = founding === undefined ? { market } : { founding };
+  const bootstrap = bootstrapFile === undefined ? { market } : { founding: bootstrapFile };
   const log = {
     ...(engineUrl !== undefined && { engine: engineUrl }),
     ...(outside !== undefined && { outside }),
   };
-  return { role: "order", name, id, cluster, orders, ...own, ...founded, ...log };
+  return { role: "order", name, id, cluster, orders, ...own, ...bootstrap, ...log };
 }
 
 /** The configurations of all processes. `elsewhere`: the order replicas of other hosts. */

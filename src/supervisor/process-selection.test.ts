@@ -1,4 +1,4 @@
-/** Verbs with `leader` or `followers` during a leadership transfer, and without a leader. The replicas are small Node scripts. */
+/** Subcommands with `leader` or `followers` during a leadership transfer, and without a leader. The replicas are small Node scripts. */
 import assert from "node:assert/strict";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

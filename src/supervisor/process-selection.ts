@@ -1,4 +1,4 @@
-/** Resolves the NAME of a verb to processes: one by its own name, or several by their role, such as `followers`. */
+/** Resolves the NAME of a subcommand to processes: one by its own name, or several by their role, such as `followers`. */
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { isNamed, processGroups } from "../base/process-groups.ts";
@@ -8,12 +8,12 @@ import type { Supervisor } from "./supervisor.ts";
 /** An election or a leadership transfer takes less than this. */
 const leaderWithinMs = 2_000;
 const leaderPollMs = 20;
-/** The leader is asked not to transfer leadership for this long, so that it still leads when the verb takes effect. */
+/** The leader is asked not to transfer leadership for this long, so that it still leads when the subcommand takes effect. */
 const keepLeadingMs = 1_000;
 
 /**
  * The current leader, which has agreed not to transfer its leadership for `keepLeadingMs`. Without that agreement, a
- * leader that is just transferring could be a follower by the time the verb takes effect. `null`: there was no
+ * leader that is just transferring could be a follower by the time the subcommand takes effect. `null`: there was no
  * leader within `leaderWithinMs`.
  */
 async function stableLeader(supervisor: Supervisor): Promise<string | null> {

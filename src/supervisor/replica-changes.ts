@@ -34,7 +34,7 @@ import { within } from "./waiting.ts";
 
 const pollMs = 100;
 const retryRecordMs = 5_000;
-/** How long a verb waits for the change. After that the change continues in the background. */
+/** How long a subcommand waits for the change. After that the change continues in the background. */
 const answerWithinMs = 60_000;
 /** A change is refused if no majority would respond after it, for at least this long. */
 const noMajorityMs = 2_000;

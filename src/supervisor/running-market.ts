@@ -33,7 +33,7 @@ export type MarketRequest = (path: string, init?: RequestInit) => Promise<Respon
 
 const patienceMs = 15_000;
 const olderSupervisor =
-  "The supervisor is of an older version, and gives verbs no token. Set BAZAAR_TOKEN to the market's, or run `bazaar down` and start it again.";
+  "The supervisor is of an older version, and gives subcommands no token. Set BAZAAR_TOKEN to the market's, or run `bazaar down` and start it again.";
 
 /**
  * A function that sends requests as the operator of the market that runs now. `RESOURCE` in a path stands for the items.
@@ -82,7 +82,7 @@ export async function callAsOperator<Data>(
   const headers = { "idempotency-key": randomUUID(), ...(body && { "content-type": "application/json" }) };
   const init = { method, headers, ...(body && { body: JSON.stringify(body) }) };
   let response = await requestAsOperator(data, path, init);
-  // The user cannot repeat it under this key, and a second run of the verb could make a second secret.
+  // The user cannot repeat it under this key, and a second run of the subcommand could make a second secret.
   for (let repeats = 0; response.status === 504 && repeats < 2; repeats++) {
     await response.body?.cancel();
     response = await requestAsOperator(data, path, init);
@@ -97,7 +97,7 @@ export async function callAsOperator<Data>(
   return ((await response.json()) as { readonly data: Data }).data;
 }
 
-/** Each run of a verb has a new key, so its user cannot act on that advice. */
+/** Each run of a subcommand has a new key, so its user cannot act on that advice. */
 export const withoutAdviceOnKeys = (message: string): string =>
   message.replace(/ To try again, use a new Idempotency-Key\b.*$/, "");
 

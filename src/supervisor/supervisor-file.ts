@@ -17,11 +17,11 @@ export interface SupervisorFile {
   readonly run: string;
   /** The path of the control socket. */
   readonly socket: string;
-  /** Where the verbs reach the market's API: its public address or, if that speaks TLS, its plain port on loopback. */
+  /** Where the subcommands reach the market's API: its public address or, if that speaks TLS, its plain port on loopback. */
   readonly url: string;
   /** The public address, if it speaks TLS. */
   readonly publicUrl?: string;
-  /** With it, the verbs on this machine may do everything. Older supervisors have none. */
+  /** With it, the subcommands on this machine may do everything. Older supervisors have none. */
   readonly localToken?: string;
   /** What the market was started with. Older supervisors record none. */
   readonly settings?: readonly SettingInForce[];
@@ -52,7 +52,7 @@ export function readSupervisorFile(directory: string): SupervisorFile | undefine
 
 /** Durable when this returns. */
 export function writeSupervisorFile(directory: string, { socket, ...others }: SupervisorFile): void {
-  // A relative name inside the directory: verbs for a copy of the directory must not reach the original's supervisor.
+  // A relative name inside the directory: subcommands for a copy of the directory must not reach the original's supervisor.
   const file = { ...others, socket: dirname(socket) === directory ? socketName : socket };
   writeDurably(join(directory, fileName), `${JSON.stringify(file)}\n`);
 }

@@ -18,8 +18,8 @@ import { type HostIdentity, replicasOf } from "./cluster-file.ts";
 import { type ControlledMarket, handleControlRequest } from "./control-requests.ts";
 import { ControlServer } from "./control-server.ts";
 import {
+  bootstrapFileOf,
   createCluster,
-  foundingOf,
   holdsCluster,
   isBeingRestored,
   joinCluster,
@@ -158,7 +158,7 @@ function urlOf({ host, port }: Address, scheme: "http" | "https"): string {
 }
 
 /**
- * Throws `CommandFailure` if the market cannot be started. `down` is called for the verb `down`, and must stop the
+ * Throws `CommandFailure` if the market cannot be started. `down` is called for the subcommand `down`, and must stop the
  * market.
  */
 export async function startSystem(options: SystemOptions, down: () => Promise<void>): Promise<RunningSystem> {
@@ -295,10 +295,10 @@ export async function startSystem(options: SystemOptions, down: () => Promise<vo
         },
       });
     }
-    const founding = foundingOf(directory, opened.file, options.writeFounding);
+    const bootstrapFile = bootstrapFileOf(directory, opened.file, options.writeBootstrapFile);
     const cluster = {
       ...opened,
-      founding,
+      bootstrapFile,
       localToken,
       ...settleTokens(directory, options.host, options.forgetsToken),
     };

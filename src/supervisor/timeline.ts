@@ -27,13 +27,13 @@ const exited: EventKind<Exit> = {
 
 const supervisorEvents = {
   "process-started": quiet<{ pid: number }>("processes", ({ pid }) => `started with process id ${pid}`),
-  /** By the verb `kill`. */
+  /** By the subcommand `kill`. */
   "process-killed": bad("processes", "was killed (SIGKILL)"),
   "process-ready": good<{ tookMs: number }>("processes", ({ tookMs }) => `ready after ${tookMs} ms`),
   "process-exited": exited,
   "process-paused": notable("processes", "was paused (SIGSTOP)"),
   "process-resumed": notable("processes", "was resumed (SIGCONT)"),
-  /** The process is not restarted until the verb `start`. */
+  /** The process is not restarted until the subcommand `start`. */
   "process-failed": bad<{ message: string }>("processes", ({ message }) => `FAILED: ${message}`, "error"),
   "link-cut": notable<{ peer: string; oneWay: boolean }>("links", ({ peer, oneWay }) => {
     return oneWay ? `can no longer send to ${peer}` : `is cut off from ${peer}`;

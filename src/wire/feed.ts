@@ -56,4 +56,4 @@ export const change = frame(
     rows: bytes,
   }),
 );
-export type Change = Described<typeof change>;
+export type AppliedChange = Described<typeof change>;

@@ -22,7 +22,7 @@ export interface NewReplica {
   readonly cluster: string;
   readonly replica: number;
   /** The initial members of a new cluster; unset: the replica joins an existing cluster. */
-  readonly founders?: readonly number[];
+  readonly bootstrapIds?: readonly number[];
 }
 
 export interface OrderConfig {
@@ -101,7 +101,7 @@ export interface FrontendConfig {
   readonly token?: string;
   /** The SHA-256 of another token that is accepted, in hexadecimal digits. */
   readonly earlierTokenHash?: string;
-  /** Random for each start of the supervisor. With it, the verbs on this machine may do everything. */
+  /** Random for each start of the supervisor. With it, the subcommands on this machine may do everything. */
   readonly localToken?: string;
   /** Tells this start of the supervisor from others. */
   readonly run?: number;
@@ -359,7 +359,7 @@ export type ToProcess =
   | { readonly kind: "replicas"; readonly orders: readonly ServiceAddress[] }
   /** Asks the leader to begin a change of members. The reply is `change-answered`. */
   | { readonly kind: "change-members"; readonly ticket: number; readonly change: MemberChange }
-  /** Asks the leader not to transfer leadership for `forMs`, because a verb is about to act on the leader. */
+  /** Asks the leader not to transfer leadership for `forMs`, because a subcommand is about to act on the leader. */
   | { readonly kind: "lead-on"; readonly ticket: number; readonly forMs: number }
   /** Whether someone watches. Frequent events are sent only then. */
   | { readonly kind: "watch"; readonly on: boolean }

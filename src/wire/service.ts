@@ -25,19 +25,19 @@ import {
 
 const failureCode = choice(Object.keys(failures) as FailureCode[]);
 
-/** Front-end → leader: append this command to the log. The front-end chooses `ticket`, and the outcome repeats it. */
-const submission = record("a submission", { ticket: varint(), command: bytes });
+/** Front-end → leader: append this command to the log. The front-end chooses `correlationId`, and the outcome repeats it. */
+const submission = record("a submission", { correlationId: varint(), command: bytes });
 
 export type Submission = Described<typeof submission>;
 
 /** Leader → front-end: the outcome of a submission. */
 export type SubmissionOutcome =
-  | { readonly kind: "reply"; readonly ticket: number; readonly reply: Uint8Array }
-  | { readonly kind: "failed"; readonly ticket: number; readonly code: FailureCode };
+  | { readonly kind: "reply"; readonly correlationId: number; readonly reply: Uint8Array }
+  | { readonly kind: "failed"; readonly correlationId: number; readonly code: FailureCode };
 
 const submissionOutcome: Codec<SubmissionOutcome> = {
   write: (body, outcome) => {
-    body.varint(outcome.ticket);
+    body.varint(outcome.correlationId);
     if (outcome.kind === "reply") {
       body.u8(0);
       body.bytes(outcome.reply);
@@ -47,9 +47,9 @@ const submissionOutcome: Codec<SubmissionOutcome> = {
     }
   },
   read: (body) => {
-    const ticket = body.varint();
-    if (body.u8() === 0) return { kind: "reply", ticket, reply: body.bytes() };
-    return { kind: "failed", ticket, code: failureCode.read(body) };
+    const correlationId = body.varint();
+    if (body.u8() === 0) return { kind: "reply", correlationId, reply: body.bytes() };
+    return { kind: "failed", correlationId, code: failureCode.read(body) };
   },
 };
 
@@ -57,7 +57,7 @@ const submissionOutcome: Codec<SubmissionOutcome> = {
 export type ReadReply =
   | {
       readonly kind: "rows";
-      readonly ticket: number;
+      readonly correlationId: number;
       readonly position: Position;
       /**
        * More rows match, within the limit of the request, than fit into one reply. This reply then has at least one
@@ -72,14 +72,14 @@ export type ReadReply =
       /** The number of rows, then the rows in the market's encoding. */
       readonly rows: Uint8Array;
     }
-  | { readonly kind: "failed"; readonly ticket: number; readonly code: FailureCode };
+  | { readonly kind: "failed"; readonly correlationId: number; readonly code: FailureCode };
 
 /** A value of the field `more` on the wire: the field `next` follows. */
 const withNext = 2;
 
 const readReply: Codec<ReadReply> = {
   write: (body, reply) => {
-    body.varint(reply.ticket);
+    body.varint(reply.correlationId);
     if (reply.kind === "failed") {
       body.u8(1);
       failureCode.write(body, reply.code);
@@ -92,12 +92,12 @@ const readReply: Codec<ReadReply> = {
     body.bytes(reply.rows);
   },
   read: (body) => {
-    const ticket = body.varint();
-    if (body.u8() !== 0) return { kind: "failed", ticket, code: failureCode.read(body) };
+    const correlationId = body.varint();
+    if (body.u8() !== 0) return { kind: "failed", correlationId, code: failureCode.read(body) };
     const at = position(body.varint());
     const more = body.u8();
     const next = more === withNext ? { next: body.varint() } : {};
-    return { kind: "rows", ticket, position: at, more: more !== 0, ...next, rows: body.bytes() };
+    return { kind: "rows", correlationId, position: at, more: more !== 0, ...next, rows: body.bytes() };
   },
 };
 

@@ -63,7 +63,7 @@ const changeViolations = {
   "changes at once": /./,
   "learners count": /durable on/,
   "counts by the old members": /durable on/,
-  "believes the founders": /./,
+  "believes the bootstrap members": /./,
 } as const satisfies Partial<Record<Broken, RegExp>>;
 
 /** Far more histories than any of these rules needs. */

@@ -11,7 +11,7 @@ import { Schedule } from "../../lab/sim/machines/schedule.ts";
 import { type ReplicaId, replicaId } from "../../src/base/units.ts";
 import type { Effect } from "../../src/raft/effect.ts";
 import { leaseTimes } from "../../src/raft/lease-times.ts";
-import { founders } from "../../src/raft/membership.ts";
+import { bootstrapMembership } from "../../src/raft/membership.ts";
 import type { Message } from "../../src/raft/message.ts";
 import { drawLosses, type LossProfile } from "./crash-losses.ts";
 import { Invariants } from "./invariants.ts";
@@ -37,7 +37,7 @@ export class LogCluster implements SimulatedSystem {
   readonly invariants: Invariants;
   readonly broken: Broken | undefined;
   /** The first members of the group. */
-  readonly founders: readonly ReplicaId[];
+  readonly bootstrapIds: readonly ReplicaId[];
   /** All replicas that exist or may join later, by id. */
   readonly replicas: readonly SimReplica[];
   readonly holders: readonly SimHolder[] = [];
@@ -66,9 +66,9 @@ export class LogCluster implements SimulatedSystem {
     this.network = new Network(schedule, { fastMs: 0.2, slowMs: 3, reorderChance: 1 });
     this.coverage = coverage;
     this.broken = broken;
-    const founded = size ?? schedule.pick([1, 2, 2, 3, 3, 3, 3, 4, 5, 5, 5]);
-    const ids = Array.from({ length: founded + spare }, (_, i) => replicaId(i + 1));
-    this.founders = ids.slice(0, founded);
+    const initialSize = size ?? schedule.pick([1, 2, 2, 3, 3, 3, 3, 4, 5, 5, 5]);
+    const ids = Array.from({ length: initialSize + spare }, (_, i) => replicaId(i + 1));
+    this.bootstrapIds = ids.slice(0, initialSize);
     this.tailBytes = schedule.pick([600, 2_000, 8_000, 16 * 1024 * 1024]);
     this.leaseMs = schedule.pick([0, leaseTimes.leaseMs]);
     this.compaction = { chance: schedule.pick([0, 0, 0.02, 0.3]), kept: schedule.pick([0, 0, 5, 50]) };
@@ -89,7 +89,7 @@ export class LogCluster implements SimulatedSystem {
     this.#channels = this.replicas.map((from) =>
       this.replicas.map((to) => new Channel(from.machine, to.machine)),
     );
-    this.invariants = new Invariants(this.replicas, this.holders, founders(this.founders));
+    this.invariants = new Invariants(this.replicas, this.holders, bootstrapMembership(this.bootstrapIds));
   }
 
   /** A replica that believes it leads; there may be several. */

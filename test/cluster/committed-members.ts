@@ -22,8 +22,8 @@ export class CommittedMembers {
   /** The newest term that had a leader. */
   #newestLeader = 0;
 
-  constructor(founders: Membership) {
-    this.members = founders;
+  constructor(initialMembers: Membership) {
+    this.members = initialMembers;
   }
 
   /** Checks that only one voter changes at a time, and that removed members never return. */

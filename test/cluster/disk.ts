@@ -75,7 +75,7 @@ export class LogDisk {
   forgetsMembers = false;
 
   /**
-   * `members`: the founders of the group; `undefined` for a replica that joins later. `onDurable` is called with the
+   * `members`: the bootstrap members of the group; `undefined` for a replica that joins later. `onDurable` is called with the
    * ticket of the last write that was completed.
    */
   constructor(

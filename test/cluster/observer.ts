@@ -4,7 +4,7 @@ import type { Coverage } from "../../lab/sim/coverage.ts";
 import type { ReplicaId } from "../../src/base/units.ts";
 import { diskHangs } from "../../src/raft/disk-health.ts";
 import type { Effect, Input } from "../../src/raft/effect.ts";
-import { type Change, isVoter, type Membership, voterCount } from "../../src/raft/membership.ts";
+import { isVoter, type Membership, type MembershipChange, voterCount } from "../../src/raft/membership.ts";
 import { changeRefusal } from "../../src/raft/membership-changes.ts";
 import type { Message } from "../../src/raft/message.ts";
 import { countsTowardMajority } from "../../src/raft/progress.ts";
@@ -145,7 +145,7 @@ export class Observer {
   }
 
   /** Called before a membership change is requested. */
-  #asked(raft: Raft, change: Change): void {
+  #asked(raft: Raft, change: MembershipChange): void {
     const seen = {
       "too-early": "a change was requested too early",
       "no-majority": "a change would have left no majority",

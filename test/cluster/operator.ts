@@ -5,7 +5,7 @@
  * id never returns.
  */
 import { logIndex, type ReplicaId } from "../../src/base/units.ts";
-import { type Change, isVoter, type Membership, voterCount } from "../../src/raft/membership.ts";
+import { isVoter, type Membership, type MembershipChange, voterCount } from "../../src/raft/membership.ts";
 import type { LogCluster } from "./cluster.ts";
 import type { SimReplica } from "./replica.ts";
 import { askForChange } from "./rule-breaker.ts";
@@ -55,7 +55,7 @@ export class Operator {
     askForChange(this.#cluster, leader, change);
   }
 
-  #choose(members: Membership): Change | undefined {
+  #choose(members: Membership): MembershipChange | undefined {
     const { schedule, replicas } = this.#cluster;
     const learners = members.filter(({ role }) => role === "learner");
     if (learners.length > 0 && schedule.chance(0.2))

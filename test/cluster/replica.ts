@@ -9,7 +9,7 @@ import { assert, present } from "../../src/base/assert.ts";
 import { type LogIndex, logIndex, type ReplicaId } from "../../src/base/units.ts";
 import { describeEffect, describeInput } from "../../src/raft/describe.test-support.ts";
 import type { Effect, Input } from "../../src/raft/effect.ts";
-import { founders } from "../../src/raft/membership.ts";
+import { bootstrapMembership } from "../../src/raft/membership.ts";
 import { createRaft, type Raft } from "../../src/raft/raft.ts";
 import { step } from "../../src/raft/step.ts";
 import type { LogCluster } from "./cluster.ts";
@@ -44,8 +44,8 @@ export class SimReplica implements SimulatedReplica {
     this.id = id;
     this.machine = new Machine(schedule, { name: `replica ${id}`, rate });
     this.#cluster = cluster;
-    this.shouldRun = cluster.founders.includes(id);
-    const members = this.shouldRun ? founders(cluster.founders) : undefined;
+    this.shouldRun = cluster.bootstrapIds.includes(id);
+    const members = this.shouldRun ? bootstrapMembership(cluster.bootstrapIds) : undefined;
     this.disk = new LogDisk(this.machine, coverage, members, (ticket) => {
       this.#clearBehindMark();
       this.step({ kind: "persisted", ticket });

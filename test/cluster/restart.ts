@@ -4,7 +4,7 @@ import type { Coverage } from "../../lab/sim/coverage.ts";
 import { assert } from "../../src/base/assert.ts";
 import { logIndex } from "../../src/base/units.ts";
 import { LogView, type TermRun, zeroBase } from "../../src/raft/log-view.ts";
-import { decodeMembership, founders } from "../../src/raft/membership.ts";
+import { bootstrapMembership, decodeMembership } from "../../src/raft/membership.ts";
 import type { MembershipRun } from "../../src/raft/membership-history.ts";
 import type { LogCluster } from "./cluster.ts";
 import type { CrashRules, LogDisk } from "./disk.ts";
@@ -41,10 +41,11 @@ export function joinLogToState(disk: LogDisk, store: SimStore, { coverage }: Log
 /** The log as the core sees it, with a random part of its end in memory. */
 export function logViewOf(
   disk: LogDisk,
-  { schedule, tailBytes, broken, founders: ids }: LogCluster,
+  { schedule, tailBytes, broken, bootstrapIds: ids }: LogCluster,
 ): LogView {
   const { base, entries, lastIndex } = disk;
-  const members = disk.members ?? (broken === "believes the founders" ? founders(ids) : undefined);
+  const members =
+    disk.members ?? (broken === "believes the bootstrap members" ? bootstrapMembership(ids) : undefined);
   const runs: TermRun[] = [];
   const memberships: MembershipRun[] = [];
   if (members !== undefined) memberships.push({ from: base.index, members });

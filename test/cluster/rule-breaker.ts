@@ -3,7 +3,7 @@
  * check that never fails proves nothing.
  */
 
-import { applyChange, type Change, isVoter, voterCount } from "../../src/raft/membership.ts";
+import { applyChange, isVoter, type MembershipChange, voterCount } from "../../src/raft/membership.ts";
 import { appendMembership } from "../../src/raft/membership-changes.ts";
 import { countsTowardMajority } from "../../src/raft/progress.ts";
 import { type LeaderState, mayAppend, type Raft } from "../../src/raft/raft.ts";
@@ -38,8 +38,8 @@ export const brokenRules = [
   "learners count",
   /** A promoted member is counted only once its promotion is committed. */
   "counts by the old members",
-  /** If the log does not contain the members, the founders are assumed. */
-  "believes the founders",
+  /** If the log does not contain the members, the bootstrap members are assumed. */
+  "believes the bootstrap members",
   /**
    * A barrier does not wait for a membership change in progress. Rarely detected, so no test relies on it.
    */
@@ -72,7 +72,7 @@ function forgetPromotion(raft: Raft, leaderState: LeaderState): void {
 }
 
 /** Request a change from a leader. If a rule is broken, begin the change without waiting. */
-export function askForChange({ broken }: LogCluster, leader: SimReplica, change: Change): void {
+export function askForChange({ broken }: LogCluster, leader: SimReplica, change: MembershipChange): void {
   const { running: raft } = leader;
   const { log, commit, leaderState } = raft;
   const begun = leaderState !== undefined && commit >= leaderState.termStartIndex;

@@ -76,7 +76,7 @@ export class Release {
     return new Release(name, namespace, manifests);
   }
 
-  /** Runs a verb instead of `up` in the first pod's container. Resolves to its output. */
+  /** Runs a subcommand instead of `up` in the first pod's container. Resolves to its output. */
   run(...words: readonly string[]): Promise<string> {
     return runOnce({ ...this.#spec(this.pod.containers[0], 0), words });
   }

@@ -135,9 +135,9 @@ export function requestFrames({ commands: encoded }: Pick<History, "commands">):
     { kind: "orders", ...filter, after: 1, before: 9, limit: 10 },
   ] as const;
   const reads = [{ kind: "latest" } as const, { kind: "at-least", position: position(3) } as const].map(
-    (freshness) => queries.map((query, ticket) => ({ ticket, freshness, query })),
+    (freshness) => queries.map((query, correlationId) => ({ correlationId, freshness, query })),
   );
-  const submissions = encoded.map((command, ticket) => ({ ticket, command }));
+  const submissions = encoded.map((command, correlationId) => ({ correlationId, command }));
   return [
     frame(serviceFrames.submissions, submissions),
     ...reads.map((some) => frame(readRequests, some)),
@@ -159,19 +159,19 @@ export function replyFrames({ replies, shop }: Pick<History, "replies" | "shop">
   const { items, orders, state } = rowsOf(shop);
   const failed: FailureCode = "unavailable";
   const here = { index: logIndex(7), position: position(12) };
-  const outcomes = replies.map((reply, ticket) => ({ kind: "reply", ticket, reply }) as const);
+  const outcomes = replies.map((reply, correlationId) => ({ kind: "reply", correlationId, reply }) as const);
   const rows = { kind: "rows", position: here.position } as const;
   const readReplies = [
-    { ...rows, ticket: 1, more: false, rows: items },
-    { ...rows, ticket: 2, more: true, rows: orders },
-    { kind: "failed", ticket: 3, code: failed } as const,
+    { ...rows, correlationId: 1, more: false, rows: items },
+    { ...rows, correlationId: 2, more: true, rows: orders },
+    { kind: "failed", correlationId: 3, code: failed } as const,
   ];
   const grant = { request: 4, term: term(2), session: 3, remainingMs: 212.5, start: here.position };
   const scope = { kind: "items", items: [itemId(1), itemId(3)] } as const;
   const leadership = { term: term(4), leader: replicaId(3), leading: true };
   return [
     frame(serviceFrames.leadership, leadership),
-    frame(serviceFrames.outcomes, [...outcomes, { kind: "failed", ticket: 99, code: failed }]),
+    frame(serviceFrames.outcomes, [...outcomes, { kind: "failed", correlationId: 99, code: failed }]),
     frame(serviceFrames.readReplies, readReplies),
     frame(serviceFrames.leaseGrant, grant),
     frame(serviceFrames.leaseRecall, { session: 3 }),

@@ -60,7 +60,7 @@ export class FuzzedMarket {
 
 /** Name, pid and restart count of each process: must be the same before and after. */
 export async function incarnationsOf({ market }: FuzzedMarket): Promise<readonly unknown[]> {
-  const { processes } = await market.whole();
+  const { processes } = await market.untilHealthy();
   return processes.map(({ name, pid, restarts }) => ({ name, pid, restarts }));
 }
 

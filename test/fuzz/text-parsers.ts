@@ -28,7 +28,7 @@ import { caseTarget, type Target } from "./target.ts";
 
 const words = ["Lamp", "rope", "Äpfel", "tux", "USD", "JPY", "products", "orders"];
 
-const whole = { type: "integer", minimum: 0, maximum: 1_000 };
+const integer = { type: "integer", minimum: 0, maximum: 1_000 };
 const text = { type: "string" };
 
 function object(required: readonly string[], properties: object): Readonly<Record<string, unknown>> {
@@ -54,19 +54,19 @@ const marketFile = object(["name", "resource", "items"], {
       title: text,
       topic: text,
       price: { type: "any" },
-      priceMinor: whole,
-      quantity: whole,
+      priceMinor: integer,
+      quantity: integer,
       product: text,
       options: { type: "object", additionalProperties: text },
-      uses: listOf({ units: whole }),
-      locations: listOf({ quantity: whole }),
+      uses: listOf({ units: integer }),
+      locations: listOf({ quantity: integer }),
     }),
   },
   locations: listOf({ sells: { type: "boolean" } }),
-  products: listOf({ maxPerCustomer: whole }),
-  restock: object(["every", "when", "to"], { every: whole, when: whole, to: whole }),
-  maxQuantity: whole,
-  maxPerOrder: whole,
+  products: listOf({ maxPerCustomer: integer }),
+  restock: object(["every", "when", "to"], { every: integer, when: integer, to: integer }),
+  maxQuantity: integer,
+  maxPerOrder: integer,
 });
 
 /** A definition that is accepted must work as a market. */

@@ -66,7 +66,7 @@ test("a market is closed, started again and restored", async (t) => {
     );
   });
 
-  await t.test("the verbs work", async () => {
+  await t.test("the subcommands work", async () => {
     writeFileSync(market.file("items.csv"), "name,price,quantity\nNewCo,2,7\n");
     await printed(market, "import", market.file("items.csv"));
     const [items, shopped, lesson] = await Promise.all([

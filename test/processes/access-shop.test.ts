@@ -115,7 +115,7 @@ test("a restarted front-end does not undo `access`, and keeps a private market c
     await market().start("frontend-1");
   };
   await restart();
-  await market().whole();
+  await market().untilHealthy();
   assert.equal(dataOf(await call(`${url}/access`, { token: operator })).kind, "private");
   assert.equal(outcome(await call(`${url}/tickets/Ticket`)), "401 unauthorized");
 

@@ -10,10 +10,14 @@ export interface Key {
   readonly secret: string;
 }
 
-/** A verb that must succeed. Returns its standard output. */
-export async function printed(market: Market, verb: string, ...words: readonly string[]): Promise<string> {
-  const { code, stdout, stderr } = await market.run(verb, ...words);
-  assert.equal(code, 0, `${verb} ${words.join(" ")}: ${stdout}${stderr}`);
+/** A subcommand that must succeed. Returns its standard output. */
+export async function printed(
+  market: Market,
+  subcommand: string,
+  ...words: readonly string[]
+): Promise<string> {
+  const { code, stdout, stderr } = await market.run(subcommand, ...words);
+  assert.equal(code, 0, `${subcommand} ${words.join(" ")}: ${stdout}${stderr}`);
   return stdout;
 }
 

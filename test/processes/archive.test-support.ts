@@ -86,7 +86,7 @@ export async function loseEverything(
     for (let kills = isFullDepth ? 3 : 1; kills > 0; kills--) {
       await more();
       await first.strikeLeader("kill");
-      await first.whole();
+      await first.untilHealthy();
     }
     await more();
     const sinceMs = Date.now();

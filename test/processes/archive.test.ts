@@ -31,8 +31,8 @@ test("a restore to the moment before a wrong import has the old prices, and toda
   const market = await startMarket(t, { orders: 1, catalogs: 0, words: ["--archive", archive] });
   const buy = async (customer: string) =>
     dataOf(await call(`${market.url}/orders`, { body: { name: "FishCo", quantity: 1, customer } }));
-  const json = async (verb: string, ...words: string[]) =>
-    JSON.parse((await market.run(verb, ...words, "--json")).stdout);
+  const json = async (subcommand: string, ...words: string[]) =>
+    JSON.parse((await market.run(subcommand, ...words, "--json")).stdout);
   await caughtUp(market);
   await buy("ann");
   await buy("bob");

@@ -57,7 +57,7 @@ test("exports are equal, and a backup under load has every order acknowledged be
   await t.test(
     "every replica exports the same bytes, also one that was killed, or does not run",
     async () => {
-      const { processes } = await market.whole();
+      const { processes } = await market.untilHealthy();
       const through = Math.max(
         ...processes.map(({ role, position = 0 }) => (role === "order" ? position : 0)),
       );
@@ -118,15 +118,15 @@ test("exports are equal, and a backup under load has every order acknowledged be
   const known = await call(`${next.url}/orders?customer=Ada&atLeast=${positionOf(first)}`);
   assert.match(known.body, new RegExp(`^{"data":\\[{"number":${orders},`));
   // Their databases were not made from the log.
-  await next.whole();
+  await next.untilHealthy();
   assert.equal(await next.differences("--deep"), "");
   await next.kill("order-1", "order-2", "order-3");
-  await next.whole();
+  await next.untilHealthy();
   // Its log begins behind what no log has any more.
   await next.hold("order-1");
   rmSync(next.replicaDirectory("order-1"), { recursive: true });
   await next.start("order-1");
-  await next.whole();
+  await next.untilHealthy();
   assert.equal((await call(`${next.url}/orders/${orders}`)).status, 200);
 });
 

@@ -54,7 +54,7 @@ const show = (screen: string): Promise<void> =>
 
 test("the page says who leads, and that nothing is wrong", { skip }, async () => {
   await openPage();
-  const { leader } = await market().whole();
+  const { leader } = await market().untilHealthy();
   await page().getByRole("heading", { name: "Nothing is wrong" }).waitFor();
   await page().getByText(`${leader} leads in term`).waitFor();
   await page().getByRole("banner").getByText("access: open").waitFor();

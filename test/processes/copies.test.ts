@@ -40,7 +40,7 @@ test("a replica that was down for longer than the log is kept copies another's s
     const installed = timeline.next(victim, "snapshot-installed");
     await market.start(victim);
     await installed;
-    await market.whole();
+    await market.untilHealthy();
   });
   await agree(market, ledger);
   const said = new RegExp(`^${victim}: installed the snapshot at position \\d+ from order-`, "m");
@@ -68,7 +68,7 @@ for (const side of ["the source", "the replica itself"] as const) {
       await exited;
       const isInTime = timeline.of(victim, "snapshot-installed").length === before;
       await installed;
-      await market.whole();
+      await market.untilHealthy();
       return isInTime;
     };
     let isInterrupted = false;

@@ -59,7 +59,7 @@ export async function surviveDatabaseDamage(
 ): Promise<void> {
   const timeline = await market.watch();
   await ledger.place(100, { wide: true });
-  await market.whole();
+  await market.untilHealthy();
   const victim = present((await market.followers())[0], "a follower");
   await market.hold(victim);
   const file = databaseOf(market, victim);

@@ -60,7 +60,7 @@ if (isFullDepth) {
     await market.hold(victim);
     market.moveReplica(victim, disk.path);
     await market.start(victim);
-    await market.whole();
+    await market.untilHealthy();
     const { restarts } = await market.process(victim);
     const timeline = await market.watch();
 

@@ -196,8 +196,8 @@ test("a market whose data is lost is not created again", async (t) => {
   );
 
   await t.test("status and doctor name what the restore has paused, until it is resumed", async () => {
-    for (const verb of ["status", "doctor"]) {
-      const { stdout } = await market.run(verb);
+    for (const subcommand of ["status", "doctor"]) {
+      const { stdout } = await market.run(subcommand);
       for (const pattern of [/sale resume drop/g, /webhook resume \d/g, /Keys are suspended/g])
         assert.equal(stdout.match(pattern)?.length, 1, stdout);
     }

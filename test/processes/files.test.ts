@@ -11,8 +11,8 @@ import { shareMarket } from "./market.test-support.ts";
 
 const theMarket = shareMarket({ frontends: 2 });
 
-async function run(verb: string, ...words: readonly string[]): Promise<string> {
-  const { code, stdout, stderr } = await theMarket().run(verb, ...words);
+async function run(subcommand: string, ...words: readonly string[]): Promise<string> {
+  const { code, stdout, stderr } = await theMarket().run(subcommand, ...words);
   assert.equal(code, 0, stdout + stderr);
   return stdout;
 }
@@ -46,7 +46,7 @@ test("items are exported, edited as a spreadsheet saves them, and imported again
   assert.match(wrong.stderr, /Nothing was imported\.\n +line 3: The price "x" is not a number\./);
 });
 
-test("columns are named by the verb and by the client, and both report what was read", async (t) => {
+test("columns are named by the subcommand and by the client, and both report what was read", async (t) => {
   const text = "Ware,Offer,unit,available from\nTea,4.50,kg,2027-03-01 09:00:00+0100\n";
   const named = ["--column", "name=Ware", "--column", "price=Offer"];
   assert.deepEqual((await run("import", fileWith("named.csv", text), "--dry-run", ...named)).split("\n"), [
@@ -78,7 +78,7 @@ test("an import is carried out wholly or not at all, whichever processes are kil
     await sleep(300 * (round + 1));
     await market.kill(victim === "leader" ? await market.leader() : victim);
     const { code } = await importing;
-    await market.whole();
+    await market.untilHealthy();
     // An import that was accepted is completed by whoever leads, and one that was not is dropped after a while.
     const after = await eventually(
       "the import to end",

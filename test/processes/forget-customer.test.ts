@@ -21,7 +21,7 @@ test("an erased customer is gone from every replica, also from one that was away
     "ann is erased from 800 orders, and from their holds\n",
   );
   await market.start(away);
-  await market.whole();
+  await market.untilHealthy();
   assert.equal(await market.differences("--deep"), "");
   for (const name of ["order-1", "order-2", "order-3"]) {
     const { stdout } = await market.run("export", name);

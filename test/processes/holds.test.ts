@@ -77,7 +77,7 @@ test("a hold that expires while the leader is killed returns its unit, once", as
   const clients = clientsFor(t);
   const { buyer } = clients;
   const seat = { name: "Balcony", quantity: 1 };
-  await theMarket().whole();
+  await theMarket().untilHealthy();
   const { id } = await holdFor(clients, { ...seat, expiresIn: 1 });
   await theMarket().strikeLeader("kill");
   await eventually("the hold to expire", async () => {
@@ -88,7 +88,7 @@ test("a hold that expires while the leader is killed returns its unit, once", as
   assert.equal(await reasonFor(buyer.confirmHold(id)), "hold-expired");
   assert.equal(await reasonFor(buyer.order(seat)), "placed");
   assert.equal(await reasonFor(buyer.order(seat)), "insufficient-stock");
-  await theMarket().whole();
+  await theMarket().untilHealthy();
   assert.equal(await theMarket().differences("--deep"), "");
 });
 

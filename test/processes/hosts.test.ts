@@ -65,7 +65,7 @@ test("a market moves from one machine to three hosts, survives the loss of one w
     [undefined, "a", "c"],
   );
 
-  // A verb acts on the processes of any host.
+  // A subcommand acts on the processes of any host.
   const { code, stderr } = await c.run("kill", "order-11");
   assert.deepEqual([code, stderr], [0, "order-11 was killed\n"]);
 

@@ -20,13 +20,13 @@ test("a market of many items is created completely, and started again only with 
   assert.deepEqual([last.name, last.priceMinor, last.quantity], [`Item ${count}.`, count, 10]);
   const ordered = await call(`${market.url}/orders`, { body: { name: "Item 1001.", quantity: 3 } });
   assert.equal(ordered.status, 200);
-  await market.whole();
+  await market.untilHealthy();
   assert.match((await market.run("log", "show", "order-1")).stdout, /create items 2001 to 2500/);
 
   await market.stop();
   await market.up();
   assert.equal(dataOf(await call(`${market.url}/goods/1001`)).quantity, 7);
-  await market.whole();
+  await market.untilHealthy();
   assert.equal(await market.differences("--deep"), "");
 
   await market.stop();

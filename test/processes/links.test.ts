@@ -34,7 +34,7 @@ async function undisturbed(): Promise<Market> {
 
 async function healed(market: Market): Promise<void> {
   await succeed(market, "heal");
-  assert.equal((await market.whole()).links, undefined);
+  assert.equal((await market.untilHealthy()).links, undefined);
   await agree(market, theLedger());
 }
 
@@ -106,7 +106,7 @@ test("a leader that is cut off from both followers steps down, another one leads
   for (const follower of followers) await succeed(market, "cut", leader, follower);
   const next = await market.leaderAfter(leader);
   const tookMs = performance.now() - began;
-  t.diagnostic(`another leader after ${Math.round(tookMs)} ms, two verbs included`);
+  t.diagnostic(`another leader after ${Math.round(tookMs)} ms, two subcommands included`);
   assert.ok(tookMs < failoverMsMax);
   await stepsDown(market, leader);
   await theLedger().place(2_000);

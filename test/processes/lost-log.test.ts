@@ -63,7 +63,7 @@ async function rescue(t: TestContext, market: Market, name: string, newLog = "")
   return { data: `${market.data}/restored` };
 }
 
-test("after etcd has lost its data, no new or emptied replica founds the market anew", {
+test("after etcd has lost its data, no new or emptied replica bootstraps the market anew", {
   skip: !hasEtcd && "etcd is not installed",
 }, async (t) => {
   const etcd = await startEtcd(t, 1);
@@ -73,7 +73,7 @@ test("after etcd has lost its data, no new or emptied replica founds the market 
   assert.equal((await call(`${b.url}/orders`)).status, 401, "a host that joins is protected too");
   assert.equal((await call(`${b.url}/orders`, { token: "sesame" })).status, 200);
   await sellEverything(b);
-  await a.whole();
+  await a.untilHealthy();
   await etcd.wipe(member);
   etcd.startMember(member);
   assert.match(await failureOf(a, "order-1"), /^The log on the engine is gone\./);

@@ -63,9 +63,13 @@ export function shareMarket(options: MarketOptions = {}): () => Market {
   return () => present(market, "the market");
 }
 
-/** A verb that must succeed. Returns what it wrote to standard error. */
-export async function succeed(market: Market, verb: string, ...words: readonly string[]): Promise<string> {
-  const { code, stdout, stderr } = await market.run(verb, ...words);
-  assert.equal(code, 0, `${verb} ${words.join(" ")}: ${stdout}${stderr}`);
+/** A subcommand that must succeed. Returns what it wrote to standard error. */
+export async function succeed(
+  market: Market,
+  subcommand: string,
+  ...words: readonly string[]
+): Promise<string> {
+  const { code, stdout, stderr } = await market.run(subcommand, ...words);
+  assert.equal(code, 0, `${subcommand} ${words.join(" ")}: ${stdout}${stderr}`);
   return stderr;
 }

@@ -57,7 +57,7 @@ if (isFullDepth) {
     await agree(market, ledger);
     await market.stop();
     await market.up();
-    await market.whole();
+    await market.untilHealthy();
     assert.equal(await members(), "2 3 4 5 6");
     const leader = await market.leader();
     await whileOrdersFlow(ledger, async () => {

@@ -58,7 +58,7 @@ async function open(t: TestContext, address: string): Promise<Opened> {
 test("every screen of the console shows a market without an error, and so does a saved recording", {
   skip,
 }, async (t) => {
-  await market().whole();
+  await market().untilHealthy();
   const { number } = dataOf(await call(`${market().url}/orders`, { body: { name: "FishCo", quantity: 2 } }));
   const address = await eventually(
     "the console's address",

@@ -21,7 +21,7 @@ test("a market with its log on PostgreSQL keeps every order when the primary die
   const { code, stdout, stderr } = await shopping;
   assert.equal(code, 0, stdout + stderr);
   assert.match(stdout, /verified: every order placed is there/);
-  await market.whole();
+  await market.untilHealthy();
   assert.equal(await market.differences(), "");
 
   const other = { orders: 1, catalogs: 0 };

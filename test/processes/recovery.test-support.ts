@@ -51,7 +51,7 @@ export async function heard(market: Market, name: string, words: RegExp): Promis
 export async function preferredReplicaLeads(market: Market): Promise<void> {
   const preferred = (await market.processes("order")).at(-1)?.name;
   for (;;) {
-    const { leader } = await market.whole();
+    const { leader } = await market.untilHealthy();
     if (leader === preferred) return;
     if (leader !== null) await market.kill(leader);
   }
@@ -91,7 +91,7 @@ export async function whileOrdersFlow(ledger: Ledger, during: () => Promise<void
  * process has exited unexpectedly.
  */
 export async function agree(market: Market, ledger: Ledger): Promise<void> {
-  await market.whole();
+  await market.untilHealthy();
   assert.equal(await market.differences("--deep"), "");
   await ledger.verify();
   assert.deepEqual(await market.unexpectedEnds(), []);

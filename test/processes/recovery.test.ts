@@ -74,7 +74,7 @@ for (const { name, inflict } of isFullDepth ? tornEnds : tornEnds.slice(0, 1)) {
     const { market, ledger } = scene();
     const timeline = await market.watch();
     await ledger.place(5);
-    await market.whole();
+    await market.untilHealthy();
     const victim = await follower(market);
     await market.hold(victim);
     inflict(present(segmentsOf(market.replicaDirectory(victim)).at(-1), "a segment"));
@@ -102,7 +102,7 @@ for (const { name, who, files } of isFullDepth ? syncs : syncs.slice(0, 1)) {
     const { market, ledger } = scene();
     const timeline = await market.watch();
     await ledger.place(20);
-    await market.whole();
+    await market.untilHealthy();
     const victim = await who(market);
     const { pid, restarts } = await market.process(victim);
     const exited = timeline.next(victim, "process-exited");
@@ -123,7 +123,7 @@ for (const { name, who, files } of isFullDepth ? syncs : syncs.slice(0, 1)) {
 test("check --deep names a replica with an altered order, and repair lets it build another database", async () => {
   const { market, ledger } = scene();
   await ledger.place(100);
-  await market.whole();
+  await market.untilHealthy();
   const victim = await follower(market);
   const database = databaseOf(market, victim);
   const isWritten = (): boolean => {
@@ -139,7 +139,7 @@ test("check --deep names a replica with an altered order, and repair lets it bui
   await market.hold(victim);
   alterDatabase(database, "UPDATE orders SET reference = 'order 4 or 5' WHERE number = 42");
   await market.start(victim);
-  await market.whole();
+  await market.untilHealthy();
   const wrong = await market.differences("--deep");
   assert.match(wrong, /^check ended with 3/);
   assert.match(wrong, new RegExp(`^${victim} differs: \`repair ${victim}\` sets its database aside`, "m"));
@@ -161,7 +161,7 @@ test("a replica that dies while it builds another database still reports it afte
   const { market, ledger } = scene();
   const timeline = await market.watch();
   await ledger.place(100);
-  await market.whole();
+  await market.untilHealthy();
   const victim = await follower(market);
   const others = (await market.processes("order")).map(({ name }) => name).filter((name) => name !== victim);
   await market.hold(victim);
@@ -202,12 +202,12 @@ test("a replica whose state differs from the majority's builds another database 
   const { market, ledger } = scene();
   const timeline = await market.watch();
   await ledger.place(100);
-  await market.whole();
+  await market.untilHealthy();
   const victim = await follower(market);
   await market.hold(victim);
   alterDatabase(databaseOf(market, victim), "UPDATE items SET quantity = quantity + 1");
   await market.start(victim);
-  await market.whole();
+  await market.untilHealthy();
   market.expectExit((await market.process(victim)).pid);
   // What was altered shows in the state's hash once it is written again, and at the next position that has one.
   const before = timeline.of(victim, "recovery-started").length;
@@ -244,7 +244,7 @@ for (const [name, index] of [
     // Damage in the last write looks like a torn end. So several separate writes follow, all in the same segment.
     for (let writes = 0, last = ""; writes < 5; ) {
       await ledger.place(1);
-      await market.whole();
+      await market.untilHealthy();
       const { path } = present(segmentsOf(market.replicaDirectory(victim)).at(-1), "a segment");
       writes = path === last ? writes + 1 : 0;
       last = path;
@@ -275,7 +275,7 @@ for (const [name, directoryOf] of [
   test(`a replica whose ${name} was emptied counts nowhere until all others have answered, and then again`, async () => {
     const { market, ledger } = scene();
     await ledger.place(200);
-    await market.whole();
+    await market.untilHealthy();
     const leader = await market.leader();
     const [emptied = "", paused = ""] = await market.followers();
     await market.hold(emptied);

@@ -46,11 +46,11 @@ test("flags that are misspelt, out of range or unknown are refused with what is 
   );
 });
 
-test("verbs without a running market exit with 4 and say how to start one", async (t) => {
+test("subcommands without a running market exit with 4 and say how to start one", async (t) => {
   const directory = temporaryDirectory(t);
-  const verbs = ["status", "down", "check", "watch", "kill order-1", "repair order-1"];
+  const subcommands = ["status", "down", "check", "watch", "kill order-1", "repair order-1"];
   await Promise.all(
-    verbs.map(async (words) => {
+    subcommands.map(async (words) => {
       const { code, stderr } = await bazaar(...words.split(" "), "--data", directory);
       assert.equal(code, 4, words);
       assert.match(stderr, /npm start/);
@@ -64,7 +64,7 @@ test("directories that cannot be made are refused, and not tried for ever", asyn
   assert.equal(spawnSync(process.execPath, [entry, "--version"], { env, timeout: 30_000 }).status, 0);
 });
 
-test("a verb gives up on a supervisor that does not answer, and names its process", async (t) => {
+test("a subcommand gives up on a supervisor that does not answer, and names its process", async (t) => {
   const directory = temporaryDirectory(t);
   const socket = join(directory, "control.sock");
   const silent = createServer((connection) => connection.resume()).listen(socket);
@@ -195,7 +195,7 @@ test("a market whose creation was interrupted is created again, but not as anoth
   const directory = market.file("interrupted");
   mkdirSync(directory);
   const interrupted = new Error("the machine stops here");
-  const steps = { format: () => Promise.reject(interrupted), writeFounding: () => undefined };
+  const steps = { format: () => Promise.reject(interrupted), writeBootstrapFile: () => undefined };
   await assert.rejects(
     createCluster(directory, toys, { orders: 1, secret: "ab".repeat(32) }, "embedded", steps),
     interrupted,

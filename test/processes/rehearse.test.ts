@@ -1,4 +1,4 @@
-/** The verbs `sale` and `rehearse`, on one market that has a sale tomorrow. */
+/** The subcommands `sale` and `rehearse`, on one market that has a sale tomorrow. */
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { hash } from "node:crypto";

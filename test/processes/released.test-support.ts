@@ -83,7 +83,7 @@ export async function rulesOf(market: Market): Promise<readonly (number | undefi
 }
 
 export async function agree(market: Market): Promise<void> {
-  await market.whole();
+  await market.untilHealthy();
   assert.equal(await market.differences("--deep"), "");
 }
 

@@ -55,7 +55,7 @@ async function opensWhole(t: TestContext, format: number, rules: number): Promis
     assert.equal((await market.run("log", "show", "order-1", "--last", "1")).code, 0);
   });
 
-  await t.test("with all of its routes, verbs, flags, metrics and methods of the client", async () => {
+  await t.test("with all of its routes, subcommands, flags, metrics and methods of the client", async () => {
     const surface = JSON.parse(readFileSync(releasedFile(format, "surface.json"), "utf8"));
     const { paths } = JSON.parse((await call(`${market.url}/openapi.json`)).body);
     const example = new client.BazaarClient({ url: market.url });
@@ -64,8 +64,10 @@ async function opensWhole(t: TestContext, format: number, rules: number): Promis
         const [method = "", path = ""] = route.split(" ");
         return paths[path]?.[method.toLowerCase()] === undefined;
       }),
-      ...Object.entries<string[]>(surface.verbs).flatMap(([verb, flags]) =>
-        flags.filter((flag) => flagsOf(verb)[flag.slice(2)] === undefined).map((flag) => `${verb} ${flag}`),
+      ...Object.entries<string[]>(surface.verbs).flatMap(([subcommand, flags]) =>
+        flags
+          .filter((flag) => flagsOf(subcommand)[flag.slice(2)] === undefined)
+          .map((flag) => `${subcommand} ${flag}`),
       ),
       ...surface.metrics.filter((name: string) => !(name in metricFamilies || name in featureMetrics)),
       ...surface.client.exports.filter((name: string) => !(name in client)),

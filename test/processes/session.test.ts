@@ -66,7 +66,7 @@ async function effects(): Promise<unknown> {
   const shown = await Promise.all(
     ["stocks", "orders"].map(async (path) => (await call(`${url}/${path}`)).body),
   );
-  const { processes } = await theMarket().whole();
+  const { processes } = await theMarket().untilHealthy();
   return [shown, processes.map(({ name, pid, restarts, orders }) => ({ name, pid, restarts, orders }))];
 }
 
@@ -90,7 +90,7 @@ test("bad requests are refused with a reason, change nothing and crash nothing",
   assert.deepEqual(await effects(), before);
 });
 
-test("npx writes the output of a verb and nothing else", async () => {
+test("npx writes the output of a subcommand and nothing else", async () => {
   const market = theMarket();
   const order = { name: "FishCo", quantity: 2, customer: "=1+1", reference: "Käse" };
   const placed = dataOf(await call(`${market.url}/orders`, { body: order }));
@@ -120,7 +120,7 @@ test("a restart keeps stock, orders and answers, and numbers go on", async () =>
   await market.stop();
   await market.up();
   assert.equal(market.url, url);
-  await market.whole();
+  await market.untilHealthy();
   assert.deepEqual(await ask(), before);
   const again = await call(`${url}/orders`, { body: { name: "BoarCo", quantity: 2 }, key: "kept" });
   assert.deepEqual([again.body, again.headers.get("idempotent-replayed")], [first.body, "true"]);

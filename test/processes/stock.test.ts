@@ -120,7 +120,7 @@ test("300 buyers get exactly the hall through three kinds of ticket while the le
     await Promise.race(first);
     await fault();
     await Promise.all([...first, ...Array.from({ length: buyers / 3 }, (_, i) => buy(first.length + i))]);
-    await market().whole();
+    await market().untilHealthy();
   };
 
   let isSelling = true;
@@ -270,7 +270,7 @@ test("a restart with the same file, and a restored backup, keep products with th
       unitsSold: 1,
       locations: [{ name: "damaged", quantity: 1 }],
     });
-    await next.whole();
+    await next.untilHealthy();
     assert.equal(await next.differences("--deep"), "");
   };
   await market().stop();
@@ -286,7 +286,7 @@ test("a restart with the same file, and a restored backup, keep products with th
   );
 });
 
-test("the manual's market file with all these fields founds a market and starts it again, and shoppers judge it rightly", async (t) => {
+test("the manual's market file with all these fields bootstraps a market and starts it again, and shoppers judge it rightly", async (t) => {
   const page = readFileSync(new URL("../../docs/market-files.md", import.meta.url), "utf8");
   const [, text] = /^## Products, uses and locations$.*?^```json\n(.*?)^```/ms.exec(page) ?? [];
   const definition = JSON.parse(present(text, "the example")) as object;

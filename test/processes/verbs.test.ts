@@ -1,4 +1,4 @@
-/** A running market, operated and broken by the verbs of the command line, and what it shows of itself. */
+/** A running market, operated and broken by the subcommands of the command line, and what it shows of itself. */
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -72,7 +72,7 @@ test("metrics and status show every process, and one that is down, as the API de
 
 test("check compares the replicas", async () => {
   const market = theMarket();
-  await market.whole();
+  await market.untilHealthy();
   const plain = await market.run("check");
   assert.equal(plain.code, 0, plain.stdout + plain.stderr);
   assert.match(plain.stdout, /equal at position \d+: [0-9a-f]{32}/);
@@ -92,7 +92,7 @@ test("log show prints the outcome of each order, alike for every replica, and fo
     call(`${market.url}/orders`, { body: { name: "MossAndMoor", quantity } });
   assert.equal((await order(3)).status, 200);
   assert.equal((await order(1_000_000)).status, 409);
-  await market.whole();
+  await market.untilHealthy();
   const shown = await market.run("log", "show", "order-1");
   assert.equal(shown.code, 0, shown.stderr);
   shownLines = orderLines(shown.stdout);
@@ -118,7 +118,7 @@ test("log show prints the outcome of each order, alike for every replica, and fo
 
 test("watch shows an election in the order in which it happened, without colours in a pipe", async (t) => {
   const market = theMarket();
-  await market.whole();
+  await market.untilHealthy();
   const words = ["watch", "--only", "election,processes", "--data", market.data];
   const watching = spawn(process.execPath, [entry, ...words]);
   t.after(() => watching.kill());
@@ -147,7 +147,7 @@ test("watch shows an election in the order in which it happened, without colours
 
 test("a killed process is restarted, one killed with --stay-down only by start", async () => {
   const market = theMarket();
-  await market.whole();
+  await market.untilHealthy();
   const before = await market.process("order-1");
   await succeed(market, "kill", "order-1");
   const after = await becomes("order-1", "ready", before);
@@ -160,16 +160,16 @@ test("a killed process is restarted, one killed with --stay-down only by start",
   assert.equal((await market.run("start", "order-2")).code, 1);
 });
 
-test("a verb that names the leader right after that was killed waits for the next one", async () => {
+test("a subcommand that names the leader right after that was killed waits for the next one", async () => {
   const market = theMarket();
-  await market.whole();
+  await market.untilHealthy();
   await succeed(market, "kill", "leader");
   await succeed(market, "log", "show", "leader", "--last", "1");
 });
 
 test("a process that receives SIGTERM ends in order, and is started again", async () => {
   const market = theMarket();
-  await market.whole();
+  await market.untilHealthy();
   const before = await market.process("order-1");
   market.signal("SIGTERM", [before]);
   const after = await becomes("order-1", "ready", before);
@@ -198,9 +198,9 @@ test("a paused process is shown as paused until it is resumed, whoever paused it
   await becomes("catalog-1", "ready");
 });
 
-test("a verb does to followers, frontends or all what it does to one, and a cut separates each of them", async () => {
+test("a subcommand does to followers, frontends or all what it does to one, and a cut separates each of them", async () => {
   const market = theMarket();
-  await market.whole();
+  await market.untilHealthy();
   const leader = /^order-\d/.exec(await succeed(market, "cut", "leader", "followers"))?.[0];
   const cuts = (await market.status()).links?.cuts ?? [];
   assert.equal(cuts.length, 4, "both ways, of each follower, and not of the followers between them");
@@ -269,8 +269,8 @@ const refusals: readonly (readonly [code: number, said: RegExp, ...words: string
 
 test("what cannot be done is refused with the reason", async () => {
   await Promise.all(
-    refusals.map(async ([code, said, verb = "", ...words]) => {
-      const ran = await theMarket().run(verb, ...words);
+    refusals.map(async ([code, said, subcommand = "", ...words]) => {
+      const ran = await theMarket().run(subcommand, ...words);
       assert.deepEqual([ran.code, said.test(ran.stderr)], [code, true], ran.stderr + ran.stdout);
     }),
   );
@@ -298,7 +298,7 @@ test("Ctrl-C ends everything in order, also paused processes; a watcher ends too
     await market.kill("catalog-1");
     return watched.stdout.includes('"kind":"process-exited"');
   });
-  await market.whole();
+  await market.untilHealthy();
   await market.pause("order-3", "frontend-2");
   market.supervisor.kill("SIGINT");
   assert.equal(await market.exited, 0);
@@ -327,8 +327,8 @@ test("a copy of a data directory starts beside the original, which loses nothing
   const data = join(directory, "data");
   cpSync(original.data, data, { recursive: true, filter: (path) => !path.endsWith(".sock") });
   await original.up();
-  for (const verb of ["down", "shop"]) {
-    const { code, stderr } = await bazaar(verb, "--data", data);
+  for (const subcommand of ["down", "shop"]) {
+    const { code, stderr } = await bazaar(subcommand, "--data", data);
     assert.equal(code, 4, stderr);
     assert.match(stderr, /^bazaar: No market is running in /);
   }

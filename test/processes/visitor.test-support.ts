@@ -39,7 +39,7 @@ export class Visitor {
 
 /** Kill the leader, and wait until another one has accepted more than this many orders. */
 export async function killLeader(market: Market, more: number): Promise<void> {
-  await market.whole();
+  await market.untilHealthy();
   const before = await ordersOf(market);
   await market.leaderAfter(await market.strikeLeader("kill"));
   await eventually("orders to continue", async () => (await ordersOf(market)) > before + more);

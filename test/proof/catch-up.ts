@@ -35,7 +35,7 @@ export async function proveCatchUp(
   let tookMs = 0;
   await whileOrdersFlow(ledger, async () => {
     await market.start(victim);
-    await market.whole();
+    await market.untilHealthy();
     tookMs = Math.round(performance.now() - started);
   });
   findings.figure("orders missed", missed);

@@ -43,7 +43,7 @@ export function largeMarket(directory: string, items: number): MarketOptions {
   return { directory, words: ["--market", file] };
 }
 
-/** How many items the market in `directory` was founded with. */
+/** How many items the market in `directory` was bootstrapped with. */
 export function itemsOf(directory: string): number {
   const file = JSON.parse(readFileSync(join(directory, "market.json"), "utf8")) as {
     items: readonly unknown[];

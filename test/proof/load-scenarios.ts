@@ -108,7 +108,7 @@ export async function proveUnderLoad(
   const { faults = {}, restMs = 150, orders = 0, ports = "own", awaitsTransfers, falsifies } = scenario;
   const history = market.file("history.jsonl");
   const random = seededRandom(scenario.seed ?? 1);
-  const rows = (await market.whole()).processes;
+  const rows = (await market.untilHealthy()).processes;
   const count = (role: string): number => rows.filter((row) => row.role === role).length;
   const shape = { orders: count("order"), frontends: count("frontend"), catalogs: count("catalog") };
   const struck: Struck[] = [];
@@ -120,7 +120,7 @@ export async function proveUnderLoad(
     async ({ load, recorder, injector }) => {
       for (const name of sequenceOf(faults)) {
         if (awaitsTransfers) await preferredReplicaLeads(market);
-        const before = await market.whole();
+        const before = await market.untilHealthy();
         await load.waitForOrders(ordersBetween);
         await sleep(random() * 2 * restMs);
         const { kind, ...given }: Step = steps[name];

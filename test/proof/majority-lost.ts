@@ -29,7 +29,7 @@ export async function proveMajorityLost(
   findings: Findings,
 ): Promise<void> {
   const url = `${market.url}/orders`;
-  const itemUrl = `${market.url}/${(await market.whole()).resource}/1`;
+  const itemUrl = `${market.url}/${(await market.untilHealthy()).resource}/1`;
   const known = dataOf(await call(url, { body })).order_number;
   const before = dataOf(await call(itemUrl));
   const answers = await loseMajority(market, { orders, known: Number(known) }, findings);
@@ -85,7 +85,7 @@ async function loseMajority(
   judgeRefusals(probes, findings);
 
   for (const name of followers) await market.start(name);
-  await market.whole();
+  await market.untilHealthy();
   // Front-ends learn of the leader slightly later, and refuse orders until then.
   await eventually("all front-ends to know the leader", async () => {
     const known = [...(await seriesOf(market.url, "bazaar_leader_known")).values()];

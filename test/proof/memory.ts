@@ -38,7 +38,7 @@ async function place(market: Market, count: number): Promise<void> {
 
 /** MiB of each order replica. */
 async function resident(market: Market): Promise<Map<string, number>> {
-  await market.whole();
+  await market.untilHealthy();
   await sleep(restMs);
   const replicas = (await market.status()).processes.filter(({ role }) => role === "order");
   return new Map(replicas.map(({ name, rssBytes = 0 }) => [name, Math.round(rssBytes / 2 ** 20)]));

@@ -9,7 +9,7 @@ const bodyOf = (units: number) => ({ lines: [{ id: 1, quantity: units }] });
 const body = bodyOf(quantity);
 
 async function orderCount(market: Market): Promise<number> {
-  const { leader, processes } = await market.whole();
+  const { leader, processes } = await market.untilHealthy();
   return processes.find(({ name }) => name === leader)?.orders ?? Number.NaN;
 }
 
@@ -26,7 +26,7 @@ export async function proveOneKey(
   findings: Findings,
 ): Promise<void> {
   const url = `${market.url}/orders`;
-  await market.whole();
+  await market.untilHealthy();
   const stockBefore = await stock(market);
   const ordersBefore = await orderCount(market);
   const sent = new Map<string, Answer[]>();
@@ -54,12 +54,12 @@ export async function proveOneKey(
       await market.strikeLeader("kill");
       sent.set(key, await Promise.all(answers));
     }
-    await market.whole();
+    await market.untilHealthy();
     sent.get(key)?.push(...(await send(key, copies)));
   }
   await market.stop();
   await market.up();
-  await market.whole();
+  await market.untilHealthy();
   for (const [key, answers] of sent) answers.push(...(await send(key, copies)));
 
   for (const [key, answers] of sent) judge(key, answers, findings);

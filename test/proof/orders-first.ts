@@ -76,7 +76,7 @@ async function termOf(market: Market): Promise<number> {
 
 /** Wait until the replica with the highest id leads: that planned transfer must not count as an election under load. */
 async function settled(market: Market): Promise<void> {
-  await market.whole(wholeWithinMs);
+  await market.untilHealthy(wholeWithinMs);
   await eventually(
     "the preferred replica to lead",
     () => market.hasPreferredLeader(),
@@ -183,7 +183,7 @@ export async function proveOrdersFirst(
   const [, medianMs = 0] = [first, between, last].map((quiet) => quiet.orders.p99Ms).sort((a, b) => a - b);
   findings.figure("quiet: median p99 of orders", `${medianMs} ms`);
   if (all !== undefined) judge("all at once", all.orders, medianMs);
-  await market.whole(wholeWithinMs);
+  await market.untilHealthy(wholeWithinMs);
   for (const end of await market.unexpectedEnds()) findings.faults.push(end);
   findings.none(await market.differences());
 }

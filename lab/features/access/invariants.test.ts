@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { itemId, position, ticks } from "../../../src/base/units.ts";
 import { type AccessKind, defaultAccess } from "../../../src/features/access/tables.ts";
 import type { HoldRow } from "../../../src/features/holds/tables.ts";
-import type { Change } from "../../../src/features/schema.ts";
+import type { JournalChange } from "../../../src/features/schema.ts";
 import { limitProblem } from "./invariants.ts";
 
 /** Ann's holds of a lamp, in a market that allows her 4 units and 3 seconds. */
@@ -12,7 +12,7 @@ function problemOf(
   holds: readonly (readonly [from: number, expires: number, units: number])[],
 ): string {
   const access = { ...defaultAccess, kind, unitsPerBuyer: 4, secondsPerItem: 3 };
-  const made = holds.map(([from, expires, quantity], i): Change[] => {
+  const made = holds.map(([from, expires, quantity], i): JournalChange[] => {
     const hold: HoldRow = {
       ...{ hold: [i, 0, 0, 0], position: position(i + 2), shape: "single", customer: "ann", totalMinor: 0 },
       ...{ at: 0, tick: ticks(from), expires: ticks(expires) },
@@ -23,7 +23,7 @@ function problemOf(
       { kind: "acted", isBuyer: true },
     ];
   });
-  const rows: Change[][] = [[{ kind: "access-changed", access }], ...made];
+  const rows: JournalChange[][] = [[{ kind: "access-changed", access }], ...made];
   return (
     limitProblem({ journal: rows.map((entries, i) => ({ position: position(i + 1), at: 0, entries })) }) ?? ""
   );

@@ -107,7 +107,7 @@ export const mutants: MutantTable = {
   "author-of-the-previous-command": {
     rule: "the feed names who made each change",
     file: "market/apply.ts",
-    from: "entry.actor = command.by;",
-    to: "entry.actor = command.by && { ...command.by, key: entry.actor?.key ?? command.by.key };",
+    from: "transaction.actor = command.by;",
+    to: "transaction.actor = command.by && { ...command.by, key: transaction.actor?.key ?? command.by.key };",
   },
 };

@@ -18,7 +18,7 @@ interface Plan {
   /** Whether `up --access shop` closes the market. Otherwise the operator does, while it runs. */
   readonly startsClosed: boolean;
   readonly switchesAccess: boolean;
-  /** Whether the operator has `BAZAAR_TOKEN`, or uses the verbs' token. */
+  /** Whether the operator has `BAZAAR_TOKEN`, or uses the subcommands' token. */
   readonly hasToken: boolean;
 }
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { itemId, orderNumber, position, ticks } from "../../../src/base/units.ts";
 import type { HoldEnd, HoldRow } from "../../../src/features/holds/tables.ts";
-import type { Change } from "../../../src/features/schema.ts";
+import type { JournalChange } from "../../../src/features/schema.ts";
 import type { ItemRow, OrderRow } from "../../../src/market/rows.ts";
 import { lamp, madeUpRows } from "../../sim/market/replica-rows.test-support.ts";
 import type { ReplicaRows } from "../../sim/market/replica-rows.ts";
@@ -24,13 +24,13 @@ const order: OrderRow = {
 function rows(
   item: ItemRow,
   hold: HoldRow,
-  journal: readonly Change[],
+  journal: readonly JournalChange[],
   orders: readonly OrderRow[] = [],
 ): ReplicaRows {
   return madeUpRows({ items: [item], holds: [hold] }, journal, orders);
 }
 
-const begun: Change = { kind: "hold-made", hold: made };
+const begun: JournalChange = { kind: "hold-made", hold: made };
 
 test("an active hold has its units, and ends in time", () => {
   assert.equal(holdProblem(rows({ ...lamp, held: 3 }, made, [])), undefined);
@@ -42,8 +42,8 @@ test("an active hold has its units, and ends in time", () => {
 
 test("the journal explains each hold", () => {
   const problem = (...state: Parameters<typeof rows>): string => journalProblem(rows(...state)) ?? "none";
-  const ended: Change = { kind: "hold-ended", hold: released };
-  const ordered: Change = { kind: "hold-ended", hold: confirmed };
+  const ended: JournalChange = { kind: "hold-ended", hold: released };
+  const ordered: JournalChange = { kind: "hold-ended", hold: confirmed };
   assert.equal(problem(lamp, released, [begun, ended]), "none");
   assert.equal(problem(lamp, confirmed, [begun, ordered], [order]), "none");
   assert.match(problem(lamp, released, [begun]), /not as the journal says/);

@@ -6,7 +6,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { HoldRow } from "../../../src/features/holds/tables.ts";
 import { holdsTable } from "../../../src/features/holds/tables.ts";
-import type { Change } from "../../../src/features/schema.ts";
+import type { JournalChange } from "../../../src/features/schema.ts";
 import type { OrderRow } from "../../../src/market/rows.ts";
 import { itemsTable } from "../../../src/market/rows.ts";
 import type { ReplicaRows } from "../../sim/market/replica-rows.ts";
@@ -49,7 +49,7 @@ export function journalProblem(rows: ReplicaRows): string | undefined {
 }
 
 function historyProblem(
-  history: readonly Extract<Change, { hold: HoldRow }>[],
+  history: readonly Extract<JournalChange, { hold: HoldRow }>[],
   orders: readonly OrderRow[],
   confirmed: Set<number>,
 ): string | undefined {

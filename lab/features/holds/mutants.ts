@@ -5,14 +5,14 @@ export const mutants: MutantTable = {
   "expired-units-not-returned": {
     rule: "an expired hold returns its units",
     file: "features/holds/rules.ts",
-    from: 'returnUnits(entry, hold);\n  return endHold(entry, hold, "expired")',
-    to: 'return endHold(entry, hold, "expired")',
+    from: 'returnUnits(transaction, hold);\n  return endHold(transaction, hold, "expired")',
+    to: 'return endHold(transaction, hold, "expired")',
   },
   "released-units-returned-twice": {
     rule: "a hold returns its units once",
     file: "features/holds/rules.ts",
-    from: 'moveLine(entry, line, "held", "free");',
-    to: 'for (const from of ["held", "customers"]) moveLine(entry, line, from, "free");',
+    from: 'moveLine(transaction, line, "held", "free");',
+    to: 'for (const from of ["held", "customers"]) moveLine(transaction, line, from, "free");',
   },
   "expired-hold-confirmed": {
     rule: "a hold cannot be confirmed after it has expired",
@@ -23,16 +23,16 @@ export const mutants: MutantTable = {
   "confirmed-at-the-current-price": {
     rule: "a confirmed hold becomes an order at the price of the hold",
     file: "features/holds/rules.ts",
-    from: 'const placed = addOrder(entry, "buy", texts, hold.lines, hold.totalMinor);',
-    to: `const lines = hold.lines.map((line) => ({ ...line, priceMinor: entry.market.items[line.id - 1].priceMinor }));
+    from: 'const placed = addOrder(transaction, "buy", texts, hold.lines, hold.totalMinor);',
+    to: `const lines = hold.lines.map((line) => ({ ...line, priceMinor: transaction.market.items[line.id - 1].priceMinor }));
   const totalMinor = lines.reduce((sum, line) => sum + line.quantity * line.priceMinor, 0);
-  const placed = addOrder(entry, "buy", texts, lines, totalMinor);`,
+  const placed = addOrder(transaction, "buy", texts, lines, totalMinor);`,
   },
   "held-units-for-sale": {
     rule: "held units cannot be bought",
     file: "features/holds/rules.ts",
-    from: 'moveLine(entry, line, "free", "held");',
-    to: 'moveLine(entry, line, "customers", "held");',
+    from: 'moveLine(transaction, line, "free", "held");',
+    to: 'moveLine(transaction, line, "customers", "held");',
   },
   "hold-confirmed-twice": {
     rule: "a hold becomes one order",
@@ -44,7 +44,7 @@ export const mutants: MutantTable = {
   "extension-forgotten": {
     rule: "an extended hold lasts for the whole extension",
     file: "features/holds/rules.ts",
-    from: "{ ...hold, expires, extended:",
+    from: "{\n    ...hold,\n    expires,\n    extended:",
     to: "{ ...hold, extended:",
   },
   "holds-not-restored": {
@@ -56,16 +56,16 @@ export const mutants: MutantTable = {
   "expiry-not-announced": {
     rule: "caches drop an item before a hold of it expires",
     file: "features/holds/feature.ts",
-    from: "else for (const { id } of lines) scope.items.add(id);",
+    from: "else for (const { id } of lines) writeSet.items.add(id);",
     to: "",
-    without: assertions.scope,
+    without: assertions.writeSet,
   },
   "release-not-announced": {
     rule: "caches drop an item before a hold of it ends",
     file: "features/holds/feature.ts",
     from: "affects: affectsHeld,",
     to: "affects: noItems,",
-    without: assertions.scope,
+    without: assertions.writeSet,
   },
   "confirmed-whatever-the-version": {
     rule: "a hold is confirmed only in the version that its client knows",
@@ -86,9 +86,9 @@ export const mutants: MutantTable = {
     to: "[id, form(from),",
   },
   "new-lines-not-foreseen": {
-    rule: "an entry's scope allows for a change of the hold that is appended and not yet applied",
+    rule: "an entry's write set allows for a change of the hold that is appended and not yet applied",
     file: "features/holds/feature.ts",
-    from: "scope.forecast.revised.push(request.hold[0]);",
+    from: "writeSet.forecast.revised.push(request.hold[0]);",
     to: "",
   },
   "journal-lacks-the-second-change": {
@@ -100,7 +100,7 @@ export const mutants: MutantTable = {
   "journal-has-changes-twice": {
     rule: "the journal has every change once",
     file: "features/holds/rules.ts",
-    from: "recordChange(entry, kind, { hold });",
-    to: "recordChange(entry, kind, { hold });\n  if (kind === holdExtended) recordChange(entry, holdMade, { hold });",
+    from: "recordChange(transaction, kind, { hold });",
+    to: "recordChange(transaction, kind, { hold });\n  if (kind === holdExtended) recordChange(transaction, holdMade, { hold });",
   },
 };

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Change } from "../../../src/features/schema.ts";
+import type { JournalChange } from "../../../src/features/schema.ts";
 import { lamp, madeUpRows } from "../../sim/market/replica-rows.test-support.ts";
 import { supplyProblem } from "./invariants.ts";
 
@@ -8,7 +8,7 @@ const definition = { items: [{ name: "Lamp", priceMinor: 5, quantity: 10 }] };
 
 test("the journal explains the supply of each item", () => {
   const more = { ...lamp, supplied: 12 };
-  const change: Change = { kind: "item-changed", item: more, delta: 2 };
+  const change: JournalChange = { kind: "item-changed", item: more, delta: 2 };
   assert.equal(supplyProblem(madeUpRows({ items: [lamp] }), definition), undefined);
   assert.equal(supplyProblem(madeUpRows({ items: [more] }, [change]), definition), undefined);
   assert.match(

@@ -1,6 +1,6 @@
 /** An invariant of items, checked in the rows of one replica. It knows only what the rows mean. */
 import { holdsTable } from "../../../src/features/holds/tables.ts";
-import type { Change } from "../../../src/features/schema.ts";
+import type { JournalChange } from "../../../src/features/schema.ts";
 import type { MarketDefinition } from "../../../src/market/definition.ts";
 import { itemsTable } from "../../../src/market/rows.ts";
 import type { ReplicaRows } from "../../sim/market/replica-rows.ts";
@@ -8,7 +8,7 @@ import { placesOf, Tally, takenBy, tradedUnits, type Units } from "../../sim/mar
 
 const atDefault = (id: number, quantity: number): Units => ({ id, location: "default", quantity });
 
-function suppliedBy(change: Change): readonly Units[] {
+function suppliedBy(change: JournalChange): readonly Units[] {
   switch (change.kind) {
     case "item-added":
       return placesOf(change.item);

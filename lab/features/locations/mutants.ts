@@ -27,17 +27,17 @@ export const mutants: MutantTable = {
   "returned-to-the-default-location": {
     rule: "a return gives back what its line took, to where it was",
     file: "features/returns/feature.ts",
-    from: "takeBack(entry, given, restock, target)",
-    to: "takeBack(entry, given.from?.length ? { ...given, from: undefined } : given, restock, target)",
+    from: "takeBack(transaction, given, restock, target)",
+    to: "takeBack(transaction, given.from?.length ? { ...given, from: undefined } : given, restock, target)",
   },
   "transfer-stops-half-way": {
     rule: "a transfer moves all of its lines, or none",
     file: "features/locations/feature.ts",
     from: `if (refused !== undefined) return refused;
     }
-    for (const [item, quantity] of sums) changeStocks(entry, item, changesOf(quantity));`,
+    for (const [item, quantity] of sums) changeStocks(transaction, item, changesOf(quantity));`,
     to: `if (refused !== undefined) return refused;
-      changeStocks(entry, item, changesOf(quantity));
+      changeStocks(transaction, item, changesOf(quantity));
     }`,
   },
   "refusal-names-the-bundle": {
@@ -49,8 +49,8 @@ export const mutants: MutantTable = {
   "cancelled-by-the-present-uses": {
     rule: "a cancellation gives back what its line took, even if the item's uses have changed",
     file: "features/orders/cancel-order.ts",
-    from: 'moveLine(entry, line, "customers", "free");',
-    to: `moveLine(entry, { ...line, uses: line.uses?.map((use) => {
+    from: 'moveLine(transaction, line, "customers", "free");',
+    to: `moveLine(transaction, { ...line, uses: line.uses?.map((use) => {
       const now = itemWithId(market, line.id).links?.uses?.find(({ id }) => id === use.id);
       return now?.units === use.units ? use : { ...use, units: now?.units ?? 0, from: undefined };
     }) }, "customers", "free");`,
@@ -84,26 +84,26 @@ export const mutants: MutantTable = {
     file: "market/scope.ts",
     from: "for (const { id } of item.links.uses) this.items.add(id);",
     to: ";",
-    without: assertions.scope,
+    without: assertions.writeSet,
   },
   "release-announces-no-used-items": {
     rule: "caches drop a used item before a hold gives units of it back",
     file: "features/holds/feature.ts",
     from: "partsOf(found?.lines ?? [])",
     to: "found?.lines ?? []",
-    without: assertions.scope,
+    without: assertions.writeSet,
   },
   "cancellation-announces-no-used-items": {
     rule: "caches drop a used item before an order gives units of it back",
     file: "order/affected-items.ts",
     from: "partsOf(state.order.lines)",
     to: "state.order.lines",
-    without: assertions.scope,
+    without: assertions.writeSet,
   },
   "new-uses-not-foreseen": {
-    rule: "an entry's scope allows for uses that are appended and not yet applied",
+    rule: "an entry's write set allows for uses that are appended and not yet applied",
     file: "features/items/feature.ts",
-    from: "scope.forecast.relinks++;",
+    from: "writeSet.forecast.relinks++;",
     to: ";",
   },
 };

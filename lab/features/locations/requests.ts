@@ -10,7 +10,7 @@ import type { Request } from "../../sim/modules/http.ts";
 import { sum } from "./model-stock.ts";
 
 export type Read = RequestOf<"read" | "read-product" | "read-hold" | "read-holds">;
-export type Change = Exclude<LinkedRequest, Read>;
+export type LinkedWrite = Exclude<LinkedRequest, Read>;
 
 /** What a request about an order or a hold needs besides. `line`: the index of the line that is returned. */
 export interface Subject {
@@ -46,7 +46,7 @@ interface Data {
 const named = (lines: RequestOf<"order">["lines"]): readonly object[] =>
   lines.map(({ item: name, quantity }) => ({ name, quantity }));
 
-function requestOf(clients: Clients, change: Change, { number, line }: Subject): Request {
+function requestOf(clients: Clients, change: LinkedWrite, { number, line }: Subject): Request {
   const { kind, ...fields } = change;
   switch (change.kind) {
     case "order":
@@ -167,7 +167,7 @@ const withoutPrices = (lines: RequestOf<"order">["lines"] = []): RequestOf<"orde
   lines.map(({ item, quantity }) => ({ item, quantity }));
 
 /** Orders and cancellations are also recorded as such, for the rules of order numbers. */
-function askedOf(change: Change, { number = -1, lines }: Subject): Write["asked"] {
+function askedOf(change: LinkedWrite, { number = -1, lines }: Subject): Write["asked"] {
   if (change.kind === "order") return { op: "order", side: "buy", lines: change.lines };
   if (change.kind === "confirm")
     return { op: "confirm-hold", hold: change.hold, lines: withoutPrices(lines) };
@@ -179,7 +179,7 @@ function askedOf(change: Change, { number = -1, lines }: Subject): Write["asked"
 export async function writeLinked(
   clients: Clients,
   client: number,
-  request: Change,
+  request: LinkedWrite,
   subject: Subject = {},
 ): Promise<Operation> {
   const write: Write = {

@@ -3,7 +3,7 @@ import type { Operation } from "../../check/history.ts";
 import type { LinkedAnswer, LinkedStart, RequestOf } from "../../check/linked-history.ts";
 import type { Clients } from "../../sim/market/clients.ts";
 import type { Scene } from "../../sim/market/simulated-feature.ts";
-import { type Change, type Read, readLinked, type Subject, writeLinked } from "./requests.ts";
+import { type LinkedWrite, type Read, readLinked, type Subject, writeLinked } from "./requests.ts";
 import { type LinkedSituation, situationsOf } from "./situations.ts";
 
 export const start: LinkedStart = {
@@ -71,7 +71,7 @@ export class Shop {
   }
 
   /** Reads something before and after, so that a cache has it and must drop it. `undefined`: the clients have stopped. */
-  async write(client: number, change: Change, subject?: Subject): Promise<Operation | undefined> {
+  async write(client: number, change: LinkedWrite, subject?: Subject): Promise<Operation | undefined> {
     const { clients } = this;
     if (clients.isStopped) return undefined;
     const read = clients.schedule.pick([...itemReads, ...derivedReads, ...derivedReads]);

@@ -1,6 +1,6 @@
 /** What the staff of a shop does to linked items while customers order and hold them. */
 import type { RequestOf } from "../../check/linked-history.ts";
-import type { Change } from "./requests.ts";
+import type { LinkedWrite } from "./requests.ts";
 import { itemNames, type Shop } from "./shop.ts";
 
 const stocked = ["Hall", "Hall", "Wine", "Wine", "Box", "Poster", "Air-41", "Air-42"];
@@ -20,30 +20,34 @@ export function drawUses({ clients: { schedule } }: Shop): RequestOf<"edit"> {
   return { kind: "edit", item, uses: item !== "Seat" && schedule.chance(0.2) ? {} : schedule.pick(uses) };
 }
 
-export function drawChange(shop: Shop): Change {
+export function drawChange(shop: Shop): LinkedWrite {
   const { schedule } = shop.clients;
-  const restock = (): Change => {
+  const restock = (): LinkedWrite => {
     const delta = schedule.pick([-2, 2, 3, 4, 6]);
     const item = schedule.pick(schedule.chance(0.9) ? stocked : users);
     return { kind: "restock", item, location: shop.target(Math.abs(delta)), delta };
   };
-  const transfer = (): Change => {
+  const transfer = (): LinkedWrite => {
     const lines = shop.lines(stocked);
     const to = shop.target(2 * lines.length);
     const from = schedule.pick([...shop.selling, "damaged"].filter((location) => location !== to));
     return { kind: "transfer", from, to, lines };
   };
-  const reprice = (): Change => ({
+  const reprice = (): LinkedWrite => ({
     kind: "edit",
     item: schedule.pick(itemNames),
     priceMinor: schedule.between(100, 9_999),
   });
-  const regroup = (): Change => ({ kind: "edit", item: "Poster", product: schedule.pick(["Concert", null]) });
-  const limit = (): Change => {
+  const regroup = (): LinkedWrite => ({
+    kind: "edit",
+    item: "Poster",
+    product: schedule.pick(["Concert", null]),
+  });
+  const limit = (): LinkedWrite => {
     const [maxPerOrder, maxPerCustomer] = [schedule.between(2, 4), schedule.between(1, 6)];
     return { kind: "limit", product: "Air", maxPerOrder, maxPerCustomer };
   };
-  const releaseMany = (): Change => {
+  const releaseMany = (): LinkedWrite => {
     const [customer, item, holds] = [shop.customer(), schedule.pick(itemNames), shop.holds.slice(-4, -1)];
     const filter = schedule.pick([
       { customer },

@@ -5,7 +5,7 @@ export const mutants: MutantTable = {
   "time-of-its-own": {
     rule: "the result of applying a command depends only on the log",
     file: "features/orders/place-order.ts",
-    from: "at: entry.at,",
+    from: "at: transaction.at,",
     to: "at: Date.now(),",
   },
   "lines-checked-alone": {
@@ -64,6 +64,6 @@ export const mutants: MutantTable = {
     file: "market/scope.ts",
     from: "else for (const item of items) this.items.add(item);",
     to: "",
-    without: assertions.scope,
+    without: assertions.writeSet,
   },
 };

@@ -11,8 +11,8 @@ export const mutants: MutantTable = {
   "purchases-counted-for-each-variant": {
     rule: "a customer's earlier purchases count for all variants of the product",
     file: "features/customers/purchases.ts",
-    from: "addUnits(entry, foldName(links.product.name),",
-    to: "addUnits(entry, id,",
+    from: "addUnits(transaction, foldName(links.product.name),",
+    to: "addUnits(transaction, id,",
   },
   "new-variant-not-announced": {
     rule: "caches drop a product's page before an item joins it",

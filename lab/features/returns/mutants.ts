@@ -5,14 +5,14 @@ export const mutants: MutantTable = {
   "returned-units-doubled": {
     rule: "returned units come back once",
     file: "features/returns/feature.ts",
-    from: 'moveLine(entry, line, "customers", restock',
-    to: 'for (const twice of [line, line]) moveLine(entry, twice, "customers", restock',
+    from: 'moveLine(transaction, line, "customers", restock',
+    to: 'for (const twice of [line, line]) moveLine(transaction, twice, "customers", restock',
   },
   "return-not-announced": {
     rule: "caches drop an item before units of it are returned",
     file: "features/returns/feature.ts",
-    from: "scope.addItemsOfOrder(order)",
+    from: "writeSet.addItemsOfOrder(order)",
     to: "undefined",
-    without: assertions.scope,
+    without: assertions.writeSet,
   },
 };

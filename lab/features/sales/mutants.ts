@@ -11,8 +11,8 @@ export const mutants: MutantTable = ofScarceGoods({
   "changed-lines-not-guarded": {
     rule: "a hold gets a sale's units only with an admission, also when its lines are changed",
     file: "features/sales/gate.ts",
-    from: "if (isAdministrator(entry))",
-    to: "if (isAdministrator(entry) || taking.hold !== undefined)",
+    from: "if (isAdministrator(transaction))",
+    to: "if (isAdministrator(transaction) || taking.hold !== undefined)",
   },
   "ticket-for-any-customer": {
     rule: "a ticket admits only its own customer",

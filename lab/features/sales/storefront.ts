@@ -7,7 +7,7 @@ import { sent } from "../../sim/market/writes.ts";
 import type { Request } from "../../sim/modules/http.ts";
 import type { Call, CallOf, Claim, FeedChange, Purchase, Requests } from "./model-recording.ts";
 
-/** That of the verbs. The market stays open to strangers. */
+/** That of the subcommands. The market stays open to strangers. */
 export const operatorToken = "the-sellers-token";
 
 const retryMs = 300;

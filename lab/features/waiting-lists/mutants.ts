@@ -5,7 +5,7 @@ export const mutants: MutantTable = ofScarceGoods({
   "offers-wait-for-the-tick": {
     rule: "an offer is made by the command that frees its units",
     file: "features/waiting-lists/feature.ts",
-    from: "if (items.length > 0) makeOffers(entry, items);",
+    from: "if (items.length > 0) makeOffers(transaction, items);",
     to: "",
   },
   "one-list-for-each-item": {
@@ -17,7 +17,7 @@ export const mutants: MutantTable = ofScarceGoods({
   "offer-not-counted-for-limits": {
     rule: "an offer counts towards its customer's limit",
     file: "features/waiting-lists/offers.ts",
-    from: "countLines(entry, lines, row.customer, 1, market.position);",
+    from: "countLines(transaction, lines, row.customer, 1, market.position);",
     to: "",
   },
   "buyers-overtake-the-list": {
@@ -35,9 +35,9 @@ export const mutants: MutantTable = ofScarceGoods({
   "offer-not-announced": {
     rule: "caches drop every stock from which an offer takes",
     file: "features/waiting-lists/feature.ts",
-    from: "if (!scope.all) for (const { id } of awaitedItems(market, items))",
+    from: "if (!writeSet.all) for (const { id } of awaitedItems(market, items))",
     to: "for (const { id } of [])",
-    without: assertions.scope,
+    without: assertions.writeSet,
   },
   "entries-not-restored": {
     rule: "a replica that restarts or copies a state finds its entries in their order",

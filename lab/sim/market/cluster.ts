@@ -7,7 +7,7 @@ import { present } from "../../../src/base/assert.ts";
 import { OperatingFailure } from "../../../src/base/failure.ts";
 import { startCatalog } from "../../../src/catalog/main.ts";
 import { startFrontend } from "../../../src/frontend/main.ts";
-import { foundLog } from "../../../src/log/engine/found-log.ts";
+import { bootstrapLog } from "../../../src/log/engine/found-log.ts";
 import type { ItemDefinition, LocationDefinition, MarketDefinition } from "../../../src/market/definition.ts";
 import { formatReplica } from "../../../src/order/format-replica.ts";
 import { startOrder } from "../../../src/order/main.ts";
@@ -93,7 +93,7 @@ export class SimCluster implements SimulatedSystem {
   readonly frontendPorts: readonly number[];
   readonly #replicas: OrderReplica[];
   /** Ids of the initial members. */
-  readonly #founders: readonly number[];
+  readonly #bootstrapIds: readonly number[];
   #addresses: readonly ServiceAddress[];
   #lastReplica: number;
   readonly #log: { readonly segmentBytes: number; readonly keptLogBytes: number };
@@ -124,10 +124,10 @@ export class SimCluster implements SimulatedSystem {
     const market = { ...this.definition, items, ...(locations.length > 0 && { locations }) };
     this.wholeDefinition = market;
     this.hasSmallEntries = schedule.chance(0.5);
-    const founders = numbered("order", schedule.pick([3, 3, 3, 5]));
-    this.#addresses = founders;
-    this.#founders = founders.map(({ id }) => id);
-    this.#lastReplica = founders.length;
+    const bootstrapIds = numbered("order", schedule.pick([3, 3, 3, 5]));
+    this.#addresses = bootstrapIds;
+    this.#bootstrapIds = bootstrapIds.map(({ id }) => id);
+    this.#lastReplica = bootstrapIds.length;
     const catalogs = numbered("catalog", schedule.pick([0, 1, 2, 2]));
     const frontends = numbered("frontend", schedule.pick([1, 2, 2, 3]));
     const cache = schedule.pick([0, 2, 64, 64, 64]);
@@ -135,7 +135,7 @@ export class SimCluster implements SimulatedSystem {
       segmentBytes: schedule.pick([2 * 1024, 4 * 1024, 16 * 1024, 1024 * 1024]),
       keptLogBytes: schedule.pick([0, 0, 0, 1024 * 1024]),
     };
-    this.#replicas = founders.map((self) => this.#newReplica(self));
+    this.#replicas = bootstrapIds.map((self) => this.#newReplica(self));
     this.#isolation = new IsolationRules(network, [...this.#replicas], events.broken);
     const cluster = simulatedCluster;
     const common = (self: ServiceAddress) => {
@@ -189,7 +189,7 @@ export class SimCluster implements SimulatedSystem {
   async begin(): Promise<void> {
     for (const replica of this.#replicas) {
       let isFormatted = false;
-      this.#format(replica, this.#founders, () => {
+      this.#format(replica, this.#bootstrapIds, () => {
         isFormatted = true;
       });
       while (!isFormatted) await this.schedule.run(this.schedule.now + 10);
@@ -200,7 +200,7 @@ export class SimCluster implements SimulatedSystem {
 
   #checkInvariants(): void {
     for (const replica of this.#replicas) this.#invariants.check(replica);
-    if (this.#lastReplica === this.#founders.length && !this.hasEngine) this.#isolation.check();
+    if (this.#lastReplica === this.#bootstrapIds.length && !this.hasEngine) this.#isolation.check();
     this.schedule.after(checkEveryMs, () => this.#checkInvariants());
   }
 
@@ -273,18 +273,18 @@ export class SimCluster implements SimulatedSystem {
     }
   }
 
-  #format({ id, machine, disk }: OrderReplica, founders: readonly number[], formatted: () => void): void {
+  #format({ id, machine, disk }: OrderReplica, bootstrapIds: readonly number[], formatted: () => void): void {
     const { schedule } = this;
-    if (this.hasEngine && id !== founders[0]) {
+    if (this.hasEngine && id !== bootstrapIds[0]) {
       schedule.after(0, formatted);
       return;
     }
     machine.begin();
     disk.start();
     schedule.runOn(machine, 0, "input", () => {
-      const identity = { cluster: simulatedCluster, replica: id, founders };
+      const identity = { cluster: simulatedCluster, replica: id, bootstrapIds };
       const formatting = this.hasEngine
-        ? foundLog(openEngine(), simulatedCluster)
+        ? bootstrapLog(openEngine(), simulatedCluster)
         : formatReplica(disk.directory, identity, this.#log.segmentBytes);
       formatting.then(
         () => {

@@ -13,7 +13,7 @@ const pollMs = 100;
 const replicasMax = 6;
 const replicasMin = 3;
 
-interface Change {
+interface PendingChange {
   readonly kind: "add" | "remove";
   readonly replica: OrderReplica;
 }
@@ -22,7 +22,7 @@ export class MembershipChanger {
   readonly #cluster: SimCluster;
   readonly #allHealthy: () => boolean;
   readonly #everyMs: number;
-  #change: Change | undefined;
+  #change: PendingChange | undefined;
   #stopped = false;
 
   /** `allHealthy`: whether no replica may have lost data. Together with a removal, that could be one too many. */
@@ -62,7 +62,7 @@ export class MembershipChanger {
   }
 
   /** Ask the current leader repeatedly until the change is committed. */
-  #ask(change: Change): void {
+  #ask(change: PendingChange): void {
     this.#change = change;
     const cluster = this.#cluster;
     const members = cluster.committedMembers();
@@ -80,7 +80,7 @@ export class MembershipChanger {
     cluster.schedule.after(pollMs, () => this.#ask(change));
   }
 
-  #end(change: Change): void {
+  #end(change: PendingChange): void {
     const { coverage, schedule } = this.#cluster;
     this.#change = undefined;
     schedule.trace(() => `== ${change.kind} ${change.replica.process.name}: done`);
@@ -93,11 +93,11 @@ export class MembershipChanger {
   }
 }
 
-function toAsk({ kind, replica }: Change, cluster: SimCluster): MemberChange {
+function toAsk({ kind, replica }: PendingChange, cluster: SimCluster): MemberChange {
   return kind === "add" ? { kind, replica: cluster.addressOf(replica) } : { kind, id: replica.id };
 }
 
-function isDone({ kind, replica: { id } }: Change, members: readonly GroupMember[]): boolean {
+function isDone({ kind, replica: { id } }: PendingChange, members: readonly GroupMember[]): boolean {
   const member = members.find((one) => one.id === id);
   return kind === "add" ? member?.role === "voter" : member === undefined;
 }

@@ -1,6 +1,6 @@
 /** Made-up rows of a replica, for tests of invariants. */
 import { itemId, position, ticks } from "../../../src/base/units.ts";
-import type { Change } from "../../../src/features/schema.ts";
+import type { JournalChange } from "../../../src/features/schema.ts";
 import type { Counters } from "../../../src/market/counters.ts";
 import type { ItemRow, OrderRow } from "../../../src/market/rows.ts";
 import { rowsIn } from "../../../src/market/table.ts";
@@ -14,7 +14,7 @@ export const lamp: ItemRow = {
 /** At tick 3. `tables` are by their names. Each change is a row of the journal, from position 5 on. */
 export function madeUpRows(
   tables: object,
-  changes: readonly Change[] = [],
+  changes: readonly JournalChange[] = [],
   orders: readonly OrderRow[] = [],
 ): ReplicaRows {
   return {

@@ -1,5 +1,5 @@
 /** The rows in a replica's store, as invariants read them. */
-import type { Change } from "../../../src/features/schema.ts";
+import type { JournalChange } from "../../../src/features/schema.ts";
 import type { JournalRow } from "../../../src/market/change.ts";
 import type { Counters } from "../../../src/market/counters.ts";
 import type { OrderRow } from "../../../src/market/rows.ts";
@@ -10,7 +10,7 @@ export interface ReplicaRows {
   readonly orders: readonly OrderRow[];
   /** By order number. */
   readonly cancellations: ReadonlyMap<number, unknown>;
-  readonly journal: readonly JournalRow<Change>[];
+  readonly journal: readonly JournalRow<JournalChange>[];
   readonly counters: Counters | undefined;
   of<Row>(table: Table<Row>): Iterable<Row>;
 }

@@ -218,7 +218,7 @@ function readerCalls(rows: MemoryStore): Asynchronous<Queries> {
     ordersNumbered: async (numbers) => [...(await rows.ordersNumbered(numbers as readonly OrderNumber[]))],
     orders: (filter) => rows.orders(filter),
     changes: (filter) => rows.changes(filter),
-    sales: (bounds) => rows.sales(bounds),
+    revenue: (bounds) => rows.revenue(bounds),
     journalRows: async (positions) => [...(await rows.journalRows(positions as readonly Position[]))],
     answers: async (keys) => {
       const answers = await rows.answers(hashesIn(keys));

@@ -1,4 +1,4 @@
-/** `archive-upkeep`: order replicas run this verb (archive/upkeep-process.ts). It prints each survey as a line of JSON. */
+/** `archive-upkeep`: order replicas run this subcommand (archive/upkeep-process.ts). It prints each survey as a line of JSON. */
 import { randomBytes } from "node:crypto";
 import { constants, setPriority } from "node:os";
 import { notesIn } from "../../archive/local-notes.ts";

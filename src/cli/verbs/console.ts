@@ -47,7 +47,7 @@ function readEvents(cluster: ClusterStatus | undefined): EventReader {
   };
 }
 
-/** How to type a command for this market, with `VERB` for the verb. */
+/** How to type a command for this market, with `VERB` for the subcommand. */
 function commandFor(data: string): string {
   // Under `npm start`, the reader has a checkout, and types commands as its documents show them.
   const script = process.env.npm_lifecycle_event === "start" ? "bazaar" : process.env.npm_lifecycle_event;

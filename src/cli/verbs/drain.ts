@@ -9,7 +9,7 @@ import type { ClusterStatus } from "../../wire/process.ts";
 import { pendingDrain } from "../drain-progress.ts";
 import type { FlagsOf } from "../verbs.ts";
 
-/** Shorter than for other verbs: whoever stops the host waits only for so long. */
+/** Shorter than for other subcommands: whoever stops the host waits only for so long. */
 const replyWithinMs = 5_000;
 const pollEveryMs = 200;
 

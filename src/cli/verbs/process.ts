@@ -1,5 +1,5 @@
 /**
- * `process`: `up` runs this verb for each process of the market. The configuration comes over the IPC channel, not in
+ * `process`: `up` runs this subcommand for each process of the market. The configuration comes over the IPC channel, not in
  * flags.
  */
 import { assert, unreachable } from "../../base/assert.ts";

@@ -8,7 +8,7 @@ import type { SettingInForce } from "../../base/setting.ts";
 import { featureSettings } from "../../features/operation.ts";
 import { servedConnectionsMax } from "../../frontend/http/client-connections.ts";
 import { builtinMarkets } from "../../market/builtin-markets.ts";
-import { encodeFounding } from "../../order/founding-file.ts";
+import { encodeBootstrapFile } from "../../order/founding-file.ts";
 import { hasToken } from "../../supervisor/access-token.ts";
 import type { HostIdentity } from "../../supervisor/cluster-file.ts";
 import { writeDurably } from "../../supervisor/durable-file.ts";
@@ -80,7 +80,7 @@ function describe(
     `front-ends  ${ports(frontends)}\n` +
     (plainAddress === undefined
       ? ""
-      : `plain port  ${plainAddress.port} on ${plainAddress.host}, for the verbs and the console\n`) +
+      : `plain port  ${plainAddress.port} on ${plainAddress.host}, for the subcommands and the console\n`) +
     (connectionsMax === undefined ? "" : `connections ${connectionsMax} at most${each}\n`);
   output.announce("starting", text.trimEnd(), {
     message: `starting the market ${market.name}`,
@@ -299,7 +299,7 @@ export async function run(
             shape.segmentBytes,
           );
       },
-      writeFounding: (path, market) => writeDurably(path, encodeFounding(market)),
+      writeBootstrapFile: (path, market) => writeDurably(path, encodeBootstrapFile(market)),
       settings,
       forgetsToken: flags["no-token"],
       timeline: (event, isOwn) => output.event(event, isOwn),

@@ -42,7 +42,7 @@ export function commandLines(
   request: FaultRequest,
   { command, data }: { readonly command: string; readonly data: string },
 ): readonly string[] {
-  const lines = words(request).map((verb) => command.replace("VERB", () => verb));
+  const lines = words(request).map((subcommand) => command.replace("VERB", () => subcommand));
   if (request.verb !== "lose-disk") return lines;
   const [kill = "", start = ""] = lines;
   return [kill, `rm -r ${data}/${request.name}`, start];

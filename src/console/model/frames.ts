@@ -87,7 +87,7 @@ export interface MarketFacts {
   readonly rights: Rights;
   /** All topics of events. */
   readonly topics: readonly string[];
-  /** How to type a command of Bazaar, with `VERB` for the verb and its operands. */
+  /** How to type a command of Bazaar, with `VERB` for the subcommand and its operands. */
   readonly command: string;
   /** The path of the data directory, as for a shell. */
   readonly data: string;

@@ -222,7 +222,7 @@ function effectOf({ role, name, life }: ProcessRow, cluster: ClusterStatus): str
   }
 }
 
-/** For each state in which a process does not come back by itself: what is said of it, what to do, and the verb for that. */
+/** For each state in which a process does not come back by itself: what is said of it, what to do, and the subcommand for that. */
 const outages = {
   paused: ["is paused", "Let it continue.", "resume"],
   down: ["is down", "Start it.", "start"],

@@ -4,7 +4,7 @@
  */
 import { type Described, list, record, varint } from "../../base/codec.ts";
 import type { ItemId } from "../../base/units.ts";
-import { type Entry, putRow, removeRows } from "../../market/entry.ts";
+import { putRow, removeRows, type Transaction } from "../../market/entry.ts";
 import { commandPosition, existingItemId, orderFields } from "../../market/field-codecs.ts";
 import { indexOf, type Market } from "../../market/market.ts";
 import { type TableIndex, table } from "../../market/table.ts";
@@ -71,20 +71,24 @@ export function keptItems(market: Market, customer: string): Map<ItemId, KeptIte
   return new Map(items.filter((item) => stillCounts(market, item)).map((item) => [item.id, item]));
 }
 
-export function storeKeptItems(entry: Entry, customer: string, kept: ReadonlyMap<ItemId, KeptItem>): void {
-  const { byCustomer, byPosition } = indexOf(entry.market, buyersTable);
+export function storeKeptItems(
+  transaction: Transaction,
+  customer: string,
+  kept: ReadonlyMap<ItemId, KeptItem>,
+): void {
+  const { byCustomer, byPosition } = indexOf(transaction.market, buyersTable);
   const replaced =
     byCustomer.get(customer) ?? (byPosition.size >= buyersMax ? byPosition.values().next().value : undefined);
-  if (replaced !== undefined) removeRows(entry, buyersTable, replaced.position);
+  if (replaced !== undefined) removeRows(transaction, buyersTable, replaced.position);
   const items = [...kept.values()];
-  putRow(entry, buyersTable, { position: entry.market.position, customer, items });
+  putRow(transaction, buyersTable, { position: transaction.market.position, customer, items });
 }
 
-export function forgetIdleBuyers(entry: Entry): void {
-  const { market } = entry;
+export function forgetIdleBuyers(transaction: Transaction): void {
+  const { market } = transaction;
   let left = forgottenPerTick;
   for (const { position, items } of indexOf(market, buyersTable).byPosition.values()) {
     if (left-- === 0 || items.some((item) => stillCounts(market, item))) return;
-    removeRows(entry, buyersTable, position);
+    removeRows(transaction, buyersTable, position);
   }
 }

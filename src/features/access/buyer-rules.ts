@@ -3,7 +3,7 @@
 import type { ValueOf } from "../../base/codec.ts";
 import type { Hash128 } from "../../base/hash128.ts";
 import type { ItemId } from "../../base/units.ts";
-import type { Entry } from "../../market/entry.ts";
+import type { Transaction } from "../../market/entry.ts";
 import type { Guard } from "../../market/feature.ts";
 import { stricterTerms } from "../../market/item-terms.ts";
 import { indexOf, itemWithId, type Market, resolveItem } from "../../market/market.ts";
@@ -98,8 +98,8 @@ function requestedItems(market: Market, { lines }: HoldCommand<"hold" | "change-
 }
 
 /** Counts the time for which the hold is active. Time in which another hold has the item counts once. */
-function charge(entry: Entry, buyer: string, id: Hash128): void {
-  const { market } = entry;
+function charge(transaction: Transaction, buyer: string, id: Hash128): void {
+  const { market } = transaction;
   const hold = activeHold(market, id);
   if (hold === undefined || limitsOf(market).seconds === 0) return;
   const kept = keptItems(market, buyer);
@@ -109,12 +109,12 @@ function charge(entry: Entry, buyer: string, id: Hash128): void {
     const hasRoom = kept.has(id) || kept.size < itemsPerBuyerMax;
     if (added > 0 && hasRoom) kept.set(id, { id, used: used + added, until: hold.expires });
   }
-  storeKeptItems(entry, buyer, kept);
+  storeKeptItems(transaction, buyer, kept);
 }
 
 /** Gives back the time that a hold has not used. The current tick counts, or holding anew within each tick would be free. */
-function refund(entry: Entry, hold: HoldRow): void {
-  const { market } = entry;
+function refund(transaction: Transaction, hold: HoldRow): void {
+  const { market } = transaction;
   const { customer } = hold;
   const kept = customer === undefined ? undefined : keptItems(market, customer);
   if (customer === undefined || kept === undefined || kept.size === 0) return;
@@ -127,7 +127,7 @@ function refund(entry: Entry, hold: HoldRow): void {
     if (until < before.until)
       kept.set(id, { id, used: Math.max(0, before.used - (before.until - until)), until });
   }
-  storeKeptItems(entry, customer, kept);
+  storeKeptItems(transaction, customer, kept);
 }
 
 function saleEnded(market: Market, { lines }: HoldRow): OneOf<typeof saleEndedRefusals> | undefined {
@@ -142,8 +142,8 @@ function saleEnded(market: Market, { lines }: HoldRow): OneOf<typeof saleEndedRe
 
 const making: Guard<HoldCommand<"hold">, typeof buyerLimit> = {
   refusals: [buyerLimit],
-  decide(entry, command, decide) {
-    const { market, actor: { buyer } = {} } = entry;
+  decide(transaction, command, decide) {
+    const { market, actor: { buyer } = {} } = transaction;
     // A hold that is too long is refused as such, and not shortened.
     if (buyer === undefined || command.ticks > command.ticksMax) return decide(command);
     const items = requestedItems(market, command);
@@ -152,15 +152,15 @@ const making: Guard<HoldCommand<"hold">, typeof buyerLimit> = {
       allowedTicks(market, buyer, items, command.ticks);
     if (typeof ticks !== "number") return ticks;
     const result = decide({ ...command, customer: buyer, ticks });
-    if ("kind" in result) charge(entry, buyer, command.hold);
+    if ("kind" in result) charge(transaction, buyer, command.hold);
     return result;
   },
 };
 
 const extending: Guard<HoldCommand<"extend-hold">, typeof buyerLimit | (typeof saleEndedRefusals)[number]> = {
   refusals: [buyerLimit, ...saleEndedRefusals],
-  decide(entry, command, decide) {
-    const { market, actor: { buyer } = {} } = entry;
+  decide(transaction, command, decide) {
+    const { market, actor: { buyer } = {} } = transaction;
     if (buyer === undefined) return decide(command);
     const hold = currentHold(market, command.hold);
     if (hold?.customer !== buyer) return notFound;
@@ -169,7 +169,7 @@ const extending: Guard<HoldCommand<"extend-hold">, typeof buyerLimit | (typeof s
     const ticks = saleEnded(market, hold) ?? allowedTicks(market, buyer, items, command.ticks, hold.expires);
     if (typeof ticks !== "number") return ticks;
     const result = decide({ ...command, ticks });
-    if ("kind" in result) charge(entry, buyer, command.hold);
+    if ("kind" in result) charge(transaction, buyer, command.hold);
     return result;
   },
 };
@@ -188,8 +188,8 @@ function timeRefusal(
 
 const changing: Guard<HoldCommand<"change-hold">, typeof buyerLimit> = {
   refusals: [buyerLimit],
-  decide(entry, command, decide) {
-    const { market, actor: { buyer } = {} } = entry;
+  decide(transaction, command, decide) {
+    const { market, actor: { buyer } = {} } = transaction;
     if (buyer !== undefined && currentHold(market, command.hold)?.customer !== buyer) return notFound;
     const hold = activeHold(market, command.hold);
     if (hold === undefined) return decide(command);
@@ -202,20 +202,20 @@ const changing: Guard<HoldCommand<"change-hold">, typeof buyerLimit> = {
           timeRefusal(market, buyer, added, hold));
     const result = refused ?? decide(command);
     if (!("kind" in result) || limitsOf(market).seconds === 0) return result;
-    refund(entry, hold);
-    if (buyer !== undefined) charge(entry, buyer, command.hold);
+    refund(transaction, hold);
+    if (buyer !== undefined) charge(transaction, buyer, command.hold);
     return result;
   },
 };
 
 const ending: Guard<HoldCommand<"release-hold" | "confirm-hold">, never> = {
   refusals: [],
-  decide(entry, command, decide) {
-    const { market, actor: { buyer } = {} } = entry;
+  decide(transaction, command, decide) {
+    const { market, actor: { buyer } = {} } = transaction;
     if (buyer !== undefined && currentHold(market, command.hold)?.customer !== buyer) return notFound;
     const hold = limitsOf(market).seconds === 0 ? undefined : activeHold(market, command.hold);
     const result = decide(command);
-    if (hold !== undefined && "kind" in result) refund(entry, hold);
+    if (hold !== undefined && "kind" in result) refund(transaction, hold);
     return result;
   },
 };

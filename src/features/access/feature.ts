@@ -10,7 +10,7 @@ import {
   nothing,
   outsideBody,
 } from "../../market/command.ts";
-import { type Entry, putRow, recordChange, removeRows } from "../../market/entry.ts";
+import { putRow, recordChange, removeRows, type Transaction } from "../../market/entry.ts";
 import type { Feature } from "../../market/feature.ts";
 import { hash } from "../../market/field-codecs.ts";
 import { type Market, rowsOf } from "../../market/market.ts";
@@ -18,7 +18,7 @@ import { query } from "../../market/query.ts";
 import { smallWork } from "../../market/work.ts";
 import { buyersTable, forgetIdleBuyers } from "./buyer-holds.ts";
 import { buyerGuards } from "./buyer-rules.ts";
-import { accessEvents, accessSettings, accessVerbs } from "./operation.ts";
+import { accessEvents, accessSettings, accessSubcommands } from "./operation.ts";
 import {
   accessChanged,
   accessReply,
@@ -51,17 +51,21 @@ import {
 const common = { since: accessSince, loads: nothing, affects: noItems, work: smallWork } as const;
 
 /** Front-ends learn from `changed` that their copy is outdated. */
-function storeAccess(entry: Entry, changes: Partial<AccessRow>): AccessRow {
-  const access = { ...accessOf(entry.market), ...changes, changed: entry.market.position };
-  putRow(entry, accessTable, access);
+function storeAccess(transaction: Transaction, changes: Partial<AccessRow>): AccessRow {
+  const access = { ...accessOf(transaction.market), ...changes, changed: transaction.market.position };
+  putRow(transaction, accessTable, access);
   return access;
 }
 
-function storeKey(entry: Entry, change: typeof keyAdded | typeof keyChanged, key: KeyRow): KeyRow {
+function storeKey(
+  transaction: Transaction,
+  change: typeof keyAdded | typeof keyChanged,
+  key: KeyRow,
+): KeyRow {
   const { nonce: _, ...facts } = key;
-  putRow(entry, keysTable, key);
-  storeAccess(entry, {});
-  recordChange<{ kind: string; key: RecordOf<typeof keyFacts> }>(entry, change, { key: facts });
+  putRow(transaction, keysTable, key);
+  storeAccess(transaction, {});
+  recordChange<{ kind: string; key: RecordOf<typeof keyFacts> }>(transaction, change, { key: facts });
   return key;
 }
 
@@ -74,13 +78,21 @@ const addKey = command({
   replies: [addedReply],
   refusals: [tooManyKeys],
   changes: [keyAdded],
-  decide(entry, { name, scopes, nonce }) {
-    const { market, at } = entry;
+  decide(transaction, { name, scopes, nonce }) {
+    const { market, at } = transaction;
     const keys = rowsOf(market, keysTable);
     const revoked = keys.all(({ status }) => status === "revoked");
     if (keys.size - revoked.length >= keysMax) return { reason: "too-many-keys" } as const;
-    if (keys.size >= keyRowsMax && revoked[0] !== undefined) removeRows(entry, keysTable, revoked[0].id);
-    const key = storeKey(entry, keyAdded, { id: market.position, name, scopes, at, status: "active", nonce });
+    if (keys.size >= keyRowsMax && revoked[0] !== undefined)
+      removeRows(transaction, keysTable, revoked[0].id);
+    const key = storeKey(transaction, keyAdded, {
+      id: market.position,
+      name,
+      scopes,
+      at,
+      status: "active",
+      nonce,
+    });
     return { kind: "key-added", key } as const;
   },
   describe: ({ name, scopes }) => `add key ${name} for ${scopes.join(", ")}`,
@@ -96,19 +108,19 @@ const changeKey = command({
   replies: [changedReply],
   refusals: [keyNotFound, keyRevoked],
   changes: [keyChanged],
-  decide(entry, { key: id, status }) {
-    const key = rowsOf(entry.market, keysTable).get(id);
+  decide(transaction, { key: id, status }) {
+    const key = rowsOf(transaction.market, keysTable).get(id);
     if (key === undefined) return { reason: "key-not-found" } as const;
     if (key.status === status) return { kind: "key-changed", key } as const;
     if (key.status === "revoked") return { reason: "key-revoked" } as const;
-    return { kind: "key-changed", key: storeKey(entry, keyChanged, { ...key, status }) } as const;
+    return { kind: "key-changed", key: storeKey(transaction, keyChanged, { ...key, status }) } as const;
   },
   describe: ({ key, status }) => `${status === "active" ? "resume" : "revoke"} key ${key}`,
 });
 
-function changeAccess(entry: Entry, changes: Partial<AccessRow>): AccessRow {
-  const access = storeAccess(entry, changes);
-  recordChange(entry, accessChanged, { access });
+function changeAccess(transaction: Transaction, changes: Partial<AccessRow>): AccessRow {
+  const access = storeAccess(transaction, changes);
+  recordChange(transaction, accessChanged, { access });
   return access;
 }
 
@@ -131,7 +143,8 @@ const setAccess = command({
   replies: [accessReply],
   refusals: [],
   changes: [accessChanged],
-  decide: (entry, { changes }) => ({ kind: "access", access: changeAccess(entry, changes) }) as const,
+  decide: (transaction, { changes }) =>
+    ({ kind: "access", access: changeAccess(transaction, changes) }) as const,
   describe: ({ changes }) =>
     `set access: ${Object.entries(changes)
       .map((change) => change.join(" "))
@@ -149,11 +162,11 @@ const startAccess = command({
   replies: [],
   refusals: [],
   changes: [accessChanged],
-  decide(entry, { access: kind, run }) {
-    const before = accessOf(entry.market);
+  decide(transaction, { access: kind, run }) {
+    const before = accessOf(transaction.market);
     if (before.runs.includes(run)) return;
     const runs = [...before.runs, run].slice(-runsKept);
-    (before.kind === kind ? storeAccess : changeAccess)(entry, { kind, runs });
+    (before.kind === kind ? storeAccess : changeAccess)(transaction, { kind, runs });
   },
   describe: ({ access }) => `start with access ${access}`,
 });
@@ -197,7 +210,7 @@ export const access = {
   commands: [addKey, changeKey, setAccess, startAccess],
   queries: [accessQuery],
   guards: buyerGuards,
-  verbs: accessVerbs,
+  subcommands: accessSubcommands,
   settings: accessSettings,
   events: accessEvents,
   tick: { changes: [], affects: noItems, run: forgetIdleBuyers },

@@ -1,15 +1,15 @@
-/** The verbs, settings and events of access. */
+/** The subcommands, settings and events of access. */
 
 import { usageFailure } from "../../base/command-failure.ts";
 import { bad } from "../../base/event.ts";
 import { choice, integer, shown, texts } from "../../base/flags.ts";
 import type { Settings } from "../../base/setting.ts";
-import { data, json, type Verb } from "../../base/verb.ts";
+import { data, json, type Subcommand } from "../../base/verb.ts";
 import { accessKinds, limitMax, scopes } from "./tables.ts";
 
 const limit = (placeholder: string, help: string) => integer(`${placeholder}|off`, [1, limitMax], help);
 
-export const accessVerbs = {
+export const accessSubcommands = {
   access: {
     summary: "show or change what strangers and buyers may do, see docs/access.md",
     operands: [`[${accessKinds.join("|")}]`],
@@ -35,7 +35,7 @@ export const accessVerbs = {
       "`resume ID` accepts a key again that was restored from a backup.",
     ],
   },
-} satisfies Record<string, Verb>;
+} satisfies Record<string, Subcommand>;
 
 const proxies = texts("ADDRESS[/BITS]", "a proxy whose X-Forwarded-For says where a request comes from");
 

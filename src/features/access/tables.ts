@@ -1,5 +1,5 @@
 /** Who may use the market: its kind of access with the limits, and its keys. */
-import { choice, type Described, list, record, varint, whole } from "../../base/codec.ts";
+import { choice, type Described, integer, list, record, varint } from "../../base/codec.ts";
 import type { Position } from "../../base/units.ts";
 import { commandPosition, hash, text } from "../../market/field-codecs.ts";
 import { type Market, rowsOf } from "../../market/market.ts";
@@ -20,7 +20,7 @@ export const keyRowsMax = 500;
 export const runsKept = 64;
 export const limitMax = 1_000_000;
 
-const limit = whole(0, limitMax, "a limit");
+const limit = integer(0, limitMax, "a limit");
 
 /** They do not apply to an open market. 0 turns one off. */
 export const limitFields = {
@@ -35,7 +35,7 @@ export const limitFields = {
 
 export const accessRow = record("the access", {
   /** There is only one row. */
-  id: whole(1, 1, "the row's id"),
+  id: integer(1, 1, "the row's id"),
   kind: choice(accessKinds),
   ...limitFields,
   /** The position of the last change of this row or of a key. */

@@ -17,7 +17,7 @@ import {
   purchaseCounts,
   purchasesTable,
 } from "./purchases.ts";
-import { customerVerbs } from "./verbs.ts";
+import { customerSubcommands } from "./verbs.ts";
 
 const forget = command({
   kind: "forget-customer",
@@ -36,7 +36,8 @@ const forget = command({
   replies: [],
   refusals: [],
   changes: [customerErased],
-  decide: (entry, { customer, orders, changes }) => forgetCustomer(entry, customer, orders, changes),
+  decide: (transaction, { customer, orders, changes }) =>
+    forgetCustomer(transaction, customer, orders, changes),
   describe: ({ orders }) => `erase a customer from ${orders.length} orders, and from all other rows`,
 });
 
@@ -46,11 +47,11 @@ export const customers = {
   tables: [purchasesTable, productPurchasesTable],
   commands: [forget],
   queries: [],
-  verbs: customerVerbs,
+  subcommands: customerSubcommands,
   tick: { changes: [], affects: noItems, run: forgetEndedSales },
-  adopted(entry, rules) {
-    const [before, now] = [customerRules.of({ rules }), customerRules.of(entry.market)];
-    if (now.comparesCustomerKeys && !before.comparesCustomerKeys) mergePurchases(entry);
+  adopted(transaction, rules) {
+    const [before, now] = [customerRules.of({ rules }), customerRules.of(transaction.market)];
+    if (now.comparesCustomerKeys && !before.comparesCustomerKeys) mergePurchases(transaction);
   },
   rewind: {
     repeat({ nextOrder, position }, later) {

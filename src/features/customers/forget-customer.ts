@@ -8,7 +8,7 @@
 
 import type { OrderNumber, Position } from "../../base/units.ts";
 import type { PersonalRow } from "../../market/change.ts";
-import type { Entry } from "../../market/entry.ts";
+import type { Transaction } from "../../market/entry.ts";
 import {
   eraseFromJournal,
   eraseFromOrder,
@@ -29,12 +29,12 @@ import type { Table } from "../../market/table.ts";
 import { customerId, resetPurchases } from "./purchases.ts";
 
 export function forgetCustomer(
-  entry: Entry,
+  transaction: Transaction,
   customer: string,
   listedOrders: readonly OrderNumber[],
   listedChanges: readonly Position[],
 ): void {
-  const { market, positionBefore } = entry;
+  const { market, positionBefore } = transaction;
   const { schema } = market;
   const id = customerId(market, customer);
   const isTheirs = (row: PersonalRow | undefined): row is PersonalRow =>
@@ -42,9 +42,9 @@ export function forgetCustomer(
     row?.customer !== undefined && customerId(market, row.customer) === id && row.position <= positionBefore;
   const orders: OrderNumber[] = [];
   for (const number of listedOrders) {
-    const order = orderState(entry, number)?.order;
+    const order = orderState(transaction, number)?.order;
     if (order === undefined || !isTheirs(order)) continue;
-    eraseFromOrder(entry, order, withoutCustomer(order));
+    eraseFromOrder(transaction, order, withoutCustomer(order));
     orders.push(number);
   }
   const rows = new Set<Position>();
@@ -52,21 +52,21 @@ export function forgetCustomer(
     ({ isPersonal }) => isPersonal,
   ) as Table<PersonalRow>[]) {
     for (const row of rowsOf(market, personal).all(isTheirs)) {
-      putRow(entry, personal, withoutCustomer(row));
+      putRow(transaction, personal, withoutCustomer(row));
       rows.add(row.position);
     }
   }
   const changes: Position[] = [];
   for (const position of listedChanges) {
-    const row = position > positionBefore ? undefined : journalRow(entry, position);
+    const row = position > positionBefore ? undefined : journalRow(transaction, position);
     const theirs = (row?.entries ?? []).map((change) => personalRow(schema, change)).filter(isTheirs);
     if (row === undefined || theirs.length === 0) continue;
     const found = new Set(theirs.map((each) => each.position));
     for (const each of found) rows.add(each);
-    eraseFromJournal(entry, row, journalWithout(schema, row, found));
+    eraseFromJournal(transaction, row, journalWithout(schema, row, found));
     changes.push(position);
   }
-  resetPurchases(entry, id);
+  resetPurchases(transaction, id);
   if (orders.length + rows.size > 0)
-    recordChange(entry, customerErased, erasureFields({ orders, rows, changes }));
+    recordChange(transaction, customerErased, erasureFields({ orders, rows, changes }));
 }

@@ -1,9 +1,9 @@
 /** Counts the units that each customer has bought or reserved, for items and products with `maxPerCustomer`. */
 
-import { record, whole } from "../../base/codec.ts";
+import { integer, record } from "../../base/codec.ts";
 import type { ItemId, Position } from "../../base/units.ts";
 import { customerKey } from "../../market/customer-key.ts";
-import type { Entry } from "../../market/entry.ts";
+import type { Transaction } from "../../market/entry.ts";
 import { putRow, removeRows } from "../../market/entry.ts";
 import { existingItemId, text } from "../../market/field-codecs.ts";
 import { stockSince } from "../../market/item-links.ts";
@@ -31,7 +31,7 @@ export const customerRules = ruleSet(
 const countFields = {
   /** From `customerId`. */
   customer: text("a customer"),
-  units: whole(1, Number.MAX_SAFE_INTEGER, "a number of units"),
+  units: integer(1, Number.MAX_SAFE_INTEGER, "a number of units"),
 };
 
 export const productPurchasesTable = table({
@@ -71,12 +71,13 @@ export const purchaseCounts = (market: Market): number =>
 export const isFullOfCounts = (market: Market): boolean =>
   purchaseCounts(market) >= customerRules.of(market).purchaseCountsMax;
 
-function addUnits(entry: Entry, limited: Limited, customer: string, more: number): void {
-  const units = (rowsOf(entry.market, countsOf(limited)).get(limited, customer)?.units ?? 0) + more;
+function addUnits(transaction: Transaction, limited: Limited, customer: string, more: number): void {
+  const units = (rowsOf(transaction.market, countsOf(limited)).get(limited, customer)?.units ?? 0) + more;
   // A count may have begun anew since the units were taken, after an erasure or the end of a sale.
-  if (units <= 0) removeRows(entry, countsOf(limited), limited, customer);
-  else if (typeof limited === "number") putRow(entry, purchasesTable, { item: limited, customer, units });
-  else putRow(entry, productPurchasesTable, { product: limited, customer, units });
+  if (units <= 0) removeRows(transaction, countsOf(limited), limited, customer);
+  else if (typeof limited === "number")
+    putRow(transaction, purchasesTable, { item: limited, customer, units });
+  else putRow(transaction, productPurchasesTable, { product: limited, customer, units });
 }
 
 /**
@@ -85,7 +86,7 @@ function addUnits(entry: Entry, limited: Limited, customer: string, more: number
  * are left out, because they have counted these units then.
  */
 export function countLines(
-  entry: Entry,
+  transaction: Transaction,
   lines: readonly Pick<OrderLine, "id" | "quantity">[],
   given: string | undefined,
   sign: number,
@@ -93,12 +94,13 @@ export function countLines(
   countedAt = 0,
 ): void {
   if (given === undefined) return;
-  const { market } = entry;
+  const { market } = transaction;
   for (const { id, quantity } of lines) {
     const { terms, links } = itemWithId(market, id);
-    if (counts(terms, countedAt, since)) addUnits(entry, id, customerId(market, given), sign * quantity);
+    if (counts(terms, countedAt, since))
+      addUnits(transaction, id, customerId(market, given), sign * quantity);
     if (links?.product !== undefined && counts(links.product.terms, countedAt, since))
-      addUnits(entry, foldName(links.product.name), customerId(market, given), sign * quantity);
+      addUnits(transaction, foldName(links.product.name), customerId(market, given), sign * quantity);
   }
 }
 
@@ -106,27 +108,30 @@ const counts = (terms: StoredTerms | undefined, after: number, through: number):
   terms?.countedSince !== undefined && terms.countedSince > after && terms.countedSince <= through;
 
 /** The customer's limits begin anew. `customer`: from `customerId`. */
-export function resetPurchases(entry: Entry, customer: string): void {
+export function resetPurchases(transaction: Transaction, customer: string): void {
   for (const counted of [purchasesTable, productPurchasesTable] as readonly Table[])
-    for (const [limited, customers] of rowsOf(entry.market, counted).groups)
-      if (customers.has(customer)) removeRows(entry, counted, limited, customer);
+    for (const [limited, customers] of rowsOf(transaction.market, counted).groups)
+      if (customers.has(customer)) removeRows(transaction, counted, limited, customer);
 }
 
 /** A product ends with its last variant. A later one of the same name begins without counts. */
-export function forgetEndedProduct(entry: Entry, name: string): void {
+export function forgetEndedProduct(transaction: Transaction, name: string): void {
   const product = foldName(name);
-  if (!entry.market.variants.has(product) && rowsOf(entry.market, productPurchasesTable).groups.has(product))
-    removeRows(entry, productPurchasesTable, product);
+  if (
+    !transaction.market.variants.has(product) &&
+    rowsOf(transaction.market, productPurchasesTable).groups.has(product)
+  )
+    removeRows(transaction, productPurchasesTable, product);
 }
 
 /** Adds up the counts of all spellings of each customer, when the market begins to compare their keys. */
-export function mergePurchases(entry: Entry): void {
-  const misspelled = rowsOf(entry.market, purchasesTable).all(
+export function mergePurchases(transaction: Transaction): void {
+  const misspelled = rowsOf(transaction.market, purchasesTable).all(
     ({ customer }) => customer !== customerKey(customer),
   );
   for (const { item, customer, units } of misspelled) {
-    removeRows(entry, purchasesTable, item, customer);
-    addUnits(entry, item, customerKey(customer), units);
+    removeRows(transaction, purchasesTable, item, customer);
+    addUnits(transaction, item, customerKey(customer), units);
   }
 }
 
@@ -134,8 +139,8 @@ export function mergePurchases(entry: Entry): void {
  * When the table is nearly full, forgets the counts of items that limit nobody any more, the oldest items first. Other
  * counts are kept, because a sale may be opened again, or only seem to have ended by a wrong clock.
  */
-export function forgetEndedSales(entry: Entry): void {
-  const { market } = entry;
+export function forgetEndedSales(transaction: Transaction): void {
+  const { market } = transaction;
   const { purchaseCountsKept } = customerRules.of(market);
   if (purchaseCounts(market) <= purchaseCountsKept) return;
   const hasEnded = (limited: Limited): boolean => {
@@ -151,5 +156,5 @@ export function forgetEndedSales(entry: Entry): void {
   ) as ItemId[];
   const products = Array.from(rowsOf(market, productPurchasesTable).groups.keys(), String).sort();
   for (const limited of [...items, ...products].filter(hasEnded))
-    if (purchaseCounts(market) > purchaseCountsKept) removeRows(entry, countsOf(limited), limited);
+    if (purchaseCounts(market) > purchaseCountsKept) removeRows(transaction, countsOf(limited), limited);
 }

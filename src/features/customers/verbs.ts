@@ -1,11 +1,11 @@
 /** The command line for customers. */
-import { data, json, type Verb } from "../../base/verb.ts";
+import { data, json, type Subcommand } from "../../base/verb.ts";
 
-export const customerVerbs = {
+export const customerSubcommands = {
   "forget-customer": {
     summary: "erase a customer's name and references from their orders and holds",
     operands: ["CUSTOMER"],
     flags: { data, json },
     notes: ["Orders and sums stay. docs/backups.md says for how long logs and backups still have the name."],
   },
-} satisfies Record<string, Verb>;
+} satisfies Record<string, Subcommand>;

@@ -3,7 +3,7 @@
  * checked, as if the dropped ones were free already. So a buyer can swap a size without racing others.
  */
 import type { RecordOf, ValueOf } from "../../base/codec.ts";
-import { type Entry, putRow, recordChange } from "../../market/entry.ts";
+import { putRow, recordChange, type Transaction } from "../../market/entry.ts";
 import { referenceText } from "../../market/item-reference.ts";
 import { defaultLocation } from "../../market/item-stock.ts";
 import { moveLine } from "../../market/ledger.ts";
@@ -30,8 +30,8 @@ interface Match {
   readonly added: LineRequest | undefined;
 }
 
-export function changeHold(entry: Entry, request: RecordOf<typeof changeBody>): Held | Refusal {
-  const { market } = entry;
+export function changeHold(transaction: Transaction, request: RecordOf<typeof changeBody>): Held | Refusal {
+  const { market } = transaction;
   const hold = findActive(market, request.hold);
   if ("reason" in hold) return hold;
   const outdated = request.version === undefined ? undefined : versionRefusal(hold, request);
@@ -55,11 +55,11 @@ export function changeHold(entry: Entry, request: RecordOf<typeof changeBody>): 
   );
   const tooLarge = sizeRefusal(market, hold, lines);
   if (tooLarge !== undefined) return tooLarge;
-  for (const line of dropped) moveLine(entry, line, "held", "free");
-  for (const line of added) moveLine(entry, line, "free", "held");
+  for (const line of dropped) moveLine(transaction, line, "held", "free");
+  for (const line of added) moveLine(transaction, line, "free", "held");
   // Counted anew, because a limit may be newer than the hold.
-  countLines(entry, hold.lines, hold.customer, -1, basket.since);
-  countLines(entry, lines, hold.customer, 1, market.position);
+  countLines(transaction, hold.lines, hold.customer, -1, basket.since);
+  countLines(transaction, lines, hold.customer, 1, market.position);
   const changed: HoldRow = {
     ...hold,
     shape: lines.length === 1 ? hold.shape : "lines",
@@ -67,8 +67,8 @@ export function changeHold(entry: Entry, request: RecordOf<typeof changeBody>): 
     totalMinor: totalOf(lines),
     revision: { version: versionOf(hold) + 1, position: market.position },
   };
-  putRow(entry, holdsTable, changed);
-  recordChange(entry, holdRevised, { hold: changed, before: hold.lines });
+  putRow(transaction, holdsTable, changed);
+  recordChange(transaction, holdRevised, { hold: changed, before: hold.lines });
   return { kind: "hold", hold: changed };
 }
 

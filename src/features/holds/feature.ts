@@ -10,7 +10,7 @@ import { indexOf, type Market } from "../../market/market.ts";
 import { orderPlaced } from "../../market/order-changes.ts";
 import { partsOf } from "../../market/order-line.ts";
 import { query } from "../../market/query.ts";
-import type { Scope } from "../../market/scope.ts";
+import type { WriteSet } from "../../market/scope.ts";
 import { unknownItem } from "../../market/stock-refusals.ts";
 import { orderWork, unknownLinesWork, workPerTurn } from "../../market/work.ts";
 import { affectsLines, describeLines, linesSince, shapeProblem, stockWork } from "../orders/order-request.ts";
@@ -50,12 +50,12 @@ const common = { since: 4, from: "client", loads: nothing, work: unknownLinesWor
 /** If more lines expire at once, it is cheaper to drop all cached items than to list them. */
 const expiredLinesMax = 2_000;
 
-export function affectsHeld({ hold }: { readonly hold: Hash128 }, scope: Scope): void {
-  const found = indexOf(scope.market, holdsTable).find(hold);
+export function affectsHeld({ hold }: { readonly hold: Hash128 }, writeSet: WriteSet): void {
+  const found = indexOf(writeSet.market, holdsTable).find(hold);
   // An unknown hold may be one that is being made.
-  if (found === undefined && scope.shortestTimer < Number.POSITIVE_INFINITY) scope.all = true;
-  if (scope.isRevised(hold[0])) scope.all = true;
-  for (const { id } of partsOf(found?.lines ?? [])) scope.items.add(id);
+  if (found === undefined && writeSet.shortestTimer < Number.POSITIVE_INFINITY) writeSet.all = true;
+  if (writeSet.isRevised(hold[0])) writeSet.all = true;
+  for (const { id } of partsOf(found?.lines ?? [])) writeSet.items.add(id);
 }
 
 export function heldWork(market: Market, { hold }: { readonly hold: Hash128 }): number {
@@ -63,14 +63,14 @@ export function heldWork(market: Market, { hold }: { readonly hold: Hash128 }): 
   return found === undefined ? 0 : 2 * (sizeOf(found) - found.lines.length);
 }
 
-function affectsExpired(scope: Scope): void {
-  if (scope.tick >= scope.market.ticks + scope.shortestTimer) scope.all = true;
-  if (scope.all) return;
-  const expired = expiredHolds(scope.market, scope.tick);
+function affectsExpired(writeSet: WriteSet): void {
+  if (writeSet.tick >= writeSet.market.ticks + writeSet.shortestTimer) writeSet.all = true;
+  if (writeSet.all) return;
+  const expired = expiredHolds(writeSet.market, writeSet.tick);
   const lines = expired.flatMap((hold) => partsOf(hold.lines));
-  if (lines.length > expiredLinesMax || expired.some(({ hold }) => scope.isRevised(hold[0])))
-    scope.all = true;
-  else for (const { id } of lines) scope.items.add(id);
+  if (lines.length > expiredLinesMax || expired.some(({ hold }) => writeSet.isRevised(hold[0])))
+    writeSet.all = true;
+  else for (const { id } of lines) writeSet.items.add(id);
 }
 
 const make = command({
@@ -80,9 +80,9 @@ const make = command({
   since: (request) => Math.max(linesSince(request, 4), lengthSince(request)),
   body: holdBody,
   problem: shapeProblem,
-  affects(request, scope) {
-    affectsLines(request, scope);
-    scope.forecast.shortestTimer = Math.min(scope.forecast.shortestTimer, request.ticks);
+  affects(request, writeSet) {
+    affectsLines(request, writeSet);
+    writeSet.forecast.shortestTimer = Math.min(writeSet.forecast.shortestTimer, request.ticks);
   },
   claims: ({ lines }) => lines.map(({ item }) => item),
   work: orderWork,
@@ -100,9 +100,9 @@ const confirm = command({
   code: 13,
   since: ({ version, totalMinor }) => ((version ?? totalMinor) === undefined ? 4 : stockSince),
   body: confirmationBody,
-  affects(request, scope) {
-    affectsHeld(request, scope);
-    scope.forecast.orders++;
+  affects(request, writeSet) {
+    affectsHeld(request, writeSet);
+    writeSet.forecast.orders++;
   },
   workIn: heldWork,
   replies: [placedReply],
@@ -122,7 +122,7 @@ const release = command({
   replies: [holdReply],
   refusals: inactiveRefusals,
   changes: [holdEnded],
-  decide: (entry, { hold }) => releaseHold(entry, hold),
+  decide: (transaction, { hold }) => releaseHold(transaction, hold),
   describe: ({ hold }) => `release ${describeHold(hold)}`,
 });
 
@@ -147,10 +147,10 @@ const revise = command({
   code: 53,
   since: (request) => linesSince(request, stockSince),
   body: changeBody,
-  affects(request, scope) {
-    affectsHeld(request, scope);
-    affectsLines(request, scope);
-    scope.forecast.revised.push(request.hold[0]);
+  affects(request, writeSet) {
+    affectsHeld(request, writeSet);
+    affectsLines(request, writeSet);
+    writeSet.forecast.revised.push(request.hold[0]);
   },
   work: (request) => unknownLinesWork + orderWork(request),
   workIn: (market, request) => heldWork(market, request) + stockWork(market, request),
@@ -183,7 +183,7 @@ const expire = command({
   from: "leader",
   body: {},
   due: (market) => Number(hasExpiredHolds(market)),
-  affects: (_, scope) => affectsExpired(scope),
+  affects: (_, writeSet) => affectsExpired(writeSet),
   work: workPerTurn,
   replies: [],
   refusals: [],

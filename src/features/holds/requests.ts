@@ -1,6 +1,6 @@
 /** What can be asked about a hold, and within which limits. */
 
-import { optional, varint, whole } from "../../base/codec.ts";
+import { integer, optional, varint } from "../../base/codec.ts";
 import { outsideBody } from "../../market/command.ts";
 import { hash, orderFields } from "../../market/field-codecs.ts";
 import { ruleSet } from "../../market/rules.ts";
@@ -17,10 +17,10 @@ export const holdRequestLimits = {
   unitsMax: 100 * 1_000_000,
 } as const;
 
-const ticks = whole(1, holdRequestLimits.ticksMax, "a hold's length");
+const ticks = integer(1, holdRequestLimits.ticksMax, "a hold's length");
 /** What the market's operator allows to this client. A repeated request gets the first answer, even if that has changed. */
 const ticksMax = outsideBody(ticks);
-const unitsMax = outsideBody(whole(1, holdRequestLimits.unitsMax, "a limit on a hold's units"));
+const unitsMax = outsideBody(integer(1, holdRequestLimits.unitsMax, "a limit on a hold's units"));
 
 export const holdBody = {
   ...linesBody,

@@ -11,7 +11,7 @@ import type { RecordOf, ValueOf } from "../../base/codec.ts";
 import type { Hash128 } from "../../base/hash128.ts";
 import { ticks } from "../../base/units.ts";
 import type { ChangeKind } from "../../market/change.ts";
-import type { Entry } from "../../market/entry.ts";
+import type { Transaction } from "../../market/entry.ts";
 import { putRow, recordChange, removeRows } from "../../market/entry.ts";
 import { moveLine, tradeLine } from "../../market/ledger.ts";
 import type { Market } from "../../market/market.ts";
@@ -54,17 +54,17 @@ type Inactive = OneOf<typeof inactiveRefusals>;
 
 type HoldChange = ChangeKind<{ kind: string; hold: HoldRow }>;
 
-export function storeHold(entry: Entry, kind: HoldChange, hold: HoldRow): Held {
-  putRow(entry, holdsTable, hold);
-  recordChange(entry, kind, { hold });
+export function storeHold(transaction: Transaction, kind: HoldChange, hold: HoldRow): Held {
+  putRow(transaction, holdsTable, hold);
+  recordChange(transaction, kind, { hold });
   return { kind: "hold", hold };
 }
 
 export function makeHold(
-  entry: Entry,
+  transaction: Transaction,
   request: RecordOf<typeof holdBody>,
 ): Held | OneOf<typeof limitRefusals> | OneOf<typeof lineRefusals> {
-  const { market, at } = entry;
+  const { market, at } = transaction;
   const { lines, customer, ticksMax, unitsMax } = request;
   const holds = indexOf(market, holdsTable);
   const fits = holds.active.lines + lines.length <= holdRules.of(market).activeHoldLinesMax;
@@ -74,8 +74,8 @@ export function makeHold(
   if (requested > unitsMax) return { reason: "hold-too-large", requested, available: unitsMax };
   const selected = selectLines(market, "buy", request);
   if ("reason" in selected) return selected;
-  for (const line of selected) moveLine(entry, line, "free", "held");
-  countLines(entry, selected, customer, 1, market.position);
+  for (const line of selected) moveLine(transaction, line, "free", "held");
+  countLines(transaction, selected, customer, 1, market.position);
   const hold: Mutable<HoldRow> = {
     hold: request.hold,
     position: market.position,
@@ -88,7 +88,7 @@ export function makeHold(
   };
   setOrderTexts(hold, request);
   if (request.sourcing !== undefined) hold.sourcing = canonicalSourcing(market, request.sourcing);
-  return storeHold(entry, holdMade, hold);
+  return storeHold(transaction, holdMade, hold);
 }
 
 type Expected = RecordOf<typeof expectations>;
@@ -104,64 +104,68 @@ export function versionRefusal(
 }
 
 export function confirmHold(
-  entry: Entry,
+  transaction: Transaction,
   request: RecordOf<typeof confirmationBody>,
 ): Placed | Inactive | Changed {
-  const hold = findActive(entry.market, request.hold);
+  const hold = findActive(transaction.market, request.hold);
   if ("reason" in hold) return hold;
-  return versionRefusal(hold, request) ?? orderHeld(entry, hold, request.reference);
+  return versionRefusal(hold, request) ?? orderHeld(transaction, hold, request.reference);
 }
 
 /** Turns an active hold into an order, at the prices of the hold. */
-export function orderHeld(entry: Entry, hold: HoldRow, reference: string | undefined): Placed {
-  for (const line of hold.lines) tradeLine(entry, line, "held", "customers");
+export function orderHeld(transaction: Transaction, hold: HoldRow, reference: string | undefined): Placed {
+  for (const line of hold.lines) tradeLine(transaction, line, "held", "customers");
   // The order is newer than every limit, even if the hold is not.
-  countLines(entry, hold.lines, hold.customer, 1, entry.market.position, countedAt(hold));
+  countLines(transaction, hold.lines, hold.customer, 1, transaction.market.position, countedAt(hold));
   const texts = reference === undefined ? hold : { ...hold, reference };
-  const placed = addOrder(entry, "buy", texts, hold.lines, hold.totalMinor);
-  endHold(entry, hold, "confirmed", placed.order);
+  const placed = addOrder(transaction, "buy", texts, hold.lines, hold.totalMinor);
+  endHold(transaction, hold, "confirmed", placed.order);
   return placed;
 }
 
-export function releaseHold(entry: Entry, id: Hash128): Held | Inactive {
-  const hold = findActive(entry.market, id);
+export function releaseHold(transaction: Transaction, id: Hash128): Held | Inactive {
+  const hold = findActive(transaction.market, id);
   if ("reason" in hold) return hold;
-  returnUnits(entry, hold);
-  return endHold(entry, hold, "released");
+  returnUnits(transaction, hold);
+  return endHold(transaction, hold, "released");
 }
 
 /** Releases the first holds that match, up to a limit, so that the command does not block the replicas for long. */
 export function releaseHolds(
-  entry: Entry,
+  transaction: Transaction,
   filter: RecordOf<typeof holdFilter>,
 ): Omit<ValueOf<typeof releasedReply>, "position"> | ValueOf<typeof unknownItem> {
   const { name } = filter;
-  if (name !== undefined && resolveItem(entry.market, { kind: "name", name }) === undefined)
+  if (name !== undefined && resolveItem(transaction.market, { kind: "name", name }) === undefined)
     return { reason: "item-not-found", item: name };
-  const holds = selectHolds(entry.market, filter);
-  let [released, left] = [0, holdRules.of(entry.market).releasedLinesPerCommand];
+  const holds = selectHolds(transaction.market, filter);
+  let [released, left] = [0, holdRules.of(transaction.market).releasedLinesPerCommand];
   for (const hold of holds) {
     if (left <= 0) break;
     left -= sizeOf(hold);
     released++;
-    releaseHold(entry, hold.hold);
+    releaseHold(transaction, hold.hold);
   }
   return { kind: "holds-released", released, remaining: holds.length - released };
 }
 
 /** A hold is never shortened. */
 export function extendHold(
-  entry: Entry,
+  transaction: Transaction,
   request: RecordOf<typeof extensionBody>,
 ): Held | Inactive | ValueOf<typeof holdTooLong> {
-  const { market } = entry;
+  const { market } = transaction;
   const hold = findActive(market, request.hold);
   if ("reason" in hold) return hold;
   const expires = ticks(market.ticks + request.ticks + partialTick);
   if (expires <= hold.expires) return { kind: "hold", hold };
   const left = hold.tick + request.ticksMax - market.ticks;
   if (request.ticks > left) return { reason: "hold-too-long", ticks: Math.max(0, left) };
-  return storeHold(entry, holdExtended, { ...hold, expires, extended: { at: entry.at, tick: market.ticks } });
+  return storeHold(transaction, holdExtended, {
+    ...hold,
+    expires,
+    extended: { at: transaction.at, tick: market.ticks },
+  });
 }
 
 /** The hold as it is now. If it has expired, that is shown even if no command has ended it yet. */
@@ -185,18 +189,18 @@ export function findActive(market: Market, id: Hash128): HoldRow | Inactive {
 }
 
 /** Gives the units of a hold back that is past its time. */
-export function expireHold(entry: Entry, hold: HoldRow): HoldRow {
-  returnUnits(entry, hold);
-  return endHold(entry, hold, "expired").hold;
+export function expireHold(transaction: Transaction, hold: HoldRow): HoldRow {
+  returnUnits(transaction, hold);
+  return endHold(transaction, hold, "expired").hold;
 }
 
-function returnUnits(entry: Entry, hold: HoldRow): void {
-  for (const line of hold.lines) moveLine(entry, line, "held", "free");
-  countLines(entry, hold.lines, hold.customer, -1, countedAt(hold));
+function returnUnits(transaction: Transaction, hold: HoldRow): void {
+  for (const line of hold.lines) moveLine(transaction, line, "held", "free");
+  countLines(transaction, hold.lines, hold.customer, -1, countedAt(hold));
 }
 
-function endHold(entry: Entry, hold: HoldRow, how: HoldEnd["how"], order?: OrderRow): Held {
-  const { market, at } = entry;
+function endHold(transaction: Transaction, hold: HoldRow, how: HoldEnd["how"], order?: OrderRow): Held {
+  const { market, at } = transaction;
   const end = {
     how,
     position: market.position,
@@ -204,17 +208,17 @@ function endHold(entry: Entry, hold: HoldRow, how: HoldEnd["how"], order?: Order
     tick: market.ticks,
     ...(order && { order: order.number }),
   };
-  return storeEnded(entry, holdEnded, { ...hold, end });
+  return storeEnded(transaction, holdEnded, { ...hold, end });
 }
 
 /** Its end must have the current position. The oldest ended holds make room for it. */
-export function storeEnded(entry: Entry, kind: HoldChange, hold: HoldRow): Held {
-  const { market } = entry;
-  const held = storeHold(entry, kind, hold);
+export function storeEnded(transaction: Transaction, kind: HoldChange, hold: HoldRow): Held {
+  const { market } = transaction;
+  const held = storeHold(transaction, kind, hold);
   const { ended } = indexOf(market, holdsTable);
   for (const oldest of ended.byId.values()) {
     if (ended.lines <= holdRules.of(market).endedHoldLinesMax) break;
-    removeRows(entry, holdsTable, oldest.position);
+    removeRows(transaction, holdsTable, oldest.position);
   }
   return held;
 }
@@ -238,19 +242,19 @@ export function hasExpiredHolds(market: Market): boolean {
  * End expired holds and forget old ones, up to a limit, so that no command blocks the replicas for long. `expire-holds`
  * commands do the rest.
  */
-export function expireHolds(entry: Entry): void {
-  const { market } = entry;
+export function expireHolds(transaction: Transaction): void {
+  const { market } = transaction;
   const { expiredLinesPerCommand, endedHoldTicks } = holdRules.of(market);
   let lines = 0;
   for (const hold of expiredHolds(market, market.ticks)) {
     if (lines >= expiredLinesPerCommand) break;
     lines += sizeOf(hold);
-    expireHold(entry, hold);
+    expireHold(transaction, hold);
   }
   let left = expiredLinesPerCommand;
   for (const hold of indexOf(market, holdsTable).ended.byId.values()) {
     if (left <= 0 || market.ticks - (hold.end?.tick ?? 0) < endedHoldTicks) break;
     left -= sizeOf(hold);
-    removeRows(entry, holdsTable, hold.position);
+    removeRows(transaction, holdsTable, hold.position);
   }
 }

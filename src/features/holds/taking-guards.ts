@@ -2,7 +2,7 @@
 import type { RecordOf } from "../../base/codec.ts";
 import type { ItemId } from "../../base/units.ts";
 import type { AnyCommand } from "../../market/command.ts";
-import type { Entry } from "../../market/entry.ts";
+import type { Transaction } from "../../market/entry.ts";
 import type { Guard } from "../../market/feature.ts";
 import { type Item, type Market, resolveItem } from "../../market/market.ts";
 import type { LinesRequest, OrderRequest } from "../orders/order-request.ts";
@@ -32,7 +32,7 @@ export interface TakingGuard<Refusals> {
   readonly refusals: readonly Refusals[];
   /** Asked first, so that a market without the feature pays nothing for it. */
   applies(market: Market): boolean;
-  decide(entry: Entry, taking: Taking, decide: () => object): object;
+  decide(transaction: Transaction, taking: Taking, decide: () => object): object;
 }
 
 export function takenLines(
@@ -54,26 +54,28 @@ export function takenLines(
 export function takingGuards<Refusals>({ refusals, applies, decide: guard }: TakingGuard<Refusals>) {
   const making: Guard<AnyCommand & LinesRequest & Partial<Pick<OrderRequest, "side">>, Refusals> = {
     refusals,
-    decide(entry, command, decide) {
-      if (command.side === "sell" || !applies(entry.market)) return decide(command);
-      const lines = takenLines(entry.market, command.lines);
-      const customer = entry.actor?.buyer ?? command.customer;
-      return guard(entry, { admission: command.admission, lines, customer, requested: command.lines }, () =>
-        decide(command),
+    decide(transaction, command, decide) {
+      if (command.side === "sell" || !applies(transaction.market)) return decide(command);
+      const lines = takenLines(transaction.market, command.lines);
+      const customer = transaction.actor?.buyer ?? command.customer;
+      return guard(
+        transaction,
+        { admission: command.admission, lines, customer, requested: command.lines },
+        () => decide(command),
       );
     },
   };
   const changing: Guard<AnyCommand & RecordOf<typeof changeBody>, Refusals> = {
     refusals,
-    decide(entry, command, decide) {
-      const { market, actor: { buyer } = {} } = entry;
+    decide(transaction, command, decide) {
+      const { market, actor: { buyer } = {} } = transaction;
       const hold = applies(market) ? findActive(market, command.hold) : undefined;
       // The command itself refuses these.
       if (hold === undefined || "reason" in hold || (buyer !== undefined && buyer !== hold.customer))
         return decide(command);
       const lines = takenLines(market, command.lines, hold);
       return guard(
-        entry,
+        transaction,
         {
           admission: command.admission,
           lines,

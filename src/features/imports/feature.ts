@@ -20,7 +20,7 @@ import {
   stageImport,
 } from "./rules.ts";
 import { importerTable, partsTable } from "./tables.ts";
-import { importVerbs } from "./verbs.ts";
+import { importSubcommands } from "./verbs.ts";
 
 const common = { since: 4, loads: nothing, replies: [importReply] } as const;
 
@@ -48,7 +48,7 @@ const stage = command({
   work: ({ rows }) => rows.length / bytesPerWork,
   refusals: importRefusals,
   changes: [],
-  decide: (entry, part) => stageImport(entry, part.import, part.part, part.rows),
+  decide: (transaction, part) => stageImport(transaction, part.import, part.part, part.rows),
   describe: ({ part, rows }) => `part ${part + 1} of an import: ${[...decodeImportRows(rows)].length} items`,
 });
 
@@ -63,7 +63,7 @@ const commit = command({
   work: workPerTurn,
   refusals: importRefusals,
   changes: [itemChanged],
-  decide: (entry, request) => commitImport(entry, request.import, request.parts),
+  decide: (transaction, request) => commitImport(transaction, request.import, request.parts),
   describe: ({ parts }) => `accept an import of ${parts} parts`,
 });
 
@@ -78,15 +78,15 @@ const carryOut = command({
     const importing = indexOf(market, partsTable);
     return importing.isAccepted ? Math.min(importing.parts.length, partsPerTick) : 0;
   },
-  affects(_, scope) {
-    scope.all = true;
-    scope.forecast.renames++;
-    scope.forecast.relinks++;
+  affects(_, writeSet) {
+    writeSet.all = true;
+    writeSet.forecast.renames++;
+    writeSet.forecast.relinks++;
   },
   work: workPerTurn,
   refusals: [],
   changes: [itemAdded, itemChanged, locationAdded],
-  decide: (entry) => ({ kind: "import", parts: applyImport(entry) }) as const,
+  decide: (transaction) => ({ kind: "import", parts: applyImport(transaction) }) as const,
   describe: () => "carry out a part of the import",
 });
 
@@ -105,6 +105,6 @@ export const imports = {
   tables: [partsTable, importerTable],
   commands: [stage, commit, carryOut],
   queries: [linkedQuery],
-  verbs: importVerbs,
+  subcommands: importSubcommands,
   tick: { changes: [], affects: noItems, run: dropIdleImport },
 } as const satisfies Feature;

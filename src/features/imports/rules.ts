@@ -11,7 +11,7 @@ import type { ValueOf } from "../../base/codec.ts";
 import { varint } from "../../base/codec.ts";
 import type { Hash128 } from "../../base/hash128.ts";
 import { equalHash } from "../../base/hash128.ts";
-import type { Entry } from "../../market/entry.ts";
+import type { Transaction } from "../../market/entry.ts";
 import { putRow, removeRows } from "../../market/entry.ts";
 import { defaultLocation } from "../../market/item-stock.ts";
 import type { Item, Market } from "../../market/market.ts";
@@ -77,23 +77,23 @@ function stockCharacters(market: Market, { places = [], links }: Item): number {
   );
 }
 
-function addPart(entry: Entry, id: Hash128, rows: Uint8Array): void {
-  const { position, ticks: tick } = entry.market;
-  putRow(entry, partsTable, { position, import: id, tick, rows });
+function addPart(transaction: Transaction, id: Hash128, rows: Uint8Array): void {
+  const { position, ticks: tick } = transaction.market;
+  putRow(transaction, partsTable, { position, import: id, tick, rows });
 }
 
-export function stageImport(entry: Entry, id: Hash128, part: number, rows: Uint8Array): Result {
-  const { market } = entry;
+export function stageImport(transaction: Transaction, id: Hash128, part: number, rows: Uint8Array): Result {
+  const { market } = transaction;
   if (part === 0) {
     if (isImporting(market) || importRules.of(market).importBytesMax === 0)
       return { reason: "import-in-progress" };
   } else if (!isNext(market, id, part)) return { reason: "import-dropped" };
   const refused = rowsRefusal(market, rows);
   if (refused !== undefined) {
-    dropImport(entry);
+    dropImport(transaction);
     return refused;
   }
-  addPart(entry, id, rows);
+  addPart(transaction, id, rows);
   return { kind: "import", parts: part + 1 };
 }
 
@@ -115,8 +115,8 @@ function rowsRefusal(market: Market, rows: Uint8Array): Refusal | undefined {
   return importing.reserved.removalCount > rules.importRemovalsMax ? tooManyRemovals : undefined;
 }
 
-export function commitImport(entry: Entry, id: Hash128, parts: number): Result {
-  const { market } = entry;
+export function commitImport(transaction: Transaction, id: Hash128, parts: number): Result {
+  const { market } = transaction;
   if (!isNext(market, id, parts)) return { reason: "import-dropped" };
   const removals = Array.from(indexOf(market, partsTable).reserved.removals, ([item, units]) => {
     const stocks = Array.from(units, ([location, removed]) => ({ location, delta: -removed }));
@@ -133,68 +133,68 @@ export function commitImport(entry: Entry, id: Hash128, parts: number): Result {
     const isTooLarge = characters > importRules.of(market).importRemovalCharactersMax;
     const refused = isTooLarge ? tooManyRemovals : editRefusal(market, item, edit);
     if (refused !== undefined) {
-      dropImport(entry);
+      dropImport(transaction);
       return refused;
     }
   }
-  for (const [item, edit] of removals) applyEdit(entry, item, edit);
-  addPart(entry, id, new Uint8Array());
-  if (entry.actor !== undefined) putRow(entry, importerTable, { id: 1, by: entry.actor });
+  for (const [item, edit] of removals) applyEdit(transaction, item, edit);
+  addPart(transaction, id, new Uint8Array());
+  if (transaction.actor !== undefined) putRow(transaction, importerTable, { id: 1, by: transaction.actor });
   return { kind: "import", parts };
 }
 
 /** Returns how many parts remain. */
-export function applyImport(entry: Entry): number {
-  const { market } = entry;
+export function applyImport(transaction: Transaction): number {
+  const { market } = transaction;
   const { parts, isAccepted } = indexOf(market, partsTable);
   const [part] = parts;
   if (part === undefined || !isAccepted) return 0;
-  entry.actor = rowsOf(market, importerTable).get(1)?.by;
+  transaction.actor = rowsOf(market, importerTable).get(1)?.by;
   const reader = new ByteReader(part.rows);
   for (let left = importRules.of(market).importCharactersPerCommand; reader.remaining > 0 && left > 0; ) {
-    const item = applyRow(entry, importRow.read(reader));
+    const item = applyRow(transaction, importRow.read(reader));
     if (item !== undefined) left -= stockCharacters(market, item);
   }
   if (reader.remaining > 0) {
-    putRow(entry, partsTable, { ...part, rows: part.rows.slice(-reader.remaining) });
+    putRow(transaction, partsTable, { ...part, rows: part.rows.slice(-reader.remaining) });
     return parts.length;
   }
-  removeRows(entry, partsTable, part.position);
+  removeRows(transaction, partsTable, part.position);
   // The last part only says that the import is accepted.
-  if (parts.length === 1) dropImport(entry);
+  if (parts.length === 1) dropImport(transaction);
   return parts.length;
 }
 
 /** Returns the item that it has added or changed. */
-function applyRow(entry: Entry, row: ImportRow): Item | undefined {
-  const { market } = entry;
-  if (row.kind === "add-location") return void addLocation(entry, row);
+function applyRow(transaction: Transaction, row: ImportRow): Item | undefined {
+  const { market } = transaction;
+  if (row.kind === "add-location") return void addLocation(transaction, row);
   if (row.kind === "add-item") {
     assert(
       additionRefusal(market, row.item) === undefined,
       () => `an accepted import cannot add ${row.item.name}`,
     );
-    return itemWithId(market, addItem(entry, row.item).id);
+    return itemWithId(market, addItem(transaction, row.item).id);
   }
   // The decision has removed units already.
   const edit = additionsOf(row);
   const item = itemWithId(market, row.item.id);
-  if (Object.keys(edit).length > 0) applyEdit(entry, item, edit);
+  if (Object.keys(edit).length > 0) applyEdit(transaction, item, edit);
   return item;
 }
 
 /** An import whose front-end has died would keep others from editing items. */
-export function dropIdleImport(entry: Entry): void {
-  const { market } = entry;
+export function dropIdleImport(transaction: Transaction): void {
+  const { market } = transaction;
   const { parts, isAccepted } = indexOf(market, partsTable);
   const last = parts.at(-1);
   if (last !== undefined && !isAccepted && market.ticks - last.tick >= importRules.of(market).importIdleTicks)
-    dropImport(entry);
+    dropImport(transaction);
 }
 
-function dropImport(entry: Entry): void {
-  const importing = indexOf(entry.market, partsTable);
-  for (const { position } of [...importing.parts]) removeRows(entry, partsTable, position);
+function dropImport(transaction: Transaction): void {
+  const importing = indexOf(transaction.market, partsTable);
+  for (const { position } of [...importing.parts]) removeRows(transaction, partsTable, position);
   importing.reserved = new Reserved();
-  if (rowsOf(entry.market, importerTable).size > 0) removeRows(entry, importerTable, 1);
+  if (rowsOf(transaction.market, importerTable).size > 0) removeRows(transaction, importerTable, 1);
 }

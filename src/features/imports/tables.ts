@@ -4,7 +4,7 @@
  */
 
 import type { Described } from "../../base/codec.ts";
-import { record, varint, whole } from "../../base/codec.ts";
+import { integer, record, varint } from "../../base/codec.ts";
 import { formatHash } from "../../base/hash128.ts";
 import type { Ticks } from "../../base/units.ts";
 import { actor, actorsSince } from "../../market/actor.ts";
@@ -79,7 +79,7 @@ export const importerTable = table({
   name: "importer",
   since: actorsSince,
   code: 15,
-  row: record("who imports", { id: whole(1, 1, "the row's id"), by: actor }),
+  row: record("who imports", { id: integer(1, 1, "the row's id"), by: actor }),
   key: ["id"],
 });
 

@@ -1,8 +1,8 @@
 /** The command line for imports. */
 import { choice, text, texts, toggle } from "../../base/flags.ts";
-import { data, json, type Verb } from "../../base/verb.ts";
+import { data, json, type Subcommand } from "../../base/verb.ts";
 
-export const importVerbs = {
+export const importSubcommands = {
   import: {
     summary: "add and update items from a file, as a spreadsheet or a shop system saves it: all rows or none",
     operands: ["FILE"],
@@ -29,4 +29,4 @@ export const importVerbs = {
     ],
     after: "log",
   },
-} satisfies Record<string, Verb>;
+} satisfies Record<string, Subcommand>;

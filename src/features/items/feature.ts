@@ -1,11 +1,11 @@
 /** Items are added, edited, counted and restocked. Their table is in the kernel, because its ledger moves their units. */
 
 import type { RecordOf, ValueOf } from "../../base/codec.ts";
-import { optional, record, signed, varint, whole } from "../../base/codec.ts";
+import { integer, optional, record, signed, varint } from "../../base/codec.ts";
 import { command, nothing } from "../../market/command.ts";
 import { hasStockFields } from "../../market/definition.ts";
 import { itemDefinition } from "../../market/definition-codec.ts";
-import type { Entry } from "../../market/entry.ts";
+import type { Transaction } from "../../market/entry.ts";
 import type { Feature } from "../../market/feature.ts";
 import { itemText, price } from "../../market/field-codecs.ts";
 import { stockSince } from "../../market/item-links.ts";
@@ -16,7 +16,7 @@ import { findLocation } from "../../market/locations.ts";
 import type { Market } from "../../market/market.ts";
 import { resolveItem } from "../../market/market.ts";
 import { requestLimits } from "../../market/request-limits.ts";
-import type { Scope } from "../../market/scope.ts";
+import type { WriteSet } from "../../market/scope.ts";
 import { smallWork } from "../../market/work.ts";
 import { importInProgress, isImporting } from "../imports/tables.ts";
 import {
@@ -47,17 +47,17 @@ const add = command({
   since: ({ item }) => (hasStockFields(item) ? stockSince : item.terms === undefined ? 1 : 4),
   body: { item: itemDefinition },
   work: ({ item }) => smallWork + 3 * (item.stocks?.length ?? 0),
-  affects(_, scope) {
-    scope.lists = true;
-    scope.forecast.additions++;
+  affects(_, writeSet) {
+    writeSet.lists = true;
+    writeSet.forecast.additions++;
   },
   replies: [addedReply],
   refusals: [...additionRefusals, importInProgress],
   changes: [itemAdded],
-  decide: (entry, { item }) =>
-    lockRefusal(entry.market) ??
-    additionRefusal(entry.market, item) ??
-    ({ kind: "item-added", item: addItem(entry, item) } as const),
+  decide: (transaction, { item }) =>
+    lockRefusal(transaction.market) ??
+    additionRefusal(transaction.market, item) ??
+    ({ kind: "item-added", item: addItem(transaction, item) } as const),
   describe: ({ item }) => `add item ${item.name}`,
 });
 
@@ -68,18 +68,18 @@ interface EditRequest extends ItemEdit {
   readonly count?: { readonly onHand: number; readonly expected: number };
 }
 
-function affectsEdited({ item, texts = {}, terms, product, uses }: EditRequest, scope: Scope): void {
-  scope.addItem(item);
+function affectsEdited({ item, texts = {}, terms, product, uses }: EditRequest, writeSet: WriteSet): void {
+  writeSet.addItem(item);
   // Lists lose a retired item, and are by topic or product. A new name may be one that a reader did not find before.
   if ((texts.topic ?? texts.name ?? terms?.retired) !== undefined || product !== undefined)
-    scope.lists = true;
-  if (texts.sku !== undefined) scope.forecast.additions++;
-  if (texts.name !== undefined) scope.forecast.renames++;
-  if (uses !== undefined) scope.forecast.relinks++;
+    writeSet.lists = true;
+  if (texts.sku !== undefined) writeSet.forecast.additions++;
+  if (texts.name !== undefined) writeSet.forecast.renames++;
+  if (uses !== undefined) writeSet.forecast.relinks++;
 }
 
-function decideEdit(entry: Entry, request: EditRequest) {
-  const { market } = entry;
+function decideEdit(transaction: Transaction, request: EditRequest) {
+  const { market } = transaction;
   const locked = lockRefusal(market);
   if (locked !== undefined) return locked;
   const item = resolveItem(market, request.item);
@@ -103,7 +103,8 @@ function decideEdit(entry: Entry, request: EditRequest) {
     ...(location === defaultLocation ? { delta } : { stocks: [{ location, delta }] }),
   };
   return (
-    editRefusal(market, item, edit) ?? ({ kind: "item-changed", item: applyEdit(entry, item, edit) } as const)
+    editRefusal(market, item, edit) ??
+    ({ kind: "item-changed", item: applyEdit(transaction, item, edit) } as const)
   );
 }
 
@@ -152,7 +153,7 @@ const edit = command({
       32,
       record("a count", {
         /** What somebody has counted on the shelf, held units included. */
-        onHand: whole(0, requestLimits.stockMax, "a stock"),
+        onHand: integer(0, requestLimits.stockMax, "a stock"),
         /** What the market had when they began. If that has changed since, the count is refused. */
         expected: varint(),
       }),
@@ -185,8 +186,8 @@ const changeItem = command({
   code: 7,
   since: 1,
   body: changeBody,
-  affects: (request, scope) => affectsEdited(asEdit(request), scope),
-  decide: (entry, request) => decideEdit(entry, asEdit(request)),
+  affects: (request, writeSet) => affectsEdited(asEdit(request), writeSet),
+  decide: (transaction, request) => decideEdit(transaction, asEdit(request)),
   describe: (request) => describeEdit(asEdit(request)),
 });
 
@@ -197,8 +198,8 @@ export const items = {
   queries: [],
   tick: {
     changes: [itemRestocked],
-    affects(scope) {
-      if (restockRuleAt(scope.market, scope.tick) !== undefined) scope.all = true;
+    affects(writeSet) {
+      if (restockRuleAt(writeSet.market, writeSet.tick) !== undefined) writeSet.all = true;
     },
     run: restockItems,
   },

@@ -1,7 +1,7 @@
 /** Decides additions, edits and restocks of items. */
 
 import type { ItemDefinition, RestockRule } from "../../market/definition.ts";
-import type { Entry } from "../../market/entry.ts";
+import type { Transaction } from "../../market/entry.ts";
 import { recordChange, recordItemChange } from "../../market/entry.ts";
 import type { ProductRequest } from "../../market/item-links.ts";
 import { defaultLocation } from "../../market/item-stock.ts";
@@ -48,9 +48,9 @@ export function additionRefusal(
 }
 
 /** Adds an item for which there is no refusal. */
-export function addItem(entry: Entry, definition: ItemDefinition): ItemRow {
-  const item = shownItem(entry.market, createItem(entry, definition));
-  recordChange(entry, itemAdded, { item });
+export function addItem(transaction: Transaction, definition: ItemDefinition): ItemRow {
+  const item = shownItem(transaction.market, createItem(transaction, definition));
+  recordChange(transaction, itemAdded, { item });
   return item;
 }
 
@@ -73,33 +73,33 @@ export function editRefusal(
 
 /** Changes an item for which there is no refusal. */
 export function applyEdit(
-  entry: Entry,
+  transaction: Transaction,
   item: Item,
   { priceMinor, delta = 0, stocks, texts = {}, terms, product, uses }: ItemEdit,
 ): ItemRow {
-  const { market } = entry;
+  const { market } = transaction;
   const { name, title = item.title, topic = item.topic, sku } = texts;
-  moveUnits(entry, item, "supply", "free", delta);
-  const elsewhere = stocks && { stocks: changeStocks(entry, item, stocks) };
+  moveUnits(transaction, item, "supply", "free", delta);
+  const elsewhere = stocks && { stocks: changeStocks(transaction, item, stocks) };
   // Before the item is renamed, because the references were checked with the names of that time.
   if (uses !== undefined) setUses(market, item, uses);
-  if (product !== undefined) changeProduct(entry, item, product);
+  if (product !== undefined) changeProduct(transaction, item, product);
   if (priceMinor !== undefined) item.priceMinor = priceMinor;
   if (name !== undefined) setName(market, item, name);
   setTexts(market, item, { title, topic });
   if (sku !== undefined) setSku(market, item, sku);
   if (terms !== undefined) item.terms = changedTerms(item.terms, terms, market.position);
-  recordItemChange(entry, item);
+  recordItemChange(transaction, item);
   const row = shownItem(market, item);
-  recordChange(entry, itemChanged, { item: row, delta, ...elsewhere });
+  recordChange(transaction, itemChanged, { item: row, delta, ...elsewhere });
   return row;
 }
 
-function changeProduct(entry: Entry, item: Item, product: ProductRequest | null): void {
+function changeProduct(transaction: Transaction, item: Item, product: ProductRequest | null): void {
   const before = item.links?.product;
-  if (product === null) changeLinks(entry.market, item, { product: undefined });
-  else joinProduct(entry.market, item, product);
-  if (before !== undefined) forgetEndedProduct(entry, before.name);
+  if (product === null) changeLinks(transaction.market, item, { product: undefined });
+  else joinProduct(transaction.market, item, product);
+  if (before !== undefined) forgetEndedProduct(transaction, before.name);
 }
 
 /** The market's restock rule, if it applies at this tick. */
@@ -109,8 +109,8 @@ export function restockRuleAt(market: Market, tick: number): RestockRule | undef
 }
 
 /** Restock the items that have run low, if the rule applies at this tick. */
-export function restockItems(entry: Entry): void {
-  const { market } = entry;
+export function restockItems(transaction: Transaction): void {
+  const { market } = transaction;
   const rule = restockRuleAt(market, market.ticks);
   if (rule === undefined) return;
   for (const item of market.items) {
@@ -118,7 +118,7 @@ export function restockItems(entry: Entry): void {
     const units = rule.to - existing;
     if (existing > rule.when || units <= 0 || isRetired(item) || item.links?.hasNoStock) continue;
     if (item.supplied + units > Number.MAX_SAFE_INTEGER) continue;
-    moveUnits(entry, item, "supply", "free", units);
-    recordChange(entry, itemRestocked, { item: item.id, units });
+    moveUnits(transaction, item, "supply", "free", units);
+    recordChange(transaction, itemRestocked, { item: item.id, units });
   }
 }

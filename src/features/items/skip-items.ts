@@ -2,7 +2,7 @@
  * A restored market begins with this command, so that a dropped item's id never names other goods. Ids are places in
  * arrays and have no gaps, so a retired item without stock takes each id.
  */
-import { whole } from "../../base/codec.ts";
+import { integer } from "../../base/codec.ts";
 import { allItemsAffected, command, nothing } from "../../market/command.ts";
 import { requestLimits } from "../../market/request-limits.ts";
 import { workPerTurn } from "../../market/work.ts";
@@ -15,22 +15,22 @@ export const skipItems = command({
   since: 9,
   from: "leader",
   /** The highest id that no new item may get. */
-  body: { through: whole(1, requestLimits.itemsMax, "an item's id") },
+  body: { through: integer(1, requestLimits.itemsMax, "an item's id") },
   loads: nothing,
-  affects(request, scope) {
-    allItemsAffected(request, scope);
-    scope.forecast.additions++;
+  affects(request, writeSet) {
+    allItemsAffected(request, writeSet);
+    writeSet.forecast.additions++;
   },
   work: workPerTurn,
   replies: [],
   refusals: [],
   changes: [itemAdded],
-  decide(entry, { through }) {
-    const { items, itemsByName } = entry.market;
+  decide(transaction, { through }) {
+    const { items, itemsByName } = transaction.market;
     for (let id = items.length + 1; id <= through; id++) {
       let name = `Dropped item ${id}`;
       for (let copy = 2; itemsByName.has(name); copy++) name = `Dropped item ${id} (${copy})`;
-      addItem(entry, { name, priceMinor: 0, quantity: 0, terms: { retired: true } });
+      addItem(transaction, { name, priceMinor: 0, quantity: 0, terms: { retired: true } });
     }
   },
   describe: ({ through }) => `retire the unused ids of items up to ${through}`,

@@ -1,7 +1,7 @@
 /** Changes of an item's units at its locations, other than by trades. */
 import { type Described, record, signed } from "../../base/codec.ts";
 import type { ItemId } from "../../base/units.ts";
-import type { Entry } from "../../market/entry.ts";
+import type { Transaction } from "../../market/entry.ts";
 import {
   defaultLocation,
   locationName,
@@ -67,10 +67,10 @@ export function stockChangeRefusal(
 }
 
 /** Makes changes for which there is no refusal. Returns them with the canonical names of their locations. */
-export function changeStocks(entry: Entry, item: Item, changes: StockChanges): StockChanges {
+export function changeStocks(transaction: Transaction, item: Item, changes: StockChanges): StockChanges {
   return changes.map(({ location: given, delta }) => {
-    const { name: location } = findLocation(entry.market, given) as Location;
-    moveUnits(entry, item, "supply", "free", delta, location);
+    const { name: location } = findLocation(transaction.market, given) as Location;
+    moveUnits(transaction, item, "supply", "free", delta, location);
     return { location, delta };
   });
 }

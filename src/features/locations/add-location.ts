@@ -1,7 +1,7 @@
 /** Adds a location, by a command of its own or by a row of an import. */
 import { change } from "../../market/change.ts";
 import type { LocationDefinition } from "../../market/definition.ts";
-import { type Entry, recordChange } from "../../market/entry.ts";
+import { recordChange, type Transaction } from "../../market/entry.ts";
 import { locationName } from "../../market/item-stock.ts";
 import {
   allLocations,
@@ -43,8 +43,8 @@ export function locationRefusal(
 }
 
 /** Adds a location for which there is no refusal. */
-export function addLocation(entry: Entry, definition: LocationDefinition): Location {
-  const location = createLocation(entry, definition);
-  recordChange(entry, locationAdded, { location });
+export function addLocation(transaction: Transaction, definition: LocationDefinition): Location {
+  const location = createLocation(transaction, definition);
+  recordChange(transaction, locationAdded, { location });
   return location;
 }

@@ -1,6 +1,6 @@
 /** Locations are added, and units are transferred between them. market/item-stock.ts says how an item stores its units. */
 
-import { type Described, list, record, varint, whole } from "../../base/codec.ts";
+import { type Described, integer, list, record, varint } from "../../base/codec.ts";
 import { change } from "../../market/change.ts";
 import { command, noItems, nothing } from "../../market/command.ts";
 import { locationFields } from "../../market/definition-codec.ts";
@@ -46,17 +46,17 @@ const add = command({
   ],
   refusals: [...locationRefusals, importInProgress],
   changes: [locationAdded],
-  decide(entry, request) {
-    if (isImporting(entry.market)) return locked;
+  decide(transaction, request) {
+    if (isImporting(transaction.market)) return locked;
     return (
-      locationRefusal(entry.market, request.name) ??
-      ({ kind: "location", location: addLocation(entry, request) } as const)
+      locationRefusal(transaction.market, request.name) ??
+      ({ kind: "location", location: addLocation(transaction, request) } as const)
     );
   },
   describe: ({ name }) => `add location ${name}`,
 });
 
-const units = whole(1, stockMax, "a number of units");
+const units = integer(1, stockMax, "a number of units");
 
 const transferRow = record("a transfer", {
   from: locationRow,
@@ -98,8 +98,8 @@ const transfer = command({
     ),
   },
   problem: ({ from, to }) => (hasRepeatedName([from, to]) ? "a transfer within one location" : undefined),
-  affects({ lines }, scope) {
-    for (const { item } of lines) scope.addItem(item);
+  affects({ lines }, writeSet) {
+    for (const { item } of lines) writeSet.addItem(item);
   },
   work: orderWork,
   workIn: stockWork,
@@ -114,8 +114,8 @@ const transfer = command({
   ],
   refusals: [...stockChangeRefusals, unknownItem, importInProgress],
   changes: [transferred],
-  decide(entry, request) {
-    const { market } = entry;
+  decide(transaction, request) {
+    const { market } = transaction;
     if (isImporting(market)) return locked;
     const [from, to] = [findLocation(market, request.from), findLocation(market, request.to)];
     if (from === undefined || to === undefined)
@@ -138,9 +138,9 @@ const transfer = command({
       const refused = stockChangeRefusal(market, item, changesOf(quantity));
       if (refused !== undefined) return refused;
     }
-    for (const [item, quantity] of sums) changeStocks(entry, item, changesOf(quantity));
+    for (const [item, quantity] of sums) changeStocks(transaction, item, changesOf(quantity));
     const row = { from, to, lines: Array.from(sums, ([{ id, name }, quantity]) => ({ id, name, quantity })) };
-    recordChange(entry, transferred, { transfer: row });
+    recordChange(transaction, transferred, { transfer: row });
     return { kind: "transferred", transfer: row } as const;
   },
   describe: ({ from, to, lines }) =>

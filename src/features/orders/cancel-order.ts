@@ -9,7 +9,7 @@
 
 import type { ValueOf } from "../../base/codec.ts";
 import type { OrderNumber } from "../../base/units.ts";
-import type { Entry } from "../../market/entry.ts";
+import type { Transaction } from "../../market/entry.ts";
 import { orderState, recordCancellation } from "../../market/entry.ts";
 import { moveLine, stockRefusal } from "../../market/ledger.ts";
 import type { Item, Market } from "../../market/market.ts";
@@ -26,21 +26,21 @@ type Refusal = OneOf<typeof stockRefusals> | ValueOf<typeof outOfRange>;
 
 /** The order, if units of it can still be given back. */
 export function reversibleOrder(
-  entry: Entry,
+  transaction: Transaction,
   number: OrderNumber,
 ): OrderState | OneOf<typeof reversalRefusals> {
-  const state = orderState(entry, number);
+  const state = orderState(transaction, number);
   if (state === undefined) return { reason: "order-not-found", order: number };
   return state.cancellation === undefined ? state : { reason: "already-cancelled", order: number };
 }
 
 /** The order as it was before, or the reason for the refusal. */
 export function cancelOrder(
-  entry: Entry,
+  transaction: Transaction,
   number: OrderNumber,
 ): OrderState | OneOf<typeof reversalRefusals> | Refusal {
-  const { market } = entry;
-  const state = reversibleOrder(entry, number);
+  const { market } = transaction;
+  const state = reversibleOrder(transaction, number);
   if ("reason" in state) return state;
   const { order } = state;
   const remaining = remainingLines(order, state);
@@ -51,11 +51,11 @@ export function cancelOrder(
   for (const item of items) item.requested = 0;
   if (refusal !== undefined) return refusal;
   for (const line of remaining) {
-    if (order.side === "buy") moveLine(entry, line, "customers", "free");
-    else moveLine(entry, line, "free", "customers");
+    if (order.side === "buy") moveLine(transaction, line, "customers", "free");
+    else moveLine(transaction, line, "free", "customers");
   }
-  if (order.side === "buy") countLines(entry, remaining, order.customer, -1, order.position);
-  recordCancellation(entry, number);
+  if (order.side === "buy") countLines(transaction, remaining, order.customer, -1, order.position);
+  recordCancellation(transaction, number);
   return state;
 }
 

@@ -33,9 +33,9 @@ const place = command({
   body: orderBody,
   problem: shapeProblem,
   loads: nothing,
-  affects(request, scope) {
-    affectsLines(request, scope);
-    scope.forecast.orders++;
+  affects(request, writeSet) {
+    affectsLines(request, writeSet);
+    writeSet.forecast.orders++;
   },
   claims: ({ lines }) => lines.map(({ item }) => item),
   work: orderWork,
@@ -54,18 +54,18 @@ const cancel = command({
   from: "client",
   body: { order: varint<OrderNumber>() },
   loads: ({ order }) => ({ orders: [order] }),
-  affects: ({ order }, scope) => scope.addItemsOfOrder(order),
+  affects: ({ order }, writeSet) => writeSet.addItemsOfOrder(order),
   work: unknownLinesWork,
   replies: [cancelledReply, returnedReply],
   refusals: [...reversalRefusals, ...stockRefusals, outOfRange],
   changes: [orderCancelled],
-  decide(entry, { order: number }) {
-    const state = cancelOrder(entry, number);
+  decide(transaction, { order: number }) {
+    const state = cancelOrder(transaction, number);
     if ("reason" in state) return state;
     const { order, returns } = state;
     return returns === undefined
-      ? ({ kind: "cancelled", order, at: entry.at } as const)
-      : ({ kind: "returned", order, returns, cancelledAt: entry.at } as const);
+      ? ({ kind: "cancelled", order, at: transaction.at } as const)
+      : ({ kind: "returned", order, returns, cancelledAt: transaction.at } as const);
   },
   describe: ({ order }) => `cancel order ${order}`,
 });

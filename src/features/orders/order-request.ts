@@ -10,7 +10,7 @@ import { hasParts } from "../../market/locations.ts";
 import { type Item, type Market, resolveItem } from "../../market/market.ts";
 import { requestLimits } from "../../market/request-limits.ts";
 import { ruleSet } from "../../market/rules.ts";
-import type { Scope } from "../../market/scope.ts";
+import type { WriteSet } from "../../market/scope.ts";
 import { placesPerWork, workPerPart } from "../../market/work.ts";
 import { admission, salesSince } from "../sales/admission.ts";
 
@@ -54,8 +54,8 @@ export type OrderRequest = RecordOf<typeof orderBody>;
 export const shapeProblem = ({ shape, lines }: LinesRequest): string | undefined =>
   shape === "single" && lines.length > 1 ? "several lines in a single-line order" : undefined;
 
-export function affectsLines({ lines }: Pick<LinesRequest, "lines">, scope: Scope): void {
-  for (const { item } of lines) scope.addItem(item);
+export function affectsLines({ lines }: Pick<LinesRequest, "lines">, writeSet: WriteSet): void {
+  for (const { item } of lines) writeSet.addItem(item);
 }
 
 /** Assumption: a line that takes a share of an item's units has a part at the same share of its locations. */

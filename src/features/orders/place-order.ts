@@ -5,7 +5,7 @@
 
 import { present } from "../../base/assert.ts";
 import type { Side } from "../../market/definition.ts";
-import type { Entry } from "../../market/entry.ts";
+import type { Transaction } from "../../market/entry.ts";
 import { recordOrder } from "../../market/entry.ts";
 import type { ItemReference } from "../../market/item-reference.ts";
 import { referenceText } from "../../market/item-reference.ts";
@@ -26,16 +26,16 @@ import { type Basket, termsRefusal } from "./terms-refusal.ts";
 type Refusal = OneOf<typeof lineRefusals>;
 
 /** If several reasons for a refusal apply, the order of the checks decides, then the order of the lines. */
-export function placeOrder(entry: Entry, request: OrderRequest): Placed | Refusal {
+export function placeOrder(transaction: Transaction, request: OrderRequest): Placed | Refusal {
   const { side, customer } = request;
-  const lines = selectLines(entry.market, side, request);
+  const lines = selectLines(transaction.market, side, request);
   if ("reason" in lines) return lines;
   for (const line of lines) {
-    if (side === "sell") tradeLine(entry, line, "customers", "free");
-    else tradeLine(entry, line, "free", "customers");
+    if (side === "sell") tradeLine(transaction, line, "customers", "free");
+    else tradeLine(transaction, line, "free", "customers");
   }
-  if (side === "buy") countLines(entry, lines, customer, 1, entry.market.position);
-  return addOrder(entry, side, request, lines, totalOf(lines));
+  if (side === "buy") countLines(transaction, lines, customer, 1, transaction.market.position);
+  return addOrder(transaction, side, request, lines, totalOf(lines));
 }
 
 export interface Placed {
@@ -50,7 +50,7 @@ export function selectLines(
   request: LinesRequest,
   basket?: Basket,
 ): readonly OrderLine[] | Refusal {
-  const { sides } = present(market.definition, "a founded market's definition");
+  const { sides } = present(market.definition, "a bootstrapped market's definition");
   if (!sides.includes(side)) return { reason: "side-not-allowed", side };
   const { lines: requests, customer, sourcing } = request;
   // Allocated at its final size: a growing array reserves space for many elements, and most orders have one line.
@@ -186,23 +186,23 @@ function orderLineName(market: Market, item: Item, reference: ItemReference): st
 
 /** Records an order whose units have been moved. */
 export function addOrder(
-  entry: Entry,
+  transaction: Transaction,
   side: Side,
   request: Pick<LinesRequest, "shape" | "reference" | "customer">,
   lines: readonly OrderLine[],
   totalMinor: number,
 ): Placed {
   const order: Mutable<OrderRow> = {
-    number: newOrderNumber(entry.market),
-    position: entry.market.position,
+    number: newOrderNumber(transaction.market),
+    position: transaction.market.position,
     side,
     shape: request.shape,
     lines,
     totalMinor,
-    at: entry.at,
+    at: transaction.at,
   };
   setOrderTexts(order, request);
-  recordOrder(entry, order);
+  recordOrder(transaction, order);
   return { kind: "placed", order };
 }
 

@@ -15,16 +15,17 @@ export const skipOrders = command({
   /** The lowest number that a new order may get. */
   body: { next: varint<OrderNumber>() },
   loads: nothing,
-  affects({ next }, scope) {
-    scope.forecast.orders += next;
+  affects({ next }, writeSet) {
+    writeSet.forecast.orders += next;
   },
   work: smallWork,
   replies: [],
   refusals: [],
   changes: [],
-  decide(entry, { next }) {
-    const { market } = entry;
-    if (next > newOrderNumber(market)) putRow(entry, skippedOrdersTable, { first: market.nextOrder, next });
+  decide(transaction, { next }) {
+    const { market } = transaction;
+    if (next > newOrderNumber(market))
+      putRow(transaction, skippedOrdersTable, { first: market.nextOrder, next });
   },
   describe: ({ next }) => `continue with order ${next}`,
 });

@@ -9,7 +9,7 @@ import { type RecordOf, varint } from "../../base/codec.ts";
 import type { OrderNumber, Position } from "../../base/units.ts";
 import { hasKey } from "../../market/changes-page.ts";
 import { command, outsideBody } from "../../market/command.ts";
-import { type Entry, journalRow } from "../../market/entry.ts";
+import { journalRow, type Transaction } from "../../market/entry.ts";
 import type { Feature } from "../../market/feature.ts";
 import { text } from "../../market/field-codecs.ts";
 import { tradeLine } from "../../market/ledger.ts";
@@ -56,16 +56,18 @@ const unloaded = { reason: "hold-unloaded" } as const;
 
 /** The hold from the journal, if no newer state of it can have been forgotten since the search. */
 function recordedHold(
-  entry: Entry,
+  transaction: Transaction,
   { hold: id, searched, recorded }: Settlement,
 ): HoldRow | typeof unloaded | undefined {
-  const { market } = entry;
+  const { market } = transaction;
   const [oldest] = indexOf(market, holdsTable).ended.byId.values();
   // If no ended hold is in memory, the last one was forgotten by age. That took this many ticks, and so as many positions.
   const forgottenThrough = oldest?.end?.position ?? market.position - holdRules.of(market).endedHoldTicks;
   if (searched === 0 || searched < forgottenThrough) return unloaded;
   const changes =
-    recorded === 0 || recorded > entry.positionBefore ? [] : (journalRow(entry, recorded)?.entries ?? []);
+    recorded === 0 || recorded > transaction.positionBefore
+      ? []
+      : (journalRow(transaction, recorded)?.entries ?? []);
   const found = changes.findLast((each) => hasKey(market.schema, each, id));
   return found && Reflect.get(found, "hold");
 }
@@ -74,8 +76,8 @@ const settled = (hold: HoldRow, reference: string | undefined): HoldRow =>
   reference === undefined ? hold : { ...hold, marks: { ...hold.marks, isSettled: true } };
 
 /** Takes the units again, at the hold's prices. The order, or else the hold, gets the payment's reference. */
-function retake(entry: Entry, hold: HoldRow, ended: HoldEnd, reference: string | undefined) {
-  const { market, at } = entry;
+function retake(transaction: Transaction, hold: HoldRow, ended: HoldEnd, reference: string | undefined) {
+  const { market, at } = transaction;
   const paid = reference === undefined ? hold : { ...hold, reference };
   const requested = hold.lines.map(({ id, quantity }) => ({ item: { kind: "id", id } as const, quantity }));
   const selected =
@@ -84,14 +86,18 @@ function retake(entry: Entry, hold: HoldRow, ended: HoldEnd, reference: string |
   // The new position and tick keep the hold in memory, like one that has just ended.
   const end = { ...ended, position: market.position, tick: market.ticks };
   if ("reason" in selected) {
-    storeEnded(entry, refundDue, { ...paid, end, marks: { ...hold.marks, refundCause: selected.reason } });
+    storeEnded(transaction, refundDue, {
+      ...paid,
+      end,
+      marks: { ...hold.marks, refundCause: selected.reason },
+    });
     return { reason: "refund-due", cause: selected.reason } as const;
   }
   const lines = selected.map((line, i) => ({ ...line, priceMinor: hold.lines[i]?.priceMinor ?? 0 }));
-  for (const line of lines) tradeLine(entry, line, "free", "customers");
-  countLines(entry, lines, hold.customer, 1, market.position);
-  const placed = addOrder(entry, "buy", paid, lines, hold.totalMinor);
-  storeEnded(entry, holdRetaken, {
+  for (const line of lines) tradeLine(transaction, line, "free", "customers");
+  countLines(transaction, lines, hold.customer, 1, market.position);
+  const placed = addOrder(transaction, "buy", paid, lines, hold.totalMinor);
+  storeEnded(transaction, holdRetaken, {
     ...settled(hold, reference),
     end: { ...end, how: "confirmed", at, order: placed.order.number },
   });
@@ -105,13 +111,13 @@ const settle = command({
   from: "client",
   body: settlementBody,
   loads: ({ recorded }) => (recorded === 0 ? {} : { journal: [recorded] }),
-  affects(request, scope) {
-    affectsHeld(request, scope);
-    const hold = indexOf(scope.market, holdsTable).find(request.hold);
+  affects(request, writeSet) {
+    affectsHeld(request, writeSet);
+    const hold = indexOf(writeSet.market, holdsTable).find(request.hold);
     // It takes what its items use by now.
-    for (const { id } of hold?.lines ?? []) scope.addItem({ kind: "id", id });
-    if (request.recorded !== 0) scope.all = true;
-    scope.forecast.orders++;
+    for (const { id } of hold?.lines ?? []) writeSet.addItem({ kind: "id", id });
+    if (request.recorded !== 0) writeSet.all = true;
+    writeSet.forecast.orders++;
   },
   work: 2 * unknownLinesWork,
   workIn: heldWork,
@@ -132,23 +138,23 @@ const settle = command({
     transient(refusal("hold-unloaded", 121, {})),
   ],
   changes: [holdEnded, holdRetaken, refundDue, orderPlaced],
-  decide(entry, request) {
-    const { market } = entry;
-    const found = indexOf(market, holdsTable).find(request.hold) ?? recordedHold(entry, request);
+  decide(transaction, request) {
+    const { market } = transaction;
+    const found = indexOf(market, holdsTable).find(request.hold) ?? recordedHold(transaction, request);
     if (found === undefined) return { reason: "hold-not-found" } as const;
     if ("reason" in found) return found;
     const changed = versionRefusal(found, request);
     if (changed !== undefined) return changed;
     const { reference } = request;
     if (found.end === undefined && found.expires > market.ticks)
-      return orderHeld(entry, settled(found, reference), reference);
-    const hold = found.end === undefined ? expireHold(entry, found) : found;
+      return orderHeld(transaction, settled(found, reference), reference);
+    const hold = found.end === undefined ? expireHold(transaction, found) : found;
     const end = hold.end as HoldEnd;
     if (end.order !== undefined) return { kind: "ordered-before", number: end.order } as const;
     if (hold.marks?.refundCause !== undefined)
       return { reason: "refund-due", cause: hold.marks.refundCause } as const;
     if (market.ticks - end.tick > retakeTicks) return { reason: "hold-not-found" } as const;
-    return retake(entry, hold, end, reference);
+    return retake(transaction, hold, end, reference);
   },
   describe: ({ hold }) => `confirm or retake ${describeHold(hold)}`,
 });

@@ -49,18 +49,18 @@ export const keepRefund = command({
   replies: [],
   refusals: [],
   changes: [holdEnded, listLeft, refundDue],
-  decide(entry, { refunded }) {
-    const { market } = entry;
+  decide(transaction, { refunded }) {
+    const { market } = transaction;
     const known = indexOf(market, holdsTable).find(refunded.hold);
     if (hasOutcome(known)) return;
-    if (known !== undefined && known.end === undefined) expireHold(entry, known);
+    if (known !== undefined && known.end === undefined) expireHold(transaction, known);
     // An offer has the id and the position of its entry, which would be offered under that id again.
     const waiting = rowsOf(market, entriesTable).get(refunded.position);
-    if (waiting !== undefined && equalHash(waiting.hold, refunded.hold)) dropEntry(entry, waiting);
+    if (waiting !== undefined && equalHash(waiting.hold, refunded.hold)) dropEntry(transaction, waiting);
     // No row may be newer than the market. The hold's ticks move together, so that its `expiresAt` stays.
     const { extended } = refunded;
     const ahead = Math.max(0, refunded.tick - market.ticks);
-    storeEnded(entry, refundDue, {
+    storeEnded(transaction, refundDue, {
       ...refunded,
       position: known?.position ?? market.position,
       tick: ticks(refunded.tick - ahead),

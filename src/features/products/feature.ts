@@ -72,18 +72,18 @@ const edit = command({
   ],
   refusals: [unknownProduct, importInProgress],
   changes: [productChanged],
-  decide(entry, { product: name, terms: changed }) {
-    const { market } = entry;
+  decide(transaction, { product: name, terms: changed }) {
+    const { market } = transaction;
     if (isImporting(market)) return { reason: "import-in-progress" } as const;
     for (const variant of variantsOf(market, name)) {
       const { terms: before, ...link } = variant.links?.product ?? { name, options: [] };
       const terms = changedTerms(before, changed, market.position);
       changeLinks(market, variant, { product: { ...link, ...(terms && { terms }) } });
-      recordItemChange(entry, variant);
+      recordItemChange(transaction, variant);
     }
     const product = findProduct(market, name);
     if (product === undefined) return { reason: "product-not-found", product: name } as const;
-    recordChange(entry, productChanged, { product });
+    recordChange(transaction, productChanged, { product });
     return { kind: "product", product } as const;
   },
   describe: ({ product, terms }) =>

@@ -8,7 +8,7 @@ import { present } from "../../base/assert.ts";
 import { flag, list, optional, record, varint } from "../../base/codec.ts";
 import type { OrderNumber } from "../../base/units.ts";
 import { command } from "../../market/command.ts";
-import { type Entry, recordReturn } from "../../market/entry.ts";
+import { recordReturn, type Transaction } from "../../market/entry.ts";
 import type { Feature } from "../../market/feature.ts";
 import { lineIndex, quantity } from "../../market/field-codecs.ts";
 import { stockSince } from "../../market/item-links.ts";
@@ -38,20 +38,20 @@ const tooLarge = refusal(
 
 /** Moves the units. Returns what the row of the return must say of them, besides their number. */
 function takeBack(
-  entry: Entry,
+  transaction: Transaction,
   line: OrderLine,
   restock: boolean,
   target: Location | undefined,
 ): Pick<ReturnRow["lines"][number], "moved" | "location"> {
-  if (!restock || target === undefined) moveLine(entry, line, "customers", restock ? "free" : "supply");
+  if (!restock || target === undefined) moveLine(transaction, line, "customers", restock ? "free" : "supply");
   if (!restock || (target === undefined && isPlainLine(line))) return {};
   const parts = partsOf([line]);
   if (target !== undefined)
     for (const { id, quantity: units, location = defaultLocation, isUnstocked } of parts) {
-      const item = itemWithId(entry.market, id);
+      const item = itemWithId(transaction.market, id);
       const isBack = location === target.name && !isUnstocked;
-      moveUnits(entry, item, "customers", isBack ? "free" : "supply", units, location);
-      if (!isBack && !isUnstocked) moveUnits(entry, item, "supply", "free", units, target.name);
+      moveUnits(transaction, item, "customers", isBack ? "free" : "supply", units, location);
+      if (!isBack && !isUnstocked) moveUnits(transaction, item, "supply", "free", units, target.name);
     }
   const moved = parts.map(({ id, quantity: units, location: name = defaultLocation, isUnstocked }) => {
     const { held: _, ...movement } = isUnstocked
@@ -83,14 +83,14 @@ const returnUnits = command({
   problem: ({ lines }) =>
     new Set(lines.map(({ line }) => line)).size < lines.length ? "a line that is returned twice" : undefined,
   loads: ({ order }) => ({ orders: [order] }),
-  affects: ({ order }, scope) => scope.addItemsOfOrder(order),
+  affects: ({ order }, writeSet) => writeSet.addItemsOfOrder(order),
   work: unknownLinesWork,
   replies: [returnedReply],
   refusals: [...reversalRefusals, tooLarge, unknownLocation, outOfRange],
   changes: [unitsReturned],
-  decide(entry, { order: number, lines, restock, location: named }) {
-    const { market, at } = entry;
-    const state = reversibleOrder(entry, number);
+  decide(transaction, { order: number, lines, restock, location: named }) {
+    const { market, at } = transaction;
+    const state = reversibleOrder(transaction, number);
     if ("reason" in state) return state;
     const { order, returns = [] } = state;
     // Nothing that was sold to the market can be returned by a buyer.
@@ -108,11 +108,11 @@ const returnUnits = command({
     const returned = lines.map(({ line, quantity: units }) => {
       const left = remaining[line] ?? 0;
       const given = sliceLine(present(order.lines[line], "a returned line"), left - units, left);
-      return { line, id: given.id, quantity: units, ...takeBack(entry, given, restock, target) };
+      return { line, id: given.id, quantity: units, ...takeBack(transaction, given, restock, target) };
     });
-    countLines(entry, returned, order.customer, -1, order.position);
+    countLines(transaction, returned, order.customer, -1, order.position);
     const row = { order: number, position: market.position, at, lines: returned, restocked: restock };
-    recordReturn(entry, row);
+    recordReturn(transaction, row);
     return { kind: "returned", order, returns: [...returns, row] } as const;
   },
   describe: ({ order, lines }) =>

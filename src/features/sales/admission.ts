@@ -3,7 +3,7 @@
  *
  * Buyers are ordered by one number, their rank: first by the second of their arrival, then by lot.
  */
-import { type Described, record, whole } from "../../base/codec.ts";
+import { type Described, integer, record } from "../../base/codec.ts";
 import { hash, text } from "../../market/field-codecs.ts";
 
 /** The first version of the rules that has sales, waiting lists, late payments, and holds of more than a day. */
@@ -20,9 +20,9 @@ export const admission = record("an admission", {
   /** The sale's nonce. */
   sale: hash,
   customer: text("a customer"),
-  arrival: whole(0, arrivalMax, "an arrival"),
+  arrival: integer(0, arrivalMax, "an arrival"),
   /** Drawn from the sale's seed and the customer. It also stands for the customer in rows that must not name one. */
-  lot: whole(0, 2 ** lotBits - 1, "a lot"),
+  lot: integer(0, 2 ** lotBits - 1, "a lot"),
 });
 export type Admission = Described<typeof admission>;
 

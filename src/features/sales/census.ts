@@ -3,7 +3,7 @@
  * buyer who asks at several front-ends counts once.
  */
 import { firstWhere } from "../../base/binary-search.ts";
-import { boolean, type Described, list, record, varint, whole } from "../../base/codec.ts";
+import { boolean, type Described, integer, list, record, varint } from "../../base/codec.ts";
 
 /** Ranks that are listed below the threshold, from it on, and in the sample. */
 const listedMax = { admitted: 10_000, waiting: 4_000, sample: 1_000 } as const;
@@ -15,7 +15,7 @@ export const census = record("a census", {
   isCut: boolean,
   /** Ascending: all waiting ranks that are multiples of 2 to the power of `level`. Their low bits are random. */
   sample: list(varint(), 0, listedMax.sample, "a number of ranks"),
-  level: whole(0, 53, "a sample's level"),
+  level: integer(0, 53, "a sample's level"),
 });
 export type Census = Described<typeof census>;
 

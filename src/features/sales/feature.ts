@@ -11,7 +11,7 @@ import { list, optional, varint } from "../../base/codec.ts";
 import { shellWord } from "../../base/shell-word.ts";
 import { ticks } from "../../base/units.ts";
 import { command, noItems, nothing, outsideBody } from "../../market/command.ts";
-import { type Entry, putRow, recordChange, removeRows } from "../../market/entry.ts";
+import { putRow, recordChange, removeRows, type Transaction } from "../../market/entry.ts";
 import type { Feature } from "../../market/feature.ts";
 import { itemName } from "../../market/field-codecs.ts";
 import { variantsOf } from "../../market/item-table.ts";
@@ -37,7 +37,7 @@ import {
   thresholdOf,
   usesTable,
 } from "./tables.ts";
-import { saleVerbs } from "./verbs.ts";
+import { saleSubcommands } from "./verbs.ts";
 
 const common = { since: salesSince, loads: nothing, affects: noItems } as const;
 
@@ -45,10 +45,10 @@ function answer(market: Market, sale: SaleRow) {
   return { kind: "sale", sale: factsOf(market, sale), time: market.time } as const;
 }
 
-function store(entry: Entry, sale: SaleRow): ReturnType<typeof answer> {
-  const { kind, ...fields } = answer(entry.market, sale);
-  putRow(entry, salesTable, sale);
-  recordChange(entry, saleChanged, fields);
+function store(transaction: Transaction, sale: SaleRow): ReturnType<typeof answer> {
+  const { kind, ...fields } = answer(transaction.market, sale);
+  putRow(transaction, salesTable, sale);
+  recordChange(transaction, saleChanged, fields);
   return { kind, ...fields };
 }
 
@@ -93,8 +93,8 @@ const create = command({
   replies: [saleReply],
   refusals: [...creationRefusals, unknownItem, unknownProduct],
   changes: [saleChanged],
-  decide(entry, { name, admissionSeconds, nonce, seedHash, ...request }) {
-    const { market } = entry;
+  decide(transaction, { name, admissionSeconds, nonce, seedHash, ...request }) {
+    const { market } = transaction;
     const { byName } = indexOf(market, salesTable);
     if (byName.has(foldName(name))) return { reason: "sale-exists", sale: name } as const;
     if (byName.size >= saleLimits.running) return { reason: "too-many-sales" } as const;
@@ -119,8 +119,8 @@ const create = command({
     const { opensAt = 0 } = request;
     const all = rowsOf(market, salesTable);
     const [oldest] = all.size < saleLimits.kept ? [] : all.all(({ state }) => state === "ended");
-    if (oldest !== undefined) removeRows(entry, salesTable, oldest.id);
-    return store(entry, {
+    if (oldest !== undefined) removeRows(transaction, salesTable, oldest.id);
+    return store(transaction, {
       ...{
         id: market.position,
         name,
@@ -155,16 +155,16 @@ const change = command({
   replies: [saleReply],
   refusals: changeRefusals,
   changes: [saleChanged],
-  decide(entry, { name, state }) {
-    const { market } = entry;
+  decide(transaction, { name, state }) {
+    const { market } = transaction;
     const sale = findSale(market, name);
     if (sale === undefined) return { reason: "sale-not-found", sale: name } as const;
     if (sale.state === state) return answer(market, sale);
     if (sale.state === "ended") return { reason: "sale-ended", sale: sale.name } as const;
-    if (state !== "ended") return store(entry, { ...sale, state });
+    if (state !== "ended") return store(transaction, { ...sale, state });
     const facts = factsOf(market, sale);
-    if (facts.buyers > 0) removeRows(entry, usesTable, sale.id);
-    return store(entry, { ...facts, state, waves: [], hasQueue: false, frontends: [] });
+    if (facts.buyers > 0) removeRows(transaction, usesTable, sale.id);
+    return store(transaction, { ...facts, state, waves: [], hasQueue: false, frontends: [] });
   },
   describe: ({ name, state }) => `${verbs[state]} sale ${name}`,
 });
@@ -184,8 +184,8 @@ const admit = command({
   replies: [],
   refusals: [],
   changes: [],
-  decide(entry, { steps }) {
-    const { market } = entry;
+  decide(transaction, { steps }) {
+    const { market } = transaction;
     for (const { sale: id, below, count, hasQueue, frontends } of steps) {
       const sale = rowsOf(market, salesTable).get(id);
       if (sale === undefined || sale.state === "ended") continue;
@@ -199,7 +199,7 @@ const admit = command({
         ),
       );
       const raised = rises && { waves: [...kept, { below, expires }], admitted: sale.admitted + count };
-      putRow(entry, salesTable, { ...sale, ...raised, hasQueue, frontends });
+      putRow(transaction, salesTable, { ...sale, ...raised, hasQueue, frontends });
     }
   },
   describe: ({ steps }) =>
@@ -218,7 +218,7 @@ export const sales = {
   commands: [create, change, admit],
   queries: saleQueries,
   guards: saleGuards,
-  verbs: saleVerbs,
+  subcommands: saleSubcommands,
   paused: (market) =>
     rowsOf(market, salesTable)
       .all(({ state }) => state === "paused")

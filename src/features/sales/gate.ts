@@ -2,7 +2,7 @@
 import { choice, type ValueOf } from "../../base/codec.ts";
 import { equalHash } from "../../base/hash128.ts";
 import { isSameCustomer } from "../../market/customer-key.ts";
-import { type Entry, putRow } from "../../market/entry.ts";
+import { putRow, type Transaction } from "../../market/entry.ts";
 import { type Item, indexOf, itemWithId, type Market, rowsOf } from "../../market/market.ts";
 import { refusal } from "../../market/reply.ts";
 import { outOfRange } from "../../market/stock-refusals.ts";
@@ -50,7 +50,7 @@ function unitsOfSale(market: Market, sale: SaleRow, lines: readonly Omit<TakenLi
   return sum;
 }
 
-function isAdministrator({ market, actor }: Entry): boolean {
+function isAdministrator({ market, actor }: Transaction): boolean {
   if (actor?.key === undefined || actor.buyer !== undefined) return false;
   return actor.key.id === 0 || rowsOf(market, keysTable).get(actor.key.id)?.scopes.includes("admin") === true;
 }
@@ -77,9 +77,9 @@ function verdictOf(
 export const saleGuards = takingGuards<typeof notAdmitted | typeof outOfRange>({
   refusals: [notAdmitted, outOfRange],
   applies: (market) => indexOf(market, salesTable).byName.size > 0,
-  decide(entry, taking, decide) {
-    const { market } = entry;
-    if (isAdministrator(entry)) return decide();
+  decide(transaction, taking, decide) {
+    const { market } = transaction;
+    if (isAdministrator(transaction)) return decide();
     let spent: SaleRow | undefined;
     for (const sale of new Set(taking.lines.flatMap(({ item }) => salesTaken(market, item)))) {
       const why = verdictOf(market, sale, taking);
@@ -96,7 +96,7 @@ export const saleGuards = takingGuards<typeof notAdmitted | typeof outOfRange>({
     const validFrom = Math.max(admission.arrival + 1, arrivalAt(market.time - clockLagMs, spent.opensAt));
     const units = unitsOfSale(market, spent, taking.lines);
     const use = { sale: spent.id, lot: admission.lot, rank: rankOf(admission), validFrom, units };
-    putRow(entry, usesTable, { ...use, position: hold?.position ?? market.position });
+    putRow(transaction, usesTable, { ...use, position: hold?.position ?? market.position });
     return result;
   },
 });

@@ -3,11 +3,11 @@ import {
   boolean,
   choice,
   type Described,
+  integer,
   list,
   type RecordOf,
   record,
   varint,
-  whole,
 } from "../../base/codec.ts";
 import type { ItemId, Ticks } from "../../base/units.ts";
 import { commandPosition, existingItemId, hash, itemName, text } from "../../market/field-codecs.ts";
@@ -49,7 +49,7 @@ export const saleFacts = {
   products: list(productName, 0, saleLimits.products, "a number of products"),
   /** Unix milliseconds. */
   opensAt: varint(),
-  admissionSeconds: whole(
+  admissionSeconds: integer(
     saleLimits.admissionSecondsMin,
     saleLimits.admissionSecondsMax,
     "an admission's length",

@@ -2,10 +2,10 @@
 import { usageFailure } from "../../base/command-failure.ts";
 import { integer, shown, text, texts } from "../../base/flags.ts";
 import { isoTimeAdvice, parseIsoTime } from "../../base/iso-time.ts";
-import { data, json, type Verb } from "../../base/verb.ts";
+import { data, json, type Subcommand } from "../../base/verb.ts";
 import { saleLimits } from "./tables.ts";
 
-export const saleVerbs = {
+export const saleSubcommands = {
   sale: {
     summary: "sell items through a waiting room, see docs/waiting-room.md",
     operands: ["create|list|show|pause|resume|end", "[NAME]"],
@@ -32,4 +32,4 @@ export const saleVerbs = {
       "`pause` stops new admissions, and `resume` continues them. Buyers keep their places.",
     ],
   },
-} satisfies Record<string, Verb>;
+} satisfies Record<string, Subcommand>;

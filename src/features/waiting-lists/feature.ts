@@ -1,7 +1,7 @@
 /** A customer asks for a sold-out item, and gets an offer when units come back. offers.ts makes them. */
 import { list, type RecordOf } from "../../base/codec.ts";
 import { type AnyCommand, command, noItems, nothing, outsideBody } from "../../market/command.ts";
-import { type Entry, putRow, recordChange, removeRows } from "../../market/entry.ts";
+import { putRow, recordChange, removeRows, type Transaction } from "../../market/entry.ts";
 import type { Feature, Guard } from "../../market/feature.ts";
 import { existingItemId, hash, orderFields, text } from "../../market/field-codecs.ts";
 import { describeReference, itemReference, referenceText } from "../../market/item-reference.ts";
@@ -9,7 +9,7 @@ import { availableUnits, stocksTaken } from "../../market/item-stock.ts";
 import { type Item, indexOf, itemWithId, type Market, resolveItem, rowsOf } from "../../market/market.ts";
 import { partsOf } from "../../market/order-line.ts";
 import type { Mutable } from "../../market/rows.ts";
-import type { Scope } from "../../market/scope.ts";
+import type { WriteSet } from "../../market/scope.ts";
 import { stockRefusals, unknownItem } from "../../market/stock-refusals.ts";
 import { smallWork, unknownLinesWork, workPerTurn } from "../../market/work.ts";
 import { unitsRefusal } from "../access/buyer-rules.ts";
@@ -64,20 +64,20 @@ const join = command({
     hold: outsideBody(hash),
     ticks: outsideBody(entryFields.ticks),
   },
-  affects({ item: reference, ticks }, scope) {
+  affects({ item: reference, ticks }, writeSet) {
     const item =
-      scope.isPending("renames") || reference.kind === "sku"
+      writeSet.isPending("renames") || reference.kind === "sku"
         ? undefined
-        : resolveItem(scope.market, reference);
-    if (item === undefined || item.links?.uses !== undefined) scope.forecast.relinks++;
-    scope.forecast.shortestTimer = Math.min(scope.forecast.shortestTimer, ticks);
+        : resolveItem(writeSet.market, reference);
+    if (item === undefined || item.links?.uses !== undefined) writeSet.forecast.relinks++;
+    writeSet.forecast.shortestTimer = Math.min(writeSet.forecast.shortestTimer, ticks);
   },
   work: unknownLinesWork,
   replies: [entryReply],
   refusals: [...joinRefusals, ...termsRefusals, unknownItem, buyerLimit],
   changes: [listJoined],
-  decide(entry, request) {
-    const { market, at, actor } = entry;
+  decide(transaction, request) {
+    const { market, at, actor } = transaction;
     const { quantity, customer, hold, ticks } = request;
     const item = resolveItem(market, request.item);
     if (item === undefined) return { reason: "item-not-found", item: referenceText(request.item) } as const;
@@ -112,16 +112,16 @@ const join = command({
       isBuyer,
     };
     setOrderTexts(row, request);
-    putRow(entry, entriesTable, row);
-    recordChange(entry, listJoined, { entry: row });
+    putRow(transaction, entriesTable, row);
+    recordChange(transaction, listJoined, { entry: row });
     return { kind: "waiting-list-entry", entry: row, place: placeOf(market, row) } as const;
   },
   describe: ({ item, quantity }) => `wait for ${quantity} of ${describeReference(item)}`,
 });
 
-export function drop(entry: Entry, row: EntryRow): void {
-  removeRows(entry, entriesTable, row.position);
-  recordChange(entry, listLeft, { entry: row });
+export function drop(transaction: Transaction, row: EntryRow): void {
+  removeRows(transaction, entriesTable, row.position);
+  recordChange(transaction, listLeft, { entry: row });
 }
 
 const leave = command({
@@ -135,11 +135,11 @@ const leave = command({
   replies: [entryReply],
   refusals: [entryNotFound],
   changes: [listLeft],
-  decide(entry, { hold }) {
-    const row = findEntry(entry.market, hold);
-    const { buyer = row?.customer } = entry.actor ?? {};
+  decide(transaction, { hold }) {
+    const row = findEntry(transaction.market, hold);
+    const { buyer = row?.customer } = transaction.actor ?? {};
     if (row === undefined || row.customer !== buyer) return { reason: "entry-not-found" } as const;
-    drop(entry, row);
+    drop(transaction, row);
     return { kind: "waiting-list-entry", entry: row } as const;
   },
   describe: ({ hold }) => `stop waiting for ${describeHold(hold)}`,
@@ -156,17 +156,17 @@ const offer = command({
     const items = itemsWithOffersDue(market);
     return items.length === 0 ? undefined : { items: items.slice(0, listLimits.offersPerCommand) };
   },
-  affects({ items }, scope) {
-    for (const id of items) scope.addItem({ kind: "id", id });
+  affects({ items }, writeSet) {
+    for (const id of items) writeSet.addItem({ kind: "id", id });
   },
   work: workPerTurn / 2,
   replies: [],
   refusals: [],
   changes: [holdOffered],
-  decide: (entry, { items }) =>
+  decide: (transaction, { items }) =>
     makeOffers(
-      entry,
-      [...new Set(items)].flatMap((id) => entry.market.items[id - 1] ?? []),
+      transaction,
+      [...new Set(items)].flatMap((id) => transaction.market.items[id - 1] ?? []),
     ),
   describe: ({ items }) => `make offers of items ${items.join(", ")}`,
 });
@@ -183,14 +183,14 @@ const extending: Guard<AnyCommand & RecordOf<typeof extensionBody>, never> = {
 };
 
 /** An offer takes from all stocks of its item, and is a hold that expires. */
-function affectsOffers(scope: Scope): void {
-  const { market, forecast, items } = scope;
+function affectsOffers(writeSet: WriteSet): void {
+  const { market, forecast, items } = writeSet;
   forecast.shortestTimer = Math.min(
     forecast.shortestTimer,
     indexOf(market, entriesTable).shortestTicks + partialTick,
   );
-  if (items.size > 0 && scope.isPending("relinks")) scope.all = true;
-  if (!scope.all) for (const { id } of awaitedItems(market, items)) scope.addItem({ kind: "id", id });
+  if (items.size > 0 && writeSet.isPending("relinks")) writeSet.all = true;
+  if (!writeSet.all) for (const { id } of awaitedItems(market, items)) writeSet.addItem({ kind: "id", id });
 }
 
 export const waitingLists = {
@@ -208,21 +208,21 @@ export const waitingLists = {
         withheldRefusal(market, lines, (item) => !isQueuedFor(market, item)) ?? decide(),
     }),
   },
-  sequel: {
+  onStockReleased: {
     changes: [holdOffered],
     affects: affectsOffers,
-    run(entry, freed) {
-      const items = awaitedItems(entry.market, freed);
-      if (items.length > 0) makeOffers(entry, items);
+    run(transaction, freed) {
+      const items = awaitedItems(transaction.market, freed);
+      if (items.length > 0) makeOffers(transaction, items);
     },
   },
   tick: {
     changes: [listLeft],
     affects: noItems,
-    run(entry) {
-      const erased = [...indexOf(entry.market, entriesTable).erased.values()];
+    run(transaction) {
+      const erased = [...indexOf(transaction.market, entriesTable).erased.values()];
       for (const row of erased.sort((a, b) => a.position - b.position).slice(0, droppedPerTick))
-        drop(entry, row);
+        drop(transaction, row);
     },
   },
   gauges: {

@@ -5,7 +5,7 @@
 import { firstWhere } from "../../base/binary-search.ts";
 import type { ValueOf } from "../../base/codec.ts";
 import { type ItemId, ticks } from "../../base/units.ts";
-import { type Entry, removeRows } from "../../market/entry.ts";
+import { removeRows, type Transaction } from "../../market/entry.ts";
 import { availableUnits, stocksTaken } from "../../market/item-stock.ts";
 import { isOnSale } from "../../market/item-table.ts";
 import { moveLine } from "../../market/ledger.ts";
@@ -96,14 +96,14 @@ export function itemsWithOffersDue(market: Market): readonly ItemId[] {
   return first.sort((a, b) => a.position - b.position).map(({ item }) => item);
 }
 
-export function makeOffers(entry: Entry, items: readonly Item[]): void {
-  const { market, at } = entry;
+export function makeOffers(transaction: Transaction, items: readonly Item[]): void {
+  const { market, at } = transaction;
   const groups = items.flatMap((item) => (isQueuedFor(market, item) ? [] : groupsOf(market, item)));
   let left: number = listLimits.offersPerCommand;
   for (const [row, lines] of fitting(market, groups)) {
-    removeRows(entry, entriesTable, row.position);
-    for (const line of lines) moveLine(entry, line, "free", "held");
-    countLines(entry, lines, row.customer, 1, market.position);
+    removeRows(transaction, entriesTable, row.position);
+    for (const line of lines) moveLine(transaction, line, "free", "held");
+    countLines(transaction, lines, row.customer, 1, market.position);
     const hold: Mutable<HoldRow> = {
       // A hold's position is its key, and one command makes many offers. The revision says when its units were counted.
       ...{ hold: row.hold, position: row.position, revision: { version: 1, position: market.position } },
@@ -111,7 +111,7 @@ export function makeOffers(entry: Entry, items: readonly Item[]): void {
       ...{ at, tick: market.ticks, expires: ticks(market.ticks + row.ticks + partialTick) },
     };
     setOrderTexts(hold, row);
-    storeHold(entry, holdOffered, hold);
+    storeHold(transaction, holdOffered, hold);
     if (--left === 0) return;
   }
 }

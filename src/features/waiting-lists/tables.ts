@@ -1,6 +1,6 @@
 /** The customers who wait for sold-out items. An entry is removed when it becomes an offer. */
 import { firstWhere } from "../../base/binary-search.ts";
-import { type Described, flag, record, varint, whole } from "../../base/codec.ts";
+import { type Described, flag, integer, record, varint } from "../../base/codec.ts";
 import { formatHash } from "../../base/hash128.ts";
 import type { ItemId } from "../../base/units.ts";
 import { customerKey } from "../../market/customer-key.ts";
@@ -24,9 +24,9 @@ export const entryFields = {
   item: existingItemId,
   /** The item's name at that time. */
   name: itemName,
-  quantity: whole(1, listLimits.quantity, "a quantity"),
+  quantity: integer(1, listLimits.quantity, "a quantity"),
   /** How long its offer lasts. */
-  ticks: whole(1, holdRequestLimits.ticksMax, "an offer's length"),
+  ticks: integer(1, holdRequestLimits.ticksMax, "an offer's length"),
   /** The customer made it with a token, so the limits of buyers apply. */
   isBuyer: flag(1),
   reference: orderFields.reference,

@@ -24,7 +24,7 @@ import {
   webhooksTable,
   webhookUrl,
 } from "./tables.ts";
-import { webhookVerbs } from "./verbs.ts";
+import { webhookSubcommands } from "./verbs.ts";
 
 const webhookReply = <const Kind extends string>(kind: Kind, code: number) =>
   reply({
@@ -46,12 +46,12 @@ const add = command({
   body: { url: webhookUrl },
   replies: [webhookReply("webhook-added", 40)],
   refusals: [refusal("too-many-webhooks", 40, {})],
-  decide(entry, { url }) {
-    const { market, at } = entry;
+  decide(transaction, { url }) {
+    const { market, at } = transaction;
     if (rowsOf(market, webhooksTable).size >= webhookRules.of(market).webhooksMax)
       return { reason: "too-many-webhooks" } as const;
     const webhook = { id: market.position, url, at, delivered: market.position };
-    putRow(entry, webhooksTable, webhook);
+    putRow(transaction, webhooksTable, webhook);
     return { kind: "webhook-added", webhook } as const;
   },
   describe: ({ url }) => `add webhook ${url}`,
@@ -69,10 +69,10 @@ const remove = command({
   ...ofExisting,
   kind: "remove-webhook",
   code: 31,
-  decide(entry, { webhook: id }) {
-    const webhook = rowsOf(entry.market, webhooksTable).get(id);
+  decide(transaction, { webhook: id }) {
+    const webhook = rowsOf(transaction.market, webhooksTable).get(id);
     if (webhook === undefined) return { reason: "webhook-not-found" } as const;
-    removeRows(entry, webhooksTable, id);
+    removeRows(transaction, webhooksTable, id);
     return { kind: "webhook-changed", webhook } as const;
   },
   describe: ({ webhook }) => `remove webhook ${webhook}`,
@@ -83,11 +83,11 @@ const resume = command({
   ...ofExisting,
   kind: "resume-webhook",
   code: 32,
-  decide(entry, { webhook: id }) {
-    const found = rowsOf(entry.market, webhooksTable).get(id);
+  decide(transaction, { webhook: id }) {
+    const found = rowsOf(transaction.market, webhooksTable).get(id);
     if (found === undefined) return { reason: "webhook-not-found" } as const;
     const { failure: _, ...webhook } = found;
-    putRow(entry, webhooksTable, webhook);
+    putRow(transaction, webhooksTable, webhook);
     return { kind: "webhook-changed", webhook } as const;
   },
   describe: ({ webhook }) => `resume webhook ${webhook}`,
@@ -106,8 +106,8 @@ const rotate = command({
     ),
   },
   replies: [webhookReply("webhook-rotated", 48)],
-  decide(entry, command) {
-    const { market, at } = entry;
+  decide(transaction, command) {
+    const { market, at } = transaction;
     const found = rowsOf(market, webhooksTable).get(command.webhook);
     if (found === undefined) return { reason: "webhook-not-found" } as const;
     const overlapEndsAt = at + command.overlapSeconds * 1_000;
@@ -115,7 +115,7 @@ const rotate = command({
       ...found,
       rotation: { current: market.position, previous: currentSecret(found), overlapEndsAt },
     };
-    putRow(entry, webhooksTable, webhook);
+    putRow(transaction, webhooksTable, webhook);
     return { kind: "webhook-rotated", webhook } as const;
   },
   describe: (command) =>
@@ -134,8 +134,8 @@ const report = command({
   },
   replies: [],
   refusals: [],
-  decide(entry, { frontend, reports }) {
-    for (const each of reports) recordReport(entry, frontend, each);
+  decide(transaction, { frontend, reports }) {
+    for (const each of reports) recordReport(transaction, frontend, each);
   },
   describe({ frontend, reports }) {
     const texts = reports.map(
@@ -173,7 +173,7 @@ export const webhooks = {
   tables: [webhooksTable],
   commands: [add, remove, resume, report, rotate],
   queries: [webhooksQuery],
-  verbs: webhookVerbs,
+  subcommands: webhookSubcommands,
   settings: webhookSettings,
   events: webhookEvents,
   tick: { changes: [], affects: noItems, run: endClaims },

@@ -6,7 +6,7 @@ import type { Described } from "../../base/codec.ts";
 import { flag, optional, record, varint } from "../../base/codec.ts";
 import type { Position } from "../../base/units.ts";
 import { position, ticks } from "../../base/units.ts";
-import type { Entry } from "../../market/entry.ts";
+import type { Transaction } from "../../market/entry.ts";
 import { putRow } from "../../market/entry.ts";
 import { text } from "../../market/field-codecs.ts";
 import { rowsOf } from "../../market/market.ts";
@@ -29,15 +29,15 @@ export const webhookReport = record("a report on a webhook", {
 export type WebhookReport = Described<typeof webhookReport>;
 
 /** Reports on webhooks that were removed, have failed or are claimed by another front-end have no effect. */
-export function recordReport(entry: Entry, frontend: number, report: WebhookReport): void {
-  const row = rowsOf(entry.market, webhooksTable).get(report.webhook);
+export function recordReport(transaction: Transaction, frontend: number, report: WebhookReport): void {
+  const row = rowsOf(transaction.market, webhooksTable).get(report.webhook);
   if (row === undefined || row.failure?.isFinal === true) return;
   if (row.claim !== undefined && row.claim.frontend !== frontend) return;
-  putRow(entry, webhooksTable, reported(entry, row, frontend, report));
+  putRow(transaction, webhooksTable, reported(transaction, row, frontend, report));
 }
 
 function reported(
-  { market, at }: Entry,
+  { market, at }: Transaction,
   { claim: _, failure: before, ...row }: WebhookRow,
   frontend: number,
   { delivered, accepted, error, isFinal, releases }: WebhookReport,
@@ -62,10 +62,10 @@ function reported(
 }
 
 /** End the claims of front-ends that have reported nothing for long. */
-export function endClaims(entry: Entry): void {
-  const { market } = entry;
+export function endClaims(transaction: Transaction): void {
+  const { market } = transaction;
   for (const row of rowsOf(market, webhooksTable).all()) {
     const { claim, ...unclaimed } = row;
-    if (claim !== undefined && claim.until <= market.ticks) putRow(entry, webhooksTable, unclaimed);
+    if (claim !== undefined && claim.until <= market.ticks) putRow(transaction, webhooksTable, unclaimed);
   }
 }

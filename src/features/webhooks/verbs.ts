@@ -1,9 +1,9 @@
 /** The command line for webhooks. */
 import { integer } from "../../base/flags.ts";
-import { data, json, type Verb } from "../../base/verb.ts";
+import { data, json, type Subcommand } from "../../base/verb.ts";
 import { overlapSeconds } from "./overlap.ts";
 
-export const webhookVerbs = {
+export const webhookSubcommands = {
   webhook: {
     summary: "send every change of the market to a URL, see docs/webhooks.md",
     operands: ["add|list|remove|resume|rotate", "[URL|ID]"],
@@ -22,4 +22,4 @@ export const webhookVerbs = {
       "`rotate ID` prints a new secret. Give it to the receiver before the overlap ends.",
     ],
   },
-} satisfies Record<string, Verb>;
+} satisfies Record<string, Subcommand>;

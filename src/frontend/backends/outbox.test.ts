@@ -17,7 +17,7 @@ class World {
   readonly sent: string[] = [];
 
   submit(request: string, command = new Uint8Array([1])): number {
-    return this.outbox.submit(0, command, request).ticket;
+    return this.outbox.submit(0, command, request).correlationId;
   }
 
   flush(nowMs = 0, takes = true): void {
@@ -33,8 +33,8 @@ class World {
     this.flush(nowMs, takes);
   }
 
-  refuse(link: number, code: FailureCode, nowMs = 1, ticket = 1): Settlement<string> | undefined {
-    return this.outbox.result(nowMs, link, { kind: "failed", ticket, code });
+  refuse(link: number, code: FailureCode, nowMs = 1, correlationId = 1): Settlement<string> | undefined {
+    return this.outbox.result(nowMs, link, { kind: "failed", correlationId, code });
   }
 
   tick(nowMs: number): void {
@@ -51,7 +51,7 @@ const fates = (settlements: readonly Settlement<string>[]): readonly string[] =>
 describe("the outbox", () => {
   test("keeps orders while there is no leader, sends all of one turn in one frame, and again to a new leader", () => {
     const world = new World();
-    const ticket = world.submit("a");
+    const correlationId = world.submit("a");
     world.submit("b");
     world.flush();
     assert.deepEqual(world.sent, []);
@@ -62,8 +62,8 @@ describe("the outbox", () => {
     const { outbox } = world;
     assert.equal(outbox.resends, 2);
     // The reply of a deposed leader counts, and only one reply does.
-    assert.equal(outbox.result(2, 1, { kind: "reply", ticket, reply })?.pending.request, "a");
-    assert.equal(outbox.result(3, 2, { kind: "reply", ticket, reply }), undefined);
+    assert.equal(outbox.result(2, 1, { kind: "reply", correlationId, reply })?.pending.request, "a");
+    assert.equal(outbox.result(3, 2, { kind: "reply", correlationId, reply }), undefined);
     assert.deepEqual([outbox.size, outbox.bytes], [1, 1]);
   });
 
@@ -187,43 +187,47 @@ test("in any course of events, every order settles once, by its deadline, under 
       let nextLink = 4;
       let term = 0;
       /** Attempts that were sent and not answered. */
-      let attempts: { readonly ticket: number; readonly link: number }[] = [];
+      let attempts: { readonly correlationId: number; readonly link: number }[] = [];
       /** How many attempts have no known result, and never will if their link was closed. */
       const unresolved = new Map<number, number>();
       const orders = new Map<number, { readonly command: Uint8Array; readonly deadlineMs: number }>();
       const settled = new Set<number>();
-      const count = (ticket: number, by: number) =>
-        unresolved.set(ticket, (unresolved.get(ticket) ?? 0) + by);
-      const settle = ({ pending: { ticket }, outcome }: Settlement<number>): void => {
-        assert.ok(!settled.has(ticket), "settled twice");
-        settled.add(ticket);
+      const count = (correlationId: number, by: number) =>
+        unresolved.set(correlationId, (unresolved.get(correlationId) ?? 0) + by);
+      const settle = ({ pending: { correlationId }, outcome }: Settlement<number>): void => {
+        assert.ok(!settled.has(correlationId), "settled twice");
+        settled.add(correlationId);
         if (outcome.kind === "failed" && outcome.code === "unavailable")
-          assert.equal(unresolved.get(ticket) ?? 0, 0, "called definite with an attempt unaccounted for");
+          assert.equal(
+            unresolved.get(correlationId) ?? 0,
+            0,
+            "called definite with an attempt unaccounted for",
+          );
       };
       const pass = (ms: number): void => {
         nowMs += ms;
         for (const settlement of outbox.tick(nowMs)) settle(settlement);
-        for (const [ticket, order] of orders)
-          if (order.deadlineMs <= nowMs) assert.ok(settled.has(ticket), "not settled by its deadline");
+        for (const [correlationId, order] of orders)
+          if (order.deadlineMs <= nowMs) assert.ok(settled.has(correlationId), "not settled by its deadline");
       };
       for (const now of course) {
         switch (now.kind) {
           case "submit": {
             if (outbox.admission(nowMs, 1) !== "open") break;
             const command = new Uint8Array([orders.size]);
-            const { ticket } = outbox.submit(nowMs, command, orders.size);
-            orders.set(ticket, { command, deadlineMs: nowMs + deadlineMs });
+            const { correlationId } = outbox.submit(nowMs, command, orders.size);
+            orders.set(correlationId, { command, deadlineMs: nowMs + deadlineMs });
             break;
           }
           case "flush":
             outbox.flush(nowMs, (link, submissions) => {
               assert.ok(links.includes(link), "sent to a link that is gone");
-              for (const { ticket, command } of submissions) {
-                assert.equal(orders.get(ticket)?.command, command, "sent under another id");
-                assert.ok(!settled.has(ticket), "sent after it was settled");
+              for (const { correlationId, command } of submissions) {
+                assert.equal(orders.get(correlationId)?.command, command, "sent under another id");
+                assert.ok(!settled.has(correlationId), "sent after it was settled");
                 if (!now.takes) continue;
-                attempts.push({ ticket, link });
-                count(ticket, 1);
+                attempts.push({ correlationId, link });
+                count(correlationId, 1);
               }
               return now.takes;
             });
@@ -244,14 +248,14 @@ test("in any course of events, every order settles once, by its deadline, under 
           case "answer": {
             const [attempt] = attempts.splice(now.pick % Math.max(1, attempts.length), 1);
             if (attempt === undefined) break;
-            const { ticket, link } = attempt;
-            if (now.with !== "reply" && failures[now.with].definite) count(ticket, -1);
+            const { correlationId, link } = attempt;
+            if (now.with !== "reply" && failures[now.with].definite) count(correlationId, -1);
             const settlement = outbox.result(
               nowMs,
               link,
               now.with === "reply"
-                ? { kind: "reply", ticket, reply }
-                : { kind: "failed", ticket, code: now.with },
+                ? { kind: "reply", correlationId, reply }
+                : { kind: "failed", correlationId, code: now.with },
             );
             if (settlement !== undefined) settle(settlement);
             break;

@@ -14,11 +14,11 @@ import { failures } from "../../base/failure.ts";
 import { orderTimes } from "../../wire/request-deadlines.ts";
 import type { SubmissionOutcome } from "../../wire/service.ts";
 import { outboxLimits } from "../common/limits.ts";
-import { TicketTable } from "./ticket-table.ts";
+import { CorrelationTable } from "./ticket-table.ts";
 
 /** A submission in flight. `request` belongs to the caller and is returned in the settlement. */
 export interface PendingSubmission<T> {
-  readonly ticket: number;
+  readonly correlationId: number;
   readonly command: Uint8Array;
   readonly request: T;
   readonly deadlineMs: number;
@@ -53,7 +53,7 @@ export type Admission = "open" | "full" | "leaderless";
 export type SendSubmissions<T> = (link: number, submissions: readonly PendingSubmission<T>[]) => boolean;
 
 export class Outbox<T> {
-  readonly #pending = new TicketTable<PendingSubmission<T>>();
+  readonly #pending = new CorrelationTable<PendingSubmission<T>>();
   #bytes = 0;
   #leader: { readonly link: number; readonly term: number } | undefined;
   #leaderlessSinceMs: number;
@@ -97,7 +97,7 @@ export class Outbox<T> {
    */
   submit(nowMs: number, command: Uint8Array, request: T): PendingSubmission<T> {
     const pending: PendingSubmission<T> = {
-      ticket: this.#pending.next,
+      correlationId: this.#pending.next,
       command,
       request,
       deadlineMs: nowMs + orderTimes.deadlineMs,
@@ -108,7 +108,7 @@ export class Outbox<T> {
       settled: false,
       retryMs: 0,
     };
-    this.#pending.add(pending.ticket, pending);
+    this.#pending.add(pending.correlationId, pending);
     this.#bytes += command.length;
     if (this.#leader !== undefined) this.#queue(pending);
     return pending;
@@ -180,7 +180,7 @@ export class Outbox<T> {
   }
 
   result(nowMs: number, link: number, result: SubmissionOutcome): Settlement<T> | undefined {
-    const pending = this.#pending.get(result.ticket);
+    const pending = this.#pending.get(result.correlationId);
     if (pending === undefined) return undefined;
     // A reply is a committed result, whichever link delivers it. A failure counts only for the attempt that
     // it is about.
@@ -241,7 +241,7 @@ export class Outbox<T> {
   }
 
   #remove(pending: PendingSubmission<T>): void {
-    this.#pending.delete(pending.ticket);
+    this.#pending.delete(pending.correlationId);
     this.#bytes -= pending.command.length;
     pending.settled = true;
   }

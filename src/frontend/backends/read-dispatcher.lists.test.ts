@@ -51,7 +51,7 @@ class World {
 
   /** The link answers a request that has ended long ago. */
   answerLate(link: number): void {
-    this.#reads.answer(this.nowMs, link, { kind: "failed", ticket: 0, code: "unavailable" });
+    this.#reads.answer(this.nowMs, link, { kind: "failed", correlationId: 0, code: "unavailable" });
   }
 
   /** A look-up that no replica answers. */
@@ -69,7 +69,7 @@ class World {
   flush(): void {
     const answers: (() => void)[] = [];
     this.#reads.flush(this.nowMs, (link, questions) => {
-      for (const { ticket, query } of questions) {
+      for (const { correlationId, query } of questions) {
         const isProbe = query.kind === "position";
         if (!isProbe) this.asked.push(link);
         const conduct = this.#conduct.get(link) ?? "well";
@@ -77,7 +77,7 @@ class World {
         const refuses = conduct === "empty" || (conduct === "refusing" && !isProbe);
         const found = {
           kind: "rows",
-          ticket,
+          correlationId,
           position: position(1),
           more: false,
           rows: new Uint8Array([0]),
@@ -86,7 +86,7 @@ class World {
           this.#reads.answer(
             this.nowMs,
             link,
-            refuses ? { kind: "failed", ticket, code: "unavailable" } : found,
+            refuses ? { kind: "failed", correlationId, code: "unavailable" } : found,
           );
         });
       }

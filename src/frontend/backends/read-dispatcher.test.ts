@@ -23,14 +23,14 @@ const atLeast: Freshness = { kind: "at-least", position: position(9) };
 const deadlineMs = 3_000;
 const { slowAfterMs, retryMs, avoidMs } = queryLimits;
 
-function rows(ticket: number): ReadReply {
-  return { kind: "rows", ticket, position: position(1), more: false, rows: new Uint8Array() };
+function rows(correlationId: number): ReadReply {
+  return { kind: "rows", correlationId, position: position(1), more: false, rows: new Uint8Array() };
 }
 
 /** A dispatcher with a clock that the test sets, and a record of what was sent and found. */
 class World {
   readonly dispatcher = new ReadDispatcher();
-  sent: { readonly link: number; readonly ticket: number }[] = [];
+  sent: { readonly link: number; readonly correlationId: number }[] = [];
   readonly found: string[] = [];
   readonly fromCatalog: boolean[] = [];
 
@@ -57,13 +57,13 @@ class World {
 
   flush(nowMs: number): void {
     this.dispatcher.flush(nowMs, (link, questions) => {
-      for (const { ticket } of questions) this.sent.push({ link, ticket });
+      for (const { correlationId } of questions) this.sent.push({ link, correlationId });
       return true;
     });
   }
 
-  refuse(link: number, ticket = 1, nowMs = 0): void {
-    this.dispatcher.answer(nowMs, link, { kind: "failed", ticket, code: "unavailable" });
+  refuse(link: number, correlationId = 1, nowMs = 0): void {
+    this.dispatcher.answer(nowMs, link, { kind: "failed", correlationId, code: "unavailable" });
     this.flush(nowMs);
   }
 
@@ -100,11 +100,11 @@ describe("a read", () => {
     for (const query of [order, orders]) {
       const world = new World([1, 2, 3], 2);
       for (let i = 0; i < 3; i++) world.ask(query, atLeast, "replica", 0);
-      for (const { link, ticket } of world.sent)
-        if (link !== 3) world.dispatcher.answer(0, link, rows(ticket));
+      for (const { link, correlationId } of world.sent)
+        if (link !== 3) world.dispatcher.answer(0, link, rows(correlationId));
       const waiting = world.sent.find(({ link }) => link === 3);
       world.pass(0, slowAfterMs);
-      assert.deepEqual(world.sent.at(-1), { link: 2, ticket: waiting?.ticket });
+      assert.deepEqual(world.sent.at(-1), { link: 2, correlationId: waiting?.correlationId });
       world.links();
       for (let i = 0; i < 4; i++) world.ask(order, stale, "replica", slowAfterMs);
       assert.ok(!world.links().includes(3));
@@ -135,7 +135,8 @@ describe("a read", () => {
     world.ask(order, stale, "replica", 0);
     world.pass(10, slowAfterMs);
     assert.equal(new Set(world.sent.map(({ link }) => link)).size, 2);
-    for (const { link, ticket } of world.sent) world.dispatcher.answer(slowAfterMs, link, rows(ticket));
+    for (const { link, correlationId } of world.sent)
+      world.dispatcher.answer(slowAfterMs, link, rows(correlationId));
     assert.deepEqual(world.found, ["rows"]);
   });
 
@@ -292,8 +293,8 @@ test("in any course of events, every read is answered once, by its deadline, and
       let links: readonly number[] = [];
       let leader: number | undefined;
       let catalogs: readonly number[] = [];
-      const attempts: { readonly ticket: number; readonly link: number }[] = [];
-      /** By ticket, which counts from 1. */
+      const attempts: { readonly correlationId: number; readonly link: number }[] = [];
+      /** By correlation id, which counts from 1. */
       const asked: { readonly deadlineMs: number; readonly recipient: Recipient; answers: number }[] = [];
       const pass = (ms: number): void => {
         nowMs += ms;
@@ -314,12 +315,12 @@ test("in any course of events, every read is answered once, by its deadline, and
           case "flush":
             dispatcher.flush(nowMs, (link, questions) => {
               assert.ok([...links, ...catalogs].includes(link), "sent to a link that is gone");
-              for (const { ticket } of questions) {
-                const read = asked[ticket - 1];
+              for (const { correlationId } of questions) {
+                const read = asked[correlationId - 1];
                 if (read?.recipient === "leader") assert.equal(link, leader);
                 else if (read?.recipient === "replica") assert.ok(links.includes(link));
                 assert.equal(read?.answers, 0, "sent after it was answered");
-                if (now.takes) attempts.push({ ticket, link });
+                if (now.takes) attempts.push({ correlationId, link });
               }
               return now.takes;
             });
@@ -336,9 +337,9 @@ test("in any course of events, every read is answered once, by its deadline, and
           case "answer": {
             const [attempt] = attempts.splice(now.pick % Math.max(1, attempts.length), 1);
             if (attempt === undefined) break;
-            const { ticket, link } = attempt;
-            const failed = { kind: "failed", ticket, code: "unavailable" } as const;
-            dispatcher.answer(nowMs, link, now.fails ? failed : rows(ticket));
+            const { correlationId, link } = attempt;
+            const failed = { kind: "failed", correlationId, code: "unavailable" } as const;
+            dispatcher.answer(nowMs, link, now.fails ? failed : rows(correlationId));
             break;
           }
           case "wait":

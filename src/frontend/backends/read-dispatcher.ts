@@ -13,7 +13,7 @@ import type { FailureCode } from "../../base/failure.ts";
 import type { Freshness, Query, ReadRequest } from "../../reads/read-request.ts";
 import type { ReadReply } from "../../wire/service.ts";
 import { queryLimits } from "../common/limits.ts";
-import { TicketTable } from "./ticket-table.ts";
+import { CorrelationTable } from "./ticket-table.ts";
 import { noTimer, type TimerEntry, TimerWheel } from "./timer-wheel.ts";
 
 export type ListQuery = Extract<
@@ -77,7 +77,7 @@ const silent = Number.MAX_SAFE_INTEGER;
 const stopped = Number.POSITIVE_INFINITY;
 
 export class ReadDispatcher {
-  readonly #pending = new TicketTable<PendingRead>();
+  readonly #pending = new CorrelationTable<PendingRead>();
   /** All reads, each with the time of its next action: its deadline at the latest. */
   readonly #wheel = new TimerWheel<PendingRead>();
   #outgoing: PendingRead[] = [];
@@ -119,7 +119,7 @@ export class ReadDispatcher {
     onAnswer: OnAnswer,
   ): PendingRead {
     const read: PendingRead = {
-      ticket: this.#pending.next,
+      correlationId: this.#pending.next,
       freshness,
       query,
       recipient,
@@ -131,7 +131,7 @@ export class ReadDispatcher {
       overloaded: undefined,
       ...noTimer,
     };
-    this.#pending.add(read.ticket, read);
+    this.#pending.add(read.correlationId, read);
     this.#wheel.set(read, deadlineMs);
     return read;
   }
@@ -190,7 +190,7 @@ export class ReadDispatcher {
     this.#outgoing = [];
     const frames = new Map<number, PendingRead[]>();
     for (const read of outgoing) {
-      if (this.#pending.get(read.ticket) !== read || read.link !== undefined) continue;
+      if (this.#pending.get(read.correlationId) !== read || read.link !== undefined) continue;
       const link = this.#chooseLink(nowMs, read);
       if (link === undefined) {
         if (read.overloaded !== undefined) this.#fail(read);
@@ -258,7 +258,7 @@ export class ReadDispatcher {
 
   answer(nowMs: number, link: number, answer: ReadReply): void {
     this.#avoidedUntil.delete(link);
-    const read = this.#pending.get(answer.ticket);
+    const read = this.#pending.get(answer.correlationId);
     if (read === undefined) return;
     // Rows are an answer, whoever sends them. A failure counts only for the attempt that it is about.
     if (answer.kind === "rows") this.#complete(read, answer, this.#catalogs.links.includes(link));
@@ -322,7 +322,7 @@ export class ReadDispatcher {
 
   #complete(read: PendingRead, found: ReadResult, fromCatalog: boolean): void {
     read.link = undefined;
-    this.#pending.delete(read.ticket);
+    this.#pending.delete(read.correlationId);
     this.#wheel.clear(read);
     read.onAnswer(found, fromCatalog);
   }

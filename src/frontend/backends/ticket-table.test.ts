@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { TicketTable } from "./ticket-table.ts";
+import { CorrelationTable } from "./ticket-table.ts";
 
-test("a ticket table behaves like a map that lists the oldest first, however long some tickets stay", () => {
+test("a correlation table behaves like a map that lists the oldest first, however long some ids stay", () => {
   const steps = fc.array(
     fc.oneof(
       fc.record({ add: fc.integer({ min: 1, max: 3_000 }) }),
@@ -13,22 +13,22 @@ test("a ticket table behaves like a map that lists the oldest first, however lon
   );
   fc.assert(
     fc.property(steps, (course) => {
-      const table = new TicketTable<string>();
+      const table = new CorrelationTable<string>();
       const model = new Map<number, string>();
       for (const step of course) {
         if ("add" in step) {
           for (let i = 0; i < step.add; i++) {
-            const ticket = table.next;
-            table.add(ticket, `v${ticket}`);
-            model.set(ticket, `v${ticket}`);
+            const correlationId = table.next;
+            table.add(correlationId, `v${correlationId}`);
+            model.set(correlationId, `v${correlationId}`);
           }
         } else {
-          for (const ticket of [...model.keys()]) {
-            if (ticket % step.keepEvery === 0) continue;
-            table.delete(ticket);
-            table.delete(ticket);
-            model.delete(ticket);
-            assert.equal(table.get(ticket), undefined);
+          for (const correlationId of [...model.keys()]) {
+            if (correlationId % step.keepEvery === 0) continue;
+            table.delete(correlationId);
+            table.delete(correlationId);
+            model.delete(correlationId);
+            assert.equal(table.get(correlationId), undefined);
           }
         }
         assert.equal(table.size, model.size);
@@ -40,7 +40,7 @@ test("a ticket table behaves like a map that lists the oldest first, however lon
 });
 
 test("values may be deleted during the iteration", () => {
-  const table = new TicketTable<number>();
+  const table = new CorrelationTable<number>();
   for (let i = 0; i < 10; i++) table.add(table.next, table.next);
   for (const value of table.values()) if (value !== 5) table.delete(value);
   assert.deepEqual([...table.values()], [5]);

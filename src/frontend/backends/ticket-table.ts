@@ -1,6 +1,6 @@
 /**
- * Values stored by ticket number. Tickets are issued in order and mostly come back in order, so a ring holds
- * them: a ticket's slot is its number modulo the capacity. The few whose slot is taken go into a map.
+ * Values stored by correlation id. Correlation ids are issued in order and mostly come back in order, so a ring holds
+ * them: a correlation id's slot is its number modulo the capacity. The few whose slot is taken go into a map.
  *
  * A `Map` alone would do the same. But a map that is constantly filled and emptied rebuilds its table again
  * and again, and the old tables keep every request that they ever held alive until the next full garbage
@@ -11,12 +11,12 @@ import { assert } from "../../base/assert.ts";
 const slotsMin = 1_024;
 const slotsMax = 65_536;
 
-export class TicketTable<T> {
+export class CorrelationTable<T> {
   #slots: (T | undefined)[] = new Array<T | undefined>(slotsMin).fill(undefined);
-  /** The ticket that each slot holds. */
-  #tickets: number[] = new Array<number>(slotsMin).fill(-1);
+  /** The correlation id that each slot holds. */
+  #correlationIds: number[] = new Array<number>(slotsMin).fill(-1);
   readonly #overflow = new Map<number, T>();
-  /** All tickets below it are free. */
+  /** All correlation ids below it are free. */
   #head = 1;
   #next = 1;
   #size = 0;
@@ -25,50 +25,50 @@ export class TicketTable<T> {
     return this.#size;
   }
 
-  /** The ticket that the next `add` gives. */
+  /** The correlation id that the next `add` gives. */
   get next(): number {
     return this.#next;
   }
 
-  /** `ticket` must be `next`. */
-  add(ticket: number, value: T): void {
-    assert(ticket === this.#next, "tickets are handed out in order");
+  /** `correlationId` must be `next`. */
+  add(correlationId: number, value: T): void {
+    assert(correlationId === this.#next, "correlation ids are handed out in order");
     this.#next++;
     this.#size++;
     if (this.#size * 2 > this.#slots.length && this.#slots.length < slotsMax) this.#grow();
-    this.#put(ticket, value);
+    this.#put(correlationId, value);
   }
 
-  #put(ticket: number, value: T): void {
-    const slot = ticket & (this.#slots.length - 1);
+  #put(correlationId: number, value: T): void {
+    const slot = correlationId & (this.#slots.length - 1);
     if (this.#slots[slot] !== undefined) {
-      this.#overflow.set(ticket, value);
+      this.#overflow.set(correlationId, value);
       return;
     }
     this.#slots[slot] = value;
-    this.#tickets[slot] = ticket;
+    this.#correlationIds[slot] = correlationId;
   }
 
   #grow(): void {
     const held = [...this.entries()];
     this.#slots = new Array<T | undefined>(this.#slots.length * 2).fill(undefined);
-    this.#tickets = new Array<number>(this.#slots.length).fill(-1);
+    this.#correlationIds = new Array<number>(this.#slots.length).fill(-1);
     this.#overflow.clear();
-    for (const [ticket, value] of held) this.#put(ticket, value);
+    for (const [correlationId, value] of held) this.#put(correlationId, value);
   }
 
-  get(ticket: number): T | undefined {
-    const slot = ticket & (this.#slots.length - 1);
-    if (this.#tickets[slot] === ticket) return this.#slots[slot];
-    return this.#overflow.size === 0 ? undefined : this.#overflow.get(ticket);
+  get(correlationId: number): T | undefined {
+    const slot = correlationId & (this.#slots.length - 1);
+    if (this.#correlationIds[slot] === correlationId) return this.#slots[slot];
+    return this.#overflow.size === 0 ? undefined : this.#overflow.get(correlationId);
   }
 
-  delete(ticket: number): void {
-    const slot = ticket & (this.#slots.length - 1);
-    if (this.#tickets[slot] === ticket) {
+  delete(correlationId: number): void {
+    const slot = correlationId & (this.#slots.length - 1);
+    if (this.#correlationIds[slot] === correlationId) {
       this.#slots[slot] = undefined;
-      this.#tickets[slot] = -1;
-    } else if (!this.#overflow.delete(ticket)) return;
+      this.#correlationIds[slot] = -1;
+    } else if (!this.#overflow.delete(correlationId)) return;
     this.#size--;
     if (this.#size === 0) this.#head = this.#next;
     else while (this.get(this.#head) === undefined) this.#head++;
@@ -80,9 +80,9 @@ export class TicketTable<T> {
   }
 
   *entries(): IterableIterator<[number, T]> {
-    for (let ticket = this.#head; ticket < this.#next; ticket++) {
-      const value = this.get(ticket);
-      if (value !== undefined) yield [ticket, value];
+    for (let correlationId = this.#head; correlationId < this.#next; correlationId++) {
+      const value = this.get(correlationId);
+      if (value !== undefined) yield [correlationId, value];
     }
   }
 }

@@ -5,7 +5,7 @@
 
 import type { Codec } from "../../base/codec.ts";
 import type { Position } from "../../base/units.ts";
-import type { Change, FeatureQuery } from "../../features/schema.ts";
+import type { FeatureQuery, JournalChange } from "../../features/schema.ts";
 import { readChangeRow } from "../../features/schema.ts";
 import type { ChangeRow } from "../../market/change.ts";
 import { stockSince } from "../../market/item-links.ts";
@@ -189,14 +189,14 @@ export class TableReads {
     customer: string,
     after: number,
     limit: number,
-  ): Promise<{ readonly rows: readonly ChangeRow<Change>[]; readonly next: number | undefined }> {
+  ): Promise<{ readonly rows: readonly ChangeRow<JournalChange>[]; readonly next: number | undefined }> {
     const query = { kind: "changes", customer, after, limit, withinMs: orderTimes.readDeadlineMs } as const;
     const { rows, next } = await this.#list(query);
     if (next === undefined) throw new TableUnavailable();
     return { rows: readChanges(rows), next: next < this.#at ? next : undefined };
   }
 
-  async *changes(period: Period): AsyncGenerator<readonly ChangeRow<Change>[], void> {
+  async *changes(period: Period): AsyncGenerator<readonly ChangeRow<JournalChange>[], void> {
     const { since = 0 } = period;
     let after = since > 0 ? await this.#positionBefore(since) : 0;
     while (after < this.#at) {
@@ -215,5 +215,5 @@ function ordersQuery(
   return { kind: "orders", ...filter, withinMs: orderTimes.readDeadlineMs };
 }
 
-const readChanges = (rows: Uint8Array): readonly ChangeRow<Change>[] =>
+const readChanges = (rows: Uint8Array): readonly ChangeRow<JournalChange>[] =>
   readRows(rows, { read: readChangeRow });

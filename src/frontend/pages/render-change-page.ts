@@ -2,7 +2,7 @@
 
 import { ByteReader } from "../../base/bytes.ts";
 import type { Position } from "../../base/units.ts";
-import type { Change } from "../../features/schema.ts";
+import type { JournalChange } from "../../features/schema.ts";
 import { readChangeRow, schema } from "../../features/schema.ts";
 import type { ChangeRow } from "../../market/change.ts";
 import { personalRow } from "../../market/erased-rows.ts";
@@ -18,8 +18,8 @@ export interface ChangePage {
 
 export interface RenderedChange {
   readonly id: string;
-  readonly row: ChangeRow<Change>;
-  readonly change: Change;
+  readonly row: ChangeRow<JournalChange>;
+  readonly change: JournalChange;
   readonly json: string;
 }
 
@@ -45,9 +45,13 @@ export interface Attribution {
 }
 
 /** Who has made this change of the row, and why. Undefined if neither is known. */
-export function attributionOf({ changes }: ChangeRow<Change>, change: Change): Attribution | undefined {
+export function attributionOf(
+  { changes }: ChangeRow<JournalChange>,
+  change: JournalChange,
+): Attribution | undefined {
   const { key, isBuyer, note } = changes.find((each) => each.kind === "acted") ?? {};
-  if ((key ?? note?.reference) === undefined || schema.kindOfChange(change).isSequel) return undefined;
+  if ((key ?? note?.reference) === undefined || schema.kindOfChange(change).followsStockRelease)
+    return undefined;
   const buyer = isBuyer ? personalRow(schema, change)?.customer : undefined;
   const by = key && {
     key: key.name,
@@ -62,7 +66,11 @@ function renderMovement({ id, quantity, held, location, aside }: StockMovement):
   return `{"id":${id},"quantity":${quantity}${held === 0 ? "" : `,"held":${held}`}${where}}`;
 }
 
-function renderChange(renderer: Renderer, row: ChangeRow<Change>, change: Change): RenderedChange {
+function renderChange(
+  renderer: Renderer,
+  row: ChangeRow<JournalChange>,
+  change: JournalChange,
+): RenderedChange {
   const { position, at } = row;
   const orderFields =
     change.kind === "order-placed"

@@ -30,7 +30,7 @@ class World {
 
   pass(at: number): void {
     const rows = new Uint8Array();
-    this.#answer({ kind: "rows", ticket: 1, position: position(at), more: false, rows }, false);
+    this.#answer({ kind: "rows", correlationId: 1, position: position(at), more: false, rows }, false);
   }
 
   fail(nowMs: number): void {

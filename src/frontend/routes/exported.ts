@@ -34,13 +34,13 @@ export function withExport<Part, const Query extends Entries>(
     query: { ...query, ...list.query, format },
     errors: [...(list.errors ?? []), "out-of-range"],
     reply: { ...mediaTypes(list.reply), ...Object.fromEntries(files) },
-    serve(exchange, segment, text, host, part) {
-      if (!/(?:^|&)format=/.test(text)) return list.serve(exchange, segment, text, host, part);
+    serve(exchange, segment, text, context, part) {
+      if (!/(?:^|&)format=/.test(text)) return list.serve(exchange, segment, text, context, part);
       const options = readQuery(text);
       if ("status" in options) return reject(exchange, options);
       const lacking = exchange.caller.lacks(allow);
       if (lacking !== undefined) return respondProblem(exchange, lacking);
-      return host.exports.send(exchange, table, options.value as Parameters<typeof table>[2]);
+      return context.exports.send(exchange, table, options.value as Parameters<typeof table>[2]);
     },
   };
 }

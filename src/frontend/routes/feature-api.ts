@@ -1,7 +1,7 @@
 /** What a feature adds to the HTTP API. Its `api/api.ts` exports this as `api`. */
 
 import type { Family } from "../../base/metric.ts";
-import type { Change } from "../../features/schema.ts";
+import type { JournalChange } from "../../features/schema.ts";
 import type { Sample } from "../../wire/metrics.ts";
 import type { ProcessStatus } from "../../wire/process.ts";
 import type { ErrorKind } from "../common/problem.ts";
@@ -9,7 +9,7 @@ import { commonErrors } from "../common/problem.ts";
 import type { Gate } from "../http/caller.ts";
 import type { Entries } from "../schemas/reader.ts";
 import type { Views } from "../writes/change-context.ts";
-import type { Host } from "./host.ts";
+import type { RouteContext } from "./host.ts";
 import type { Route } from "./route.ts";
 
 export type FeatureSample = Pick<Sample, "labels" | "value"> & { readonly name: string };
@@ -33,10 +33,10 @@ export interface Background {
 
 export interface FeatureApi<Part = never> extends Partial<Views> {
   /** Creates what the feature keeps in a front-end. Its routes get that as their second argument. */
-  start?(host: Host): Part & Background;
+  start?(context: RouteContext): Part & Background;
   readonly routes: readonly Route<Part>[];
   /** For each of its kinds of change: the fields that the feed shows besides the common ones. */
-  readonly changes?: { readonly [Kind in Change["kind"]]?: Entries };
+  readonly changes?: { readonly [Kind in JournalChange["kind"]]?: Entries };
   /** Its metrics by their names, besides the counters of its routes. */
   readonly metrics?: Readonly<Record<string, Family>>;
   /** Requests that the service sends, as in the section `webhooks` of OpenAPI. */

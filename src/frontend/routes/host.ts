@@ -7,7 +7,7 @@ import type { HeldLease, ReadServices } from "../reads/read-services.ts";
 import type { RowLookups } from "../reads/row-lookups.ts";
 import type { ChangeContext } from "../writes/change-context.ts";
 
-export interface Host extends ChangeContext, ReadServices, Pick<ProcessHost, "emit"> {
+export interface RouteContext extends ChangeContext, ReadServices, Pick<ProcessHost, "emit"> {
   /** Also has the features' settings; see `settingsOf`. */
   readonly config: FrontendConfig;
   /** The largest stock that an item may have. */

@@ -28,14 +28,14 @@ import {
 import { type PathParameter, queryReader, readSegment } from "../schemas/url.ts";
 import type { ChangeContext } from "../writes/change-context.ts";
 import { readChangeBody, submitChange } from "../writes/submit-change.ts";
-import type { Host } from "./host.ts";
+import type { RouteContext } from "./host.ts";
 
 type Method = "GET" | "POST" | "PATCH" | "DELETE";
 
 /** A request that has passed the checks of its route. */
 export interface Call<Parameter = unknown, Query = unknown, Body = unknown, Via = HttpExchange> {
   readonly exchange: Via;
-  readonly host: Host;
+  readonly context: RouteContext;
   readonly route: Route<never>;
   readonly parameter: Parameter;
   readonly query: Query;
@@ -82,7 +82,13 @@ export interface Route<Part = unknown> extends Description, Request<unknown, Ent
   readonly path: string;
   readonly isBodyOptional: boolean;
   /** `segment`: the path's parameter as sent. `query`: the text after the question mark. */
-  readonly serve: (exchange: HttpExchange, segment: string, query: string, host: Host, part: Part) => void;
+  readonly serve: (
+    exchange: HttpExchange,
+    segment: string,
+    query: string,
+    context: RouteContext,
+    part: Part,
+  ) => void;
 }
 
 /** The body of a change that needs none. */
@@ -121,19 +127,19 @@ export function route<
   const readQuery = queryReader<Entries>(description.query ?? {});
   const empty = schema !== undefined && v.is(schema, {}) ? {} : undefined;
 
-  const serve: Route<Part>["serve"] = (exchange, segment, queryText, host, part) => {
+  const serve: Route<Part>["serve"] = (exchange, segment, queryText, context, part) => {
     const parameter = readParameter(description.parameter, segment);
     if ("status" in parameter) return reject(exchange, parameter);
     const query = readQuery(queryText);
     if ("status" in query) return reject(exchange, query);
-    const consistency = consistencyOf(query.value, host.restorations);
+    const consistency = consistencyOf(query.value, context.restorations);
     if ("status" in consistency) return reject(exchange, consistency);
     const proceed = (body: unknown): void => {
-      const early = unsupported(host.replicas.rules, since);
+      const early = unsupported(context.replicas.rules, since);
       if (early !== undefined) return reject(exchange, early);
       const call = {
         exchange,
-        host,
+        context,
         route: made,
         parameter: parameter.value,
         query: query.value,
@@ -149,7 +155,7 @@ export function route<
     };
     return changes === undefined
       ? readJson(exchange, check, { empty })
-      : readChangeBody(host, exchange, check, empty);
+      : readChangeBody(context, exchange, check, empty);
   };
   const made: Route<Part> = { ...description, method, path, isBodyOptional: empty !== undefined, serve };
   return made;
@@ -163,8 +169,8 @@ export type NewCommand = WithoutId<IdentifiedCommand>;
 export type AnyCall = Call<unknown, unknown, unknown, Exchange>;
 
 /** The outcomes of the call's route so far. */
-export function outcomesOf({ host, route: { changes, path } }: AnyCall): ChangeCounts {
-  return countsOf(host.metrics, present(changes, `the changes of ${path}`).counter);
+export function outcomesOf({ context, route: { changes, path } }: AnyCall): ChangeCounts {
+  return countsOf(context.metrics, present(changes, `the changes of ${path}`).counter);
 }
 
 interface Submitting {
@@ -176,13 +182,13 @@ interface Submitting {
 
 /** Submits the command, and answers the request with the market's reply. */
 export function submit(call: AnyCall, command: NewCommand, { note, delayMs }: Submitting = {}): void {
-  const { host, exchange } = call;
-  const by = actorOf(host, exchange, note);
+  const { context, exchange } = call;
+  const by = actorOf(context, exchange, note);
   if (by !== undefined) Object.assign(command, { by });
-  const early = unsupported(host.replicas.rules, requiredRules(command));
+  const early = unsupported(context.replicas.rules, requiredRules(command));
   if (early !== undefined) return reject(exchange, early);
   return submitChange(
-    host,
+    context,
     exchange,
     outcomesOf(call),
     ({ id }) => Object.assign(command, { id: id(0) }),

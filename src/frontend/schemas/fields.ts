@@ -75,7 +75,7 @@ export const newName = textWith(
   (name) => newTextProblem(name) ?? nameProblem(name) ?? newNameProblem(name),
 );
 
-export function whole(minimum: number, maximum = Number.MAX_SAFE_INTEGER): Reader<number> {
+export function integerIn(minimum: number, maximum = Number.MAX_SAFE_INTEGER): Reader<number> {
   return field({ type: "integer", minimum, maximum }, (value) => {
     if (typeof value === "number" && Number.isInteger(value) && value >= minimum && value <= maximum)
       return value;
@@ -85,9 +85,9 @@ export function whole(minimum: number, maximum = Number.MAX_SAFE_INTEGER): Reade
 }
 
 /** Units of one line of an order. */
-export const quantity = whole(requestLimits.quantityMin, requestLimits.quantityMax);
+export const quantity = integerIn(requestLimits.quantityMin, requestLimits.quantityMax);
 
-export const price = whole(0, requestLimits.priceMinorMax);
+export const price = integerIn(0, requestLimits.priceMinorMax);
 
 export const flag = field({ type: "boolean" }, (value) =>
   typeof value === "boolean" ? value : mustBe("true or false", value),

@@ -119,7 +119,7 @@ export const operationRoutes: readonly Route<Operations>[] = [
     errors: ["unavailable"],
     handle({
       exchange,
-      host: {
+      context: {
         replicas: { leader },
       },
     }) {
@@ -152,7 +152,7 @@ export const operationRoutes: readonly Route<Operations>[] = [
     allow: everybody,
     reply: health,
     errors: ["unavailable"],
-    handle({ exchange, host: { replicas, sessionKeeper } }, { isStopping, isDraining }: Operations) {
+    handle({ exchange, context: { replicas, sessionKeeper } }, { isStopping, isDraining }: Operations) {
       if (isStopping()) respondProblem(exchange, problem("unavailable", "The front-end is stopping."));
       else if (isDraining()) respondProblem(exchange, draining);
       else if (sessionKeeper.session === undefined) respondProblem(exchange, starting);

@@ -4,7 +4,7 @@
  */
 
 import type { HttpExchange, WholeExchange } from "../http/http-exchange.ts";
-import type { Host } from "../routes/host.ts";
+import type { RouteContext } from "../routes/host.ts";
 import type { Route } from "../routes/route.ts";
 
 /** A route in one front-end. Its path has the market's word for items. */
@@ -15,13 +15,18 @@ export interface ServedRoute extends Pick<Route, "method" | "path" | "allow" | "
 }
 
 /** `part`: what the route's feature keeps in this front-end. */
-export function serveRoute(route: Route<never>, resource: string, host: Host, part: unknown): ServedRoute {
+export function serveRoute(
+  route: Route<never>,
+  resource: string,
+  context: RouteContext,
+  part: unknown,
+): ServedRoute {
   return {
     ...route,
     path: route.path.replace("{items}", resource),
     isOfItems: route.path.includes("{items}"),
     handle: (exchange, segment, query) =>
-      route.serve(exchange as HttpExchange, segment, query, host, part as never),
+      route.serve(exchange as HttpExchange, segment, query, context, part as never),
   };
 }
 

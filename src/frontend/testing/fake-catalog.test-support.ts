@@ -63,7 +63,7 @@ export class FakeCatalog {
   }
 
   #asked(connection: Connection, question: ReadRequest): void {
-    const { ticket, freshness, query } = question;
+    const { correlationId, freshness, query } = question;
     if (freshness.kind === "at-least" && freshness.position > this.#market.position) {
       this.#waiting.push({ connection, question });
       return;
@@ -72,8 +72,8 @@ export class FakeCatalog {
     const { position } = this.#market;
     const answer: ReadReply =
       code === undefined
-        ? { kind: "rows", ticket, position, ...this.#market.rows(query) }
-        : { kind: "failed", ticket, code };
+        ? { kind: "rows", correlationId, position, ...this.#market.rows(query) }
+        : { kind: "failed", correlationId, code };
     connection.send(serviceFrames.readReplies, [answer]);
   }
 }

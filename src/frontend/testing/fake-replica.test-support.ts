@@ -34,8 +34,8 @@ import { itemRow, rowsOf } from "../../market/market.ts";
 import { changesAsOf } from "../../market/order-changes.ts";
 import type { CancellationRow, ItemRow, OrderRow, OrderState } from "../../market/rows.ts";
 import { itemsTable, orderStateRow } from "../../market/rows.ts";
-import { SalesReportBuilder, salesReport } from "../../market/sales-report.ts";
-import { SalesSums } from "../../market/sales-sums.ts";
+import { RevenueReportBuilder, revenueReport } from "../../market/sales-report.ts";
+import { RevenueSums } from "../../market/sales-sums.ts";
 import { StoredRowCache } from "../../market/stored-rows.ts";
 import { queryItems } from "../../reads/item-queries.ts";
 import type { Query, ReadRequest } from "../../reads/read-request.ts";
@@ -197,12 +197,12 @@ export class FakeMarket {
         return write(known === undefined ? [] : [known.hold], holdRow.write);
       }
       case "sales-report": {
-        const [sums, report] = [new SalesSums(), new SalesReportBuilder(query.bounds)];
+        const [sums, report] = [new RevenueSums(), new RevenueReportBuilder(query.bounds)];
         for (const state of this.#states(this.#orders, at)) sums.addState(state);
         report.add(sums);
         return write(
           [report.finish(at, (id) => present(this.#item(id)[0], "an item").name)],
-          salesReport.write,
+          revenueReport.write,
         );
       }
       case "changes":
@@ -406,7 +406,9 @@ export class FakeReplica {
     if (this.silent) return;
     const code = this.refusal ?? (this.#notice.leading ? undefined : "not-leader");
     if (code !== undefined) {
-      const results = submissions.map(({ ticket }): SubmissionOutcome => ({ kind: "failed", ticket, code }));
+      const results = submissions.map(
+        ({ correlationId }): SubmissionOutcome => ({ kind: "failed", correlationId, code }),
+      );
       connection.send(serviceFrames.outcomes, results);
       return;
     }
@@ -424,11 +426,11 @@ export class FakeReplica {
       for (const each of this.#connections) this.#notify(each);
     const committed = { position: this.#market.position, items };
     if (this.mute) return committed;
-    const results = submissions.map(({ ticket, command }, i): SubmissionOutcome => {
+    const results = submissions.map(({ correlationId, command }, i): SubmissionOutcome => {
       const reply = replies[i] as Uint8Array;
       return {
         kind: "reply",
-        ticket,
+        correlationId,
         reply: this.spoils(decodeCommand(command)) ? reply.subarray(1) : reply,
       };
     });
@@ -453,14 +455,14 @@ export class FakeReplica {
     this.barriers += questions.filter(({ freshness }) => freshness.kind === "latest").length;
     if (this.silent) return;
     const answered = this.lags ? questions.filter(({ freshness }) => freshness.kind === "stale") : questions;
-    const answers = answered.map(({ ticket, freshness, query }): ReadReply => {
-      if (this.empty) return { kind: "failed", ticket, code: "unavailable" };
+    const answers = answered.map(({ correlationId, freshness, query }): ReadReply => {
+      if (this.empty) return { kind: "failed", correlationId, code: "unavailable" };
       if (freshness.kind === "latest" && !this.#notice.leading)
-        return { kind: "failed", ticket, code: "not-leader" };
+        return { kind: "failed", correlationId, code: "not-leader" };
       const position = this.standsAt ?? this.#market.position;
       if (freshness.kind === "at-least" && freshness.position > position)
-        return { kind: "failed", ticket, code: "unavailable" };
-      return { kind: "rows", ticket, position, ...this.#market.rows(query, position) };
+        return { kind: "failed", correlationId, code: "unavailable" };
+      return { kind: "rows", correlationId, position, ...this.#market.rows(query, position) };
     });
     connection.send(serviceFrames.readReplies, answers);
   }

@@ -113,7 +113,7 @@ class World {
   sent: string[] = [];
   readonly opened: number[] = [];
   readonly keeper: SessionKeeper;
-  #ticket = 0;
+  #correlationId = 0;
 
   constructor() {
     this.#outbox.leaderChanged(0, { link: 1, term: 1 });
@@ -122,7 +122,7 @@ class World {
       leader: { link: 1, replica: 1, term: 1, address },
       submit: (nowMs: number, command: Uint8Array, settled: OnSettled) => {
         this.sent.push(decodeCommand(command).kind);
-        this.#ticket = this.#outbox.submit(nowMs, command, settled).ticket;
+        this.#correlationId = this.#outbox.submit(nowMs, command, settled).correlationId;
       },
     };
     this.keeper = new SessionKeeper(replicas, (session) => this.opened.push(session));
@@ -135,7 +135,11 @@ class World {
   /** The leader's answer to the latest command. */
   reply(nowMs: number, reply: Uint8Array): void {
     this.#outbox.flush(nowMs, () => true);
-    const settlement = this.#outbox.result(nowMs, 1, { kind: "reply", ticket: this.#ticket, reply });
+    const settlement = this.#outbox.result(nowMs, 1, {
+      kind: "reply",
+      correlationId: this.#correlationId,
+      reply,
+    });
     settlement?.pending.request(settlement, nowMs);
   }
 

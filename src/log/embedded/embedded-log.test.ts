@@ -5,7 +5,7 @@ import { MemberGroup } from "./member.test-support.ts";
 const ids = [1, 2, 3].map(replicaId);
 
 describeLog("the embedded log", async () => {
-  const group = await MemberGroup.found(ids);
+  const group = await MemberGroup.bootstrap(ids);
   return {
     members: () => group.logs,
     leader: () => group.leader,

@@ -13,7 +13,7 @@ import type { Effect, Input } from "../../raft/effect.ts";
 import { leaseTimes } from "../../raft/lease-times.ts";
 import { logLimits } from "../../raft/log-limits.ts";
 import { type LogBase, LogView } from "../../raft/log-view.ts";
-import { founders, type Membership } from "../../raft/membership.ts";
+import { bootstrapMembership, type Membership } from "../../raft/membership.ts";
 import { type ChangeRefusal, changeRefusal } from "../../raft/membership-changes.ts";
 import type { Message } from "../../raft/message.ts";
 import { createRaft, majorityHasDiskSpace, mayAppend, type Raft } from "../../raft/raft.ts";
@@ -142,9 +142,9 @@ export class EmbeddedLog implements ReplicatedLog {
   }
 
   /**
-   * Make an empty directory the log of a new replica. With `founders`, the replica is one of the first
+   * Make an empty directory the log of a new replica. With `bootstrapIds`, the replica is one of the first
    * members of a new group. Without them it joins a group, and learns the members from its leader. An id must
-   * never be given to a second directory. `base`: the last entry that the founders' store already includes;
+   * never be given to a second directory. `base`: the last entry that the bootstrap members' store already includes;
    * their logs continue after it.
    */
   static async format(
@@ -152,14 +152,14 @@ export class EmbeddedLog implements ReplicatedLog {
     identity: { readonly cluster: string; readonly replica: ReplicaId },
     options: {
       readonly segmentBytes?: number;
-      readonly founders?: readonly ReplicaId[];
+      readonly bootstrapIds?: readonly ReplicaId[];
       readonly base?: LogBase;
     } = {},
   ): Promise<void> {
-    const { founders: ids, ...rest } = options;
+    const { bootstrapIds: ids, ...rest } = options;
     await WriteAheadLog.format(new LogDirectory(directory), identity, {
       ...rest,
-      ...(ids !== undefined && { members: founders(ids) }),
+      ...(ids !== undefined && { members: bootstrapMembership(ids) }),
     });
   }
 

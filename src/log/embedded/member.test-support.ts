@@ -33,11 +33,11 @@ export class MemberGroup {
   }
 
   /** Start a new group with these members. */
-  static async found(founders: readonly ReplicaId[]): Promise<MemberGroup> {
+  static async bootstrap(bootstrapIds: readonly ReplicaId[]): Promise<MemberGroup> {
     const group = new MemberGroup(await mkdtemp(join(tmpdir(), "bazaar-log-")));
     try {
-      for (const id of founders) await group.format(id, founders);
-      for (const id of founders) await group.start(id);
+      for (const id of bootstrapIds) await group.format(id, bootstrapIds);
+      for (const id of bootstrapIds) await group.start(id);
       return group;
     } catch (error) {
       await group.close();
@@ -59,10 +59,10 @@ export class MemberGroup {
     return this.#up.get(id)?.log;
   }
 
-  /** Make the empty log of a founder, or of a member that joins later. */
-  async format(id: ReplicaId, founders?: readonly ReplicaId[]): Promise<void> {
+  /** Make the empty log of a bootstrap member, or of a member that joins later. */
+  async format(id: ReplicaId, bootstrapIds?: readonly ReplicaId[]): Promise<void> {
     const identity = { cluster: this.#cluster, replica: id };
-    await EmbeddedLog.format(this.#directory(id), identity, founders && { founders });
+    await EmbeddedLog.format(this.#directory(id), identity, bootstrapIds && { bootstrapIds });
   }
 
   /** Start a member whose store is empty. Returns its address. */

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import fc from "fast-check";
 import { ByteReader, ByteWriter, DecodeError } from "../../base/bytes.ts";
 import { logIndex, replicaId, term } from "../../base/units.ts";
-import { applyChange, encodeMembership, founders } from "../../raft/membership.ts";
+import { applyChange, bootstrapMembership, encodeMembership } from "../../raft/membership.ts";
 import type { DiskSpace, Entry, Message, Readiness } from "../../raft/message.ts";
 import { frameOf, readMessage } from "./message-codec.ts";
 
@@ -30,8 +30,9 @@ const command = fc.tuple(fc.constant("command" as const), fc.uint8Array({ maxLen
 const membership = fc
   .tuple(fc.uniqueArray(fc.integer({ min: 1, max: 20 }), { minLength: 1, maxLength: 7 }), fc.string())
   .map(([ids, address]) => {
-    const [voters, added] = [founders(ids.slice(1).map(replicaId)), replicaId(ids[0] ?? 1)];
-    if (voters.length === 0) return ["membership" as const, encodeMembership(founders([added]))] as const;
+    const [voters, added] = [bootstrapMembership(ids.slice(1).map(replicaId)), replicaId(ids[0] ?? 1)];
+    if (voters.length === 0)
+      return ["membership" as const, encodeMembership(bootstrapMembership([added]))] as const;
     const members = applyChange(voters, { kind: "add", id: added, address });
     return ["membership" as const, encodeMembership(members ?? voters)] as const;
   });

@@ -4,7 +4,7 @@ import { logLimits } from "../../raft/log-limits.ts";
 import { MemberGroup } from "./member.test-support.ts";
 
 test("entries that an installed snapshot includes no longer count as uncommitted", async (t) => {
-  const group = await MemberGroup.found([replicaId(1)]);
+  const group = await MemberGroup.bootstrap([replicaId(1)]);
   t.after(() => group.close());
   const log = await group.until(() => group.leader);
   const { term } = log.leadership;

@@ -7,7 +7,7 @@ import { seededRandom } from "../../base/random.ts";
 import { logIndex, replicaId, term } from "../../base/units.ts";
 import type { LogBase } from "../../raft/log-view.ts";
 import { zeroBase } from "../../raft/log-view.ts";
-import { encodeMembership, founders } from "../../raft/membership.ts";
+import { bootstrapMembership, encodeMembership } from "../../raft/membership.ts";
 import type { Entry } from "../../raft/message.ts";
 import { markBehind, markedBehind } from "./behind-mark.ts";
 import { EmbeddedLog } from "./embedded-log.ts";
@@ -193,7 +193,7 @@ test("a log that lost its newest membership entry is replaced, and its replica m
 
 test("a log in which a later leader replaced the membership entry is complete", async () => {
   const { wal: first } = await start();
-  const payload = encodeMembership(founders([replicaId(2)]));
+  const payload = encodeMembership(bootstrapMembership([replicaId(2)]));
   const said: Entry = { index: logIndex(3), term: term(5), kind: "membership", payload };
   const hardState = { term: term(5), votedFor: replicaId(2) };
   await new Promise<void>((resolve) =>

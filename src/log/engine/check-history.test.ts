@@ -4,7 +4,7 @@ import { present } from "../../base/assert.ts";
 import { logIndex, term } from "../../base/units.ts";
 import { LostLog } from "../lost-log.ts";
 import { checkHistory } from "./check-history.ts";
-import { foundLog } from "./found-log.ts";
+import { bootstrapLog } from "./found-log.ts";
 import { MemoryEngine } from "./memory-engine.test-support.ts";
 
 const entry = (index: number, of: number) => ({ index: logIndex(index), term: term(of) });
@@ -14,7 +14,7 @@ test("a member accepts only its market's log, with the entry that it applied las
   const shared = new MemoryEngine();
   const engine = shared.connect();
   await assert.rejects(checkHistory(engine, "ours", entry(0, 0)), lost(/is gone/));
-  await foundLog(engine, "ours", entry(5, 2));
+  await bootstrapLog(engine, "ours", entry(5, 2));
   const record = present(shared.record, "a record");
   const chunk = { first: logIndex(6), term: term(3), payloads: [new Uint8Array(1)], bytesBefore: 0 };
   shared.write({ ...record, sequence: 2, last: logIndex(6) }, chunk);
@@ -25,12 +25,12 @@ test("a member accepts only its market's log, with the entry that it applied las
   await assert.rejects(checkHistory(engine, "theirs", entry(5, 2)), lost(/another market/));
 });
 
-test("a log that never had a leader is founded anew, and no other", async () => {
+test("a log that never had a leader is bootstrapped anew, and no other", async () => {
   const shared = new MemoryEngine();
   const engine = shared.connect();
-  for (const cluster of ["interrupted", "repeated", "repeated"]) await foundLog(engine, cluster);
+  for (const cluster of ["interrupted", "repeated", "repeated"]) await bootstrapLog(engine, cluster);
   const record = present(shared.record, "a record");
   assert.deepEqual([record.cluster, record.sequence], ["repeated", 2]);
   shared.write({ ...record, sequence: 3, incarnation: 7 }, undefined);
-  await assert.rejects(foundLog(engine, "another"), /There is a log with this name/);
+  await assert.rejects(bootstrapLog(engine, "another"), /There is a log with this name/);
 });

@@ -26,7 +26,7 @@ import { trimPoint } from "./trim-point.ts";
 export interface EngineLogOptions {
   /** Closed together with the log. */
   readonly engine: Engine;
-  /** The id of the market, which founded the log (found-log.ts). */
+  /** The id of the market, which bootstrapped the log (found-log.ts). */
   readonly cluster: string;
   readonly id: ReplicaId;
   /** Different at every start of this member. */

@@ -18,7 +18,11 @@ const beginning: EntryId = { index: logIndex(0), term: term(0) };
  * `base`: the entry after which the log continues, which the members' stores include. Replaces a log that never had a
  * leader, as an interrupted creation leaves it. Throws `OperatingFailure("wrong-data")` if there is any other.
  */
-export async function foundLog(engine: Engine, cluster: string, base: EntryId = beginning): Promise<void> {
+export async function bootstrapLog(
+  engine: Engine,
+  cluster: string,
+  base: EntryId = beginning,
+): Promise<void> {
   const record: Omit<LogRecord, "sequence"> = {
     cluster,
     term: base.term,

@@ -5,7 +5,7 @@ import { logIndex, replicaId, term } from "../../base/units.ts";
 import type { LogGroup } from "../group.test-support.ts";
 import type { Engine } from "./engine.ts";
 import { EngineLog } from "./engine-log.ts";
-import { foundLog } from "./found-log.ts";
+import { bootstrapLog } from "./found-log.ts";
 
 export interface CuttableEngine {
   readonly engine: Engine;
@@ -39,9 +39,9 @@ export async function openLogGroup(connect: () => CuttableEngine): Promise<LogGr
     while (log === undefined) log = await EngineLog.open(options).catch(() => undefined);
     up.set(id, { log, cut });
   };
-  const { engine: founder } = connect();
-  await foundLog(founder, cluster);
-  await founder.close();
+  const { engine: bootstrapper } = connect();
+  await bootstrapLog(bootstrapper, cluster);
+  await bootstrapper.close();
   for (const id of ids) await start(id);
   return {
     members: () => [...up.values()].map(({ log }) => log),

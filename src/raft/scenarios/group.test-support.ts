@@ -7,7 +7,12 @@ import { logIndex, type ReplicaId, replicaId, term } from "../../base/units.ts";
 import { describeEffect, describeInput, describeMembers, describeMessage } from "../describe.test-support.ts";
 import type { Effect, HardState, Input } from "../effect.ts";
 import { type LogBase, LogView, type TermRun, zeroBase } from "../log-view.ts";
-import { type Change, decodeMembership, founders, type Membership } from "../membership.ts";
+import {
+  bootstrapMembership,
+  decodeMembership,
+  type Membership,
+  type MembershipChange,
+} from "../membership.ts";
 import type { MembershipRun } from "../membership-history.ts";
 import type { Entry, Message } from "../message.ts";
 import { createRaft, type Raft } from "../raft.ts";
@@ -70,7 +75,7 @@ export class Group {
     this.#tailBytes = tailBytes;
     this.#leaseMs = leaseMs;
     const ids = Array.from({ length: size + spare }, (_, i) => replicaId(i + 1));
-    const members = founders(ids.slice(0, size));
+    const members = bootstrapMembership(ids.slice(0, size));
     this.#nodes = ids.map((id) => new Node(id, id <= size ? members : undefined));
     for (const node of this.#nodes) this.#start(node);
   }
@@ -99,7 +104,7 @@ export class Group {
     this.#step(this.#node(id), { kind: "propose", payload });
   }
 
-  change(id: number, change: Change): void {
+  change(id: number, change: MembershipChange): void {
     this.#step(this.#node(id), { kind: "change-membership", change });
   }
 

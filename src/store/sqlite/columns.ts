@@ -5,7 +5,7 @@ import type { Hash128 } from "../../base/hash128.ts";
 import { orderNumber, position, ticks } from "../../base/units.ts";
 import type { JournalRow } from "../../market/change.ts";
 import type { OrderLine } from "../../market/order-line.ts";
-import type { Answer, Outcome } from "../../market/reply.ts";
+import type { Outcome, StoredReply } from "../../market/reply.ts";
 import type { AnswerId } from "../../market/request-id.ts";
 import type { CancellationRow, OrderRow, OrderState, ReturnRow } from "../../market/rows.ts";
 
@@ -133,7 +133,7 @@ export interface AnswerColumns {
   readonly reply: string | null;
 }
 
-export function answerFromColumns(id: AnswerId, row: AnswerColumns): Answer {
+export function answerFromColumns(id: AnswerId, row: AnswerColumns): StoredReply {
   return {
     id,
     body: hashFromBlob(row.body),
@@ -149,7 +149,7 @@ export interface KeyAnswerColumns extends AnswerColumns {
   readonly place: number | null;
 }
 
-export function keyAnswerFromColumns(row: KeyAnswerColumns): Answer {
+export function keyAnswerFromColumns(row: KeyAnswerColumns): StoredReply {
   const key = hashFromBlob(row.key);
   const { place } = row;
   return answerFromColumns(place === null ? { kind: "key", key } : { kind: "key", key, place }, row);

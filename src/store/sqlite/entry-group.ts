@@ -23,7 +23,7 @@ import type { TableChanges } from "../../market/keyed-rows.ts";
 import { ChangeSet } from "../../market/keyed-rows.ts";
 import { returnsIn } from "../../market/order-changes.ts";
 import { countParts } from "../../market/order-line.ts";
-import type { Answer } from "../../market/reply.ts";
+import type { StoredReply } from "../../market/reply.ts";
 import type { CancellationRow, OrderRow, ReturnRow } from "../../market/rows.ts";
 import { orderRow } from "../../market/rows.ts";
 import type { RowChanges } from "../../market/state.ts";
@@ -33,7 +33,7 @@ export interface NewState {
   readonly index: LogIndex;
   readonly term: Term;
   readonly counters: Counters;
-  /** Set if the market was founded since the last state. */
+  /** Set if the market was bootstrapped since the last state. */
   readonly definition: MarketDefinition | undefined;
 }
 
@@ -76,7 +76,7 @@ export class EntryGroup {
   readonly #keyAnswers = new Map<number, number[] | number>();
   readonly #answerBytes = new ByteWriter(1_024);
   readonly #tables = new ChangeSet();
-  readonly #sessionAnswers = new Map<SessionId, Map<number, Answer>>();
+  readonly #sessionAnswers = new Map<SessionId, Map<number, StoredReply>>();
   readonly #forgotten: SequenceRange[] = [];
   readonly #journal: JournalRow[] = [];
 
@@ -133,7 +133,7 @@ export class EntryGroup {
     else this.#forgotten.push({ session, first: sequence, last: sequence });
   }
 
-  #addAnswer(answer: Answer): void {
+  #addAnswer(answer: StoredReply): void {
     this.weight++;
     const { id } = answer;
     if (id.kind === "session") {
@@ -154,7 +154,7 @@ export class EntryGroup {
   }
 
   /** The newest answer for the key. */
-  answer(key: Hash128): Answer | undefined {
+  answer(key: Hash128): StoredReply | undefined {
     const offsets = this.#keyAnswers.get(firstWord(key));
     if (offsets === undefined) return undefined;
     return [offsets]

@@ -5,7 +5,7 @@
 
 import { OperatingFailure } from "../../base/failure.ts";
 import type { ChangesFilter, ChangesPage } from "../../market/changes-page.ts";
-import type { PeriodBounds, SalesReport } from "../../market/sales-report.ts";
+import type { PeriodBounds, RevenueReport } from "../../market/sales-report.ts";
 import type { OrderFilter, OrdersPage } from "../port.ts";
 import type { ReadThread } from "./store-thread.ts";
 import { Turns } from "./turns.ts";
@@ -38,8 +38,8 @@ export class ListReader {
     return this.#inTurn(deadlineMs, (reader) => reader.call("changes", filter));
   }
 
-  async sales(bounds: PeriodBounds, deadlineMs: number): Promise<SalesReport> {
-    const report = await this.#inTurn(deadlineMs, (reader) => reader.call("sales", bounds));
+  async revenue(bounds: PeriodBounds, deadlineMs: number): Promise<RevenueReport> {
+    const report = await this.#inTurn(deadlineMs, (reader) => reader.call("revenue", bounds));
     if (report === undefined) throw unavailable("earlier orders are still being summed");
     return report;
   }

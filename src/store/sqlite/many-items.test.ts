@@ -18,7 +18,7 @@ const count = 60_000;
 const longText = "ä".repeat(120);
 
 /** The sample's first entry with many more items. */
-function founding(): RowChanges {
+function bootstrapRows(): RowChanges {
   const rows = sampleRows().next().value;
   const hash = new HashSum(rows.counters.hash);
   const items: ItemRow[] = [...changedItems(rows)];
@@ -49,7 +49,7 @@ describe("a store with very many items", () => {
 
   it("is copied into, opened again, checked and copied from", async () => {
     const source = openMemoryStore();
-    source.append(logIndex(1), term(1), founding());
+    source.append(logIndex(1), term(1), bootstrapRows());
     const copied = await scratch.open();
     await copyAll(await source.openSnapshot(), await copied.beginCopy());
     await copied.close();

@@ -4,7 +4,7 @@ import type Database from "better-sqlite3";
 import { assert, present } from "../../base/assert.ts";
 import { OperatingFailure } from "../../base/failure.ts";
 import { schema } from "../../features/schema.ts";
-import type { Answer } from "../../market/reply.ts";
+import type { StoredReply } from "../../market/reply.ts";
 import type { MarketState } from "../../market/state.ts";
 import { rowsIn } from "../../market/table.ts";
 import type { Digest } from "../port.ts";
@@ -20,7 +20,7 @@ import {
 import type { StoredKeys } from "./known-keys.ts";
 import { itemsAfter, loadState, loadWithoutItems } from "./load-state.ts";
 import { orderQueries } from "./order-queries.ts";
-import { salesQuery } from "./sales-query.ts";
+import { revenueQuery } from "./sales-query.ts";
 import {
   allOrderStates,
   countersFromColumns,
@@ -61,7 +61,7 @@ export function prepareQueries(database: Database.Database) {
     itemsAfter: (after: number) => itemsAfter(database, after),
     orders: orders.byFilter,
     changes: changeQueries(database, orders.byNumber),
-    sales: salesQuery(database),
+    revenue: revenueQuery(database),
     ordersNumbered: (numbers: readonly number[]) => numbers.map(orders.byNumber),
     journalRows: (positions: readonly number[]) =>
       positions.map((position) => {
@@ -124,9 +124,9 @@ function answersQuery(database: Database.Database) {
     "SELECT * FROM answers LEFT JOIN batches USING (position) " +
       "WHERE substr(key, 1, 4) = +? AND key = +? ORDER BY position DESC LIMIT 1",
   );
-  return (keys: Uint8Array): readonly (readonly [place: number, answer: Answer])[] => {
+  return (keys: Uint8Array): readonly (readonly [place: number, answer: StoredReply])[] => {
     const bytes = Buffer.from(keys.buffer, keys.byteOffset, keys.byteLength);
-    const found: [number, Answer][] = [];
+    const found: [number, StoredReply][] = [];
     for (let place = 0; place * 16 < bytes.length; place++) {
       const key = bytes.subarray(place * 16, place * 16 + 16);
       const row = select.get(key.subarray(0, 4), key) as KeyAnswerColumns | undefined;

@@ -1,21 +1,23 @@
-/** Reads a report of sales from the file: the stored sums, and the rows beyond their mark. */
+/** Reads a revenue report from the file: the stored sums, and the rows beyond their mark. */
 import type Database from "better-sqlite3";
 import { present } from "../../base/assert.ts";
 import { position } from "../../base/units.ts";
-import { type PeriodBounds, type SalesReport, SalesReportBuilder } from "../../market/sales-report.ts";
-import { storedSales } from "./sales-tables.ts";
-import { salesWork, unsummedFrom, unsummedReader } from "./unsummed-sales.ts";
+import { type PeriodBounds, type RevenueReport, RevenueReportBuilder } from "../../market/sales-report.ts";
+import { storedRevenue } from "./sales-tables.ts";
+import { revenueWork, unsummedFrom, unsummedReader } from "./unsummed-sales.ts";
 
 /** The function returns `undefined` while the sums are too far behind the state. */
-export function salesQuery(database: Database.Database): (bounds: PeriodBounds) => SalesReport | undefined {
-  const stored = storedSales(database);
+export function revenueQuery(
+  database: Database.Database,
+): (bounds: PeriodBounds) => RevenueReport | undefined {
+  const stored = storedRevenue(database);
   const read = unsummedReader(database);
   const positionNow = database.prepare("SELECT position FROM state").pluck();
   const nameOf = database.prepare("SELECT name FROM items WHERE id = +?").pluck();
   return database.transaction((bounds: PeriodBounds) => {
     const unsummed = unsummedFrom(stored.mark());
-    if (!read(unsummed, salesWork.report)) return undefined;
-    const report = new SalesReportBuilder(bounds);
+    if (!read(unsummed, revenueWork.report)) return undefined;
+    const report = new RevenueReportBuilder(bounds);
     report.add(unsummed.sums);
     for (const [quarter, totals] of stored.totals(report.first, report.end))
       report.addTotals(quarter, totals);

@@ -1,5 +1,5 @@
 /**
- * The stored sums of sales (market/sales-sums.ts). They are derived from orders, returns and cancellations, and are no
+ * The stored revenue sums (market/sales-sums.ts). They are derived from orders, returns and cancellations, and are no
  * part of the state, its hash or its copies. `sales_mark` says how far they reach in each of these tables. The rows up
  * to a state never change in any summed column, so the sums stay right whichever program continues the file.
  *
@@ -10,10 +10,10 @@
 import type Database from "better-sqlite3";
 import { type ExactSum, toExactSum } from "../../market/exact-sum.ts";
 import { ItemSums } from "../../market/item-sums.ts";
-import { addTotals, type SalesSums, type SalesTotals } from "../../market/sales-sums.ts";
+import { addTotals, type RevenueSums, type RevenueTotals } from "../../market/sales-sums.ts";
 
 /** The number of the first order that is not summed, and the positions of the last return and cancellation that are. */
-export interface SalesMark {
+export interface RevenueMark {
   readonly nextOrder: number;
   readonly returns: number;
   readonly cancellations: number;
@@ -35,7 +35,7 @@ type TotalsColumns = readonly [number, SumColumn, SumColumn, SumColumn, SumColum
 const toColumn = (sum: ExactSum): SumColumn => (typeof sum === "number" ? sum : `${sum}`);
 const fromColumn = (sum: SumColumn): ExactSum => (typeof sum === "number" ? sum : toExactSum(sum));
 
-function totalsFromColumns(row: TotalsColumns): SalesTotals {
+function totalsFromColumns(row: TotalsColumns): RevenueTotals {
   return {
     revenueMinor: fromColumn(row[1]),
     orders: fromColumn(row[2]),
@@ -46,14 +46,14 @@ function totalsFromColumns(row: TotalsColumns): SalesTotals {
 }
 
 /** Ranges of quarters include `first` and exclude `end`. */
-export interface StoredSales {
-  mark(): SalesMark;
-  totals(first: number, end: number): Iterable<readonly [quarter: number, totals: SalesTotals]>;
+export interface StoredRevenue {
+  mark(): RevenueMark;
+  totals(first: number, end: number): Iterable<readonly [quarter: number, totals: RevenueTotals]>;
   /** Pieces, as in market/item-sums.ts. */
   items(first: number, end: number): Iterable<Uint8Array>;
 }
 
-export function storedSales(database: Database.Database): StoredSales {
+export function storedRevenue(database: Database.Database): StoredRevenue {
   const mark = database.prepare("SELECT next_order AS nextOrder, returns, cancellations FROM sales_mark");
   const totals = database.prepare("SELECT * FROM sales_totals WHERE quarter >= +? AND quarter < +?").raw();
   const pieces = database
@@ -71,7 +71,7 @@ export function storedSales(database: Database.Database): StoredSales {
   }
 
   return {
-    mark: () => (mark.get() as SalesMark | undefined) ?? { nextOrder: 0, returns: 0, cancellations: 0 },
+    mark: () => (mark.get() as RevenueMark | undefined) ?? { nextOrder: 0, returns: 0, cancellations: 0 },
     *totals(first, end) {
       for (const row of totals.iterate(first, end) as Iterable<TotalsColumns>)
         yield [row[0], totalsFromColumns(row)];
@@ -81,7 +81,7 @@ export function storedSales(database: Database.Database): StoredSales {
 }
 
 /** Returns a function that adds the sums of the rows between the stored mark and `mark`. Call it in a transaction. */
-export function salesAdder(database: Database.Database): (sums: SalesSums, mark: SalesMark) => void {
+export function revenueAdder(database: Database.Database): (sums: RevenueSums, mark: RevenueMark) => void {
   const setMark = database.prepare(
     "REPLACE INTO sales_mark VALUES (1, $nextOrder, $returns, $cancellations)",
   );
@@ -96,7 +96,7 @@ export function salesAdder(database: Database.Database): (sums: SalesSums, mark:
   const merge = (pieces: readonly Uint8Array[]): Uint8Array =>
     pieces.length === 1 ? (pieces[0] as Uint8Array) : itemSums.merge(pieces);
 
-  function addToQuarter(quarter: number, more: SalesTotals): void {
+  function addToQuarter(quarter: number, more: RevenueTotals): void {
     const row = getTotals.get(quarter) as TotalsColumns | undefined;
     const totals = { ...more };
     if (row !== undefined) addTotals(totals, totalsFromColumns(row));

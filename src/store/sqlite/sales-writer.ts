@@ -1,16 +1,16 @@
 /**
- * Keeps the stored sums of sales close behind the state. New orders are summed in memory while they are written, and the
+ * Keeps the stored revenue sums close behind the state. New orders are summed in memory while they are written, and the
  * sums are stored only now and then. Whatever a crash loses, an older program writes or a copy brings lies beyond the
  * mark, and is read from the file in steps.
  */
 import Database from "better-sqlite3";
 import type { OrderRow } from "../../market/rows.ts";
 import { readFailure } from "./file-failure.ts";
-import { salesAdder, storedSales } from "./sales-tables.ts";
-import { addNextOrder, salesWork, unsummedFrom, unsummedReader } from "./unsummed-sales.ts";
+import { revenueAdder, storedRevenue } from "./sales-tables.ts";
+import { addNextOrder, revenueWork, unsummedFrom, unsummedReader } from "./unsummed-sales.ts";
 
 /** It must be replaced after a transaction has failed. */
-export interface SalesWriter {
+export interface RevenueWriter {
   /** An order that the current transaction writes. */
   add(order: OrderRow): void;
   /** Sums a bounded part of what the file's state has beyond the sums. Call it in a transaction. */
@@ -19,13 +19,13 @@ export interface SalesWriter {
   readonly isBehind: boolean;
 }
 
-export function salesWriter(
+export function revenueWriter(
   database: Database.Database,
-  work: Readonly<Record<"stored" | "step", number>> = salesWork,
-): SalesWriter {
+  work: Readonly<Record<"stored" | "step", number>> = revenueWork,
+): RevenueWriter {
   const read = unsummedReader(database);
-  const store = salesAdder(database);
-  let unsummed = unsummedFrom(storedSales(database).mark());
+  const store = revenueAdder(database);
+  let unsummed = unsummedFrom(storedRevenue(database).mark());
   let isBehind = false;
   return {
     add(order) {

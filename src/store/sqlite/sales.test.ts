@@ -9,7 +9,7 @@ import { itemId, logIndex, orderNumber, position, term } from "../../base/units.
 import { apply, type Command, emptyMarket, latestRules, schema } from "../../features/schema.ts";
 import { toExactSum } from "../../market/exact-sum.ts";
 import { returnsIn } from "../../market/order-changes.ts";
-import type { PeriodBounds, SalesReport } from "../../market/sales-report.ts";
+import type { PeriodBounds, RevenueReport } from "../../market/sales-report.ts";
 import { quarterMs } from "../../market/sales-sums.ts";
 import type { RowChanges } from "../../market/state.ts";
 import { StoredRowCache } from "../../market/stored-rows.ts";
@@ -19,8 +19,8 @@ import { openMemoryStore } from "../memory.ts";
 import { sampleKey } from "../sample-entries.test-support.ts";
 import { EntryGroup } from "./entry-group.ts";
 import { orderIndexWriter } from "./order-index-writer.ts";
-import { salesQuery } from "./sales-query.ts";
-import { type SalesWriter, salesWriter } from "./sales-writer.ts";
+import { revenueQuery } from "./sales-query.ts";
+import { type RevenueWriter, revenueWriter } from "./sales-writer.ts";
 import { failsWith, Scratch } from "./scratch.test-support.ts";
 import { allTables } from "./sql-schema.ts";
 import { appendOnlyWriters, groupWriter } from "./write-group.ts";
@@ -90,7 +90,7 @@ function randomEntries(seed: number, { entries, quartersPerJump, linesMax }: His
 }
 
 /** Looks at every order, and shares no arithmetic with the product. */
-function naiveReport(entries: readonly RowChanges[], bounds: PeriodBounds): SalesReport {
+function naiveReport(entries: readonly RowChanges[], bounds: PeriodBounds): RevenueReport {
   const cancelled = new Set(entries.flatMap((rows) => rows.cancellations.map(({ order }) => order)));
   const returns = Map.groupBy(returnsIn(entries.flatMap(({ journal }) => journal)), ({ order }) => order);
   const periods = bounds
@@ -132,7 +132,7 @@ function naiveReport(entries: readonly RowChanges[], bounds: PeriodBounds): Sale
   };
 }
 
-const withoutSums: SalesWriter = { add() {}, step() {}, isBehind: false };
+const withoutSums: RevenueWriter = { add() {}, step() {}, isBehind: false };
 
 test("a report equals the naive sum, whatever the clock, restarts, older programs and copies do", () => {
   const check = (seed: number, quartersPerJump: number, stored: number): void => {
@@ -143,25 +143,25 @@ test("a report equals the naive sum, whatever the clock, restarts, older program
       present(quarters[integerBetween(random, 0, quarters.length - 1)], "an order") +
       integerBetween(random, -1, 1);
     const database = new Database(":memory:").exec(allTables);
-    const report = salesQuery(database);
+    const report = revenueQuery(database);
     const checkThrough = (count: number): void => {
       const some = [nearOrder(), nearOrder(), ...(random() < 0.3 ? [0, 2 * firstQuarter] : [])];
       const bounds = [...new Set(some)].sort((a, b) => a - b);
       assert.deepEqual(report(bounds), naiveReport(entries.slice(0, count), bounds));
     };
-    const start = (sales: SalesWriter) => ({
-      sales,
-      write: groupWriter(database, orderIndexWriter(database), sales),
+    const start = (revenue: RevenueWriter) => ({
+      revenue,
+      write: groupWriter(database, orderIndexWriter(database), revenue),
     });
     const restart = () =>
-      start(random() < 0.3 ? withoutSums : salesWriter(database, { stored, step: 2 * stored }));
+      start(random() < 0.3 ? withoutSums : revenueWriter(database, { stored, step: 2 * stored }));
     let program = restart();
     const own = entries.length - 10;
     for (const [i, rows] of entries.slice(0, own).entries()) {
       const group = new EntryGroup();
       group.add(logIndex(i + 1), term(1), rows);
       program.write(group.seal());
-      if (random() < 0.5) program.sales.step();
+      if (random() < 0.5) program.revenue.step();
       if (random() < 0.05) program = restart();
       if (random() < 0.15) checkThrough(i + 1);
     }
@@ -173,7 +173,7 @@ test("a report equals the naive sum, whatever the clock, restarts, older program
       for (const row of journal) tables.journal.add(row);
     }
     for (const writer of Object.values(tables)) writer.end();
-    const last = salesWriter(database, { stored: 0, step: 50 });
+    const last = revenueWriter(database, { stored: 0, step: 50 });
     do last.step();
     while (last.isBehind);
     // Everything is summed now, so the reports need no order.
@@ -197,7 +197,7 @@ test("after a copy, the store sums the earlier orders in the background, and fin
   const store = await scratch.open();
   await copyAll(await model.openSnapshot(), await store.beginCopy(), 1 << 20);
   const bounds = [0, firstQuarter + 100, firstQuarter + 333, 2 * firstQuarter];
-  await assert.rejects(store.sales(bounds), failsWith("unavailable", /still being summed/));
+  await assert.rejects(store.revenue(bounds), failsWith("unavailable", /still being summed/));
 
   for (const each of [store, model])
     each.append(logIndex(entries.length), term(1), present(entries.at(-1), "an entry"));
@@ -207,7 +207,8 @@ test("after a copy, the store sums the earlier orders in the background, and fin
   const hasSteps = file.prepare("SELECT 1 FROM sales_mark WHERE cancellations > 0");
   while (hasSteps.get() === undefined) await setTimeout(10);
   file.close();
-  for (const each of [store, model]) assert.deepEqual(await each.sales(bounds), naiveReport(entries, bounds));
+  for (const each of [store, model])
+    assert.deepEqual(await each.revenue(bounds), naiveReport(entries, bounds));
 
   const through = position(present(entries.at(-1), "an entry").counters.position - 100);
   const feed = await findChanges(model, { through, limit: 1_000 });

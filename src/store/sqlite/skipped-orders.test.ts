@@ -63,7 +63,7 @@ test("orders around skipped numbers are found, summed and copied, from the buffe
       [3, 4, 7],
     );
     const bounds = [0, 86_400_000 * 30_000];
-    assert.deepEqual(await store.sales(bounds), await model.sales(bounds));
+    assert.deepEqual(await store.revenue(bounds), await model.revenue(bounds));
     const { orders, problems } = await store.digest();
     assert.deepEqual([orders, problems], [3, []]);
   };

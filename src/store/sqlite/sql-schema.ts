@@ -113,7 +113,7 @@ CREATE TABLE IF NOT EXISTS customer_spellings (
 `;
 
 /** See sales-tables.ts. */
-const salesSums = `
+const revenueSums = `
 CREATE TABLE IF NOT EXISTS sales_mark (
   one INTEGER PRIMARY KEY CHECK (one = 1),
   next_order INTEGER NOT NULL,
@@ -152,7 +152,7 @@ CREATE TABLE IF NOT EXISTS batches (
   position INTEGER PRIMARY KEY,
   place INTEGER NOT NULL
 ) STRICT;
-${runs}${earlierOrders}${sales}${journalKeys}${orderIndexes}${salesSums}${schema.tables.map(createSql).join("")}`;
+${runs}${earlierOrders}${sales}${journalKeys}${orderIndexes}${revenueSums}${schema.tables.map(createSql).join("")}`;
 
 /** Missing during a copy into an empty file. */
 export const answersByKey = "CREATE INDEX IF NOT EXISTS answers_by_key ON answers (substr(key, 1, 4))";

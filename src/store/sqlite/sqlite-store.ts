@@ -24,10 +24,10 @@ import type { LogIndex, OrderNumber, Position, Term } from "../../base/units.ts"
 import { schema } from "../../features/schema.ts";
 import type { JournalRow } from "../../market/change.ts";
 import type { ChangesFilter, ChangesPage } from "../../market/changes-page.ts";
-import type { Answer } from "../../market/reply.ts";
+import type { StoredReply } from "../../market/reply.ts";
 import type { OrderState } from "../../market/rows.ts";
 import { itemsTable } from "../../market/rows.ts";
-import type { PeriodBounds, SalesReport } from "../../market/sales-report.ts";
+import type { PeriodBounds, RevenueReport } from "../../market/sales-report.ts";
 import type { RowChanges } from "../../market/state.ts";
 import { rowsIn } from "../../market/table.ts";
 import { takesEveryOrder } from "../orders-page.ts";
@@ -286,10 +286,10 @@ export class SqliteStore implements Store {
   }
 
   /** Like `changes`, this reads only the file. */
-  async sales(bounds: PeriodBounds, deadlineMs = Number.POSITIVE_INFINITY): Promise<SalesReport> {
+  async revenue(bounds: PeriodBounds, deadlineMs = Number.POSITIVE_INFINITY): Promise<RevenueReport> {
     if (this.#full) throw unavailable("the disk is full");
     await this.flush();
-    return this.#reports.sales(bounds, deadlineMs);
+    return this.#reports.revenue(bounds, deadlineMs);
   }
 
   ordersNumbered(numbers: readonly OrderNumber[]): Promise<readonly (OrderState | undefined)[]> {
@@ -303,7 +303,7 @@ export class SqliteStore implements Store {
     return this.#applyingReader().call("journalRows", positions);
   }
 
-  async answers(keys: readonly Hash128[]): Promise<readonly (Answer | undefined)[]> {
+  async answers(keys: readonly Hash128[]): Promise<readonly (StoredReply | undefined)[]> {
     /** Indexes of the keys that may be in the file. */
     const missing: number[] = [];
     const answers = keys.map((key, place) => {

@@ -19,7 +19,7 @@ import { schema } from "../../features/schema.ts";
 import type { JournalRow } from "../../market/change.ts";
 import type { Counters } from "../../market/counters.ts";
 import { changesAsOf } from "../../market/order-changes.ts";
-import type { Answer } from "../../market/reply.ts";
+import type { StoredReply } from "../../market/reply.ts";
 import type { OrderState } from "../../market/rows.ts";
 import type { MarketState } from "../../market/state.ts";
 import { allTablesWith } from "../../market/state.ts";
@@ -123,7 +123,7 @@ export function readStateRows(
   return { ...tables, sessionAnswers: [...sessionAnswers(database)] };
 }
 
-export function* sessionAnswers(database: Database.Database): Iterable<Answer> {
+export function* sessionAnswers(database: Database.Database): Iterable<StoredReply> {
   const statement = database.prepare("SELECT * FROM session_answers ORDER BY session, sequence");
   for (const value of statement.iterate()) {
     const row = value as AnswerColumns & { session: number; sequence: number };

@@ -3,13 +3,13 @@ import type Database from "better-sqlite3";
 import { assert, present } from "../../base/assert.ts";
 import { countParts } from "../../market/order-line.ts";
 import type { OrderRow } from "../../market/rows.ts";
-import { SalesSums, type SummedOrder } from "../../market/sales-sums.ts";
+import { RevenueSums, type SummedOrder } from "../../market/sales-sums.ts";
 import { type ReturnColumns, returnFromColumns } from "./columns.ts";
-import type { SalesMark } from "./sales-tables.ts";
+import type { RevenueMark } from "./sales-tables.ts";
 import type { StateBounds } from "./tables.ts";
 
 /** Work is counted in parts of orders, which take a few microseconds each. */
-export const salesWork = {
+export const revenueWork = {
   /** The writer stores its sums once they have this much. Each report reads the rest from the orders. */
   stored: 8_192,
   /** The writer reads this much in one transaction. */
@@ -21,20 +21,20 @@ export const salesWork = {
 } as const;
 
 /** The sums of the rows from the stored mark up to `mark`. */
-export interface UnsummedSales {
-  readonly sums: SalesSums;
-  readonly mark: { -readonly [Name in keyof SalesMark]: number };
+export interface UnsummedRevenue {
+  readonly sums: RevenueSums;
+  readonly mark: { -readonly [Name in keyof RevenueMark]: number };
   work: number;
 }
 
-export const unsummedFrom = (mark: SalesMark): UnsummedSales => ({
-  sums: new SalesSums(),
+export const unsummedFrom = (mark: RevenueMark): UnsummedRevenue => ({
+  sums: new RevenueSums(),
   mark: { ...mark },
   work: 0,
 });
 
 /** The order must be the one that follows the mark. */
-export function addNextOrder(unsummed: UnsummedSales, number: number, order: SummedOrder): void {
+export function addNextOrder(unsummed: UnsummedRevenue, number: number, order: SummedOrder): void {
   unsummed.sums.addOrder(order);
   unsummed.mark.nextOrder = number + 1;
   unsummed.work += countParts(order.lines);
@@ -52,7 +52,7 @@ function orderFromColumns([side, at, lines]: OrderColumns): SummedOrder {
  */
 export function unsummedReader(
   database: Database.Database,
-): (unsummed: UnsummedSales, workMax: number) => boolean {
+): (unsummed: UnsummedRevenue, workMax: number) => boolean {
   const state = database.prepare("SELECT next_order AS nextOrder, position FROM state");
   const selectOrders = "SELECT side, at, lines, number FROM orders WHERE";
   const orders = database.prepare(`${selectOrders} number >= +? AND number < +? ORDER BY number`).raw();
@@ -69,7 +69,7 @@ export function unsummedReader(
     const workEnd = unsummed.work + workMax;
     const lookUp = (number: number): SummedOrder => {
       const order = orderFromColumns(present(oneOrder.get(number) as OrderColumns, `order ${number}`));
-      unsummed.work += salesWork.lookUp + countParts(order.lines);
+      unsummed.work += revenueWork.lookUp + countParts(order.lines);
       return order;
     };
     for (const row of orders.iterate(mark.nextOrder, nextOrder) as Iterable<OrderColumns>) {

@@ -7,7 +7,7 @@ import { present } from "../../base/assert.ts";
 import { ByteReader } from "../../base/bytes.ts";
 import type { Hash128 } from "../../base/hash128.ts";
 import type { LogIndex, OrderNumber, Term } from "../../base/units.ts";
-import type { Answer } from "../../market/reply.ts";
+import type { StoredReply } from "../../market/reply.ts";
 import type { OrderChanges, OrderRow } from "../../market/rows.ts";
 import { orderRow } from "../../market/rows.ts";
 import type { RowChanges } from "../../market/state.ts";
@@ -165,7 +165,7 @@ export class WriteBuffer {
   }
 
   /** The newest answer for the key. */
-  answer(key: Hash128): Answer | undefined {
+  answer(key: Hash128): StoredReply | undefined {
     for (const group of this.#groups.toReversed()) {
       const answer = group.answer(key);
       if (answer !== undefined) return answer;

@@ -8,7 +8,7 @@ import { schema } from "../../features/schema.ts";
 import type { JournalRow } from "../../market/change.ts";
 import { customerErased } from "../../market/erased-rows.ts";
 import { returnsIn } from "../../market/order-changes.ts";
-import type { Answer } from "../../market/reply.ts";
+import type { StoredReply } from "../../market/reply.ts";
 import { orderRow } from "../../market/rows.ts";
 import type { AppendOnlyRows, AppendOnlyTable } from "../row-ranges.ts";
 import { bulkInsert, type RowWriter } from "./bulk-insert.ts";
@@ -18,13 +18,13 @@ import type { NewState, SealedGroup } from "./entry-group.ts";
 import { eraser } from "./erase.ts";
 import type { OrderIndexWriter } from "./order-index-writer.ts";
 import { linesToJson } from "./order-lines-json.ts";
-import type { SalesWriter } from "./sales-writer.ts";
+import type { RevenueWriter } from "./sales-writer.ts";
 
 /** Prepares all statements once. The returned function writes a group durably, or throws without any effect. */
 export function groupWriter(
   database: Database.Database,
   orderIndex: OrderIndexWriter,
-  sales: SalesWriter,
+  revenue: RevenueWriter,
 ): (group: SealedGroup) => void {
   const tables = appendOnlyWriters(database, orderIndex);
   const sessionAnswers = sessionAnswersWriter(database);
@@ -38,7 +38,7 @@ export function groupWriter(
     for (let orders = new ByteReader(group.orders); orders.remaining > 0; ) {
       const order = orderRow.read(orders);
       tables.orders.add(order);
-      sales.add(order);
+      revenue.add(order);
     }
     tables.orders.end();
     for (const row of group.cancellations) tables.cancellations.add(row);
@@ -58,7 +58,7 @@ export function groupWriter(
     tables.answers.end();
     sessionAnswers.end();
     writeState(group.state);
-    if (!sales.isBehind) sales.step();
+    if (!revenue.isBehind) revenue.step();
   }).immediate;
 }
 
@@ -128,7 +128,7 @@ export function appendOnlyWriters(
 }
 
 /** The last columns of both answer tables. */
-function answerColumns({ body, tick, outcome }: Answer) {
+function answerColumns({ body, tick, outcome }: StoredReply) {
   return [
     hashToBlob(body),
     tick,
@@ -138,7 +138,7 @@ function answerColumns({ body, tick, outcome }: Answer) {
   ] as const;
 }
 
-export function sessionAnswersWriter(database: Database.Database): RowWriter<Answer> {
+export function sessionAnswersWriter(database: Database.Database): RowWriter<StoredReply> {
   const { add, end } = bulkInsert(database, "session_answers", Array(8).fill("?"));
   return {
     add(answer) {

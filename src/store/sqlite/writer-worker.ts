@@ -21,7 +21,7 @@ import { type DatabaseOptions, openForWriting } from "./database.ts";
 import type { SealedGroup } from "./entry-group.ts";
 import { failedReport, fileFailure, isDiskFull } from "./file-failure.ts";
 import { orderIndexWriter } from "./order-index-writer.ts";
-import { type SalesWriter, salesWriter } from "./sales-writer.ts";
+import { type RevenueWriter, revenueWriter } from "./sales-writer.ts";
 import { readCopyMark, readState } from "./tables.ts";
 import type { Call, StateSize, ThreadReport } from "./thread-messages.ts";
 import { CopyMismatch, type CopyWriter, copyWriter, type InstalledState } from "./write-copy.ts";
@@ -50,15 +50,15 @@ const port = present(parentPort, "the thread that started the writer");
 const { data: options } = workerData as ThreadData<WriterOptions>;
 const report = (message: ThreadReport): void => port.postMessage(message);
 
-/** The pause between two steps while the sums of sales are behind, so that groups and other threads come first. */
-const salesPauseMs = 50;
+/** The pause between two steps while the revenue sums are behind, so that groups and other threads come first. */
+const revenuePauseMs = 50;
 
 const waiting: Call[] = [];
 let database: Database.Database | undefined;
 let writeGroup: (group: SealedGroup) => void;
 let copy: CopyWriter;
-let sales: SalesWriter;
-let salesTimer: NodeJS.Timeout | undefined;
+let revenue: RevenueWriter;
+let revenueTimer: NodeJS.Timeout | undefined;
 let isFull = false;
 let retry: NodeJS.Timeout | undefined;
 
@@ -82,7 +82,7 @@ const calls = {
     // The write-ahead log still has the pages with an erased customer's texts.
     const [erasure] = erasuresIn(group.journal);
     if (erasure !== undefined && database !== undefined) checkpoint(database, "TRUNCATE");
-    planSalesStep();
+    planRevenueStep();
   },
   beginCopy: () => copyStep(() => copy.begin()),
   addRows: (table: AppendOnlyTable, range: Uint8Array) => copyStep(() => copy.add(table, range)),
@@ -92,20 +92,20 @@ const calls = {
 /** With those that only this thread makes. */
 const allCalls = {
   ...calls,
-  sumSales(): void {
-    present(database, "an open file").transaction(sales.step).immediate();
-    planSalesStep();
+  sumRevenue(): void {
+    present(database, "an open file").transaction(revenue.step).immediate();
+    planRevenueStep();
   },
 };
 
 /** The step is queued as a call that nobody waits for, so that it is retried on a full disk like any other. */
-function planSalesStep(): void {
-  if (!sales.isBehind) return;
-  salesTimer ??= setTimeout(() => {
-    salesTimer = undefined;
-    waiting.push({ id: -1, name: "sumSales", args: [] });
+function planRevenueStep(): void {
+  if (!revenue.isBehind) return;
+  revenueTimer ??= setTimeout(() => {
+    revenueTimer = undefined;
+    waiting.push({ id: -1, name: "sumRevenue", args: [] });
     if (retry === undefined) executeCalls();
-  }, salesPauseMs);
+  }, revenuePauseMs);
 }
 
 function copyStep(step: () => void): CopyStep {
@@ -123,8 +123,8 @@ function copyStep(step: () => void): CopyStep {
 function prepare(opened: Database.Database): void {
   // Shared by both writers, because it keeps the progress of merges in memory.
   const orderIndex = orderIndexWriter(opened);
-  sales = salesWriter(opened);
-  writeGroup = groupWriter(opened, orderIndex, sales);
+  revenue = revenueWriter(opened);
+  writeGroup = groupWriter(opened, orderIndex, revenue);
   copy = copyWriter(opened, orderIndex);
 }
 
@@ -181,7 +181,7 @@ function checkpoint(opened: Database.Database, mode: "PASSIVE" | "TRUNCATE" = "P
 }
 
 function close(): void {
-  clearTimeout(salesTimer);
+  clearTimeout(revenueTimer);
   clearTimeout(retry);
   // Merges the write-ahead log into the database file, if there is space.
   database?.close();
@@ -190,7 +190,7 @@ function close(): void {
 
 function fail(error: unknown): void {
   waiting.length = 0;
-  clearTimeout(salesTimer);
+  clearTimeout(revenueTimer);
   // Any other error is a broken invariant. Rethrowing it ends the thread with an error, which stops the replica.
   if (!(error instanceof OperatingFailure)) throw error;
   report(failedReport(error));

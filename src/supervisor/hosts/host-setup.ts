@@ -12,7 +12,7 @@ import {
   claimLog,
   hasMarket,
   hostNumber,
-  isFounded,
+  isBootstrapped,
   isRestored,
   marketToJoin,
   requireUnused,
@@ -117,7 +117,7 @@ export class HostSetup {
         "Start the host on which it was restored first. If that has lost its data, restore again.",
       );
     }
-    for (let waits = 0; !(await isFounded(url)); waits++) {
+    for (let waits = 0; !(await isBootstrapped(url)); waits++) {
       if (waits === 0) creator.onWait();
       if (creator.isStopping()) throw usageFailure(`Stopped before ${creator.name} had created the market.`);
       await sleep(waitStepMs);

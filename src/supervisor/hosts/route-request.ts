@@ -90,7 +90,7 @@ export async function routeRequest(
       await handleControlRequest(market, request);
       return done("this host has stopped; the market runs while another one does");
     default:
-      // These concern the host where the verb is used.
+      // These concern the host where the subcommand is used.
       return await handleControlRequest(market, request);
   }
 }

@@ -7,7 +7,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { CommandFailure, usageFailure } from "../../base/command-failure.ts";
 import { isForeign } from "../../log/engine/check-history.ts";
 import type { Engine } from "../../log/engine/engine.ts";
-import { foundLog } from "../../log/engine/found-log.ts";
+import { bootstrapLog } from "../../log/engine/found-log.ts";
 import { openEngine } from "../../log/engine/open-engine.ts";
 import { type ClusterFile, parseClusterFile } from "../cluster-file.ts";
 import { newHostPosition } from "../highest-position.ts";
@@ -79,7 +79,7 @@ export function hasMarket(url: string): Promise<boolean> {
   return using(url, async (engine) => (await readShared(engine)) !== undefined);
 }
 
-/** Whether the log continues a backup. A restore founds it, and only the first start records the market. */
+/** Whether the log continues a backup. A restore bootstraps it, and only the first start records the market. */
 export function isRestored(url: string): Promise<boolean> {
   return using(url, async (engine) => ((await engine.read())?.base.index ?? 0) > 0);
 }
@@ -88,7 +88,7 @@ export function isRestored(url: string): Promise<boolean> {
  * Whether some host has announced that the market's first entries are committed. A host that joined earlier could be
  * elected first, and would take the empty log for a lost one.
  */
-export function isFounded(url: string): Promise<boolean> {
+export function isBootstrapped(url: string): Promise<boolean> {
   return using(url, async (engine) => {
     const hosts = Array.from(
       (await engine.records(hostsPrefix)).values(),
@@ -123,7 +123,7 @@ export function requireUnused(url: string): Promise<void> {
 export async function beginLog(url: string, cluster: string): Promise<void> {
   // Another host may have created a market since the first check.
   await requireUnused(url);
-  await using(url, (engine) => foundLog(engine, cluster));
+  await using(url, (engine) => bootstrapLog(engine, cluster));
 }
 
 /** Stores the hash of the market's token for hosts that join later; `undefined` removes it. */

@@ -4,7 +4,7 @@ import type { ClusterStatus } from "../../../wire/process.ts";
 import { type ProcessRow, strengthOf } from "../../model/majority.ts";
 import { type Problem, problemsOf } from "../../model/problems.ts";
 import { Diagram, stateText, toneOf } from "./diagram.ts";
-import { duration, memory, rate, whole } from "./format.ts";
+import { duration, formatInteger, memory, rate } from "./format.ts";
 import { Empty, Remedy, type ScreenProps, Section, Table } from "./parts.ts";
 
 const severityText = {
@@ -79,7 +79,7 @@ function Figures({ state }: ScreenProps): JSX.Element {
     figure("orders a second", shown(last?.ordersPerSecond, rate)),
     figure("half answered within", shown(last?.p50Ms, duration)),
     figure("99 % within", shown(last?.p99Ms, duration)),
-    figure("orders in all", whole(orders)),
+    figure("orders in all", formatInteger(orders)),
   );
 }
 
@@ -92,11 +92,11 @@ function ProcessTable({ cluster }: { readonly cluster: ClusterStatus }): JSX.Ele
     return cache === undefined || asked === 0 ? "–" : `${Math.floor((cache.hits * 100) / asked)} %`;
   };
   const cells = (row: ProcessRow): readonly string[] => [
-    row.position === undefined ? "–" : whole(row.position),
-    row.position === undefined ? "–" : whole(newest - row.position),
+    row.position === undefined ? "–" : formatInteger(row.position),
+    row.position === undefined ? "–" : formatInteger(newest - row.position),
     hits(row),
     row.rssBytes === undefined ? "–" : memory(row.rssBytes),
-    whole(row.restarts),
+    formatInteger(row.restarts),
   ];
   return h(
     Table,

@@ -5,7 +5,7 @@
 import { h, type JSX } from "preact";
 import type { ClusterStatus } from "../../../wire/process.ts";
 import type { ProcessRow } from "../../model/majority.ts";
-import { whole } from "./format.ts";
+import { formatInteger } from "./format.ts";
 
 export function stateText(row: ProcessRow, { leader, term }: ClusterStatus): string {
   if (row.life !== "ready") return row.life;
@@ -52,7 +52,11 @@ function Node({
   const { position } = row;
   const behind = newest - (position ?? 0);
   const progress =
-    position === undefined ? "" : behind > 0 ? `${whole(behind)} behind` : `at ${whole(newest)}`;
+    position === undefined
+      ? ""
+      : behind > 0
+        ? `${formatInteger(behind)} behind`
+        : `at ${formatInteger(newest)}`;
   // Recordings have no positions.
   const showsPosition = row.role === "order" && newest > 0;
   return h(

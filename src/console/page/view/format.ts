@@ -9,10 +9,10 @@ export function timeOfDay(at: number, withMilliseconds = true): string {
 
 const grouped = new Intl.NumberFormat("en", { maximumFractionDigits: 0 });
 
-export const whole = (value: number): string => grouped.format(value);
+export const formatInteger = (value: number): string => grouped.format(value);
 
 /** For rates, of which small ones need a fraction. */
-export const rate = (value: number): string => (value < 10 ? value.toFixed(1) : whole(value));
+export const rate = (value: number): string => (value < 10 ? value.toFixed(1) : formatInteger(value));
 
 export function duration(ms: number): string {
   if (ms >= 1_000) return `${(ms / 1_000).toFixed(ms < 10_000 ? 2 : 1)} s`;
@@ -20,7 +20,7 @@ export function duration(ms: number): string {
 }
 
 export const plural = (count: number, one: string, many = `${one}s`): string =>
-  `${whole(count)} ${count === 1 ? one : many}`;
+  `${formatInteger(count)} ${count === 1 ? one : many}`;
 
 /**
  * A price as typed, with a point or a comma, in minor units of a currency with so many decimals. `undefined`: it is no

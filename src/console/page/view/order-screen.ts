@@ -3,7 +3,7 @@
 import { h, type JSX } from "preact";
 import { useState } from "preact/hooks";
 import { type OrderTrace, reasonFor, slowMs } from "../../model/trace.ts";
-import { duration, plural, timeOfDay, whole } from "./format.ts";
+import { duration, formatInteger, plural, timeOfDay } from "./format.ts";
 import { money, type Order, useLoaded } from "./market-data.ts";
 import { Empty, LinkButton, type ScreenProps, Section, Table } from "./parts.ts";
 import { eventRows } from "./timeline-screen.ts";
@@ -58,7 +58,7 @@ function Slowest(props: ScreenProps): JSX.Element {
               h(
                 "th",
                 { scope: "row" },
-                h(LinkButton, { text: whole(number), click: () => actions.go(`/orders/${number}`) }),
+                h(LinkButton, { text: formatInteger(number), click: () => actions.go(`/orders/${number}`) }),
               ),
               h("td", { class: tookMs > slowMs ? "odd" : "" }, duration(tookMs)),
               h("td", null, timeOfDay(sentAt, false)),
@@ -89,7 +89,7 @@ function stepsOf(trace: OrderTrace, frontends: readonly string[]): readonly Step
     timing && { at: timing.sentAt, text: `${timing.by} sent it${via}` },
     entry && {
       at: entry.at,
-      text: `${leader ?? "The leader"} appended it to the log, as entry ${whole(entry.index)} in term ${entry.term}`,
+      text: `${leader ?? "The leader"} appended it to the log, as entry ${formatInteger(entry.index)} in term ${entry.term}`,
     },
     entry && holders.length > 0 ? { at: entry.at, text: leaseText(holders) } : undefined,
     ...replicas.map(({ process, at }) => ({ at, text: `${process} reported it as on disk and applied` })),
@@ -97,7 +97,7 @@ function stepsOf(trace: OrderTrace, frontends: readonly string[]): readonly Step
       at: timing.sentAt + timing.tookMs,
       text: `The answer arrived, after ${duration(timing.tookMs)}`,
     },
-    cancelled && { at: cancelled.at, text: `It was cancelled, in entry ${whole(cancelled.index)}` },
+    cancelled && { at: cancelled.at, text: `It was cancelled, in entry ${formatInteger(cancelled.index)}` },
   ];
   const known = steps.filter((step) => step !== undefined).toSorted((a, b) => a.at - b.at);
   if (repeats > 0)

@@ -2,7 +2,7 @@
 import { h, type JSX } from "preact";
 import { type ListedSale, salesByItem } from "../../model/sales.ts";
 import type { Actions } from "./actions.ts";
-import { plural, whole } from "./format.ts";
+import { formatInteger, plural } from "./format.ts";
 import { dataOf, type Item, useLoaded } from "./market-data.ts";
 
 const refreshMs = 3_000;
@@ -23,7 +23,7 @@ async function sentences({ actions, item, items }: QueuesProps): Promise<string[
   const sale = salesByItem(items, dataOf<readonly ListedSale[]>(ofSales)).get(item.name);
   const { length } = dataOf<readonly unknown[]>(ofList);
   const customers =
-    length === entriesCounted ? `${whole(length)} or more customers` : plural(length, "customer");
+    length === entriesCounted ? `${formatInteger(length)} or more customers` : plural(length, "customer");
   return [
     sale &&
       `It is in the sale "${sale.name}", which is ${sale.status}. Buyers wait in its queue; orders of this console pass them.`,

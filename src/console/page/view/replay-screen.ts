@@ -4,7 +4,7 @@ import { useState } from "preact/hooks";
 import { clusterAfter, failuresIn, orderRates, type Recording } from "../../model/recording.ts";
 import { Chart, marksOf } from "./chart.ts";
 import { ClusterView } from "./cluster-screen.ts";
-import { rate, timeOfDay, whole } from "./format.ts";
+import { formatInteger, rate, timeOfDay } from "./format.ts";
 import { useLoaded } from "./market-data.ts";
 import { ActionButton, Empty, Outdated, type ScreenProps, Section } from "./parts.ts";
 import { saveFile } from "./save-file.ts";
@@ -30,7 +30,7 @@ function Orders(props: {
     h(
       "p",
       null,
-      `${whole(orders)} orders until then.${orders === 0 ? "" : ` The last one has position ${whole(position)}.`}`,
+      `${formatInteger(orders)} orders until then.${orders === 0 ? "" : ` The last one has position ${formatInteger(position)}.`}`,
     ),
     h(Chart, {
       title: "Orders a second",

@@ -3,7 +3,7 @@
 import { h, type JSX } from "preact";
 import { useState } from "preact/hooks";
 import { type ApiError, plainMessage } from "../../model/plain-message.ts";
-import { duration, plural, whole } from "./format.ts";
+import { duration, formatInteger, plural } from "./format.ts";
 import {
   dataOf,
   type Hold,
@@ -78,7 +78,7 @@ function BuyerWindow({ state, actions, buyer, item, results, buy, tell }: Window
     { class: "card buyer", "aria-label": `${buyer}'s window` },
     h("h2", null, `${buyer}'s window`),
     h("p", { class: "price" }, money(item.price, item.currency)),
-    h("p", null, item.quantity === 0 ? "Sold out" : `${whole(item.quantity)} left`),
+    h("p", null, item.quantity === 0 ? "Sold out" : `${formatInteger(item.quantity)} left`),
     h(
       "div",
       { class: "remedy" },
@@ -208,7 +208,7 @@ export function ShopScreen(props: ScreenProps): JSX.Element {
       h(
         "p",
         { class: "muted" },
-        `${plural(item.quantity, "unit")} of ${item.name} left, ${whole(item.held)} reserved. Open this page in two windows to compete with somebody else.`,
+        `${plural(item.quantity, "unit")} of ${item.name} left, ${formatInteger(item.held)} reserved. Open this page in two windows to compete with somebody else.`,
       ),
       h(QueuesNote, { actions, item, items: items ?? [] }),
       state.shoppers?.running === true &&

@@ -1,6 +1,6 @@
 /** Shoppers that buy, sell and verify every answer, at a modest rate. */
 import { h, type JSX } from "preact";
-import { whole } from "./format.ts";
+import { formatInteger } from "./format.ts";
 import { ActionButton, Command, type ScreenProps, Section } from "./parts.ts";
 
 const usualRate = 20;
@@ -22,7 +22,7 @@ export function ShopperControl({ state, actions }: ScreenProps): JSX.Element {
       "p",
       null,
       isRunning
-        ? `${whole(shoppers.placed)} orders placed, ${whole(shoppers.judged)} judged, ${whole(shoppers.errors)} unexpected errors.${shoppers.judged === 0 ? " The first verdicts take about ten seconds." : ""}`
+        ? `${formatInteger(shoppers.placed)} orders placed, ${formatInteger(shoppers.judged)} judged, ${formatInteger(shoppers.errors)} unexpected errors.${shoppers.judged === 0 ? " The first verdicts take about ten seconds." : ""}`
         : "They buy, sell and look up, about 20 times a second, and check every answer.",
     ),
     h(

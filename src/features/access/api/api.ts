@@ -10,7 +10,7 @@ import { readCurrent } from "../../../frontend/reads/read-services.ts";
 import { featureApi } from "../../../frontend/routes/feature-api.ts";
 import type { Call } from "../../../frontend/routes/route.ts";
 import { noBody, route, submit } from "../../../frontend/routes/route.ts";
-import { newText, whole, word } from "../../../frontend/schemas/fields.ts";
+import { integerIn, newText, word } from "../../../frontend/schemas/fields.ts";
 import {
   annotate,
   convert,
@@ -55,7 +55,7 @@ const keyFields = {
 };
 const shownKey = named("Key", reply(keyFields));
 
-const limit = (description: string) => describe(`${description} 0: no limit.`, whole(0, limitMax));
+const limit = (description: string) => describe(`${description} 0: no limit.`, integerIn(0, limitMax));
 
 const accessFields = {
   kind: word(...accessKinds),
@@ -119,14 +119,14 @@ const changingKey = (status: "revoked" | "active", summary: string) =>
 const reading = { ...managing, query: {} } as const;
 
 export const api = featureApi({
-  start: (host) => new Gatekeeper(host),
+  start: (context) => new Gatekeeper(context),
   routes: [
     route("GET /access", {
       ...reading,
       summary: "The kind of access, and the limits of buyers and strangers.",
       reply: data(shownAccess),
-      handle: ({ host, exchange }) =>
-        readCurrent(host, exchange, { kind: "access" }, accessState, (rows) =>
+      handle: ({ context, exchange }) =>
+        readCurrent(context, exchange, { kind: "access" }, accessState, (rows) =>
           rows.map(({ access }) => renderAccess(access)).join(),
         ),
     }),
@@ -143,9 +143,9 @@ export const api = featureApi({
       ...reading,
       summary: "All keys, without their secrets.",
       reply: data(array(shownKey)),
-      handle: ({ host, exchange }) =>
+      handle: ({ context, exchange }) =>
         readCurrent(
-          host,
+          context,
           exchange,
           { kind: "access" },
           accessState,

@@ -4,7 +4,7 @@
  */
 import { hash, timingSafeEqual } from "node:crypto";
 import { formatHash } from "../../../base/hash128.ts";
-import type { Host } from "../../../frontend/routes/host.ts";
+import type { RouteContext } from "../../../frontend/routes/host.ts";
 import { text } from "../../../frontend/schemas/fields.ts";
 import { readValue } from "../../../frontend/schemas/reader.ts";
 import { parseDigits } from "../../../frontend/schemas/url.ts";
@@ -33,7 +33,10 @@ export interface Claim {
 }
 
 /** It follows from the market's secret and the key's nonce, and is stored nowhere. */
-export function keySecret(keys: Pick<Host["idempotencyKeys"], "secretFor">, { id, nonce }: KeyRow): string {
+export function keySecret(
+  keys: Pick<RouteContext["idempotencyKeys"], "secretFor">,
+  { id, nonce }: KeyRow,
+): string {
   return `bzk_${id}_${keys.secretFor(`key:${id}:${formatHash(nonce)}`).toString("base64url")}`;
 }
 
@@ -49,7 +52,7 @@ function keyIdOfToken(token: string): number | undefined {
 }
 
 export class Credentials {
-  readonly #keys: Host["idempotencyKeys"];
+  readonly #keys: RouteContext["idempotencyKeys"];
   /** Tokens are compared by their hashes and in constant time, which reveals nothing about either. */
   readonly #operators: readonly (readonly [digest: Buffer, name: string])[];
   readonly #verified = new RecentMap<Identity>(rememberedMax);
@@ -57,7 +60,7 @@ export class Credentials {
   constructor({
     config: { token, earlierTokenHash, localToken },
     idempotencyKeys,
-  }: Pick<Host, "config" | "idempotencyKeys">) {
+  }: Pick<RouteContext, "config" | "idempotencyKeys">) {
     this.#keys = idempotencyKeys;
     const all = [
       [token && digest(token), "BAZAAR_TOKEN"],

@@ -223,21 +223,21 @@ describe("the gate", { concurrency: true }, () => {
         .list as unknown as Record<string, unknown>[];
       return changes.map(({ kind, by, note }) => [kind, by, note]);
     };
-    const [shop, verb] = [{ key: "web", keyId: key.id }, { key: "local" }];
+    const [shop, subcommand] = [{ key: "web", keyId: key.id }, { key: "local" }];
     const ofFish = (buyer: object, notes: readonly string[]) => [
       ["hold-made", { ...shop, ...buyer }, undefined],
       ["hold-ended", shop, undefined],
       ["order-placed", shop, undefined],
       ["units-returned", shop, notes[0]],
       ["order-cancelled", shop, notes[1]],
-      ["item-changed", verb, "=broken"],
+      ["item-changed", subcommand, "=broken"],
     ];
     const before = ofFish({ buyer: "ann" }, ["ann's size", "ann moved"]);
     assert.deepEqual(await feed("after=0"), [
       ["access-changed", undefined, undefined],
-      ["key-added", verb, undefined],
+      ["key-added", subcommand, undefined],
       ...before,
-      ["item-added", verb, "spring"],
+      ["item-added", subcommand, "spring"],
     ]);
     assert.deepEqual(await feed("name=FishCo"), before);
     const exported = async () =>

@@ -3,7 +3,7 @@ import { settingsOf } from "../../../base/setting.ts";
 import { type Problem, problem } from "../../../frontend/common/problem.ts";
 import type { Allow, Arrival, Caller, Gate, Peer } from "../../../frontend/http/caller.ts";
 import { header } from "../../../frontend/http/http-exchange.ts";
-import type { Host } from "../../../frontend/routes/host.ts";
+import type { RouteContext } from "../../../frontend/routes/host.ts";
 import { accessSettings } from "../operation.ts";
 import type { AccessCopy } from "./access-copy.ts";
 import { clientAddresses } from "./client-address.ts";
@@ -27,7 +27,7 @@ export class AccessGate implements Gate {
   readonly counts = { "wrong-credentials": 0, "too-many-requests": 0, unknown: 0 };
   /** Whether a request has come through a proxy, and through one that is not trusted. */
   readonly seen = { proxy: false, untrustedProxy: false };
-  readonly #host: Host;
+  readonly #context: RouteContext;
   readonly #copy: AccessCopy;
   readonly #credentials: Credentials;
   readonly #addressOf: (request: Arrival, peer: Peer) => string;
@@ -43,12 +43,12 @@ export class AccessGate implements Gate {
   #unreported = { count: 0, address: "" };
   #reportAtMs = 0;
 
-  constructor(host: Host, copy: AccessCopy) {
-    this.#host = host;
+  constructor(context: RouteContext, copy: AccessCopy) {
+    this.#context = context;
     this.#copy = copy;
-    this.#credentials = new Credentials(host);
-    this.#addressOf = clientAddresses(settingsOf(accessSettings, host.config).trustedProxies);
-    const lacks = (allow: Allow): Problem | undefined => strangerLacks(allow, copy.kind, host.hasToken);
+    this.#credentials = new Credentials(context);
+    this.#addressOf = clientAddresses(settingsOf(accessSettings, context.config).trustedProxies);
+    const lacks = (allow: Allow): Problem | undefined => strangerLacks(allow, copy.kind, context.hasToken);
     this.#stranger = { actor: undefined, lacks };
     this.#pretender = { actor: undefined, lacks: (allow) => lacks(allow) && tokenWrong };
     this.#presumed = { actor: undefined, lacks: (allow) => lacks(allow) && accessUnknown };
@@ -70,7 +70,7 @@ export class AccessGate implements Gate {
     const passed = this.pass(request, peer, allow);
     if (passed !== undefined) return then(passed);
     const copy = this.#copy;
-    const sinceMs = this.#host.now();
+    const sinceMs = this.#context.now();
     const authorization = header(request, "authorization") ?? "";
     const read = this.#credentials.read(authorization);
     const keyId = typeof read === "string" ? 0 : "keyId" in read ? read.keyId : read.actor.key.id;
@@ -109,7 +109,7 @@ export class AccessGate implements Gate {
   tick(nowMs: number): void {
     this.#looksForProxy = !this.seen.untrustedProxy;
     if (this.#unreported.count === 0 || nowMs < this.#reportAtMs) return;
-    this.#host.emit({ kind: "wrong-credentials", ...this.#unreported });
+    this.#context.emit({ kind: "wrong-credentials", ...this.#unreported });
     this.#unreported = { count: 0, address: "" };
     this.#reportAtMs = nowMs + reportEveryMs;
   }
@@ -136,7 +136,7 @@ export class AccessGate implements Gate {
 
   #verifyAtOnce(authorization: string, claim: Claim): Caller | undefined {
     const key = this.#copy.key(claim.keyId);
-    if (key === undefined || !this.#copy.knowsKey(key.id, this.#host.now())) return undefined;
+    if (key === undefined || !this.#copy.knowsKey(key.id, this.#context.now())) return undefined;
     const identity = this.#credentials.verifyAtOnce(authorization, claim, key);
     return identity && this.#callerOf(identity);
   }
@@ -163,7 +163,7 @@ export class AccessGate implements Gate {
   #exceeds({ actor }: Caller, request: Arrival, peer: Peer): Problem | undefined {
     const { kind, access } = this.#copy;
     if (kind === "open" || (actor !== undefined && actor.buyer === undefined)) return undefined;
-    const nowMs = this.#host.now();
+    const nowMs = this.#context.now();
     const { requestsPerBuyer: perBuyer, requestsPerAddress: perAddress } = access;
     if (actor?.buyer !== undefined)
       return this.#rates.buyers.take(actor.buyer, perBuyer, nowMs)
@@ -180,7 +180,7 @@ export class AccessGate implements Gate {
     this.counts["wrong-credentials"]++;
     this.#unreported = { count: this.#unreported.count + 1, address };
     if (this.isOpen) return then(why);
-    const isAllowed = this.#rates.wrong.take(address, wrongPerSecond, this.#host.now());
+    const isAllowed = this.#rates.wrong.take(address, wrongPerSecond, this.#context.now());
     const refusal = isAllowed ? why : tooFast("wrong-credentials", wrongPerSecond, "with wrong credentials");
     return void setTimeout(() => then(refusal), wrongDelayMs);
   }
@@ -190,6 +190,6 @@ export class AccessGate implements Gate {
     if (["x-forwarded-for", "forwarded", "x-real-ip"].every((name) => header(request, name) === undefined))
       return;
     this.seen.proxy = true;
-    this.seen.untrustedProxy ||= settingsOf(accessSettings, this.#host.config).trustedProxies.length === 0;
+    this.seen.untrustedProxy ||= settingsOf(accessSettings, this.#context.config).trustedProxies.length === 0;
   }
 }

@@ -3,7 +3,7 @@
 import { systemCode } from "../../../base/failure.ts";
 import { settingsOf } from "../../../base/setting.ts";
 import type { Background, FeatureSample } from "../../../frontend/routes/feature-api.ts";
-import type { Host } from "../../../frontend/routes/host.ts";
+import type { RouteContext } from "../../../frontend/routes/host.ts";
 import { submitCommand } from "../../../frontend/writes/submit-command.ts";
 import { accessSettings } from "../operation.ts";
 import type { AccessKind } from "../tables.ts";
@@ -17,7 +17,7 @@ const openAdvice =
 export class Gatekeeper implements Background {
   readonly gate: AccessGate;
   readonly copy: AccessCopy;
-  readonly #host: Host;
+  readonly #context: RouteContext;
   /** In the data directory: the kind that this host last saw. */
   readonly #file: string | undefined;
   readonly #isUnencrypted: boolean;
@@ -25,13 +25,13 @@ export class Gatekeeper implements Background {
   #isWriting = false;
   #reported: readonly string[] = [];
 
-  constructor(host: Host) {
-    const { directory, run, isPublic, tls } = host.config;
-    const { access, trustedProxies } = settingsOf(accessSettings, host.config);
-    this.#host = host;
+  constructor(context: RouteContext) {
+    const { directory, run, isPublic, tls } = context.config;
+    const { access, trustedProxies } = settingsOf(accessSettings, context.config);
+    this.#context = context;
     this.#isUnencrypted = isPublic === true && tls === undefined && trustedProxies.length === 0;
-    this.copy = new AccessCopy(host);
-    this.gate = new AccessGate(host, this.copy);
+    this.copy = new AccessCopy(context);
+    this.gate = new AccessGate(context, this.copy);
     if (access !== undefined) this.copy.requested = { level: accessKinds.indexOf(access), run: run ?? 0 };
     this.#file = directory && `${directory}/access`;
     if (this.#file === undefined) this.copy.remembered = 0;
@@ -44,20 +44,20 @@ export class Gatekeeper implements Background {
   }
 
   get #lacksRules(): boolean {
-    return (this.#host.replicas.rules?.version ?? accessSince) < accessSince;
+    return (this.#context.replicas.rules?.version ?? accessSince) < accessSince;
   }
 
   tick(nowMs: number): void {
     const { copy } = this;
     copy.tick(nowMs);
     this.gate.tick(nowMs);
-    if (this.#host.replicas.rules === undefined) return;
+    if (this.#context.replicas.rules === undefined) return;
     if (!this.isReady() && !this.#isApplying) void this.#apply();
     if (copy.remembered !== undefined && copy.remembered !== copy.level && !this.#isWriting)
       void this.#remember(copy.level);
     const warnings = this.status().warnings;
     for (const message of warnings)
-      if (!this.#reported.includes(message)) this.#host.emit({ kind: "warning", message, isShared: true });
+      if (!this.#reported.includes(message)) this.#context.emit({ kind: "warning", message, isShared: true });
     this.#reported = warnings;
   }
 
@@ -71,7 +71,7 @@ export class Gatekeeper implements Background {
     const isOpen = kind === "open" && this.copy.isKnown;
     const warnings = [
       isOpen &&
-        this.#host.config.isPublic === true &&
+        this.#context.config.isPublic === true &&
         `The market is open, and other machines can reach it. ${openAdvice}`,
       isOpen && seen.proxy && `The market is open, and requests come through a proxy. ${openAdvice}`,
       kind !== "open" &&
@@ -107,9 +107,10 @@ export class Gatekeeper implements Background {
   async #apply(): Promise<void> {
     const { requested } = this.copy;
     const access = requested && accessKinds[requested.level];
-    if (requested === undefined || access === undefined || this.#host.replicas.leader === undefined) return;
+    if (requested === undefined || access === undefined || this.#context.replicas.leader === undefined)
+      return;
     this.#isApplying = true;
-    await submitCommand(this.#host, { kind: "start-access", access, run: requested.run });
+    await submitCommand(this.#context, { kind: "start-access", access, run: requested.run });
     this.copy.when(
       () => this.copy.requested === undefined,
       () => {
@@ -134,12 +135,12 @@ export class Gatekeeper implements Background {
     if (file === undefined) return;
     this.#isWriting = true;
     const { rename, writeFile } = await import("node:fs/promises");
-    const own = `${file}.${this.#host.config.id}.tmp`;
+    const own = `${file}.${this.#context.config.id}.tmp`;
     try {
       await writeFile(own, `${accessKinds[level] ?? "private"}\n`, { mode: 0o600, flush: true });
       await rename(own, file);
     } catch (error) {
-      this.#host.emit({ kind: "warning", message: `cannot write ${file}: ${String(error)}` });
+      this.#context.emit({ kind: "warning", message: `cannot write ${file}: ${String(error)}` });
     }
     this.#isWriting = false;
   }

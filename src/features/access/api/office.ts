@@ -38,9 +38,9 @@ export const officeRoutes = [
         ),
       ),
     ),
-    handle({ exchange, host }, { copy }: Gatekeeper) {
+    handle({ exchange, context }, { copy }: Gatekeeper) {
       const { id = 0, name = "" } = exchange.caller.actor?.key ?? {};
-      const market = host.config.market as MarketDefinition;
+      const market = context.config.market as MarketDefinition;
       // The id 0 stands for the operator's own token.
       const key = id === 0 ? { scopes: ["admin"] } : { keyId: id, scopes: copy.key(id)?.scopes ?? [] };
       const facts = {

@@ -2,7 +2,7 @@
 import { type ExitCode, exitCodes, usageFailure } from "../../../base/command-failure.ts";
 import type { FlagValues } from "../../../base/flags.ts";
 import { callAsOperator } from "../../../supervisor/running-market.ts";
-import type { accessVerbs } from "../operation.ts";
+import type { accessSubcommands } from "../operation.ts";
 import { type AccessKind, type AccessRow, accessKinds } from "../tables.ts";
 
 const meanings: Readonly<Record<AccessKind, string>> = {
@@ -19,7 +19,7 @@ const limitFlags = {
 } as const;
 
 export async function run(
-  flags: FlagValues<typeof accessVerbs.access.flags>,
+  flags: FlagValues<typeof accessSubcommands.access.flags>,
   [kind]: readonly string[],
 ): Promise<ExitCode> {
   if (kind !== undefined && !accessKinds.some((each) => each === kind))

@@ -2,14 +2,14 @@
 import { type ExitCode, exitCodes, usageFailure } from "../../../base/command-failure.ts";
 import type { FlagValues } from "../../../base/flags.ts";
 import { callAsOperator } from "../../../supervisor/running-market.ts";
-import type { accessVerbs } from "../operation.ts";
+import type { accessSubcommands } from "../operation.ts";
 import { scopes as allScopes, type KeyRow } from "../tables.ts";
 
 type Key = Pick<KeyRow, "id" | "name" | "scopes" | "status"> & {
   readonly addedAt: string;
   readonly secret?: string;
 };
-type Flags = FlagValues<typeof accessVerbs.key.flags>;
+type Flags = FlagValues<typeof accessSubcommands.key.flags>;
 
 const usage = "Usage: `key add NAME --scope SCOPE`, `key list`, `key revoke ID` or `key resume ID`.";
 

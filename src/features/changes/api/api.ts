@@ -33,6 +33,6 @@ const history = route("GET /orders/:number/history", {
 });
 
 export const api = featureApi({
-  start: (host) => new ChangeReads(host, host.lease, host.pages),
+  start: (context) => new ChangeReads(context, context.lease, context.pages),
   routes: [withExport(list, period, exportMovements), history],
 });

@@ -8,7 +8,7 @@ import type { ChangeRow } from "../../../market/change.ts";
 import { personalRow } from "../../../market/erased-rows.ts";
 import type { StockMovement } from "../../../market/item-stock.ts";
 import { returnedMovements } from "../../../market/order-changes.ts";
-import type { Change } from "../../schema.ts";
+import type { JournalChange } from "../../schema.ts";
 import { schema } from "../../schema.ts";
 
 const movementFields = [
@@ -55,7 +55,7 @@ export async function* exportMovements(
   }
 }
 
-function movementsOf(row: ChangeRow<Change>) {
+function movementsOf(row: ChangeRow<JournalChange>) {
   const { position, at, changes } = row;
   return changes.flatMap((change) => {
     const about = subjectOf(change);
@@ -71,7 +71,7 @@ function movementsOf(row: ChangeRow<Change>) {
 }
 
 /** Returned units that are written off move no stock, and yet a shop's books need them with their date. */
-function movedUnits(change: Change): readonly (StockMovement & { readonly returned: number })[] {
+function movedUnits(change: JournalChange): readonly (StockMovement & { readonly returned: number })[] {
   if (change.kind !== "units-returned")
     return schema.movements(change).map((movement) => ({ ...movement, returned: 0 }));
   return change.lines.flatMap((line) => {
@@ -93,7 +93,7 @@ interface Subject {
   readonly customer?: string;
 }
 
-function subjectOf(change: Change): Subject {
+function subjectOf(change: JournalChange): Subject {
   if (change.kind === "units-returned") return { number: change.order };
   return personalRow(schema, change) ?? {};
 }

@@ -18,28 +18,28 @@ const shownKinds: ReadonlySet<string> = new Set([orderPlaced.name, unitsReturned
 
 const noHistory = problem("unavailable", "No replica could answer in time. Try again shortly.");
 
-export function readOrderHistory({ host, exchange, parameter: order }: Call<OrderNumber>): void {
-  if (!host.replicas.understand(protocolSince.reports)) return reject(exchange, olderReplicas);
+export function readOrderHistory({ context, exchange, parameter: order }: Call<OrderNumber>): void {
+  if (!context.replicas.understand(protocolSince.reports)) return reject(exchange, olderReplicas);
   const shown: string[] = [];
   const readPage = (freshness: Freshness, after: number, deadlineMs: number): void => {
     const withinMs = orderTimes.readDeadlineMs;
     const query = { kind: "changes", order, after, limit: requestLimits.pageMax, withinMs } as const;
-    host.replicas.askList(query, freshness, deadlineMs, (found) => {
-      const page = found.kind === "rows" ? renderPage(host.renderer, found.rows) : undefined;
+    context.replicas.askList(query, freshness, deadlineMs, (found) => {
+      const page = found.kind === "rows" ? renderPage(context.renderer, found.rows) : undefined;
       if (found.kind === "failed" || page === undefined) return failWith(exchange, noHistory);
       shown.push(...page);
       const { next, position } = found;
       if (next !== undefined && next < position) return readPage(freshness, next, deadlineMs);
-      const headers = withPosition(uncachedHeaders(host, exchange, false), position);
+      const headers = withPosition(uncachedHeaders(context, exchange, false), position);
       return next === undefined
         ? respondProblem(exchange, orderNotFound(order), headers)
         : respondData(exchange, `[${shown.join()}]`, headers);
     });
   };
-  return whenCurrent(host, host.lease, (freshness) =>
+  return whenCurrent(context, context.lease, (freshness) =>
     freshness === undefined
       ? failWith(exchange, noHistory)
-      : readPage(freshness, 0, host.now() + orderTimes.readDeadlineMs),
+      : readPage(freshness, 0, context.now() + orderTimes.readDeadlineMs),
   );
 }
 

@@ -17,7 +17,7 @@ import {
 } from "../../../frontend/http/http-exchange.ts";
 import type { ReadServices } from "../../../frontend/reads/read-services.ts";
 import { featureApi } from "../../../frontend/routes/feature-api.ts";
-import type { Host } from "../../../frontend/routes/host.ts";
+import type { RouteContext } from "../../../frontend/routes/host.ts";
 import { actorOf, route } from "../../../frontend/routes/route.ts";
 import { text } from "../../../frontend/schemas/fields.ts";
 import { annotate, describe, field, mustBe, object, optional } from "../../../frontend/schemas/reader.ts";
@@ -69,8 +69,8 @@ export const api = featureApi({
       reply: data(reply({ orders: integer }, { next: string })),
       hasPosition: true,
       errors: ["outcome-unknown"],
-      handle: ({ host, exchange, body: { customer, after = 0 } }) =>
-        void forget(host, exchange, { customer, after }),
+      handle: ({ context, exchange, body: { customer, after = 0 } }) =>
+        void forget(context, exchange, { customer, after }),
     }),
   ],
   changes: {
@@ -81,7 +81,11 @@ export const api = featureApi({
   },
 });
 
-async function forget(context: Host, exchange: HttpExchange, { customer, after }: Request): Promise<void> {
+async function forget(
+  context: RouteContext,
+  exchange: HttpExchange,
+  { customer, after }: Request,
+): Promise<void> {
   const version = context.replicas.rules?.version ?? 1;
   // Under older rules the market erases only the exact text.
   const isErased = (row: PersonalRow): boolean =>

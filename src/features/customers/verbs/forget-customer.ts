@@ -3,7 +3,7 @@
 import { type ExitCode, exitCodes } from "../../../base/command-failure.ts";
 import type { FlagValues } from "../../../base/flags.ts";
 import { callAsOperator } from "../../../supervisor/running-market.ts";
-import type { customerVerbs } from "../verbs.ts";
+import type { customerSubcommands } from "../verbs.ts";
 
 interface Erased {
   readonly orders: number;
@@ -11,7 +11,7 @@ interface Erased {
 }
 
 export async function run(
-  flags: FlagValues<(typeof customerVerbs)["forget-customer"]["flags"]>,
+  flags: FlagValues<(typeof customerSubcommands)["forget-customer"]["flags"]>,
   [customer = ""]: readonly string[],
 ): Promise<ExitCode> {
   let orders = 0;

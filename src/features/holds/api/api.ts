@@ -45,8 +45,8 @@ import {
 
 const secondsByDefault = 600;
 
-function lookUpHold({ host, exchange, parameter: hold, consistency }: Call<Hash128>): void {
-  host.lookups.run({
+function lookUpHold({ context, exchange, parameter: hold, consistency }: Call<Hash128>): void {
+  context.lookups.run({
     exchange,
     query: { kind: "hold", hold },
     consistency,
@@ -55,25 +55,25 @@ function lookUpHold({ host, exchange, parameter: hold, consistency }: Call<Hash1
     inOldState: ({ end }) => (end === undefined ? "unusable" : "final"),
     answer({ row, position, aged }) {
       const show = (found: HoldRow | undefined): void => {
-        const headers = withPosition(uncachedHeaders(host, exchange, aged), position);
+        const headers = withPosition(uncachedHeaders(context, exchange, aged), position);
         if (found === undefined || !isOwn(exchange, found))
-          respondProblem(exchange, explainRefusal(host, { reason: "hold-not-found" }), headers);
-        else respondData(exchange, renderHold(found, host.renderer), headers);
+          respondProblem(exchange, explainRefusal(context, { reason: "hold-not-found" }), headers);
+        else respondData(exchange, renderHold(found, context.renderer), headers);
       };
       // Only the shop may have the disk searched.
       const isSearched =
         row === undefined &&
-        (host.replicas.rules?.version ?? 1) >= salesSince &&
+        (context.replicas.rules?.version ?? 1) >= salesSince &&
         exchange.caller.lacks(operators("read", "checkout")) === undefined;
       if (!isSearched) return show(row);
-      return findRecordedHold(host, exchange, hold, position, (found) =>
+      return findRecordedHold(context, exchange, hold, position, (found) =>
         found ? show(found.hold) : failRead(exchange, consistency),
       );
     },
   });
 }
 
-function listHolds({ host, exchange, query }: Call<undefined, ValuesOf<typeof holdFilters>>): void {
+function listHolds({ context, exchange, query }: Call<undefined, ValuesOf<typeof holdFilters>>): void {
   const foreign = otherCustomer(exchange, query.customer);
   if (foreign !== undefined) return reject(exchange, foreign);
   const { limit = requestLimits.pageDefault, after = 0, ...filter } = query;
@@ -83,7 +83,7 @@ function listHolds({ host, exchange, query }: Call<undefined, ValuesOf<typeof ho
       rows,
       more,
       limit,
-      (hold) => renderHold(hold, host.renderer),
+      (hold) => renderHold(hold, context.renderer),
       ({ position }) => position,
     );
   const holds = {
@@ -93,7 +93,7 @@ function listHolds({ host, exchange, query }: Call<undefined, ValuesOf<typeof ho
     after,
     limit: limit + 1,
   } as const;
-  return readCurrent(host, exchange, holds, holdRow, show, (to, body, headers) =>
+  return readCurrent(context, exchange, holds, holdRow, show, (to, body, headers) =>
     respond(to, 200, body, headers),
   );
 }
@@ -117,7 +117,7 @@ const routes: readonly Route<Limits>[] = [
       if (typeof ticksMax !== "number") return reject(call.exchange, ticksMax);
       const foreign = otherCustomer(call.exchange, call.body.order.customer);
       if (foreign !== undefined) return reject(call.exchange, foreign);
-      const order = withAdmission(call.host, call.body.order);
+      const order = withAdmission(call.context, call.body.order);
       if ("status" in order) return reject(call.exchange, order);
       const { seconds: ticks = Math.min(secondsByDefault, ticksMax) } = call.body;
       return submit(call, {
@@ -173,7 +173,7 @@ const routes: readonly Route<Limits>[] = [
     handle(call, limits: Limits) {
       const { body, parameter: hold } = call;
       if ("lines" in body) {
-        const change = withAdmission(call.host, body);
+        const change = withAdmission(call.context, body);
         if ("status" in change) return reject(call.exchange, change);
         return submit(call, { kind: "change-hold", hold, ...change, unitsMax: limits.unitsMax });
       }

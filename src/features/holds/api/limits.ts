@@ -4,7 +4,7 @@ import type { Hash128 } from "../../../base/hash128.ts";
 import { settingsOf } from "../../../base/setting.ts";
 import { malformed, type Problem } from "../../../frontend/common/problem.ts";
 import { operators } from "../../../frontend/http/caller.ts";
-import type { Host } from "../../../frontend/routes/host.ts";
+import type { RouteContext } from "../../../frontend/routes/host.ts";
 import type { AnyCall } from "../../../frontend/routes/route.ts";
 import { salesSince } from "../../sales/admission.ts";
 import { holdRequestLimits } from "../requests.ts";
@@ -21,7 +21,7 @@ export interface Limits {
 
 const { ticksByDefault } = holdRequestLimits;
 
-export function holdLimits({ config }: Host): Limits {
+export function holdLimits({ config }: RouteContext): Limits {
   const { longestHold = ticksByDefault, unitsPerHold } = settingsOf(holdSettings, config);
   return { ticksMax: longestHold, unitsMax: unitsPerHold ?? holdRequestLimits.unitsMax };
 }
@@ -31,9 +31,9 @@ const beyondADay = malformed(
 );
 
 /** The longest hold that this client may have, in seconds. A wrong token is not taken for none. */
-export function longestHold({ host, exchange }: AnyCall, limits: Limits, requested = 0): number | Problem {
+export function longestHold({ context, exchange }: AnyCall, limits: Limits, requested = 0): number | Problem {
   if (requested > ticksByDefault && limits.ticksMax <= ticksByDefault) return beyondADay;
-  const knowsLong = requested > ticksByDefault || (host.replicas.rules?.version ?? 1) >= salesSince;
+  const knowsLong = requested > ticksByDefault || (context.replicas.rules?.version ?? 1) >= salesSince;
   const ticksMax = knowsLong ? limits.ticksMax : Math.min(limits.ticksMax, ticksByDefault);
   const refused = exchange.caller.lacks(operators("checkout"));
   if (refused === undefined) return ticksMax;

@@ -4,7 +4,7 @@ import type { Hash128 } from "../../../base/hash128.ts";
 import { parseHash } from "../../../base/hash128.ts";
 import { describeValue, malformed } from "../../../frontend/common/problem.ts";
 import { noteField } from "../../../frontend/routes/route.ts";
-import { text, whole, word } from "../../../frontend/schemas/fields.ts";
+import { integerIn, text, word } from "../../../frontend/schemas/fields.ts";
 import {
   annotate,
   convert,
@@ -47,7 +47,7 @@ export const holdInPath: PathParameter<Hash128> = {
 
 export const expiresIn = describe(
   "For how many seconds the units are held.",
-  whole(1, holdRequestLimits.ticksMax),
+  integerIn(1, holdRequestLimits.ticksMax),
 );
 const duration = { expiresIn: optional(expiresIn) };
 
@@ -64,7 +64,7 @@ export const newHold = publishAs(
 );
 
 const version = optional(
-  describe("The hold's `version` as you know it. If it has another, nothing happens.", whole(1)),
+  describe("The hold's `version` as you know it. If it has another, nothing happens.", integerIn(1)),
 );
 
 /** An extension, or new lines. */
@@ -99,7 +99,7 @@ export const confirmation = named(
     reference: optional(text),
     version,
     totalMinor: optional(
-      describe("What was paid. If the hold has another total, nothing happens.", whole(0)),
+      describe("What was paid. If the hold has another total, nothing happens.", integerIn(0)),
     ),
     ifExpired: optional(
       describe(

@@ -65,7 +65,7 @@ const summary = named(
 );
 
 export const api = featureApi({
-  start: (host) => new ItemImports(host),
+  start: (context) => new ItemImports(context),
   routes: [
     route("POST /{items}/import", {
       summary:

@@ -17,7 +17,7 @@ import {
   withPosition,
 } from "../../../frontend/http/http-exchange.ts";
 import { freshnessAt } from "../../../frontend/reads/read-services.ts";
-import type { Host } from "../../../frontend/routes/host.ts";
+import type { RouteContext } from "../../../frontend/routes/host.ts";
 import type { Call } from "../../../frontend/routes/route.ts";
 import { actorOf } from "../../../frontend/routes/route.ts";
 import { anyText, text, word } from "../../../frontend/schemas/fields.ts";
@@ -90,16 +90,18 @@ const failed = problem(
 );
 
 export class ItemImports {
-  readonly #host: Host;
+  readonly #context: RouteContext;
   #isBusy = false;
 
-  constructor(host: Host) {
-    this.#host = host;
+  constructor(context: RouteContext) {
+    this.#context = context;
   }
 
   import({ exchange, query: options }: Call<undefined, ImportOptions>): void {
     const early =
-      options.note === undefined ? undefined : unsupported(this.#host.replicas.rules, actorsSince, "notes");
+      options.note === undefined
+        ? undefined
+        : unsupported(this.#context.replicas.rules, actorsSince, "notes");
     if (early !== undefined) return respondProblem(exchange, early);
     if (this.#isBusy) return respondProblem(exchange, busy);
     this.#isBusy = true;
@@ -115,14 +117,14 @@ export class ItemImports {
   /** Files have surprises that nobody has thought of. One must not end the process, which serves others. */
   #fail(exchange: HttpExchange, error: unknown): void {
     const message = `an import failed: ${error instanceof Error ? error.stack : String(error)}`;
-    this.#host.emit({ kind: "warning", message });
+    this.#context.emit({ kind: "warning", message });
     if (!isLastReplySent(exchange)) respondProblem(exchange, failed);
   }
 
   async #import(exchange: HttpExchange, options: ImportOptions): Promise<void> {
     const bytes = await receiveFile(exchange);
     if (bytes === undefined) return;
-    const { currency, digits: decimals } = this.#host.renderer;
+    const { currency, digits: decimals } = this.#context.renderer;
     const {
       dryRun = false,
       setStock = false,
@@ -151,15 +153,15 @@ export class ItemImports {
     if (wrong !== undefined) return respondProblem(exchange, refusedFile([wrong], 1));
     const comparison = {
       setStock,
-      market: this.#host.config.cluster,
-      maxStock: this.#host.maxQuantity,
+      market: this.#context.config.cluster,
+      maxStock: this.#context.maxQuantity,
       decimals,
     };
     const plan = new ImportPlan(file, comparison, rulesOf(latestRules).itemsMax, locations);
     if (!(await plan.compare((names) => this.#find(names, at))))
       return respondProblem(exchange, readTimedOut);
     const early = plan.hasLinks
-      ? unsupported(this.#host.replicas.rules, stockSince, "products, uses and locations")
+      ? unsupported(this.#context.replicas.rules, stockSince, "products, uses and locations")
       : undefined;
     if (early !== undefined) return respondProblem(exchange, early);
     let position: Position | undefined;
@@ -169,7 +171,7 @@ export class ItemImports {
       const submitted =
         plan.parts.length === 0
           ? undefined
-          : await submitImport(this.#host, plan.parts, actorOf(this.#host, exchange, note));
+          : await submitImport(this.#context, plan.parts, actorOf(this.#context, exchange, note));
       if (typeof submitted === "object") return respondProblem(exchange, submitted);
       position = submitted;
     }
@@ -183,12 +185,12 @@ export class ItemImports {
 
   /** The state at this position includes every change that was acknowledged before. */
   #currentPosition(): Promise<Position | undefined> {
-    const { barriers, now } = this.#host;
+    const { barriers, now } = this.#context;
     return new Promise((resolve) => barriers.getPosition(now() + orderTimes.readDeadlineMs, resolve));
   }
 
   #locations(at: Position): Promise<ImportLocations | undefined> {
-    const { replicas, now } = this.#host;
+    const { replicas, now } = this.#context;
     if ((replicas.rules?.version ?? 1) < stockSince) return Promise.resolve(new ImportLocations());
     return new Promise((resolve) => {
       replicas.ask(
@@ -206,7 +208,7 @@ export class ItemImports {
 
   /** The items in that state or a newer one. If they change once more, the market notices it. */
   async #find(names: ItemNames, at: Position): Promise<readonly ItemRow[] | undefined> {
-    const { replicas, now } = this.#host;
+    const { replicas, now } = this.#context;
     const deadlineMs = now() + orderTimes.readDeadlineMs;
     const found = await new Promise<ReadResult>((resolve) => {
       replicas.ask({ kind: "matching", ...names }, freshnessAt(at), "catalog", deadlineMs, resolve);

@@ -16,7 +16,7 @@ import type { ImportRow } from "../import-rows.ts";
 import { importRow } from "../import-rows.ts";
 import { ImportLinks } from "./import-links.ts";
 import { ImportLocations } from "./import-locations.ts";
-import { type Change, type ComparisonOptions, compareRow, FoundItems } from "./item-comparison.ts";
+import { type ComparisonOptions, compareRow, FoundItems, type ItemDifference } from "./item-comparison.ts";
 import { importLimits } from "./limits.ts";
 import { type ListedChange, listedChange } from "./listed-change.ts";
 import { quoted } from "./quoted.ts";
@@ -64,7 +64,7 @@ export class ImportPlan {
   #locationsWritten = 0;
   readonly #links = new ImportLinks();
   /** Rows that use an item which a later row may add. */
-  readonly #waiting: { readonly line: number; readonly change: Change }[] = [];
+  readonly #waiting: { readonly line: number; readonly change: ItemDifference }[] = [];
   /** The line of each item that the file is about. */
   readonly #lines = new Map<ItemId | string, number>();
 
@@ -176,7 +176,7 @@ export class ImportPlan {
   #compareRow(
     row: ItemFileRow,
     found: FoundItems,
-  ): { readonly line: number; readonly change: Change } | undefined {
+  ): { readonly line: number; readonly change: ItemDifference } | undefined {
     const { line } = row;
     const hasQuantity = quantitiesOf(row).length > 0;
     this.hasQuantities ||= hasQuantity;
@@ -218,7 +218,7 @@ export class ImportPlan {
   }
 
   /** New names and skus must be unique as well, whether an item is added or edited. */
-  #lineBefore(line: number, change: Change): number | undefined {
+  #lineBefore(line: number, change: ItemDifference): number | undefined {
     const keys: (ItemId | string)[] = [];
     if (change.kind !== "added") keys.push(change.item.id);
     const { name, sku } = change.kind === "added" ? change.item : (change.edit.texts ?? {});
@@ -229,7 +229,7 @@ export class ImportPlan {
     return earlier;
   }
 
-  #writeChange(line: number, change: Change): void {
+  #writeChange(line: number, change: ItemDifference): void {
     const { product, uses: named } = change.links;
     const uses = named && this.#links.resolve(named, change.kind === "added" ? undefined : change.item.id);
     if (typeof uses === "string") return this.#report({ line, problem: uses });

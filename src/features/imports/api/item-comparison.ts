@@ -59,7 +59,7 @@ export type Comparison =
   | { readonly kind: "impossible"; readonly problem: string };
 
 /** Of a row that is about an item. */
-export type Change = Extract<Comparison, { readonly links: LinksChange }>;
+export type ItemDifference = Extract<Comparison, { readonly links: LinksChange }>;
 
 const impossible = (problem: string): Comparison => ({ kind: "impossible", problem });
 

@@ -1,7 +1,7 @@
 /** Describes a row that changes something, for people. */
 
 import { linkCell, pairsCell } from "../../../spreadsheet/link-columns.ts";
-import type { Change } from "./item-comparison.ts";
+import type { ItemDifference } from "./item-comparison.ts";
 
 export interface ListedChange {
   readonly line: number;
@@ -11,7 +11,7 @@ export interface ListedChange {
   readonly values: object;
 }
 
-export function listedChange(line: number, change: Change): ListedChange {
+export function listedChange(line: number, change: ItemDifference): ListedChange {
   const { product, uses } = change.links;
   const links = {
     ...(product !== undefined && { product: product?.name ?? null }),

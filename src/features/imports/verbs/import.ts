@@ -5,7 +5,7 @@ import { CommandFailure, type ExitCode, exitCodes, usageFailure } from "../../..
 import type { FlagValues } from "../../../base/flags.ts";
 import { readNamedColumns } from "../../../spreadsheet/named-columns.ts";
 import { messageOf, requestAsOperator } from "../../../supervisor/running-market.ts";
-import type { importVerbs } from "../verbs.ts";
+import type { importSubcommands } from "../verbs.ts";
 
 interface Problem {
   readonly line?: number | undefined;
@@ -105,7 +105,7 @@ function describe(outcome: Outcome, dryRun: boolean): string {
 }
 
 export async function run(
-  flags: FlagValues<typeof importVerbs.import.flags>,
+  flags: FlagValues<typeof importSubcommands.import.flags>,
   operands: readonly string[],
 ): Promise<ExitCode> {
   const [path = ""] = operands;

@@ -39,12 +39,12 @@ const itemInPath: PathParameter<Exclude<ItemReference, { kind: "sku" }>> = {
 };
 
 function lookUpItem({
-  host,
+  context,
   exchange,
   parameter: item,
   consistency,
 }: Call<Exclude<ItemReference, { kind: "sku" }>>): void {
-  host.items.read({
+  context.items.read({
     exchange,
     query: { kind: "item", item: item.kind === "id" ? item.id : item.name },
     limit: 1,
@@ -53,7 +53,7 @@ function lookUpItem({
     show({ position, rows: [row] }, headers) {
       if (row === undefined)
         respondProblem(exchange, itemNotFound(referenceText(item)), withPosition(headers, position));
-      else respondData(exchange, host.renderer.item(row), withPosition(headers, row.changed));
+      else respondData(exchange, context.renderer.item(row), withPosition(headers, row.changed));
     },
   });
 }

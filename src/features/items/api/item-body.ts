@@ -1,7 +1,16 @@
 /** The bodies of `POST /<resource>` (a new item) and of `PATCH` (changes to an item). */
 
 import { noteField } from "../../../frontend/routes/route.ts";
-import { flag, newName, newText, price, sku, text, time, whole } from "../../../frontend/schemas/fields.ts";
+import {
+  flag,
+  integerIn,
+  newName,
+  newText,
+  price,
+  sku,
+  text,
+  time,
+} from "../../../frontend/schemas/fields.ts";
 import type { Reader, ValuesOf } from "../../../frontend/schemas/reader.ts";
 import {
   annotate,
@@ -21,7 +30,7 @@ import type { CommandOf } from "../../schema.ts";
 import { options, readLinks, readStocks, stocks, uses } from "./link-fields.ts";
 
 const { stockMax } = requestLimits;
-const stock = whole(0, stockMax);
+const stock = integerIn(0, stockMax);
 const removable = <T>(meaning: string, schema: Reader<T>) =>
   optional(describe(`${meaning} \`null\` removes it.`, nullable(schema)));
 
@@ -31,10 +40,10 @@ export const saleTermFields = {
     "`true`: it cannot be ordered, and is missing from lists. Its orders and holds stay.",
     flag,
   ),
-  maxPerOrder: removable("Units that one order may have.", whole(1, stockMax)),
+  maxPerOrder: removable("Units that one order may have.", integerIn(1, stockMax)),
   maxPerCustomer: removable(
     "Units that one `customer` may buy or hold, over all orders that are not cancelled. Orders must then name their customer. Orders from before the limit was first set do not count.",
-    whole(1, stockMax),
+    integerIn(1, stockMax),
   ),
   availableFrom: removable("From when it can be bought.", time),
   availableUntil: removable("Until when it can be bought; not before `availableFrom`.", time),
@@ -148,17 +157,17 @@ function itemChange({ other }: TextSchemas): Reader<ItemChange & Noted> {
   const fields = {
     priceMinor: optional(itemPrice),
     delta: optional(
-      describe("Units to add to the stock, or to remove if negative.", whole(-stockMax, stockMax)),
+      describe("Units to add to the stock, or to remove if negative.", integerIn(-stockMax, stockMax)),
     ),
     ...labels(other),
     name: optional(describe(nameMeaning, newName)),
     onHand: optional(
-      describe("Of a stocktake: the units that were counted, held ones included.", whole(0, stockMax)),
+      describe("Of a stocktake: the units that were counted, held ones included.", integerIn(0, stockMax)),
     ),
     expected: optional(
       describe(
         "Of a stocktake: what the market had at the location when you began: `quantity` + `held`, or with `uses`, `ownQuantity` + `held`. If that has changed since, the count is refused.",
-        whole(0),
+        integerIn(0),
       ),
     ),
     location: optional(describe("Of `delta` or of a stocktake. By default `default`.", text)),

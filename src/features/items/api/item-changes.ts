@@ -28,16 +28,16 @@ function submitItem<Body extends { readonly note?: string }>(
   original: Reader<Body>,
   commandFor: (body: Omit<Body, "note">) => NewCommand,
 ): void {
-  const { host, exchange } = call;
-  readChangeBody(host, exchange, (given) => {
+  const { context, exchange } = call;
+  readChangeBody(context, exchange, (given) => {
     const submitCleaned = (): void => {
       const body = readValue(schema, given);
       if ("status" in body) return reject(exchange, body);
-      const early = "sku" in body.value ? unsupported(host.replicas.rules, 2, "skus") : undefined;
+      const early = "sku" in body.value ? unsupported(context.replicas.rules, 2, "skus") : undefined;
       const { note, ...fields } = body.value;
       return early === undefined ? submit(call, commandFor(fields), { note }) : reject(exchange, early);
     };
-    const identity = firstRulesIdentity(host, exchange);
+    const identity = firstRulesIdentity(context, exchange);
     const uncleaned = identity && readValue(original, given);
     if (identity === undefined || uncleaned === undefined || "status" in uncleaned) return submitCleaned();
     return answerFromFirstRules(call, identity, commandFor(uncleaned.value), submitCleaned);
@@ -55,7 +55,7 @@ function answerFromFirstRules(
   command: NewCommand,
   otherwise: () => void,
 ): void {
-  const { host: context, exchange } = call;
+  const { context, exchange } = call;
   const by = actorOf(context, exchange);
   const nowMs = context.now();
   if (context.replicas.admission(nowMs, 1) !== "open") return otherwise();

@@ -6,7 +6,7 @@ import { describeValue, malformed, unsupported } from "../../../frontend/common/
 import { reject, respond, withPosition } from "../../../frontend/http/http-exchange.ts";
 import { renderPage, writeCursor } from "../../../frontend/reads/cached-replies.ts";
 import type { ItemRead } from "../../../frontend/reads/item-reads.ts";
-import type { Host } from "../../../frontend/routes/host.ts";
+import type { RouteContext } from "../../../frontend/routes/host.ts";
 import type { Call } from "../../../frontend/routes/route.ts";
 import { anyText, sku, text, word } from "../../../frontend/schemas/fields.ts";
 import type { ValuesOf } from "../../../frontend/schemas/reader.ts";
@@ -38,11 +38,16 @@ export const itemFilters = {
 type Filters = ValuesOf<typeof itemFilters>;
 type ItemsQuery = Pick<ItemRead, "query" | "limit" | "cacheable">;
 
-export function listItems({ host, exchange, query: filters, consistency }: Call<undefined, Filters>): void {
-  const list = readList(filters, host);
+export function listItems({
+  context,
+  exchange,
+  query: filters,
+  consistency,
+}: Call<undefined, Filters>): void {
+  const list = readList(filters, context);
   if ("status" in list) return reject(exchange, list);
   const nextOf = list.query.kind === "ranked-items" ? rankCursor(list.query.sort) : undefined;
-  return host.items.read({
+  return context.items.read({
     exchange,
     ...list,
     consistency,
@@ -50,13 +55,13 @@ export function listItems({ host, exchange, query: filters, consistency }: Call<
       respond(
         exchange,
         200,
-        renderPage(host.renderer, content, nextOf),
+        renderPage(context.renderer, content, nextOf),
         withPosition(headers, content.position),
       ),
   });
 }
 
-function readList(filters: Filters, { replicas: { rules } }: Host): ItemsQuery | Problem {
+function readList(filters: Filters, { replicas: { rules } }: RouteContext): ItemsQuery | Problem {
   const { sku, sort, maxQuantity, retired } = filters;
   if (sku !== undefined) {
     const other = Object.keys(itemFilters).find((name) => name !== "sku" && name in filters);

@@ -1,7 +1,7 @@
 /** The fields of requests that name an item's product, the items that it uses, and its locations. */
 
 import { itemId } from "../../../base/units.ts";
-import { newText, sku, text, whole } from "../../../frontend/schemas/fields.ts";
+import { integerIn, newText, sku, text } from "../../../frontend/schemas/fields.ts";
 import type { Entries, Reader, ValuesOf } from "../../../frontend/schemas/reader.ts";
 import {
   convert,
@@ -28,7 +28,7 @@ import type { ItemEdit } from "../edit-fields.ts";
 const { itemsMax, optionsPerItem, usesPerItem, quantityMax, stockMax, locationsMax } = requestLimits;
 
 /** The fields by which a request names an item. */
-export const itemNames = { name: text, id: whole(1, itemsMax), sku };
+export const itemNames = { name: text, id: integerIn(1, itemsMax), sku };
 
 /** An object with these fields, and one of `name`, `id` and `sku`, which becomes `item`. */
 export function namingItem<const E extends Entries>(
@@ -77,7 +77,7 @@ export const uses = describe(
   "Each unit that is sold also takes these units of other items.",
   list(
     "items",
-    namingItem("a use", { units: optional(describe("By default 1.", whole(1, quantityMax))) }),
+    namingItem("a use", { units: optional(describe("By default 1.", integerIn(1, quantityMax))) }),
     usesPerItem,
   ),
 );
@@ -85,7 +85,7 @@ export const uses = describe(
 export const stocks = describe(
   "The units at each location, instead of `quantity`.",
   convert(
-    list("locations", object("a stock", { name: text, quantity: whole(0, stockMax) }), locationsMax),
+    list("locations", object("a stock", { name: text, quantity: integerIn(0, stockMax) }), locationsMax),
     (all) =>
       hasRepeatedName(all.map(({ name }) => name))
         ? invalid("has a location twice; add its quantities up")
@@ -131,6 +131,6 @@ export function readStocks({
     return invalid("an item has either quantity or locations, not both; leave one of them out");
   if (quantity !== undefined) return definedStocks([{ name: location ?? defaultLocation, quantity }]);
   if (location !== undefined || (locations ?? used) === undefined)
-    return missing("quantity", whole(0, stockMax));
+    return missing("quantity", integerIn(0, stockMax));
   return locations === undefined ? { quantity: 0, hasNoStock: true } : definedStocks(locations);
 }

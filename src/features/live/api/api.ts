@@ -21,7 +21,7 @@ const events = describe(
 const oneSubject = malformed("give either name or product, such as /live?name=Rare");
 
 export const api = featureApi<LiveStreams>({
-  start: (host) => new LiveStreams(host),
+  start: (context) => new LiveStreams(context),
   routes: [
     route("GET /live", {
       summary:

@@ -11,7 +11,7 @@ import { itemNotFound, type Problem, problem } from "../../../frontend/common/pr
 import { type HttpExchange, respondProblem, withPosition } from "../../../frontend/http/http-exchange.ts";
 import { uncachedHeaders } from "../../../frontend/reads/read-services.ts";
 import type { Background, FeatureSample } from "../../../frontend/routes/feature-api.ts";
-import type { Host } from "../../../frontend/routes/host.ts";
+import type { RouteContext } from "../../../frontend/routes/host.ts";
 import { foldName } from "../../../market/names.ts";
 import { liveLimits } from "./limits.ts";
 import { eventOf, lastEvent, OpenPages, type Page } from "./open-pages.ts";
@@ -44,11 +44,11 @@ function notFound({ kind, name }: Subject): Problem {
   return problem({ reason: "product-not-found", status: 404 }, message, { product: name });
 }
 
-/** The position of the command that founds a market. */
+/** The position of the command that bootstraps a market. */
 const anyState = position(1);
 
 export class LiveStreams implements Background {
-  readonly #host: Host;
+  readonly #context: RouteContext;
   readonly #pages: OpenPages;
   readonly #pagesMax: number;
   readonly #streams = new Map<string, Stream>();
@@ -60,10 +60,10 @@ export class LiveStreams implements Background {
   #updateAtMs = 0;
   #isStopped = false;
 
-  constructor(host: Host) {
-    this.#host = host;
-    this.#pages = new OpenPages(host.now);
-    this.#pagesMax = Math.floor(host.connectionsMax * liveLimits.connectionShare);
+  constructor(context: RouteContext) {
+    this.#context = context;
+    this.#pages = new OpenPages(context.now);
+    this.#pagesMax = Math.floor(context.connectionsMax * liveLimits.connectionShare);
   }
 
   /** Answers the request with the subject's events, or with an error. */
@@ -79,7 +79,7 @@ export class LiveStreams implements Background {
     stream.joining.set(page, this.#rounds);
     this.#hasNewPages = true;
     // Wakes a resting front-end's timer.
-    return this.#host.replicas.requestFlush();
+    return this.#context.replicas.requestFlush();
   }
 
   tick(nowMs: number): void {
@@ -141,7 +141,7 @@ export class LiveStreams implements Background {
 
   /** Unless `isUpdate`, it only serves new pages, and reads no stream again. */
   async #round(isUpdate: boolean): Promise<void> {
-    const { lease, barriers, now } = this.#host;
+    const { lease, barriers, now } = this.#context;
     this.#isInRound = true;
     this.#hasNewPages = false;
     this.#rounds++;
@@ -168,7 +168,7 @@ export class LiveStreams implements Background {
 
   /** Serves the streams that need not be read for a round at this position, and returns those to be read. */
   #showUnchanged(at: Position | undefined, isLeased: boolean, isUpdate: boolean): Stream[] {
-    const { lease } = this.#host;
+    const { lease } = this.#context;
     const outdated: Stream[] = [];
     for (const stream of this.#streams.values()) {
       const { stock, subject } = stream;
@@ -186,7 +186,7 @@ export class LiveStreams implements Background {
 
   /** `at`: undefined if no leader answers. Then any state is shown, as stale. */
   async #read(stream: Stream, at: Position | undefined, deadlineMs: number): Promise<void> {
-    const { replicas, now } = this.#host;
+    const { replicas, now } = this.#context;
     if (stream.pages.size === 0) return;
     const atLeast = position(Math.max(at ?? anyState, stream.atLeast));
     const isInTime = now() < deadlineMs;
@@ -209,7 +209,7 @@ export class LiveStreams implements Background {
   }
 
   #headers({ exchange }: Page, at: Position, isStale: boolean): string[] {
-    return withPosition(uncachedHeaders(this.#host, exchange, isStale), at);
+    return withPosition(uncachedHeaders(this.#context, exchange, isStale), at);
   }
 
   /** The subject does not exist, or not any more. */

@@ -3,7 +3,7 @@ import { operators, visitors } from "../../../frontend/http/caller.ts";
 import { readCurrent } from "../../../frontend/reads/read-services.ts";
 import { featureApi } from "../../../frontend/routes/feature-api.ts";
 import { noteField, route, submit } from "../../../frontend/routes/route.ts";
-import { flag, newText, text, whole } from "../../../frontend/schemas/fields.ts";
+import { flag, integerIn, newText, text } from "../../../frontend/schemas/fields.ts";
 import {
   annotate,
   convert,
@@ -33,7 +33,7 @@ const sells = optional(
   describe("`false`: its units cannot be bought, as for damaged or incoming goods.", flag),
 );
 
-const line = namingItem("a line", { quantity: whole(1, requestLimits.stockMax) });
+const line = namingItem("a line", { quantity: integerIn(1, requestLimits.stockMax) });
 
 const transferBody = annotate(
   convert(
@@ -65,9 +65,9 @@ export const api = featureApi({
       since: stockSince,
       query: {},
       reply: data(array(shownLocation)),
-      handle: ({ host, exchange }) =>
+      handle: ({ context, exchange }) =>
         readCurrent(
-          host,
+          context,
           exchange,
           { kind: "locations" },
           locationRow,

@@ -6,7 +6,7 @@ import type { ChangeCounter } from "../../../frontend/http/metrics.ts";
 import { countsOf } from "../../../frontend/http/metrics.ts";
 import { period, withExport } from "../../../frontend/routes/exported.ts";
 import { featureApi } from "../../../frontend/routes/feature-api.ts";
-import type { Host } from "../../../frontend/routes/host.ts";
+import type { RouteContext } from "../../../frontend/routes/host.ts";
 import { mediaTypes, noteField, route, submit } from "../../../frontend/routes/route.ts";
 import { object } from "../../../frontend/schemas/reader.ts";
 import { anyError, array, data, described, page } from "../../../frontend/schemas/replies.ts";
@@ -30,9 +30,9 @@ export const orderCounter: ChangeCounter = {
 
 const sellNote = "An order of type `sell` may need the token: `--guard-sells`.";
 
-function start(host: Host) {
-  const lists = new OrderLists(host, host.lease, host.pages);
-  const reportFailures = failedOrderEvents(countsOf(host.metrics, orderCounter), host.emit);
+function start(context: RouteContext) {
+  const lists = new OrderLists(context, context.lease, context.pages);
+  const reportFailures = failedOrderEvents(countsOf(context.metrics, orderCounter), context.emit);
   return {
     lists,
     tick(nowMs: number): void {
@@ -63,8 +63,8 @@ export const api = featureApi({
       errors: [invalidTicket],
       changes: { commands: ["place"], counter: orderCounter },
       handle(call) {
-        const refused = ordersProblem(call.host, call.exchange, orderTraits(call.body));
-        const order = refused ?? withAdmission(call.host, call.body);
+        const refused = ordersProblem(call.context, call.exchange, orderTraits(call.body));
+        const order = refused ?? withAdmission(call.context, call.body);
         return "status" in order ? reject(call.exchange, order) : submit(call, { kind: "place", ...order });
       },
     }),

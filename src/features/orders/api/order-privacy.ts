@@ -14,7 +14,7 @@ import { malformed, type Problem, problem } from "../../../frontend/common/probl
 import { operators } from "../../../frontend/http/caller.ts";
 import type { Exchange } from "../../../frontend/http/http-exchange.ts";
 import { type HttpExchange, header } from "../../../frontend/http/http-exchange.ts";
-import type { Host } from "../../../frontend/routes/host.ts";
+import type { RouteContext } from "../../../frontend/routes/host.ts";
 
 const wrongSecret = problem(
   "forbidden",
@@ -25,7 +25,7 @@ const noSecret = malformed("an order's secret is 32 digits from 0 to f, as they 
 
 /** Whether the client may see all of the order. A problem if it sent a wrong secret. */
 export function maySeeCustomer(
-  { idempotencyKeys }: Host,
+  { idempotencyKeys }: RouteContext,
   { request, caller }: HttpExchange,
   number: OrderNumber,
   query: string | undefined,

@@ -10,28 +10,28 @@ import { withoutCustomer } from "../../../market/erased-rows.ts";
 import { isOwn, maySeeCustomer } from "./order-privacy.ts";
 
 export function lookUpOrder({
-  host,
+  context,
   exchange,
   parameter: number,
   query,
   consistency,
 }: Call<OrderNumber, { readonly secret?: string }>): void {
-  const maySee = maySeeCustomer(host, exchange, number, query.secret);
+  const maySee = maySeeCustomer(context, exchange, number, query.secret);
   if (typeof maySee !== "boolean") return reject(exchange, maySee);
   const seesCustomer = maySee || exchange.translator?.omitsCustomer === true;
-  return host.lookups.run({
+  return context.lookups.run({
     exchange,
     query: { kind: "order", number },
     consistency,
     decode: (rows) => readOrders(rows)[0],
     inOldState: ({ cancellation }) => (cancellation === undefined ? "aged" : "final"),
     answer({ row: state, position: at, aged }) {
-      const headers = uncachedHeaders(host, exchange, aged);
+      const headers = uncachedHeaders(context, exchange, aged);
       if (state === undefined || !isOwn(exchange, state.order))
         return respondProblem(exchange, orderNotFound(number), withPosition(headers, at));
       const { position } = state.cancellation ?? state.order;
       const visible = seesCustomer ? state : { ...state, order: withoutCustomer(state.order) };
-      return respondData(exchange, host.renderer.order(visible), withPosition(headers, position));
+      return respondData(exchange, context.renderer.order(visible), withPosition(headers, position));
     },
   });
 }

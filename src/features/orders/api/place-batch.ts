@@ -36,7 +36,7 @@ import { addStockWork } from "./batch-work.ts";
 import { ordersProblem } from "./place-order.ts";
 
 export function placeBatch(call: Call): void {
-  const { host: context, exchange } = call;
+  const { context, exchange } = call;
   let isAbandoned = false;
   onAbandoned(exchange, () => {
     isAbandoned = true;
@@ -107,7 +107,7 @@ async function answerBatch(
   identity: RequestIdentity,
   { statuses, reply, orderMs }: BatchSubmission,
 ): Promise<void> {
-  const { host: context, exchange } = call;
+  const { context, exchange } = call;
   const counts = outcomesOf(call);
   const failure = commonFailure(statuses);
   const status = failure?.status ?? 200;

@@ -3,7 +3,7 @@
 import { type Problem, problem, unsupported } from "../../../frontend/common/problem.ts";
 import { operators } from "../../../frontend/http/caller.ts";
 import type { Exchange } from "../../../frontend/http/http-exchange.ts";
-import type { Host } from "../../../frontend/routes/host.ts";
+import type { RouteContext } from "../../../frontend/routes/host.ts";
 import { stockSince } from "../../../market/item-links.ts";
 import type { OrderRequest } from "../order-request.ts";
 
@@ -32,15 +32,15 @@ export function orderTraits({ lines, side, sourcing }: OrderRequest): OrderTrait
  * clients with its token or the scope `stock` sell, because selling raises a stock.
  */
 export function ordersProblem(
-  host: Host,
+  context: RouteContext,
   { caller }: Exchange,
   { namesSku, namesLocations, sells }: OrderTraits,
 ): Problem | undefined {
   const unknown =
-    (namesSku ? unsupported(host.replicas.rules, 2, "skus") : undefined) ??
-    (namesLocations ? unsupported(host.replicas.rules, stockSince, "locations") : undefined);
+    (namesSku ? unsupported(context.replicas.rules, 2, "skus") : undefined) ??
+    (namesLocations ? unsupported(context.replicas.rules, stockSince, "locations") : undefined);
   if (unknown !== undefined) return unknown;
-  if (host.config.guardsSells !== true || !sells) return undefined;
+  if (context.config.guardsSells !== true || !sells) return undefined;
   // A market without a token may have been opened since its start.
   return caller.lacks(operators("stock")) ?? (caller.actor === undefined ? sellsGuarded : undefined);
 }

@@ -15,8 +15,8 @@ const notSearched = problem(
 );
 
 export function settleHold(call: AnyCall, request: Omit<Settlement, "searched" | "recorded">): void {
-  const { host, exchange } = call;
-  const { replicas } = host;
+  const { context, exchange } = call;
+  const { replicas } = context;
   const early = unsupported(replicas.rules, salesSince, "ifExpired");
   if (early !== undefined) return reject(exchange, early);
   const deadlineMs = readDeadlineMs(exchange);
@@ -38,7 +38,7 @@ export function settleHold(call: AnyCall, request: Omit<Settlement, "searched" |
       const rows = found.kind === "rows" ? tryReadRows(found.rows, holdRow) : undefined;
       if (found.kind !== "rows" || rows === undefined) return respondProblem(exchange, notSearched);
       if (rows.length > 0) return send(0, 0);
-      return findRecordedHold(host, exchange, request.hold, found.position, (search) =>
+      return findRecordedHold(context, exchange, request.hold, found.position, (search) =>
         search === undefined ? respondProblem(exchange, notSearched) : send(search.searched, search.recorded),
       );
     },

@@ -53,10 +53,10 @@ export const api = featureApi({
       query: {},
       reply: data(shown),
       errors: ["product-not-found"],
-      handle: ({ host, exchange, parameter: product }) =>
-        readCurrent(host, exchange, { kind: "product", product }, productRow, ([row]) =>
+      handle: ({ context, exchange, parameter: product }) =>
+        readCurrent(context, exchange, { kind: "product", product }, productRow, ([row]) =>
           row === undefined
-            ? explainRefusal(host, { reason: "product-not-found", product })
+            ? explainRefusal(context, { reason: "product-not-found", product })
             : renderProduct(row),
         ),
     }),

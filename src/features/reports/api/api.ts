@@ -4,7 +4,7 @@ import { featureApi } from "../../../frontend/routes/feature-api.ts";
 import { route } from "../../../frontend/routes/route.ts";
 import { array, data, integer, named, reply, string, timestamp } from "../../../frontend/schemas/replies.ts";
 import { reportQuery } from "./report-query.ts";
-import { SalesReports } from "./sales-reports.ts";
+import { RevenueReports } from "./sales-reports.ts";
 
 const sold = { revenueMinor: integer, orders: integer, units: integer };
 
@@ -18,7 +18,7 @@ const report = reply({
 });
 
 export const api = featureApi({
-  start: () => ({ reports: new SalesReports() }),
+  start: () => ({ reports: new RevenueReports() }),
   routes: [
     route("GET /reports/sales", {
       summary:
@@ -26,7 +26,7 @@ export const api = featureApi({
       allow: operators("read"),
       query: reportQuery,
       reply: data(named("SalesReport", report)),
-      handle: (call, { reports }: { readonly reports: SalesReports }) => reports.read(call),
+      handle: (call, { reports }: { readonly reports: RevenueReports }) => reports.read(call),
     }),
   ],
 });

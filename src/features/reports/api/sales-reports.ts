@@ -5,8 +5,8 @@ import { reject, respondData, respondProblem, withPosition } from "../../../fron
 import { failWith, uncachedHeaders, whenCurrent } from "../../../frontend/reads/read-services.ts";
 import type { Call } from "../../../frontend/routes/route.ts";
 import type { ValuesOf } from "../../../frontend/schemas/reader.ts";
-import { type PeriodBounds, type SalesReport, salesReport } from "../../../market/sales-report.ts";
-import { addTotals, noSales, quarterMs } from "../../../market/sales-sums.ts";
+import { type PeriodBounds, type RevenueReport, revenueReport } from "../../../market/sales-report.ts";
+import { addTotals, noRevenue, quarterMs } from "../../../market/sales-sums.ts";
 import { orderTimes } from "../../../wire/request-deadlines.ts";
 import { protocolSince } from "../../../wire/service.ts";
 import { type reportQuery, requestedPeriods } from "./report-query.ts";
@@ -19,36 +19,36 @@ const noReport = problem(
   "No replica could make the report in time. After an upgrade or a restore, replicas first sum the earlier orders, which may take some minutes. Try again shortly.",
 );
 
-export class SalesReports {
+export class RevenueReports {
   #reading = 0;
 
-  read({ host, exchange, query }: Call<undefined, ValuesOf<typeof reportQuery>>): void {
+  read({ context, exchange, query }: Call<undefined, ValuesOf<typeof reportQuery>>): void {
     if (this.#reading >= concurrentMax) return respondProblem(exchange, tooManyLists);
     const bounds = requestedPeriods(query, Date.now());
     if ("status" in bounds) return reject(exchange, bounds);
-    if (!host.replicas.understand(protocolSince.reports)) return reject(exchange, olderReplicas);
+    if (!context.replicas.understand(protocolSince.reports)) return reject(exchange, olderReplicas);
     this.#reading++;
-    const answer = (report?: SalesReport): void => {
+    const answer = (report?: RevenueReport): void => {
       this.#reading--;
       if (report === undefined) return failWith(exchange, noReport);
-      const headers = withPosition(uncachedHeaders(host, exchange, false), report.position);
-      return respondData(exchange, render(host.renderer.currency, bounds, report), headers);
+      const headers = withPosition(uncachedHeaders(context, exchange, false), report.position);
+      return respondData(exchange, render(context.renderer.currency, bounds, report), headers);
     };
-    return whenCurrent(host, host.lease, (freshness) => {
+    return whenCurrent(context, context.lease, (freshness) => {
       if (freshness === undefined) return answer();
       const withinMs = orderTimes.readDeadlineMs;
       const asked = { kind: "sales-report", bounds, withinMs } as const;
-      return host.replicas.askList(asked, freshness, host.now() + withinMs, (found) =>
-        answer(found.kind === "rows" ? tryReadRows(found.rows, salesReport)?.[0] : undefined),
+      return context.replicas.askList(asked, freshness, context.now() + withinMs, (found) =>
+        answer(found.kind === "rows" ? tryReadRows(found.rows, revenueReport)?.[0] : undefined),
       );
     });
   }
 }
 
 /** A sum beyond 2^53 becomes the nearest number, as it would in most readers of JSON. */
-function render(currency: string, bounds: PeriodBounds, { periods, bestSellers }: SalesReport): string {
+function render(currency: string, bounds: PeriodBounds, { periods, bestSellers }: RevenueReport): string {
   const times = bounds.map((quarter) => new Date(quarter * quarterMs).toISOString());
-  const total = noSales();
+  const total = noRevenue();
   for (const period of periods) addTotals(total, period);
   const shown = {
     currency,

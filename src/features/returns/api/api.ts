@@ -3,7 +3,7 @@
 import { operators } from "../../../frontend/http/caller.ts";
 import { featureApi } from "../../../frontend/routes/feature-api.ts";
 import { noteField, route, submit } from "../../../frontend/routes/route.ts";
-import { flag, quantity, text, whole } from "../../../frontend/schemas/fields.ts";
+import { flag, integerIn, quantity, text } from "../../../frontend/schemas/fields.ts";
 import {
   annotate,
   convert,
@@ -21,7 +21,7 @@ import { orderInPath, orderReply, returnedTo, returnedUnits } from "../../orders
 const { linesPerOrder } = requestLimits;
 
 const line = object("a returned line", {
-  line: describe("Its place in the order, from 0.", whole(0, linesPerOrder - 1)),
+  line: describe("Its place in the order, from 0.", integerIn(0, linesPerOrder - 1)),
   quantity,
 });
 

@@ -54,12 +54,12 @@ const showView = (context: ViewContext, { sale, time, available, held, waiting }
 
 /** `body` gives the whole reply. */
 function answerWith(
-  { host, exchange }: Call,
+  { context, exchange }: Call,
   body: (found: FoundSales) => string | Problem,
 ): (found: FoundSales | undefined) => void {
   return (found) => {
     if (found === undefined) return failRead(exchange, linearizable);
-    const headers = withPosition(uncachedHeaders(host, exchange, false), found.position);
+    const headers = withPosition(uncachedHeaders(context, exchange, false), found.position);
     const shown = body(found);
     return typeof shown === "string"
       ? respond(exchange, 200, shown, headers)
@@ -69,10 +69,10 @@ function answerWith(
 
 type Visit = Call<string, unknown, { readonly ticket?: string; readonly customer?: string }, Exchange>;
 
-function visitQueue({ host, exchange, parameter: name, body }: Visit, rooms: Rooms): void {
+function visitQueue({ context, exchange, parameter: name, body }: Visit, rooms: Rooms): void {
   const foreign = otherCustomer(exchange, body.customer);
   if (foreign !== undefined) return reject(exchange, foreign);
-  const ticket = body.ticket === undefined ? undefined : readTicket(host.idempotencyKeys, body.ticket);
+  const ticket = body.ticket === undefined ? undefined : readTicket(context.idempotencyKeys, body.ticket);
   if (body.ticket !== undefined && ticket === undefined) return reject(exchange, forged);
   const given = exchange.caller.actor?.buyer ?? body.customer ?? ticket?.customer;
   if (given === undefined)
@@ -85,9 +85,9 @@ function visitQueue({ host, exchange, parameter: name, body }: Visit, rooms: Roo
   return rooms.find(name, (room) =>
     runStep(exchange, () => {
       if (room === "unknown")
-        return respondProblem(exchange, explainRefusal(host, { reason: "sale-not-found", sale: name }));
+        return respondProblem(exchange, explainRefusal(context, { reason: "sale-not-found", sale: name }));
       if (room === "unavailable") return respondProblem(exchange, noNews);
-      const nowMs = host.now();
+      const nowMs = context.now();
       // Even without an answer, the buyer is still there.
       const place = room.visit(customer, ticket, nowMs);
       if (nowMs > room.heardMs + unheardMsMax) return respondProblem(exchange, noNews);
@@ -125,7 +125,7 @@ const routes: readonly Route<Rooms>[] = [
     changes: { commands: ["create-sale"], counter },
     handle(call) {
       const nonce = randomId();
-      const seedHash = hashOfSeed(seedOf(call.host.idempotencyKeys, nonce));
+      const seedHash = hashOfSeed(seedOf(call.context.idempotencyKeys, nonce));
       submit(call, { kind: "create-sale", ...call.body, nonce, seedHash });
     },
   }),
@@ -144,7 +144,7 @@ const routes: readonly Route<Rooms>[] = [
             views,
             more,
             size,
-            (view) => showView(call.host, view),
+            (view) => showView(call.context, view),
             ({ sale }) => sale.id,
           ),
         ),
@@ -164,8 +164,8 @@ const routes: readonly Route<Rooms>[] = [
         call.parameter,
         answerWith(call, ({ views: [view] }) =>
           view === undefined
-            ? explainRefusal(call.host, { reason: "sale-not-found", sale: call.parameter })
-            : `{"data":${showView(call.host, view)}}`,
+            ? explainRefusal(call.context, { reason: "sale-not-found", sale: call.parameter })
+            : `{"data":${showView(call.context, view)}}`,
         ),
       ),
   }),
@@ -206,7 +206,7 @@ const advice = {
 const ofSale = { sale: string };
 
 export const api = featureApi({
-  start: (host) => new Rooms(host),
+  start: (context) => new Rooms(context),
   routes,
   replies: { sale: { show: ({ sale, time }, context) => show(context, sale, time) } },
   refusals: {

@@ -4,7 +4,7 @@
  */
 import { randomInt } from "node:crypto";
 import { equalHash } from "../../../base/hash128.ts";
-import type { Host } from "../../../frontend/routes/host.ts";
+import type { RouteContext } from "../../../frontend/routes/host.ts";
 import { type Admission, arrivalAt, arrivalFrom, rankOf } from "../admission.ts";
 import { type Census, takeCensus, waitingAhead } from "../census.ts";
 import { longestPause } from "../pace.ts";
@@ -51,7 +51,7 @@ export class Room {
   view: SaleView;
   /** When the view came, by the monotonic clock. */
   heardMs: number;
-  readonly #keys: Host["idempotencyKeys"];
+  readonly #keys: RouteContext["idempotencyKeys"];
   readonly #seed: string;
   /** The market's time less the monotonic clock. A view's time is up to a tick old, so the highest is the best. */
   #offsetMs: number;
@@ -61,7 +61,7 @@ export class Room {
   #commonDelayMs = 0;
   #delaysMs: number[] = [];
 
-  constructor(keys: Host["idempotencyKeys"], view: SaleView, nowMs: number) {
+  constructor(keys: RouteContext["idempotencyKeys"], view: SaleView, nowMs: number) {
     this.#keys = keys;
     this.#seed = seedOf(keys, view.sale.nonce);
     this.view = view;

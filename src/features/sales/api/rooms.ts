@@ -1,6 +1,6 @@
 /** A front-end's waiting rooms. Each is opened by its first buyer, and then exchanges a report for the sale's state with the leader. */
 import type { Background, FeatureSample } from "../../../frontend/routes/feature-api.ts";
-import type { Host } from "../../../frontend/routes/host.ts";
+import type { RouteContext } from "../../../frontend/routes/host.ts";
 import { foldName } from "../../../market/names.ts";
 import { Room } from "./room.ts";
 import { SaleReads } from "./sale-reads.ts";
@@ -26,18 +26,18 @@ export class Rooms implements Background {
   /** Answers to buyers, by their status. */
   readonly answers = { waiting: 0, admitted: 0, missed: 0, "sold-out": 0 };
   readonly reads: SaleReads;
-  readonly #host: Host;
+  readonly #context: RouteContext;
   /** By the sale's folded name. */
   readonly #slots = new Map<string, Slot>();
 
-  constructor(host: Host) {
-    this.#host = host;
-    this.reads = new SaleReads(host);
+  constructor(context: RouteContext) {
+    this.#context = context;
+    this.reads = new SaleReads(context);
   }
 
   /** Calls `then` exactly once; at once if the sale is known to be running. The name of an ended sale may be used again. */
   find(given: string, then: (found: Found) => void): void {
-    const [name, nowMs] = [foldName(given), this.#host.now()];
+    const [name, nowMs] = [foldName(given), this.#context.now()];
     const slot = this.#slots.get(name) ?? {
       room: undefined,
       usedMs: 0,
@@ -66,7 +66,7 @@ export class Rooms implements Background {
   }
 
   #ask(name: string, slot: Slot, sentMs: number): void {
-    const { idempotencyKeys, now } = this.#host;
+    const { idempotencyKeys, now } = this.#context;
     const { room, waiting } = slot;
     Object.assign(slot, { askedMs: sentMs, isAsking: true, waiting: [] });
     const report = room && { sale: room.view.sale.id, frontend: room.id, census: room.takeCensus(sentMs) };

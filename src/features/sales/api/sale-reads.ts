@@ -1,7 +1,7 @@
 /** Linearizable reads of sales. They go to the leader, because only it knows how many buyers wait. */
 import type { Position } from "../../../base/units.ts";
 import { tryReadRows } from "../../../frontend/backends/decoding.ts";
-import type { Host } from "../../../frontend/routes/host.ts";
+import type { RouteContext } from "../../../frontend/routes/host.ts";
 import { foldName } from "../../../market/names.ts";
 import type { OneOf } from "../../../market/reply.ts";
 import { orderTimes } from "../../../wire/request-deadlines.ts";
@@ -17,16 +17,16 @@ export interface FoundSales {
 type Then = (found: FoundSales | undefined) => void;
 
 export class SaleReads {
-  readonly #host: Pick<Host, "replicas" | "now">;
+  readonly #context: Pick<RouteContext, "replicas" | "now">;
   /** For each sale that is being read, by its folded name: those who wait for the next read. */
   readonly #next = new Map<string, Then[]>();
 
-  constructor(host: Pick<Host, "replicas" | "now">) {
-    this.#host = host;
+  constructor(context: Pick<RouteContext, "replicas" | "now">) {
+    this.#context = context;
   }
 
   ask(query: OneOf<typeof saleQueries>, then: Then): void {
-    const { replicas, now } = this.#host;
+    const { replicas, now } = this.#context;
     replicas.ask(query, { kind: "latest" }, "leader", now() + orderTimes.readDeadlineMs, (found) => {
       const views = found.kind === "rows" ? tryReadRows(found.rows, saleView) : undefined;
       then(

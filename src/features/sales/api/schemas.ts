@@ -1,5 +1,5 @@
 /** How sales and their queues appear in paths, bodies and replies. */
-import { newName, text, time, whole } from "../../../frontend/schemas/fields.ts";
+import { integerIn, newName, text, time } from "../../../frontend/schemas/fields.ts";
 import {
   annotate,
   convert,
@@ -41,7 +41,7 @@ const saleFields = object("a sale", {
   admissionSeconds: optional(
     describe(
       `How long an admitted buyer has to order or to make a hold; by default ${admissionSecondsByDefault}.`,
-      whole(saleLimits.admissionSecondsMin, saleLimits.admissionSecondsMax),
+      integerIn(saleLimits.admissionSecondsMin, saleLimits.admissionSecondsMax),
     ),
   ),
 });

@@ -5,11 +5,11 @@
 import { createHmac, hash, timingSafeEqual } from "node:crypto";
 import { formatHash, type Hash128, parseHash } from "../../../base/hash128.ts";
 import { type ErrorKind, type Problem, problem, unsupported } from "../../../frontend/common/problem.ts";
-import type { Host } from "../../../frontend/routes/host.ts";
+import type { RouteContext } from "../../../frontend/routes/host.ts";
 import { describe, field, mustBe, optional } from "../../../frontend/schemas/reader.ts";
 import { type Admission, lotDigits, salesSince } from "../admission.ts";
 
-type Keys = Pick<Host["idempotencyKeys"], "secretFor">;
+type Keys = Pick<RouteContext["idempotencyKeys"], "secretFor">;
 
 const ticketCharactersMax = 1_000;
 const signatureBytes = 16;
@@ -66,7 +66,7 @@ export function readTicket(keys: Keys, ticket: string): Omit<Admission, "lot"> |
 
 /** The request with what its ticket says. Whether that admits it is for the market's rules to decide. */
 export function withAdmission<T extends object>(
-  { idempotencyKeys: keys, replicas }: Pick<Host, "idempotencyKeys" | "replicas">,
+  { idempotencyKeys: keys, replicas }: Pick<RouteContext, "idempotencyKeys" | "replicas">,
   request: Ticketed<T>,
 ): (T & { readonly admission?: Admission }) | Problem {
   if (request.ticket === undefined) return request;

@@ -7,7 +7,7 @@ import {
   messageOf,
   operatorOf,
 } from "../../../supervisor/running-market.ts";
-import type { saleVerbs } from "../verbs.ts";
+import type { saleSubcommands } from "../verbs.ts";
 
 interface Sale {
   readonly name: string;
@@ -24,7 +24,7 @@ interface Sale {
   readonly held?: number;
   readonly waiting?: number;
 }
-type Flags = FlagValues<typeof saleVerbs.sale.flags>;
+type Flags = FlagValues<typeof saleSubcommands.sale.flags>;
 
 const usage = "Usage: `sale create NAME --item NAME`, `sale list`, or `sale show|pause|resume|end NAME`.";
 

@@ -8,7 +8,7 @@ import type { ChangeCounter } from "../../../frontend/http/metrics.ts";
 import { listBody, readCurrent } from "../../../frontend/reads/read-services.ts";
 import { featureApi } from "../../../frontend/routes/feature-api.ts";
 import { noBody, type Route, route, submit } from "../../../frontend/routes/route.ts";
-import { sku, text, whole } from "../../../frontend/schemas/fields.ts";
+import { integerIn, sku, text } from "../../../frontend/schemas/fields.ts";
 import { annotate, convert, describe, invalid, object, optional } from "../../../frontend/schemas/reader.ts";
 import {
   data,
@@ -40,7 +40,7 @@ import { listLimits } from "../tables.ts";
 const entryFields = object("an entry", {
   name: optional(text),
   sku: optional(sku),
-  quantity: optional(describe("By default 1. An offer has all of them.", whole(1, listLimits.quantity))),
+  quantity: optional(describe("By default 1. An offer has all of them.", integerIn(1, listLimits.quantity))),
   customer: optional(describe("Needed unless a buyer calls.", text)),
   reference: optional(describe("The offer gets it.", text)),
   expiresIn: optional(describe("For how many seconds the offer lasts. Only for keys.", expiresIn)),
@@ -93,7 +93,7 @@ const routes: readonly Route<Limits>[] = [
     errors: ["forbidden", "hold-too-long"],
     changes: { commands: ["join-waiting-list"], counter },
     handle(call, limits: Limits) {
-      const { host, exchange, body } = call;
+      const { context, exchange, body } = call;
       const { customer = exchange.caller.actor?.buyer, expiresIn: seconds, quantity = 1, ...wanted } = body;
       if (customer === undefined)
         return reject(exchange, malformed("say who waits: give customer, or call with a buyer's token"));
@@ -107,15 +107,19 @@ const routes: readonly Route<Limits>[] = [
       const ticksMax = longestHold(call, limits, seconds);
       if (typeof ticksMax !== "number") return reject(exchange, ticksMax);
       if (seconds !== undefined && seconds > ticksMax)
-        return reject(exchange, explainRefusal(host, { reason: "hold-too-long", ticks: ticksMax }));
+        return reject(exchange, explainRefusal(context, { reason: "hold-too-long", ticks: ticksMax }));
       if (quantity > limits.unitsMax)
         return reject(
           exchange,
-          explainRefusal(host, { reason: "hold-too-large", requested: quantity, available: limits.unitsMax }),
+          explainRefusal(context, {
+            reason: "hold-too-large",
+            requested: quantity,
+            available: limits.unitsMax,
+          }),
         );
       const { offerSeconds = Math.min(offerSecondsByDefault, limits.ticksMax) } = settingsOf(
         listSettings,
-        host.config,
+        context.config,
       );
       return submit(call, {
         kind: "join-waiting-list",
@@ -138,7 +142,7 @@ const routes: readonly Route<Limits>[] = [
       after: parameter("The `next` of the previous page.", digits(0)),
     },
     reply: page(shownEntry),
-    handle({ host, exchange, query }) {
+    handle({ context, exchange, query }) {
       const foreign = otherCustomer(exchange, query.customer);
       if (foreign !== undefined) return reject(exchange, foreign);
       const { limit: size = requestLimits.pageDefault, after = 0, ...filter } = query;
@@ -151,7 +155,7 @@ const routes: readonly Route<Limits>[] = [
         limit: size + 1,
       } as const;
       return readCurrent(
-        host,
+        context,
         exchange,
         entries,
         entryView,
@@ -175,9 +179,9 @@ const routes: readonly Route<Limits>[] = [
     query: {},
     reply: data(described({ oneOf: [shownEntry, shownOffer] })),
     errors: ["entry-not-found"],
-    handle: ({ host, exchange, parameter: hold }) =>
+    handle: ({ context, exchange, parameter: hold }) =>
       readCurrent(
-        host,
+        context,
         exchange,
         { kind: "waiting-list-entry", hold },
         entryView,
@@ -185,8 +189,8 @@ const routes: readonly Route<Limits>[] = [
           if (waiting !== undefined && isOwn(exchange, waiting.entry))
             return renderEntry(waiting.entry, "waiting", waiting.place);
           if (offer === undefined || !isOwn(exchange, offer))
-            return explainRefusal(host, { reason: "entry-not-found" });
-          return `{"id":"${formatHash(hold)}","status":"offered","hold":${renderHold(offer, host.renderer)}}`;
+            return explainRefusal(context, { reason: "entry-not-found" });
+          return `{"id":"${formatHash(hold)}","status":"offered","hold":${renderHold(offer, context.renderer)}}`;
         },
       ),
   }),

@@ -11,10 +11,10 @@ import { reject } from "../../../frontend/http/http-exchange.ts";
 import type { ChangeCounter } from "../../../frontend/http/metrics.ts";
 import { readCurrent } from "../../../frontend/reads/read-services.ts";
 import { featureApi } from "../../../frontend/routes/feature-api.ts";
-import type { Host } from "../../../frontend/routes/host.ts";
+import type { RouteContext } from "../../../frontend/routes/host.ts";
 import type { Call } from "../../../frontend/routes/route.ts";
 import { noBody, route, submit } from "../../../frontend/routes/route.ts";
-import { whole } from "../../../frontend/schemas/fields.ts";
+import { integerIn } from "../../../frontend/schemas/fields.ts";
 import { describe, field, invalid, mustBe, object, optional } from "../../../frontend/schemas/reader.ts";
 import {
   anyChange,
@@ -97,13 +97,13 @@ const privateAddress = malformed(
   "url has an address of this machine, or of a network that is not public. To allow that, start the market with --allow-private-webhooks.",
 );
 
-const allowsPrivate = ({ config }: Host): boolean =>
+const allowsPrivate = ({ config }: RouteContext): boolean =>
   settingsOf(webhookSettings, config).allowsPrivateWebhooks;
 
 function addWebhook(call: Call<undefined, unknown, { readonly url: URL }>): void {
   const { url } = call.body;
   const add = (): void => submit(call, { kind: "add-webhook", url: url.href });
-  if (allowsPrivate(call.host)) return add();
+  if (allowsPrivate(call.context)) return add();
   // Loaded on demand, because most markets have no webhooks.
   return void import("./address-guard.ts")
     .then((guard) => guard.namesRefusedAddress(url, guard.allowsPublicAddresses()))
@@ -154,12 +154,12 @@ const delivery = {
 };
 
 export const api = featureApi({
-  start: (host) =>
+  start: (context) =>
     new WebhookDeliveries({
-      frontend: host.config.id,
-      ...{ replicas: host.replicas, renderer: host.renderer, now: host.now, emit: host.emit },
-      allowsPrivate: allowsPrivate(host),
-      secretOf: (webhook) => webhookSecret(host.idempotencyKeys, webhook),
+      frontend: context.config.id,
+      ...{ replicas: context.replicas, renderer: context.renderer, now: context.now, emit: context.emit },
+      allowsPrivate: allowsPrivate(context),
+      secretOf: (webhook) => webhookSecret(context.idempotencyKeys, webhook),
       random: seededRandom(randomInt(2 ** 47)),
       wallClock: () => Date.now(),
     }),
@@ -170,9 +170,9 @@ export const api = featureApi({
       since: 4,
       query: {},
       reply: data(array(shown)),
-      handle: ({ host, exchange }) =>
+      handle: ({ context, exchange }) =>
         readCurrent(
-          host,
+          context,
           exchange,
           { kind: "webhooks" },
           webhookRow,
@@ -202,7 +202,7 @@ export const api = featureApi({
       allow: operators(),
       parameter: idInPath,
       body: object("a rotation", {
-        overlapSeconds: optional(describe("Default: a day.", whole(0, overlapSeconds.max))),
+        overlapSeconds: optional(describe("Default: a day.", integerIn(0, overlapSeconds.max))),
       }),
       reply: data(reply({ ...facts, secret: string, overlapEndsAt }, ofFailure)),
       changes: { commands: ["rotate-webhook"], counter },

@@ -3,7 +3,7 @@
 import { type ExitCode, exitCodes, usageFailure } from "../../../base/command-failure.ts";
 import type { FlagValues } from "../../../base/flags.ts";
 import { callAsOperator } from "../../../supervisor/running-market.ts";
-import type { webhookVerbs } from "../verbs.ts";
+import type { webhookSubcommands } from "../verbs.ts";
 
 interface Webhook {
   readonly id: number;
@@ -61,7 +61,7 @@ function requestFor([action, operand]: readonly string[], overlapSeconds: number
 }
 
 export async function run(
-  flags: FlagValues<typeof webhookVerbs.webhook.flags>,
+  flags: FlagValues<typeof webhookSubcommands.webhook.flags>,
   operands: readonly string[],
 ): Promise<ExitCode> {
   const { text, ...request } = requestFor(operands, flags.overlap);

@@ -31,7 +31,7 @@ export interface BaseRecord extends LogBase {
 /** The base of a log from which nothing was ever removed. */
 const original: BaseRecord = { ...zeroBase, segment: 1, sequence: 0, members: undefined };
 
-/** The base record of a new log that continues after `base`. `members`: the founders of a new group. */
+/** The base record of a new log that continues after `base`. `members`: the bootstrap members of a new group. */
 export function originalBase(base: LogBase, members: Membership | undefined): BaseRecord {
   return { ...original, index: base.index, term: base.term, members };
 }

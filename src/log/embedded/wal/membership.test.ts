@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { beforeEach, test } from "node:test";
 import { seededRandom } from "../../../base/random.ts";
 import { logIndex, replicaId, term } from "../../../base/units.ts";
-import { encodeMembership, founders, type Membership } from "../../../raft/membership.ts";
+import { bootstrapMembership, encodeMembership, type Membership } from "../../../raft/membership.ts";
 import type { Entry } from "../../../raft/message.ts";
 import { CrashFiles } from "./crash-files.ts";
 import { LogDirectory } from "./log-directory.ts";
@@ -18,7 +18,7 @@ const segmentBytes = 4 * 1024;
 let files: CrashFiles;
 
 function members(...ids: number[]): Membership {
-  return founders(ids.map(replicaId));
+  return bootstrapMembership(ids.map(replicaId));
 }
 
 function says(index: number, who: Membership): Entry {
@@ -37,7 +37,7 @@ beforeEach(async () => {
   });
 });
 
-test("a log begins with the founders, followed by its membership entries", async () => {
+test("a log begins with the bootstrap members, followed by its membership entries", async () => {
   const first = await open(files, dir, segmentBytes);
   assert.deepEqual(first.recovered.memberships, [{ from: 0, members: members(1, 2, 3) }]);
   await write(first.wal, [entry(1, 1, 10), says(2, members(1, 2)), entry(3, 1, 10)]);

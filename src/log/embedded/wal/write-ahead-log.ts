@@ -97,9 +97,9 @@ export class WriteAheadLog {
   }
 
   /**
-   * Make the directory the empty log of this replica. `members`: the founders of a new group. Without them the
+   * Make the directory the empty log of this replica. `members`: the bootstrap members of a new group. Without them the
    * replica joins an existing group, and learns the members from its leader. `base`: the entry after which
-   * the founders' logs begin. Throws `OperatingFailure("wrong-data")` if the directory already contains a log.
+   * the bootstrap members' logs begin. Throws `OperatingFailure("wrong-data")` if the directory already contains a log.
    */
   static async format(
     directory: LogDirectory,

@@ -1,7 +1,7 @@
 /** Active holds: who has most, and each of them. */
 import { h, type JSX } from "preact";
 import { customerKey } from "../../../../market/customer-key.ts";
-import { plural, whole } from "../format.ts";
+import { formatInteger, plural } from "../format.ts";
 import { Section } from "../parts.ts";
 import { when } from "./days.ts";
 import { DialogButton, Filters, noteField, noteOf, type Values } from "./forms.ts";
@@ -99,7 +99,7 @@ export function Holds(): JSX.Element {
           Section,
           {
             title: "Who holds most",
-            aside: next !== undefined && `among the oldest ${whole(rows.length)} holds`,
+            aside: next !== undefined && `among the oldest ${formatInteger(rows.length)} holds`,
           },
           h(List<Holder>, {
             label: "Customers with holds",
@@ -108,8 +108,8 @@ export function Holds(): JSX.Element {
             empty: "",
             columns: [
               ["Customer", (holder) => customerLink(holder.customer, "/holds")],
-              ["Holds", ({ holds }) => whole(holds), "number extra"],
-              ["Units", ({ units }) => whole(units), "number"],
+              ["Holds", ({ holds }) => formatInteger(holds), "number extra"],
+              ["Units", ({ units }) => formatInteger(units), "number"],
               ["Worth", ({ totalMinor }) => money(totalMinor), "number extra"],
               mayRelease && ["Actions", (holder) => releaseAll(holder.customer), "actions"],
             ],

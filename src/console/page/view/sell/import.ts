@@ -2,7 +2,7 @@
 import { h, type JSX, type TargetedEvent } from "preact";
 import { useRef, useState } from "preact/hooks";
 import { plainMessage } from "../../../model/plain-message.ts";
-import { plural, whole } from "../format.ts";
+import { formatInteger, plural } from "../format.ts";
 import { useLoaded } from "../market-data.ts";
 import { ActionButton, Section, Select } from "../parts.ts";
 import { type Api, Refused, useOffice, useRead } from "./office.ts";
@@ -36,7 +36,7 @@ function Remarks({ plan }: { readonly plan: Plan }): JSX.Element {
     { class: "remarks" },
     plan.problems.map(({ line, problem }) => remark("bad", line, problem)),
     plan.warnings.map(({ line, warning }) => remark("", line, warning)),
-    more > 0 && h("li", null, `… and ${whole(more)} more.`),
+    more > 0 && h("li", null, `… and ${formatInteger(more)} more.`),
   );
 }
 
@@ -61,11 +61,11 @@ function Preview({ plan, carryOut }: { readonly plan: Plan; carryOut(): Promise<
       }),
     },
     pairs("figures", [
-      ["New", whole(added)],
-      ["Changed", whole(changed)],
-      ["Unchanged", whole(plan.unchanged)],
-      ["Skipped", plan.skipped > 0 && whole(plan.skipped)],
-      ["Problems", whole(problemCount)],
+      ["New", formatInteger(added)],
+      ["Changed", formatInteger(changed)],
+      ["Unchanged", formatInteger(plan.unchanged)],
+      ["Skipped", plan.skipped > 0 && formatInteger(plan.skipped)],
+      ["Problems", formatInteger(problemCount)],
     ]),
     problemCount > 0 &&
       h(
@@ -85,7 +85,7 @@ function Preview({ plan, carryOut }: { readonly plan: Plan; carryOut(): Promise<
         ["Line", ({ line }) => line, "number extra"],
         ["Change", ({ kind }) => badge(kind), "plain"],
         ["Price", value("priceMinor", money), "number"],
-        ["Units", value("quantity", whole), "number"],
+        ["Units", value("quantity", formatInteger), "number"],
       ],
     }),
   );
@@ -123,7 +123,7 @@ function FileImport({ file }: { readonly file: File }): JSX.Element {
   });
   const carryOut = async (): Promise<void> => {
     const { added, changed } = await send(false);
-    done(`${plural(added, "item")} added, ${whole(changed)} changed.`);
+    done(`${plural(added, "item")} added, ${formatInteger(changed)} changed.`);
     go("/items");
   };
   const setting = (

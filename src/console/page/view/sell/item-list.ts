@@ -1,6 +1,6 @@
 /** Items, or the variants of one product with the terms that they share. */
 import { type ComponentChildren, h, type JSX } from "preact";
-import { whole } from "../format.ts";
+import { formatInteger } from "../format.ts";
 import { Section } from "../parts.ts";
 import { when } from "./days.ts";
 import { DialogButton, Filters, type Values } from "./forms.ts";
@@ -30,7 +30,7 @@ const refreshMs = 10_000;
 export const unitsOf = ({ quantity }: Item): ComponentChildren =>
   quantity === 0
     ? badge("sold out")
-    : h("span", { class: quantity <= lowStock ? "odd" : "" }, whole(quantity));
+    : h("span", { class: quantity <= lowStock ? "odd" : "" }, formatInteger(quantity));
 
 export const productLink = (product: string | undefined): ComponentChildren =>
   product && h(Link, { to: withQuery("/items", { product }) }, product);
@@ -138,8 +138,8 @@ export function ItemList(): JSX.Element {
             rows.some((item) => item.sku) && ["SKU", (item) => item.sku, "wraps extra"],
             ["Price", ({ priceMinor }) => money(priceMinor), "number"],
             ["Available", unitsOf, "number"],
-            ["Held", ({ held }) => whole(held), "number extra"],
-            ["Sold", ({ unitsSold }) => whole(unitsSold), "number extra"],
+            ["Held", ({ held }) => formatInteger(held), "number extra"],
+            ["Sold", ({ unitsSold }) => formatInteger(unitsSold), "number extra"],
           ],
         }),
         h(Pager, { path: "/items", cursor: "after", next }),

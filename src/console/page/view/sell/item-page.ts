@@ -1,6 +1,6 @@
 /** One item: its stock at each location, its terms, and its latest movements. */
 import { h, type JSX } from "preact";
-import { plural, whole } from "../format.ts";
+import { formatInteger, plural } from "../format.ts";
 import { Section } from "../parts.ts";
 import { DialogButton, Field, noteField, noteOf, type Values } from "./forms.ts";
 import { changeOf, itemFields } from "./item-form.ts";
@@ -95,8 +95,8 @@ function Details({ item }: { readonly item: Item }): JSX.Element {
       pairs("figures", [
         ["Price", money(item.priceMinor)],
         ["Available", unitsOf(item)],
-        ["Held", whole(item.held)],
-        ["Sold", whole(item.unitsSold)],
+        ["Held", formatInteger(item.held)],
+        ["Sold", formatInteger(item.unitsSold)],
       ]),
       pairs("facts", [
         ["Title", item.title],
@@ -112,7 +112,7 @@ function Details({ item }: { readonly item: Item }): JSX.Element {
         ],
         [
           "Each unit uses",
-          uses?.map((used, i) => [i > 0 && ", ", `${whole(used.units)} × `, itemLink(used)]),
+          uses?.map((used, i) => [i > 0 && ", ", `${formatInteger(used.units)} × `, itemLink(used)]),
         ],
         ...termPairs(item),
         [
@@ -137,8 +137,8 @@ function Details({ item }: { readonly item: Item }): JSX.Element {
             : "It has no stock of its own, only that of the items which it uses.",
         columns: [
           ["Location", (stock) => (stock.sells === false ? `${stock.name} (not for sale)` : stock.name)],
-          ["Free", ({ quantity }) => whole(quantity), "number"],
-          ["Held", ({ held }) => whole(held), "number"],
+          ["Free", ({ quantity }) => formatInteger(quantity), "number"],
+          ["Held", ({ held }) => formatInteger(held), "number"],
         ],
       }),
     ),

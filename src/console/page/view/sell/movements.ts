@@ -1,12 +1,12 @@
 /** The latest changes of an item's stock, each with its reason. */
 import { type ComponentChildren, h, type JSX } from "preact";
-import { whole } from "../format.ts";
+import { formatInteger } from "../format.ts";
 import { Section } from "../parts.ts";
 import { when } from "./days.ts";
 import { type Api, Refused, type Request, useCurrent, useOffice, withQuery } from "./office.ts";
 import { actorText, ExportButton, Link, List, shown } from "./pieces.ts";
 
-export interface Change {
+export interface FeedChange {
   readonly id: string;
   readonly position: number;
   readonly at: string;
@@ -32,16 +32,16 @@ export async function latestChanges(
   request: Request,
   name: string,
   end: number,
-): Promise<{ readonly changes: readonly Change[]; readonly isAll: boolean }> {
+): Promise<{ readonly changes: readonly FeedChange[]; readonly isAll: boolean }> {
   let requests = 0;
   /** `undefined`: too wide. `from` is lower than asked if a restore has skipped that position. */
   const readWindow = async (start: number, high: number) => {
-    const found: Change[] = [];
+    const found: FeedChange[] = [];
     let [from, after, pages] = [start, start, 0];
     for (; after < high; requests++) {
       if (pages++ === search.pages) return undefined;
       try {
-        const { data, next } = await request<readonly Change[]>(
+        const { data, next } = await request<readonly FeedChange[]>(
           "GET",
           withQuery("changes", { name, after, limit: 1_000 }),
         );
@@ -54,7 +54,7 @@ export async function latestChanges(
     }
     return { found, from, isQuick: pages === 1 };
   };
-  const changes: Change[] = [];
+  const changes: FeedChange[] = [];
   let [high, width]: [number, number] = [end, search.positions];
   while (high > 0 && changes.length < shownMax && requests < search.requests) {
     const start = Math.max(0, high - width);
@@ -83,7 +83,7 @@ const reasons: Readonly<Record<string, string>> = {
   "hold-offered": "Offered to the waiting list",
 };
 
-function reasonOf({ kind, order, hold, returned, transfer, note }: Change): ComponentChildren {
+function reasonOf({ kind, order, hold, returned, transfer, note }: FeedChange): ComponentChildren {
   const number = (order ?? returned)?.number;
   const moved = transfer && `Moved from ${transfer.from} to ${transfer.to}`;
   return [
@@ -95,12 +95,12 @@ function reasonOf({ kind, order, hold, returned, transfer, note }: Change): Comp
 
 /** A change may move an item in several lines, and at several locations. */
 export function movedUnits(
-  { stock }: Pick<Change, "stock">,
+  { stock }: Pick<FeedChange, "stock">,
   item: number,
   field: "quantity" | "held",
 ): string {
   const units = stock.reduce((sum, each) => sum + (each.id === item ? (each[field] ?? 0) : 0), 0);
-  return units === 0 ? "" : `${units > 0 ? "+" : ""}${whole(units)}`;
+  return units === 0 ? "" : `${units > 0 ? "+" : ""}${formatInteger(units)}`;
 }
 
 export function Movements({ item: { id, name } }: { readonly item: Api["Item"] }): JSX.Element {
@@ -117,7 +117,7 @@ export function Movements({ item: { id, name } }: { readonly item: Api["Item"] }
     Section,
     { title: "Latest movements", aside },
     shown(changes, ({ changes: rows, isAll }) => [
-      h(List<Change>, {
+      h(List<FeedChange>, {
         label: "Movements, newest first",
         rows,
         empty: isAll ? "Nothing has moved since the market was created." : "Nothing has moved lately.",

@@ -1,6 +1,6 @@
 /** Orders, newest first, and the search for them. */
 import { h, type JSX } from "preact";
-import { whole } from "../format.ts";
+import { formatInteger } from "../format.ts";
 import { periodOf, shortDay, when } from "./days.ts";
 import { Filters } from "./forms.ts";
 import { type Api, useList, useOffice, withQuery } from "./office.ts";
@@ -37,7 +37,9 @@ export function statusOf(order: Order): string {
 }
 
 export function linesText({ lines }: Pick<Order, "lines">): string {
-  const named = lines.slice(0, linesNamed).map(({ quantity, name }) => `${whole(quantity)} × ${name}`);
+  const named = lines
+    .slice(0, linesNamed)
+    .map(({ quantity, name }) => `${formatInteger(quantity)} × ${name}`);
   return named.join(", ") + (lines.length > linesNamed ? ` and ${lines.length - linesNamed} more` : "");
 }
 

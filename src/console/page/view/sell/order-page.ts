@@ -1,11 +1,11 @@
 /** One order: its lines, its history, and what can be done with it. */
 import { h, type JSX } from "preact";
-import { plural, whole } from "../format.ts";
+import { formatInteger, plural } from "../format.ts";
 import { ActionButton, Section } from "../parts.ts";
 import { saveFile } from "../save-file.ts";
 import { when } from "./days.ts";
 import { DialogButton, Field, noteField, noteOf, type Values } from "./forms.ts";
-import type { Change } from "./movements.ts";
+import type { FeedChange } from "./movements.ts";
 import { type Api, useOffice, useRead } from "./office.ts";
 import { returnedOf, statusOf } from "./order-list.ts";
 import {
@@ -35,7 +35,7 @@ const unreturnedMinor = (order: Order): number =>
 const keptMinor = (order: Order): number => (order.status === "cancelled" ? 0 : unreturnedMinor(order));
 
 /** What the customer gets back for this change. */
-function refundMinor(order: Order, { kind, returned }: Change): number | undefined {
+function refundMinor(order: Order, { kind, returned }: FeedChange): number | undefined {
   if (kind === "order-cancelled") return unreturnedMinor(order);
   return returned?.lines.reduce(
     (sum, { line, quantity }) => sum + quantity * (order.lines[line]?.priceMinor ?? 0),
@@ -45,7 +45,8 @@ function refundMinor(order: Order, { kind, returned }: Change): number | undefin
 
 function sourcesOf({ from, uses }: Line): string {
   const places = (sources: Line["from"]): string =>
-    sources?.map(({ location, quantity }) => `${location} (${whole(quantity)})`).join(", ") ?? "default";
+    sources?.map(({ location, quantity }) => `${location} (${formatInteger(quantity)})`).join(", ") ??
+    "default";
   const used = uses?.map((each) => `${each.name}: ${places(each.from)}`) ?? [];
   return [...(from !== undefined || uses === undefined ? [places(from)] : []), ...used].join("; ");
 }
@@ -76,7 +77,7 @@ function ReturnUnits({ order }: { readonly order: Order }): JSX.Element {
     open.map(({ line, name, quantity, returned, priceMinor }) =>
       h(Field, {
         ...{ key: line, label: name, name: `line-${line}`, type: "number", min: 0, max: quantity - returned },
-        hint: `Up to ${whole(quantity - returned)}, at ${money(priceMinor)} each`,
+        hint: `Up to ${formatInteger(quantity - returned)}, at ${money(priceMinor)} each`,
       }),
     ),
     h(Field, {
@@ -138,21 +139,23 @@ function Actions({ order }: { readonly order: Order }): JSX.Element {
   );
 }
 
-function eventText(order: Order, { kind, returned, order: placed }: Change): string {
+function eventText(order: Order, { kind, returned, order: placed }: FeedChange): string {
   if (kind === "order-placed") return placed?.hold === undefined ? "Placed" : "Placed, from a hold";
   if (returned === undefined) return kind === "order-cancelled" ? "Cancelled" : kind;
-  const units = returned.lines.map(({ line, quantity }) => `${whole(quantity)} × ${order.lines[line]?.name}`);
+  const units = returned.lines.map(
+    ({ line, quantity }) => `${formatInteger(quantity)} × ${order.lines[line]?.name}`,
+  );
   return `Returned ${units.join(", ")}${returned.restocked ? "" : ", written off"}`;
 }
 
 export function OrderPage({ id }: { readonly id: string }): JSX.Element {
   const { money, trace } = useOffice();
   const loaded = useRead<Order>(`orders/${id}`, refreshMs);
-  const refundOf = (order: Order, change: Change): JSX.Element | false => {
+  const refundOf = (order: Order, change: FeedChange): JSX.Element | false => {
     const minor = refundMinor(order, change);
     return minor !== undefined && order.type === "buy" && h("small", null, `${money(minor)} to refund`);
   };
-  const history = useRead<readonly Change[]>(`orders/${id}/history`, refreshMs);
+  const history = useRead<readonly FeedChange[]>(`orders/${id}/history`, refreshMs);
   return screen(
     loaded.data === undefined ? heading(`Order #${id}`) : h(Actions, { order: loaded.data }),
     shown(loaded, (order) => [
@@ -185,8 +188,8 @@ export function OrderPage({ id }: { readonly id: string }): JSX.Element {
               ],
             ],
             ["Price", ({ priceMinor }) => money(priceMinor), "number extra"],
-            ["Units", ({ quantity }) => whole(quantity), "number"],
-            order.returns !== undefined && ["Returned", ({ returned }) => whole(returned), "number"],
+            ["Units", ({ quantity }) => formatInteger(quantity), "number"],
+            order.returns !== undefined && ["Returned", ({ returned }) => formatInteger(returned), "number"],
             ["Amount", ({ quantity, priceMinor }) => money(quantity * priceMinor), "number"],
           ],
         }),
@@ -195,7 +198,7 @@ export function OrderPage({ id }: { readonly id: string }): JSX.Element {
         Section,
         { title: "History" },
         shown(history, (rows) =>
-          h(List<Change>, {
+          h(List<FeedChange>, {
             label: "History",
             rows,
             empty: "Nothing is recorded.",

@@ -1,7 +1,7 @@
 /** Revenue, orders and units of any days, what sells best, and what runs low. */
 import { h, type JSX } from "preact";
 import { useState } from "preact/hooks";
-import { whole } from "../format.ts";
+import { formatInteger } from "../format.ts";
 import { Section } from "../parts.ts";
 import { addDays, isDay, periodOf, timeZone, today } from "./days.ts";
 import { Filters } from "./forms.ts";
@@ -132,8 +132,8 @@ export function Overview(): JSX.Element {
         "div",
         { class: "columns sums", key: from + to },
         h(Bars, { title: "Revenue", field: "revenueMinor", report: data, write: money, nameOf }),
-        h(Bars, { title: "Orders", field: "orders", report: data, write: whole, nameOf }),
-        h(Bars, { title: "Units", field: "units", report: data, write: whole, nameOf }),
+        h(Bars, { title: "Orders", field: "orders", report: data, write: formatInteger, nameOf }),
+        h(Bars, { title: "Units", field: "units", report: data, write: formatInteger, nameOf }),
       ),
       h(
         "p",
@@ -155,7 +155,7 @@ export function Overview(): JSX.Element {
             empty: "Nothing was sold on these days.",
             columns: [
               ["Item", itemLink],
-              ["Units", ({ units }) => whole(units), "number"],
+              ["Units", ({ units }) => formatInteger(units), "number"],
               ["Revenue", ({ revenueMinor }) => money(revenueMinor), "number"],
             ],
           }),
@@ -172,7 +172,7 @@ export function Overview(): JSX.Element {
             columns: [
               ["Item", itemLink],
               ["Available", unitsOf, "number"],
-              ["Held", ({ held }) => whole(held), "number"],
+              ["Held", ({ held }) => formatInteger(held), "number"],
             ],
           }),
         ),

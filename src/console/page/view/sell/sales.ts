@@ -1,6 +1,6 @@
 /** Sales with a waiting room: the list, a new one, and one as it runs. */
 import { h, type JSX } from "preact";
-import { whole } from "../format.ts";
+import { formatInteger } from "../format.ts";
 import { ActionButton, Section } from "../parts.ts";
 import { when } from "./days.ts";
 import { DialogButton, Field, linesOf, type Values } from "./forms.ts";
@@ -98,9 +98,9 @@ function SaleItems({ sale: { items, products } }: { readonly sale: Sale }): JSX.
         empty: "It has no items.",
         columns: [
           ["Item", itemLink],
-          ["Available", ({ quantity }) => whole(quantity), "number"],
-          ["Held", ({ held }) => whole(held), "number"],
-          ["Sold", ({ unitsSold }) => whole(unitsSold), "number"],
+          ["Available", ({ quantity }) => formatInteger(quantity), "number"],
+          ["Held", ({ held }) => formatInteger(held), "number"],
+          ["Sold", ({ unitsSold }) => formatInteger(unitsSold), "number"],
         ],
       }),
     ),
@@ -118,7 +118,7 @@ function SalePage({ name }: { readonly name: string }): JSX.Element {
   };
   const [label, verb] = loaded.data?.status === "paused" ? ["Resume", "resume"] : ["Pause", "pause"];
   const known = (count: number | undefined): string | undefined =>
-    count === undefined ? undefined : whole(count);
+    count === undefined ? undefined : formatInteger(count);
   return screen(
     heading(
       name,
@@ -187,7 +187,7 @@ function SaleList(): JSX.Element {
             ["Status", ({ status }) => badge(status), "plain"],
             ["Opening", ({ opensAt }) => when(opensAt), "extra"],
             ["Of", ({ items, products }) => [...products, ...items].join(", "), "wraps extra"],
-            ["Buyers", ({ buyers }) => whole(buyers), "number"],
+            ["Buyers", ({ buyers }) => formatInteger(buyers), "number"],
           ],
         }),
       ),

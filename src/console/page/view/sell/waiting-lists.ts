@@ -1,6 +1,6 @@
 /** Who waits for sold-out items, oldest first. */
 import { h, type JSX } from "preact";
-import { whole } from "../format.ts";
+import { formatInteger } from "../format.ts";
 import { when } from "./days.ts";
 import { DialogButton, Filters } from "./forms.ts";
 import { type Api, useList, useOffice, withQuery } from "./office.ts";
@@ -43,7 +43,7 @@ export function WaitingLists(): JSX.Element {
           columns: [
             ["Customer", (entry) => customerLink(entry.customer)],
             ["Item", (entry) => entry.name],
-            ["Units", ({ quantity }) => whole(quantity), "number"],
+            ["Units", ({ quantity }) => formatInteger(quantity), "number"],
             ["Since", ({ createdAt }) => when(createdAt), "extra"],
             may("checkout") && ["Actions", remove, "actions"],
           ],
