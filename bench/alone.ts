@@ -4,8 +4,7 @@
  */
 import { closeSync, fdatasyncSync, openSync, writeSync } from "node:fs";
 import { join } from "node:path";
-import { itemId, sessionId } from "../src/base/units.ts";
-import type { Command } from "../src/features/schema.ts";
+import type { Command } from "../src/app/schema.ts";
 import {
   apply,
   decodeBatch,
@@ -13,8 +12,9 @@ import {
   encodeBatch,
   encodeCommand,
   latestRules,
-} from "../src/features/schema.ts";
-import { noStoredRows } from "../src/market/stored-rows.ts";
+} from "../src/app/schema.ts";
+import { itemId, sessionId } from "../src/lib/units.ts";
+import { noStoredRows } from "../src/market/state/stored-rows.ts";
 import type { Measured } from "./measurement.ts";
 import { percentile } from "./numbers.ts";
 import type { Started } from "./servers.ts";

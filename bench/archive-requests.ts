@@ -3,18 +3,18 @@
  * runs the shippers for ten minutes, and the upkeep for a day on an archive of seven days. Full copies have one part.
  */
 import { mock } from "node:test";
-import { MemoryObjects } from "../src/archive/objects.test-support.ts";
-import { ArchiveFailure, type MarketObjects } from "../src/archive/objects.ts";
-import { keyBefore, segmentsFolder } from "../src/archive/segment.ts";
-import { Shipper, type ShipperHost } from "../src/archive/shipper.ts";
-import { CopyOutput } from "../src/backup/archive/full-copy.ts";
-import { keepUp } from "../src/backup/archive/upkeep.ts";
-import type { BackupOutput } from "../src/backup/backup-writer.ts";
-import { ChunkEncoder } from "../src/backup/chunks.ts";
-import type { Origin } from "../src/backup/metadata.ts";
-import { dayMs } from "../src/base/iso-time.ts";
-import { logIndex, term } from "../src/base/units.ts";
-import type { LogEntry } from "../src/log/port.ts";
+import { dayMs } from "../src/lib/iso-time.ts";
+import { logIndex, term } from "../src/lib/units.ts";
+import type { LogEntry } from "../src/replication/log/port.ts";
+import { CopyOutput } from "../src/storage/archive/maintenance/full-copy.ts";
+import { keepUp } from "../src/storage/archive/maintenance/upkeep.ts";
+import { MemoryObjects } from "../src/storage/archive/objects/objects.test-support.ts";
+import { ArchiveFailure, type MarketObjects } from "../src/storage/archive/objects/objects.ts";
+import { keyBefore, segmentsFolder } from "../src/storage/archive/objects/segment.ts";
+import { Shipper, type ShipperHost } from "../src/storage/archive/shipping/shipper.ts";
+import type { BackupOutput } from "../src/storage/backup/backup-writer.ts";
+import { ChunkEncoder } from "../src/storage/backup/chunks.ts";
+import type { Origin } from "../src/storage/backup/metadata.ts";
 
 const [orderMs, entriesPerSegment, keepDays, upkeepMs, keysPerPage] = [250, 5, 7, 15 * 60_000, 1_000];
 const replicas = [0, 1, 2];

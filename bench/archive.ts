@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { Market } from "../lab/harness/market.ts";
 import { bazaar } from "../lab/harness/processes.ts";
-import { present } from "../src/base/assert.ts";
+import { present } from "../src/lib/assert.ts";
 import { caughtUp } from "../test/processes/archive.test-support.ts";
 import { ordersOf } from "../test/proof/large-market.ts";
 import { requireWrk } from "./load.ts";

@@ -1,7 +1,7 @@
 /** The most memory that a market takes while two clients send the largest batches: `npm run bench:memory`. */
 import { call } from "../lab/harness/http.ts";
 import { Market } from "../lab/harness/market.ts";
-import { present } from "../src/base/assert.ts";
+import { present } from "../src/lib/assert.ts";
 import { memoryMiB, processorTime, processTree } from "./processes.ts";
 
 const rounds = 3;

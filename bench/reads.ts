@@ -11,7 +11,7 @@ import { once } from "node:events";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { Market } from "../lab/harness/market.ts";
-import { builtinMarkets } from "../src/market/builtin-markets.ts";
+import { builtinMarkets } from "../src/market/definition/builtin-markets.ts";
 import type { BareReply } from "./bare-server.ts";
 import { type Measured, measure, requireWrk, wrkScript } from "./load.ts";
 import { round as figure, median } from "./numbers.ts";

@@ -5,7 +5,7 @@
 import { hash } from "node:crypto";
 import { existsSync, readFileSync, statSync } from "node:fs";
 
-/** `../../../` of a file there is the program's folder, as of every compiled file: see src/base/module-url.ts. */
+/** `../../../` of a file there is the program's folder, as of every compiled file: see src/lib/module-url.ts. */
 const directory = new URL("../dist/bundles/market/", import.meta.url);
 
 /**

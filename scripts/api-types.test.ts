@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "n
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { longTest } from "../src/base/depth.test-support.ts";
+import { longTest } from "../src/lib/depth.test-support.ts";
 import { clientTypes, clientTypesFile, description, typesOf } from "./api-types.ts";
 import { environment, root } from "./check.ts";
 

@@ -4,9 +4,9 @@
  */
 import { writeFileSync } from "node:fs";
 import { registerHooks } from "node:module";
-import { describeApi } from "../src/frontend/docs/openapi.ts";
-import { featureApis } from "../src/frontend/server/feature-apis.ts";
-import { operationRoutes } from "../src/frontend/server/operations.ts";
+import { describeApi } from "../src/api/openapi/openapi.ts";
+import { featureApis } from "../src/api/routes/index.ts";
+import { operationRoutes } from "../src/processes/frontend/server/operations.ts";
 
 // openapi-typescript needs the compiler's programmatic API, which TypeScript 7 lacks. This package has TypeScript 6.
 const olderCompiler = import.meta.resolve("@ts-morph/common/dist/typescript.js");

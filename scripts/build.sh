@@ -20,8 +20,8 @@ trap 'exit 1' HUP INT TERM
 
 tsc -p tsconfig.dist.json --outDir "$new"
 tsc -p tsconfig.client.json --noCheck --outDir "$new"
-cp src/frontend/docs/reference.html src/frontend/docs/manual.css "$new/src/frontend/docs/"
-cp src/console/page/*.css "$new/src/console/page/"
+cp src/ui/manual/reference.html src/ui/manual/manual.css "$new/src/ui/manual/"
+cp src/ui/console/*.css "$new/src/ui/console/"
 node scripts/office-page.ts "$new/office.html"
 node scripts/bundle.ts "$new/bundles/market"
 

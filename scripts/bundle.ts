@@ -14,24 +14,24 @@ import { root } from "./check.ts";
 
 /** Each with the modules of its threads. */
 const programs: Readonly<Record<string, readonly string[]>> = {
-  "src/cli/main.ts": ["src/cli/market-comparison-thread.ts"],
-  "src/cli/programs/order.ts": ["src/store/sqlite/reader-worker.ts", "src/store/sqlite/writer-worker.ts"],
+  "src/cli/main.ts": ["src/cli/startup/market-comparison-thread.ts"],
+  "src/cli/programs/order.ts": ["src/storage/sqlite/reader-worker.ts", "src/storage/sqlite/writer-worker.ts"],
   "src/cli/programs/catalog.ts": [],
   "src/cli/programs/frontend.ts": [
-    "src/frontend/pages/page-renderer-thread.ts",
-    "src/frontend/docs/manual-thread.ts",
-    "src/spreadsheet/workbook-thread.ts",
+    "src/processes/frontend/pages/page-renderer-thread.ts",
+    "src/ui/manual/manual-thread.ts",
+    "src/api/spreadsheets/xlsx/workbook-thread.ts",
   ],
 };
 
 /** Files that the programs read from their own folder. */
-const documents = ["src/frontend/docs/reference.html", "src/frontend/docs/manual.css"];
+const documents = ["src/ui/manual/reference.html", "src/ui/manual/manual.css"];
 
-/** Of the command line only this part keeps running. It has the programs of few subcommands: see src/cli/verb-program.ts. */
-const supervisor = "src/cli/verbs/up.ts";
+/** Of the command line only this part keeps running. It has the programs of few subcommands: see src/cli/subcommand-program.ts. */
+const supervisor = "src/cli/subcommands/up.ts";
 
 /** Parts that are needed only before a market exists. Loading them later would only cost memory. */
-const firstStartParts = ["src/cli/creation-guard.ts", "src/cli/auto-restore.ts"];
+const firstStartParts = ["src/cli/startup/creation-guard.ts", "src/cli/startup/auto-restore.ts"];
 
 /** Before the processes write their compile cache (src/cli/programs/run-role.ts). */
 const partsAfterMs = 2_500;

@@ -30,8 +30,8 @@ const checks: readonly Check[] = [
   { name: "promises", command: "oxlint", arguments: ["--deny-warnings"], isLong: true },
   { name: "format and lint", command: "biome", arguments: ["check", "--error-on-warnings", "."] },
   // Loading the read requests assembles all features, which refuses a code or a flag that is taken.
-  { name: "features", command: "node", arguments: ["src/reads/read-request.ts"] },
-  typeCheck("page types", "src/console/page"),
+  { name: "features", command: "node", arguments: ["src/protocol/reads/read-request.ts"] },
+  typeCheck("page types", "src/ui/console"),
   typeCheck("example types", "examples/drop/page"),
   typeCheck("client types", "tsconfig.client.json"),
 ];

@@ -5,7 +5,7 @@
 import { spawnSync } from "node:child_process";
 import { accessSync, constants, globSync } from "node:fs";
 import { delimiter, join } from "node:path";
-import { findPostgresPrograms } from "../src/log/engine/postgres/postgres-programs.test-support.ts";
+import { findPostgresPrograms } from "../src/replication/external/postgres/postgres-programs.test-support.ts";
 
 export interface Tool {
   readonly debianPackage: string;

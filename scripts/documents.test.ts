@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { existsSync, globSync, readFileSync } from "node:fs";
 import { dirname, join, normalize } from "node:path";
 import { test } from "node:test";
-import { contentsPath, parseContents } from "../src/frontend/docs/contents.ts";
+import { contentsPath, parseContents } from "../src/ui/manual/contents.ts";
 import { root } from "./check.ts";
 import { layers } from "./layers.ts";
 

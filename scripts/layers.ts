@@ -236,7 +236,7 @@ function layerRules(name: string, layer: Layer): IRegularForbiddenRuleType[] {
         pathNot: [
           ...allowed,
           "^(src|lab)/features/",
-          ...(usesFrontend ? ["^src/frontend/", "^src/reads/item-queries"] : []),
+          ...(usesFrontend ? ["^src/processes/frontend/", "^src/reads/item-queries"] : []),
         ],
       },
     },
@@ -275,14 +275,17 @@ const generalRules: readonly IRegularForbiddenRuleType[] = [
     // Types are allowed: the process reports the state of this log.
     name: "of an order replica only main.ts chooses the store, and only open-log.ts and format-replica.ts the log",
     severity: "error",
-    from: { path: "^src/order/", pathNot: ["^src/order/(main|open-log|format-replica)\\.ts$", testFiles] },
+    from: {
+      path: "^src/processes/replica/",
+      pathNot: ["^src/processes/replica/(main|open-log|format-replica)\\.ts$", testFiles],
+    },
     to: { path: "^src/(log/embedded|store/sqlite)/", dependencyTypesNot: ["type-only"] },
   },
   {
     // Subcommands are loaded only when they are used.
     name: "of the product only subcommands import the lab",
     severity: "error",
-    from: { path: "^src/", pathNot: ["^src/cli/verbs", testFiles] },
+    from: { path: "^src/", pathNot: ["^src/cli/subcommands", testFiles] },
     to: { path: "^lab/" },
   },
   {
@@ -290,7 +293,7 @@ const generalRules: readonly IRegularForbiddenRuleType[] = [
     name: "the models of features import only lab/check, base and each other",
     severity: "error",
     from: { path: modelFiles, pathNot: testFiles },
-    to: { path: "^(src|lab)/", pathNot: [modelFiles, "^lab/check/", "^src/base/"] },
+    to: { path: "^(src|lab)/", pathNot: [modelFiles, "^lab/check/", "^src/lib/"] },
   },
   {
     name: "what runs needs no development dependency",

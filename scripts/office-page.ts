@@ -5,7 +5,7 @@
 import { hash } from "node:crypto";
 import { renameSync, writeFileSync } from "node:fs";
 import { buildSync } from "esbuild";
-import { present } from "../src/base/assert.ts";
+import { present } from "../src/lib/assert.ts";
 import { root } from "./check.ts";
 
 /** esbuild escapes `</script` and `</style`, so the result can stand in a page. */
@@ -22,8 +22,8 @@ function bundled(source: string): string {
 }
 
 export function writeOfficePage(file: string): void {
-  const script = bundled("src/console/page/office.ts");
-  const style = bundled("src/console/page/page.css") + bundled("src/console/page/sell.css");
+  const script = bundled("src/ui/console/office.ts");
+  const style = bundled("src/ui/console/page.css") + bundled("src/ui/console/sell.css");
   const allowed = (text: string): string => `'sha256-${hash("sha256", text, "base64")}'`;
   const policy = `default-src 'none'; script-src ${allowed(script)}; style-src ${allowed(style)}; img-src data:; connect-src 'self'; base-uri 'none'; form-action 'none'`;
   const html = `<!doctype html>

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { subcommands } from "../src/cli/verbs.ts";
+import { subcommands } from "../src/cli/arguments/subcommand-table.ts";
 import { referenceFolder, references } from "./references.ts";
 
 test("the pages in docs/reference say what the descriptions of routes, errors and subcommands say", () => {

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { test } from "node:test";
-import { longTest } from "../src/base/depth.test-support.ts";
+import { longTest } from "../src/lib/depth.test-support.ts";
 import { type FileTally, runProgram } from "./test-file.ts";
 
 const program = `

@@ -18,7 +18,7 @@ export interface Stage {
   readonly concurrency: number;
 }
 
-const conformanceImport = /^import .*\/conformance\.ts";$/m;
+const conformanceImport = /^import .*\/conformance\.test-support\.ts";$/m;
 const faultTests =
   /^test\/processes\/(copies|disks|host-faults|hosts|links|lost-log|membership|postgres-log|promises|recovery|stopping|torture)\.test/;
 
@@ -32,12 +32,12 @@ export const groups: readonly Group[] = [
   group("readme", /^test\/processes\/readme\./, 180_000),
   group(
     "servers",
-    /^(src\/log\/engine\/(etcd|postgres)\/|bench\/(peers\/|run\.)|test\/alerts\/|lab\/torture\/wall-clock\.)/,
+    /^(src\/replication\/external\/(etcd|postgres)\/|bench\/(peers\/|run\.)|test\/alerts\/|lab\/torture\/wall-clock\.)/,
     180_000,
   ),
   group(
     "long-unit",
-    /^(src\/store\/sqlite\/(damage|disk-full|many-items|sales|snapshots)|lab\/sim\/(mutant-hunt|course\/search|modules\/store-threads)|lab\/check\/(minimize|random-histories)|scripts\/layers|src\/features\/(sales\/api\/room|webhooks\/api\/webhooks))\.test/,
+    /^(src\/storage\/sqlite\/(file\/damage|disk-full|many-items|revenue\/revenue|snapshots)|lab\/sim\/(mutant-hunt|course\/search|modules\/store-threads)|lab\/check\/(minimize|random-histories)|scripts\/layers|src\/api\/routes\/(waiting-room\/room|webhooks\/webhooks))\.test/,
     180_000,
   ),
   {
@@ -45,7 +45,7 @@ export const groups: readonly Group[] = [
     matches: (file) => conformanceImport.test(readFileSync(resolve(root, file), "utf8")),
     limitMs: 180_000,
   },
-  group("cluster", /^(src\/raft|test\/cluster)\//, 180_000),
+  group("cluster", /^(src\/replication\/raft|test\/cluster)\//, 180_000),
   group("unit", /^(src|lab|scripts|bench|test\/frozen)\//, 120_000),
   group("histories", /^test\/sim\/histories\./, 600_000),
   group("engine-histories", /^test\/sim\/engine-histories\./, 600_000),
@@ -59,12 +59,12 @@ export const groups: readonly Group[] = [
 /** Signs that a test file changes or measures its whole process. */
 const needsOwnProcess = /process\.env\.\w+ = |"node:v8"|\/hooks\.ts"|^\/\/ Needs its own process/m;
 
-/** Divide a group's files among processes. In the quick groups, those of a folder such as `src/market` share one. */
+/** Divide a group's files among processes. In the quick groups, those of a folder such as `src/market/core` share one. */
 export function processesOf(group: string, files: readonly string[]): readonly (readonly string[])[] {
   const mayShare = quickStages.some((stage) => stage.groups.includes(group));
   const keyOf = (file: string): string =>
     mayShare && !needsOwnProcess.test(readFileSync(resolve(root, file), "utf8"))
-      ? dirname(file).split("/", 2).join("/")
+      ? dirname(file).split("/", 3).join("/")
       : file;
   return [...Map.groupBy(files, keyOf).values()];
 }
@@ -115,9 +115,9 @@ export function programs(tortureMinutes: number): Readonly<Record<string, readon
  */
 export const longest: readonly string[] = [
   "test/cluster/cluster.test.ts",
-  "src/store/sqlite/sqlite.test.ts",
+  "src/storage/sqlite/sqlite.test.ts",
   "test/processes/readme.test.ts",
-  "src/log/embedded/embedded-log.test.ts",
+  "src/replication/embedded/embedded-log.test.ts",
   "test/processes/lessons.test.ts",
   "test/processes/promises.test.ts",
   "test/processes/recovery.test.ts",
@@ -128,7 +128,7 @@ export const longest: readonly string[] = [
   "test/processes/links.test.ts",
   "test/processes/package.test.ts",
   "test/processes/dialects.test.ts",
-  "test/processes/verbs.test.ts",
+  "test/processes/subcommands.test.ts",
   "test/processes/copies.test.ts",
   "test/processes/api.test.ts",
 ];

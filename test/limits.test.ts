@@ -1,12 +1,12 @@
 /** The limits of different folders fit together. Each limit is defined beside its rule. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { requestLimits } from "../src/market/request-limits.ts";
-import { leaseTimes } from "../src/raft/lease-times.ts";
-import { logLimits } from "../src/raft/log-limits.ts";
-import { raftTimes } from "../src/raft/raft-times.ts";
-import { wireLimits } from "../src/wire/frame-limits.ts";
-import { orderTimes } from "../src/wire/request-deadlines.ts";
+import { wireLimits } from "../src/lib/net/frame-limits.ts";
+import { requestLimits } from "../src/market/values/request-limits.ts";
+import { orderTimes } from "../src/protocol/request-deadlines.ts";
+import { leaseTimes } from "../src/replication/raft/lease-times.ts";
+import { logLimits } from "../src/replication/raft/log-limits.ts";
+import { raftTimes } from "../src/replication/raft/raft-times.ts";
 
 const { heartbeatMs, electionTimeoutMinMs } = raftTimes;
 const { leaseMs, renewEveryMs, driftMargin } = leaseTimes;

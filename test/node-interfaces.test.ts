@@ -34,7 +34,7 @@ test("a private field is found however it is written, and an unused parameter is
 test("src uses no private or undocumented field of Node's sockets and HTTP objects", () => {
   const cwd = join(import.meta.dirname, "../src");
   const files = globSync("**/*.ts", { cwd }).filter((file) => !/\.test(-support)?\.ts$/.test(file));
-  assert.ok(files.includes("frontend/http/http-connection.ts"));
+  assert.ok(files.includes("processes/frontend/connections/http-connection.ts"));
   const found = files.flatMap((file) =>
     privateNames(readFileSync(join(cwd, file), "utf8")).map((name) => `${file}: ${name}`),
   );

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { publicApi } from "../lab/shopper/public-api.ts";
 import { differences } from "../lab/shopper/verify.ts";
-import { startWorld } from "../src/frontend/testing/fake-world.test-support.ts";
+import { startWorld } from "../src/processes/frontend/testing/fake-world.test-support.ts";
 
 test("an order is told again as it was confirmed, also where the market has a token and the shopper has none", async (t) => {
   const world = await startWorld({ token: "sesame" });

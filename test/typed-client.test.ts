@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { BazaarClient } from "../src/client/client.ts";
-import { startWorld, type WorldOptions } from "../src/frontend/testing/fake-world.test-support.ts";
+import { startWorld, type WorldOptions } from "../src/processes/frontend/testing/fake-world.test-support.ts";
 
 async function against(t: TestContext, options: WorldOptions = {}): Promise<BazaarClient> {
   const world = await startWorld(options);

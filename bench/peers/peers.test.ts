@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { isAlive } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
-import { findPostgresPrograms } from "../../src/log/engine/postgres/postgres-programs.test-support.ts";
+import { findPostgresPrograms } from "../../src/replication/external/postgres/postgres-programs.test-support.ts";
 import { startForked } from "../servers.ts";
 import { findRedis } from "./programs.ts";
 

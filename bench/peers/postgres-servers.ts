@@ -5,7 +5,7 @@ import { join } from "node:path";
 import {
   findPostgresPrograms,
   userForPostgres,
-} from "../../src/log/engine/postgres/postgres-programs.test-support.ts";
+} from "../../src/replication/external/postgres/postgres-programs.test-support.ts";
 import type { Started } from "../servers.ts";
 import { TemporaryDirectory } from "../temporary-directory.ts";
 import { PostgresConnection } from "./postgres-client.ts";

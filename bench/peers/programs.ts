@@ -5,7 +5,7 @@ import { accessSync, constants } from "node:fs";
 import { createServer } from "node:net";
 import { delimiter, join } from "node:path";
 import type { Tool } from "../../scripts/debian-tools.ts";
-import { findPostgresPrograms } from "../../src/log/engine/postgres/postgres-programs.test-support.ts";
+import { findPostgresPrograms } from "../../src/replication/external/postgres/postgres-programs.test-support.ts";
 import type { TemporaryDirectory } from "../temporary-directory.ts";
 
 /** The path of the first of these commands that is in the search path. */

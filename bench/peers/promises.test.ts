@@ -5,7 +5,7 @@ import { after, before, describe, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { eventually } from "../../lab/harness/wait.ts";
 import { signBuyerToken } from "../../src/client/sign-buyer-token.ts";
-import { findPostgresPrograms } from "../../src/log/engine/postgres/postgres-programs.test-support.ts";
+import { findPostgresPrograms } from "../../src/replication/external/postgres/postgres-programs.test-support.ts";
 import { buyerToken } from "../buyer-token.ts";
 import { type Server, startForked } from "../servers.ts";
 import { hotItemHolds, shopOrders } from "../shop-load.ts";

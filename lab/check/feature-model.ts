@@ -1,4 +1,4 @@
-/** What a feature's `model.ts` adds to both checkers. Like them, it imports nothing of the product but src/base. */
+/** What a feature's `model.ts` adds to both checkers. Like them, it imports nothing of the product but src/lib. */
 import type { Recording } from "./history.ts";
 import type { Contradiction, Requests, Write } from "./requests.ts";
 import type { SequentialObject } from "./sequential-object.ts";

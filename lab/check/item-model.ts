@@ -6,7 +6,7 @@
  * change prices too. Then any quantity and price may be observed at any time, but a volume never falls, and rises
  * with every placed order.
  */
-import { unreachable } from "../../src/base/assert.ts";
+import { unreachable } from "../../src/lib/assert.ts";
 import { differ, type ItemValue } from "./history.ts";
 
 export interface ItemState {

@@ -1,8 +1,8 @@
 /** What the search checks, what it leaves to the position-based checker, its limit, and its explanations. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { longTest } from "../../src/base/depth.test-support.ts";
-import { seededRandom } from "../../src/base/random.ts";
+import { longTest } from "../../src/lib/depth.test-support.ts";
+import { seededRandom } from "../../src/lib/random.ts";
 import { explain } from "./explanation.ts";
 import type { HistoryHeader, Operation } from "./history.ts";
 import { checkLinearizable } from "./linearizable.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { Readable } from "node:stream";
 import { test } from "node:test";
-import { longTest } from "../../src/base/depth.test-support.ts";
+import { longTest } from "../../src/lib/depth.test-support.ts";
 import { formatVerdict, verdictExitCode, verifyHistory } from "./main.ts";
 
 const order = `{"client":1,"op":"order","start":0,"end":10,"item":"FishCo","side":"buy","quantity":2,"key":"a","status":200,"position":5,"number":0,"value":{"priceMinor":1799}}`;

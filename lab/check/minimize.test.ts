@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { integerBetween, seededRandom } from "../../src/base/random.ts";
+import { integerBetween, seededRandom } from "../../src/lib/random.ts";
 import { checkByPosition } from "./by-position.ts";
 import type { Operation, Recording } from "./history.ts";
 import { checkLinearizable } from "./linearizable.ts";

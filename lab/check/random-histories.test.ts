@@ -4,7 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { integerBetween, type Random, seededRandom } from "../../src/base/random.ts";
+import { integerBetween, type Random, seededRandom } from "../../src/lib/random.ts";
 import { isLinearizableByBruteForce } from "./brute-force.test-support.ts";
 import { checkByPosition } from "./by-position.ts";
 import type { HistoryHeader, Operation } from "./history.ts";

@@ -2,7 +2,7 @@
  * Generates random histories: a market executes one operation after another, each operation gets an interval around
  * the moment when it took effect, and the clients' view is recorded.
  */
-import { integerBetween, type Random } from "../../src/base/random.ts";
+import { integerBetween, type Random } from "../../src/lib/random.ts";
 import { RandomHolds } from "../features/holds/random-holds.test-support.ts";
 import {
   type HistoryHeader,

@@ -1,10 +1,10 @@
 /** Carries out the faults of the console's page. They are those of the command line, and the loss of a disk. */
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import type { FaultRequest } from "../../src/console/model/faults.ts";
-import { processesNamed, strengthOf } from "../../src/console/model/majority.ts";
-import { type ControlRequest, parseRequest } from "../../src/supervisor/control.ts";
-import { ask, askStatus } from "../../src/supervisor/control-client.ts";
+import { type ControlRequest, parseRequest } from "../../src/processes/supervisor/control/control.ts";
+import { ask, askStatus } from "../../src/processes/supervisor/control/control-client.ts";
+import type { FaultRequest } from "../../src/ui/model/faults.ts";
+import { processesNamed, strengthOf } from "../../src/ui/model/majority.ts";
 import { eventually } from "../harness/wait.ts";
 
 /** Requests that end nothing and change no members: the page must not be able to stop the market. */

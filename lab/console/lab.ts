@@ -1,5 +1,5 @@
 /** What `bazaar console --lab` adds to the console: faults, lessons, and shoppers with a verdict on each promise. */
-import type { Frame } from "../../src/console/model/frames.ts";
+import type { Frame } from "../../src/ui/model/frames.ts";
 import { lessons } from "../lessons/lessons.ts";
 import { causeFault } from "./faults.ts";
 import { attack } from "./lesson-attacks.ts";

@@ -1,7 +1,7 @@
 /** What the reader of docs/course does in each lesson, for the button of the console's page. */
 import { randomUUID } from "node:crypto";
-import type { FaultRequest } from "../../src/console/model/faults.ts";
-import { askStatus } from "../../src/supervisor/control-client.ts";
+import { askStatus } from "../../src/processes/supervisor/control/control-client.ts";
+import type { FaultRequest } from "../../src/ui/model/faults.ts";
 import { type Answer, call, dataOf } from "../harness/http.ts";
 import { eventually } from "../harness/wait.ts";
 import { causeFault, loseDisk } from "./faults.ts";

@@ -1,6 +1,6 @@
 /** How far the reader has come with the lessons, by the same checks as `bazaar lesson`. */
 import { setTimeout as sleep } from "node:timers/promises";
-import type { LessonProgress } from "../../src/console/model/lesson-progress.ts";
+import type { LessonProgress } from "../../src/ui/model/lesson-progress.ts";
 import { gatherEvidence } from "../lessons/evidence.ts";
 import { lessons } from "../lessons/lessons.ts";
 import { isMissing, progressOf } from "../lessons/progress.ts";

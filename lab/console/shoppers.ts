@@ -11,8 +11,12 @@ import { Readable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
 import { monotonicNs } from "../../src/client/clock.ts";
 import type { Item } from "../../src/client/types.ts";
-import type { Frame, ShopperState, TimedOrder } from "../../src/console/model/frames.ts";
-import { compareStates, type StateSighting, sightingsOf } from "../../src/order/state-comparison.ts";
+import {
+  compareStates,
+  type StateSighting,
+  sightingsOf,
+} from "../../src/processes/replica/state-comparison.ts";
+import type { Frame, ShopperState, TimedOrder } from "../../src/ui/model/frames.ts";
 import type { Operation } from "../check/history.ts";
 import { formatVerdict, verifyHistory } from "../check/main.ts";
 import { type RunningShop, startShop } from "../shopper/main.ts";

@@ -5,7 +5,7 @@
 import { BazaarClient } from "../../src/client/client.ts";
 import { ClientFailure } from "../../src/client/failure.ts";
 import type { Item, Sale } from "../../src/client/types.ts";
-import { outsideQueues } from "../../src/console/model/sales.ts";
+import { outsideQueues } from "../../src/ui/model/sales.ts";
 
 const answerMs = 5_000;
 const itemsMax = 100;

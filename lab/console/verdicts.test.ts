@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { clusterOf } from "../../src/console/model/cluster.test-support.ts";
+import { clusterOf } from "../../src/ui/model/cluster.test-support.ts";
 import { type Findings, mayFail, verdictsOf } from "./verdicts.ts";
 
 const seen: Findings = {

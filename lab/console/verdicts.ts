@@ -1,8 +1,9 @@
 /** Judges each promise of GUARANTEES.md by what the shoppers have seen. Pure. */
-import { type PromiseName, type PromiseVerdict, promiseNames } from "../../src/console/model/frames.ts";
-import { strengthOf } from "../../src/console/model/majority.ts";
-import type { StateComparison } from "../../src/order/state-comparison.ts";
-import type { ClusterStatus } from "../../src/wire/process.ts";
+
+import type { StateComparison } from "../../src/processes/replica/state-comparison.ts";
+import type { ClusterStatus } from "../../src/protocol/process.ts";
+import { type PromiseName, type PromiseVerdict, promiseNames } from "../../src/ui/model/frames.ts";
+import { strengthOf } from "../../src/ui/model/majority.ts";
 import type { Rule } from "../check/verdict.ts";
 
 /** What each rule of the checkers belongs to; the others belong to `linearizable`. */

@@ -2,10 +2,10 @@
  * The catalog of the published protocol: one of the two places that an order changes. It stores the items and their
  * stock. Orders take from the stock, and front-ends are told to drop changed items from their caches.
  */
-import { assert } from "../../src/base/assert.ts";
-import type { MarketDefinition } from "../../src/market/definition.ts";
-import type { CourseCatalogConfig } from "../../src/wire/course.ts";
-import type { ProcessHost, RunningProcess } from "../../src/wire/process.ts";
+import { assert } from "../../src/lib/assert.ts";
+import type { MarketDefinition } from "../../src/market/definition/definition.ts";
+import type { CourseCatalogConfig } from "../../src/protocol/course.ts";
+import type { ProcessHost, RunningProcess } from "../../src/protocol/process.ts";
 import { type CourseFiles, filesIn, readLines } from "./files.ts";
 import { listen } from "./link.ts";
 import {

@@ -2,8 +2,8 @@
  * The front-end of the published protocol. It chooses the order leader, caches items, and sends an order again if the
  * leader does not answer. Orders have no ids, so the second attempt is a second order.
  */
-import type { CourseFrontendConfig } from "../../src/wire/course.ts";
-import type { ProcessHost, RunningProcess } from "../../src/wire/process.ts";
+import type { CourseFrontendConfig } from "../../src/protocol/course.ts";
+import type { ProcessHost, RunningProcess } from "../../src/protocol/process.ts";
 import { closeHttp, openHttp, type Route } from "./http.ts";
 import { DialledLink, waitUntilReachable } from "./link.ts";
 import {

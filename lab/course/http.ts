@@ -3,8 +3,8 @@
  * has none.
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
-import { requestLimits } from "../../src/market/request-limits.ts";
-import type { Address } from "../../src/wire/address.ts";
+import type { Address } from "../../src/lib/net/address.ts";
+import { requestLimits } from "../../src/market/values/request-limits.ts";
 import { NoAnswer } from "./messages.ts";
 import { type Answer, failed, wrong } from "./rendering.ts";
 

@@ -2,12 +2,12 @@
  * Requests and replies over our framed wire protocol: each frame holds a request number and JSON. Both ends can send
  * requests.
  */
-import { type ByteReader, type ByteWriter, DecodeError } from "../../src/base/bytes.ts";
-import type { Address } from "../../src/wire/address.ts";
-import { type DialedAddress, Dialer } from "../../src/wire/dialer.ts";
-import type { Outgoing } from "../../src/wire/frame.ts";
-import { type Hello, helloFrame, readHello } from "../../src/wire/hello.ts";
-import { Listener } from "../../src/wire/listener.ts";
+import { type ByteReader, type ByteWriter, DecodeError } from "../../src/lib/bytes.ts";
+import type { Address } from "../../src/lib/net/address.ts";
+import { type DialedAddress, Dialer } from "../../src/lib/net/dialer.ts";
+import type { Outgoing } from "../../src/lib/net/frame.ts";
+import { Listener } from "../../src/lib/net/listener.ts";
+import { type Hello, helloFrame, readHello } from "../../src/protocol/hello.ts";
 import { type Handler, type Link, NoAnswer, type Reply, type Request, tryToAsk } from "./messages.ts";
 
 const frames = { request: 64, reply: 65, failed: 66 } as const;

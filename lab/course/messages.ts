@@ -2,7 +2,7 @@
  * The messages of the published protocol. Each request has one reply, as in the HTTP and RPC calls of the published
  * systems. No message has a request id, a term or a position, which is what makes the protocol unsafe.
  */
-import type { Side } from "../../src/market/definition.ts";
+import type { Side } from "../../src/market/definition/definition.ts";
 
 export interface CourseItem {
   /** From 1, in the order of the market's definition. */

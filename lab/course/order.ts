@@ -6,10 +6,10 @@
  *
  * UNSAFE on purpose: docs/course/published-protocol.md describes the faults.
  */
-import { present } from "../../src/base/assert.ts";
-import { formatHash, HashSum, hash128 } from "../../src/base/hash128.ts";
-import type { CourseOrderConfig } from "../../src/wire/course.ts";
-import type { ProcessEvent, ProcessHost, RunningProcess } from "../../src/wire/process.ts";
+import { present } from "../../src/lib/assert.ts";
+import { formatHash, HashSum, hash128 } from "../../src/lib/hash128.ts";
+import type { CourseOrderConfig } from "../../src/protocol/course.ts";
+import type { ProcessEvent, ProcessHost, RunningProcess } from "../../src/protocol/process.ts";
 import { type CourseFiles, filesIn, readLines } from "./files.ts";
 import { DialledLink, listen, waitUntilReachable } from "./link.ts";
 import {

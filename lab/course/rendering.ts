@@ -1,8 +1,8 @@
 /** Parses requests and renders replies like our public API, as far as this protocol supports it. */
 
-import { fromMinor } from "../../src/market/currency.ts";
-import type { MarketDefinition } from "../../src/market/definition.ts";
-import { requestLimits } from "../../src/market/request-limits.ts";
+import { fromMinor } from "../../src/market/definition/currency.ts";
+import type { MarketDefinition } from "../../src/market/definition/definition.ts";
+import { requestLimits } from "../../src/market/values/request-limits.ts";
 import type { CourseItem, CourseOrder, OrderRequest, Reply } from "./messages.ts";
 
 export interface Answer {

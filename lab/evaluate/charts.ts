@@ -5,7 +5,7 @@
  * Colours come from the page's style sheet, by the names of the tones. A missing value is a gap in a line, and a dash
  * instead of a bar: never zero, and never bridged.
  */
-import { escapeHtml } from "../../src/base/escape-html.ts";
+import { escapeHtml } from "../../src/lib/escape-html.ts";
 
 /** What a colour stands for. `reference`: not measured here, but published or expected. */
 export type Tone = "first" | "second" | "third" | "reference";

@@ -3,7 +3,7 @@
  * and in charts.ts, so experiments pass them as they are.
  */
 
-import { escapeHtml } from "../../src/base/escape-html.ts";
+import { escapeHtml } from "../../src/lib/escape-html.ts";
 import { type Chart, drawChart, drawKey, formatNumber, type Tone } from "./charts.ts";
 
 export interface Table {

@@ -1,7 +1,7 @@
 /** Random commands of the kernel and of all features, for property tests. */
 import fc from "fast-check";
-import { acknowledgement, tick } from "../../src/features/fixture.test-support.ts";
-import type { Command } from "../../src/features/schema.ts";
+import { acknowledgement, tick } from "../../src/app/fixture.test-support.ts";
+import type { Command } from "../../src/app/schema.ts";
 import { loadParts } from "./parts.ts";
 
 type ByKind = Readonly<Record<string, fc.WeightedArbitrary<Command>>>;

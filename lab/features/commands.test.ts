@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { schema } from "../../src/features/schema.ts";
+import { schema } from "../../src/app/schema.ts";
 import { generators } from "./commands.test-support.ts";
 
-/** Each test chooses its market and its rules. founding.test.ts and rules.test.ts in src/market test these commands. */
+/** Each test chooses its market and its rules. bootstrap.test.ts and rules.test.ts in src/market/core test these commands. */
 const notDrawn = ["found", "found-items", "adopt-rules"];
 
 for (const { name } of schema.commands.filter((each) => !notDrawn.includes(each.name))) {

@@ -3,9 +3,9 @@
  * so that their commands affect each other.
  */
 import fc from "fast-check";
-import type { ValueOf } from "../../src/base/codec.ts";
-import { inSession, underKey } from "../../src/features/fixture.test-support.ts";
-import type { RequestId } from "../../src/market/request-id.ts";
+import { inSession, underKey } from "../../src/app/fixture.test-support.ts";
+import type { ValueOf } from "../../src/lib/codec.ts";
+import type { RequestId } from "../../src/market/values/request-id.ts";
 
 type CommandOfFeature<F extends { readonly commands: readonly unknown[] }> = Extract<
   ValueOf<F["commands"][number]>,

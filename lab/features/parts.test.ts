@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { features } from "../../src/features/index.ts";
+import { features } from "../../src/app/features.ts";
 import { featureFolders, loadParts } from "./parts.ts";
 
 test("each folder has the name of a listed feature, by which the simulator finds it", () => {

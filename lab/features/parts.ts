@@ -10,8 +10,8 @@
  * before it.
  */
 import { existsSync, readdirSync } from "node:fs";
-import { present } from "../../src/base/assert.ts";
-import { moduleUrl } from "../../src/base/module-url.ts";
+import { present } from "../../src/lib/assert.ts";
+import { moduleUrl } from "../../src/lib/module-url.ts";
 
 /** The names of the folders beside this file, in alphabetical order. */
 export function featureFolders(): readonly string[] {

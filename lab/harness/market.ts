@@ -16,11 +16,11 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { systemCode } from "../../src/base/failure.ts";
-import type { ControlReply, ControlRequest } from "../../src/supervisor/control.ts";
-import { askSupervisor } from "../../src/supervisor/control-client.ts";
-import { readLoggedEvents } from "../../src/supervisor/logged-events.ts";
-import type { ClusterStatus } from "../../src/wire/process.ts";
+import { systemCode } from "../../src/lib/failure.ts";
+import { readLoggedEvents } from "../../src/processes/supervisor/children/logged-events.ts";
+import type { ControlReply, ControlRequest } from "../../src/processes/supervisor/control/control.ts";
+import { askSupervisor } from "../../src/processes/supervisor/control/control-client.ts";
+import type { ClusterStatus } from "../../src/protocol/process.ts";
 import {
   bazaar,
   entry,

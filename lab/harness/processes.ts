@@ -3,8 +3,8 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
-import { programFolder } from "../../src/base/module-url.ts";
-import { isOperatorsVariable } from "../../src/base/setting.ts";
+import { isOperatorsVariable } from "../../src/lib/command-line/setting.ts";
+import { programFolder } from "../../src/lib/module-url.ts";
 
 /** This process's environment without an operator's settings, which would lead to that operator's log or archive. */
 export function ownEnvironment(): NodeJS.ProcessEnv {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { TimelineEvent } from "../../src/supervisor/timeline.ts";
+import type { TimelineEvent } from "../../src/protocol/timeline.ts";
 import { Timeline, unexpectedExits } from "./timeline.ts";
 
 type Event = TimelineEvent["event"];

@@ -1,6 +1,6 @@
 /** The events of a market's processes, as `watch` shows them, and which of their exits nobody caused. */
-import { watchSupervisor } from "../../src/supervisor/control-client.ts";
-import type { TimelineEvent } from "../../src/supervisor/timeline.ts";
+import { watchSupervisor } from "../../src/processes/supervisor/control/control-client.ts";
+import type { TimelineEvent } from "../../src/protocol/timeline.ts";
 
 type Event = TimelineEvent["event"];
 type EventOf<Kind extends Event["kind"]> = Extract<Event, { readonly kind: Kind }>;

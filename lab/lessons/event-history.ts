@@ -1,5 +1,5 @@
 /** The events of a market, with functions to search for them in order. */
-import type { TimelineEvent } from "../../src/supervisor/timeline.ts";
+import type { TimelineEvent } from "../../src/protocol/timeline.ts";
 
 type Event = TimelineEvent["event"];
 

@@ -4,13 +4,13 @@
  */
 
 import { join, resolve } from "node:path";
-import { CommandFailure, exitCodes } from "../../src/base/command-failure.ts";
-import type { CommandOf, Reply } from "../../src/features/schema.ts";
-import { replayLog } from "../../src/inspection/replayed-log.ts";
-import { filesOf, type ReplicaFiles } from "../../src/inspection/replica-files.ts";
-import { referenceText } from "../../src/market/item-reference.ts";
-import { askStatus } from "../../src/supervisor/control-client.ts";
-import { readLoggedEvents } from "../../src/supervisor/logged-events.ts";
+import type { CommandOf, Reply } from "../../src/app/schema.ts";
+import { CommandFailure, exitCodes } from "../../src/lib/command-line/command-failure.ts";
+import { referenceText } from "../../src/market/items/item-reference.ts";
+import { replayLog } from "../../src/processes/inspection/replayed-log.ts";
+import { filesOf, type ReplicaFiles } from "../../src/processes/inspection/replica-files.ts";
+import { readLoggedEvents } from "../../src/processes/supervisor/children/logged-events.ts";
+import { askStatus } from "../../src/processes/supervisor/control/control-client.ts";
 import { EventHistory } from "./event-history.ts";
 import type { Evidence, Request } from "./lesson.ts";
 

@@ -4,7 +4,7 @@
  * its log. So steps of one lesson never count for another, and neither the reader's pace nor other activity matters.
  * Pure: evidence.ts collects the data.
  */
-import type { ClusterStatus } from "../../src/wire/process.ts";
+import type { ClusterStatus } from "../../src/protocol/process.ts";
 import type { EventHistory } from "./event-history.ts";
 
 /** A request for an order that names a lesson, from the log. */

@@ -1,7 +1,7 @@
 /** The lessons of docs/course, in their order. Each works without the others. */
 
-import { compareStates, sightingsOf } from "../../src/order/state-comparison.ts";
-import { entryRange } from "../../src/wire/process-events.ts";
+import { compareStates, sightingsOf } from "../../src/processes/replica/state-comparison.ts";
+import { entryRange } from "../../src/protocol/process-events.ts";
 import { type Lesson, marketStep, readerStep, replicasOf, requestsAfter } from "./lesson.ts";
 
 /**

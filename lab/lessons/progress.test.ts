@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import type { TimelineEvent } from "../../src/supervisor/timeline.ts";
-import type { ClusterStatus } from "../../src/wire/process.ts";
+import type { ClusterStatus } from "../../src/protocol/process.ts";
+import type { TimelineEvent } from "../../src/protocol/timeline.ts";
 import { EventHistory } from "./event-history.ts";
 import type { Lesson, Request } from "./lesson.ts";
 import { lessons } from "./lessons.ts";

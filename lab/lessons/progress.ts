@@ -1,5 +1,5 @@
 /** Computes how far a reader has come with a lesson. */
-import type { ClusterStatus } from "../../src/wire/process.ts";
+import type { ClusterStatus } from "../../src/protocol/process.ts";
 import {
   type Evidence,
   type Lesson,

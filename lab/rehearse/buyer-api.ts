@@ -1,7 +1,7 @@
 /** How buyers send their requests, which are repeated by the client library's rules until they have a final reply. */
 import { randomUUID } from "node:crypto";
-import { CommandFailure, exitCodes } from "../../src/base/command-failure.ts";
 import { retryCause, waitBeforeRetryMs } from "../../src/client/retry.ts";
+import { CommandFailure, exitCodes } from "../../src/lib/command-line/command-failure.ts";
 import { ConnectionPool } from "./connection-pool.ts";
 import { type Sleep, sharedSleep } from "./shared-sleep.ts";
 

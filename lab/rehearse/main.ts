@@ -1,10 +1,10 @@
 /** `bazaar rehearse`: plays a sale on a copy of a market, and accounts for it. */
 import { randomBytes } from "node:crypto";
-import { seededRandom } from "../../src/base/random.ts";
 import { BazaarClient } from "../../src/client/client.ts";
 import { ClientFailure } from "../../src/client/failure.ts";
 import type { SaleState } from "../../src/client/sale-types.ts";
 import type { Order } from "../../src/client/types.ts";
+import { seededRandom } from "../../src/lib/random.ts";
 import type { Market } from "../harness/market.ts";
 import { counted } from "../shopper/report-text.ts";
 import { audit } from "./audit.ts";

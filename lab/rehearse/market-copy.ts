@@ -5,11 +5,11 @@
 import { spawn } from "node:child_process";
 import { rmSync } from "node:fs";
 import { resolve } from "node:path";
-import { CommandFailure, exitCodes, usageFailure } from "../../src/base/command-failure.ts";
-import { openReadOnlyView } from "../../src/store/sqlite/read-only-view.ts";
-import { replicasOf } from "../../src/supervisor/cluster-file.ts";
-import { askStatus, NotRunning } from "../../src/supervisor/control-client.ts";
-import { orderName, readClusterFile } from "../../src/supervisor/data-directory.ts";
+import { CommandFailure, exitCodes, usageFailure } from "../../src/lib/command-line/command-failure.ts";
+import { askStatus, NotRunning } from "../../src/processes/supervisor/control/control-client.ts";
+import { replicasOf } from "../../src/processes/supervisor/data-directory/cluster-file.ts";
+import { orderName, readClusterFile } from "../../src/processes/supervisor/data-directory/data-directory.ts";
+import { openReadOnlyView } from "../../src/storage/sqlite/read-only-view.ts";
 import { Market } from "../harness/market.ts";
 import { entry, exitOf, ownEnvironment } from "../harness/processes.ts";
 import type { RehearsalOptions } from "./options.ts";

@@ -1,8 +1,9 @@
 /** The operator of a rehearsal's copy, who reads its stock and gives the shop a key. */
-import { present } from "../../src/base/assert.ts";
-import { usageFailure } from "../../src/base/command-failure.ts";
+
 import type { BazaarClient } from "../../src/client/client.ts";
 import type { Item } from "../../src/client/types.ts";
+import { present } from "../../src/lib/assert.ts";
+import { usageFailure } from "../../src/lib/command-line/command-failure.ts";
 import { refusalFailure } from "./buyer-api.ts";
 
 export async function itemNamed(client: BazaarClient, name: string | number): Promise<Item> {

@@ -1,6 +1,7 @@
 /** The result of a rehearsal, as `--json` prints it, and its verdict. */
-import { type ExitCode, exitCodes } from "../../src/base/command-failure.ts";
+
 import type { Order, Sale } from "../../src/client/types.ts";
+import { type ExitCode, exitCodes } from "../../src/lib/command-line/command-failure.ts";
 import type { LatencySummary } from "../shopper/histogram.ts";
 import type { Audit } from "./audit.ts";
 import type { RehearsalOptions } from "./options.ts";

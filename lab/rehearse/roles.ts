@@ -1,5 +1,5 @@
 /** What each buyer of a rehearsal will do, drawn from its seed. */
-import type { Random } from "../../src/base/random.ts";
+import type { Random } from "../../src/lib/random.ts";
 import type { Shares } from "./options.ts";
 
 export const buyerKinds = ["patient", "greedy", "leaving"] as const;

@@ -1,6 +1,6 @@
 /** What the waiting room has added to the log, counted in a replica's log. */
-import { replayLog } from "../../src/inspection/replayed-log.ts";
-import { filesOf } from "../../src/inspection/replica-files.ts";
+import { replayLog } from "../../src/processes/inspection/replayed-log.ts";
+import { filesOf } from "../../src/processes/inspection/replica-files.ts";
 import type { Market } from "../harness/market.ts";
 
 export interface RoomCost {

@@ -1,8 +1,9 @@
 /** Prepares the copy of a market: chooses the items, removes what real customers have under way, and creates the sale. */
-import { type CommandFailure, usageFailure } from "../../src/base/command-failure.ts";
+
 import type { BazaarClient } from "../../src/client/client.ts";
 import type { Item, Refused, Sale } from "../../src/client/types.ts";
-import { withoutAdviceOnKeys } from "../../src/supervisor/running-market.ts";
+import { type CommandFailure, usageFailure } from "../../src/lib/command-line/command-failure.ts";
+import { withoutAdviceOnKeys } from "../../src/processes/supervisor/control/running-market.ts";
 import { itemNamed } from "./operator.ts";
 import { admissionSecondsFor, leadSecondsFor, type RehearsalOptions } from "./options.ts";
 

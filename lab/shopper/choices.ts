@@ -1,7 +1,8 @@
 /** The random choices of a client, from a seeded stream of its own: the same seed gives the same choices. */
-import { assert, present } from "../../src/base/assert.ts";
-import { integerBetween, type Random, seededRandom } from "../../src/base/random.ts";
+
 import type { Side } from "../../src/client/types.ts";
+import { assert, present } from "../../src/lib/assert.ts";
+import { integerBetween, type Random, seededRandom } from "../../src/lib/random.ts";
 import type { ShopOptions } from "./options.ts";
 
 export interface Choices {

@@ -1,5 +1,5 @@
 /** The orders of one client that are not verified yet. Their number is limited; the oldest are dropped first. */
-import { assert } from "../../src/base/assert.ts";
+import { assert } from "../../src/lib/assert.ts";
 import type { OwnOrder } from "./verify.ts";
 
 export class OwnOrders {

@@ -3,7 +3,7 @@
  * chunks. If the disk is too slow, clients wait, so that memory stays bounded and no line is lost.
  */
 import { type FileHandle, open } from "node:fs/promises";
-import { OperatingFailure } from "../../src/base/failure.ts";
+import { OperatingFailure } from "../../src/lib/failure.ts";
 import type { HistoryHeader, Operation } from "../check/history.ts";
 
 /** Buffer size that triggers a write. */

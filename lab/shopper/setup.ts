@@ -1,5 +1,5 @@
 /** Prepares a run: connects to the service, lists its items, and checks that the options fit. */
-import { assert } from "../../src/base/assert.ts";
+import { assert } from "../../src/lib/assert.ts";
 import type { HistoryHeader } from "../check/history.ts";
 import { dialectService } from "./dialect-service.ts";
 import { dialects } from "./dialects/all.ts";

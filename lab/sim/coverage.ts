@@ -2,7 +2,7 @@
  * Coverage counters, known as "sometimes assertions": faults that were injected, and states that a long run must reach
  * at least once. A fault without effect, or a rule that is never exercised, proves nothing.
  */
-import type { ProcessEvent } from "../../src/wire/process.ts";
+import type { ProcessEvent } from "../../src/protocol/process.ts";
 
 export const situations = {
   /** Faults of every simulated system (common-faults.ts). */

@@ -8,7 +8,7 @@
  */
 import { isBuiltin, registerHooks } from "node:module";
 import { fileURLToPath } from "node:url";
-import { moduleUrl } from "../../src/base/module-url.ts";
+import { moduleUrl } from "../../src/lib/module-url.ts";
 
 const mutant = process.env.BAZAAR_SIM_MUTANT;
 /** Loaded on demand: an installed package contains no mutants. */
@@ -43,15 +43,15 @@ const escapes = /\bMath\.random\(|\bAbortSignal\.timeout\(|\bhrtime\b/;
 
 /** Production files that are replaced as a whole. */
 const replaced: Readonly<Record<string, string>> = {
-  "frontend/pages/page-renderer.ts": own("page-renderer.ts"),
-  "log/engine/open-engine.ts": own("engine.ts"),
-  "log/embedded/wal/node-files.ts": own("replica-disk.ts"),
-  "store/sqlite/damage.ts": own("replica-disk.ts"),
-  "store/sqlite/directory-lock.ts": own("replica-disk.ts"),
-  "threads/start-thread.ts": own("store-threads.ts"),
-  "frontend/http/http-listener.ts": own("http-listener.ts"),
-  "features/access/api/verify-token.ts": own("verify-token.ts"),
-  "market/apply.ts": own("apply.ts"),
+  "processes/frontend/pages/page-renderer.ts": own("page-renderer.ts"),
+  "replication/external/open-engine.ts": own("engine.ts"),
+  "replication/wal/node-files.ts": own("replica-disk.ts"),
+  "storage/sqlite/file/damage.ts": own("replica-disk.ts"),
+  "storage/sqlite/file/directory-lock.ts": own("replica-disk.ts"),
+  "lib/threads/start-thread.ts": own("store-threads.ts"),
+  "processes/frontend/connections/http-listener.ts": own("http-listener.ts"),
+  "api/routes/access/verify-token.ts": own("verify-token.ts"),
+  "market/core/apply.ts": own("apply.ts"),
 };
 
 const globals = [

@@ -1,5 +1,5 @@
 /** The description of a deliberate bug, and how it changes a production file. mutants.ts collects all of them. */
-import { assert } from "../../src/base/assert.ts";
+import { assert } from "../../src/lib/assert.ts";
 
 export interface Edit {
   /** Path below src/. */
@@ -34,9 +34,9 @@ export const ofScarceGoods = (table: MutantTable): MutantTable =>
 /** The product's own last defences. */
 export const assertions = {
   /** The ledger asserts that no stock goes below zero. */
-  stock: { file: "market/ledger.ts", from: "left.quantity >= 0 && left.held >= 0", to: "true" },
+  stock: { file: "market/stock/ledger.ts", from: "left.quantity >= 0 && left.held >= 0", to: "true" },
   /** The leader asserts that an entry changed only items in its write set. */
-  writeSet: { file: "order/leader-term.ts", from: "writeSet.all ? [] : changed", to: "[]" },
+  writeSet: { file: "processes/replica/leader-term.ts", from: "writeSet.all ? [] : changed", to: "[]" },
 } as const satisfies Readonly<Record<string, Edit>>;
 
 export const editsOf = (mutant: Mutant): readonly Edit[] =>

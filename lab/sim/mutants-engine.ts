@@ -4,50 +4,50 @@ import type { MutantTable } from "./mutant.ts";
 export const engineMutants: MutantTable = {
   "fence-not-checked": {
     rule: "a leader that was replaced writes nothing",
-    file: "log/engine/record-writer.ts",
+    file: "replication/external/record-writer.ts",
     from: "a.sequence === b.sequence && a.term === b.term",
     to: "a.sequence === b.sequence || a.term === b.term",
   },
   "released-before-leases-end": {
     rule: "an entry is released when no former lease can be alive",
-    file: "log/engine/engine-leader.ts",
+    file: "replication/external/engine-leader.ts",
     from: "const isWaiting = now < this.#formerLeasesExpireAt;",
     to: "const isWaiting = false;",
   },
   "released-without-acknowledgement": {
     rule: "an entry is released when every live lease has acknowledged it",
-    file: "log/engine/engine-leader.ts",
+    file: "replication/external/engine-leader.ts",
     from: "this.#leases.limit(this.#durable, now);",
     to: "this.#durable;",
   },
   // The opposite mistake breaks no promise: a leader that takes such a write for a failure only steps down.
   "unknown-write-taken-for-a-success": {
     rule: "a write without an answer may not have happened",
-    file: "log/engine/record-writer.ts",
+    file: "replication/external/record-writer.ts",
     from: "const stored = written === true ?",
     to: "const stored = written !== false ?",
   },
   "older-log-accepted": {
     rule: "no replica leads on a log that lacks what the market had reached",
-    file: "order/replica.ts",
+    file: "processes/replica/replica.ts",
     from: "if (position >= highest || this.#isLogLost) return;",
     to: "if (position >= 0) return;",
   },
   "copied-state-not-confirmed": {
     rule: "a copied state is used only if the engine still has its last entry",
-    file: "order/main.ts",
+    file: "processes/replica/main.ts",
     from: "await opened.confirmCopied?.(copied);",
     to: "",
   },
   "lost-log-not-noticed": {
     rule: "a replica stops when the engine has less than before",
-    file: "log/engine/record-writer.ts",
+    file: "replication/external/record-writer.ts",
     from: "if (record !== undefined && record.sequence >= before.sequence) return record;",
     to: "if (record === undefined || record.sequence >= 0) return record;",
   },
   "barrier-without-a-check": {
     rule: "a read is answered by a leader that has confirmed its leadership since",
-    file: "log/engine/engine-log.ts",
+    file: "replication/external/engine-log.ts",
     from: "const answered = await this.#checkLeadership();",
     to: "const answered = true;",
   },

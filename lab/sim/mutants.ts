@@ -3,7 +3,7 @@
  * file as it is loaded (hooks.ts). Simulated histories must then break a promise. Production code does not know about
  * this.
  */
-import { assert } from "../../src/base/assert.ts";
+import { assert } from "../../src/lib/assert.ts";
 import { loadParts } from "../features/parts.ts";
 import { type Mutant, type MutantTable, mutated } from "./mutant.ts";
 import { engineMutants } from "./mutants-engine.ts";

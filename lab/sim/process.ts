@@ -2,9 +2,9 @@
  * A process of the simulated system: production code on a simulated machine, together with the role of its
  * supervisor. It can be killed, lose power or end itself (`host.fatal`), and be started again.
  */
-import { OperatingFailure } from "../../src/base/failure.ts";
-import type { ServiceAddress } from "../../src/wire/address.ts";
-import type { ProcessEvent, ProcessHost, RunningProcess } from "../../src/wire/process.ts";
+import { OperatingFailure } from "../../src/lib/failure.ts";
+import type { ServiceAddress } from "../../src/lib/net/address.ts";
+import type { ProcessEvent, ProcessHost, RunningProcess } from "../../src/protocol/process.ts";
 import { Machine } from "./machines/machine.ts";
 import type { Network } from "./machines/network.ts";
 

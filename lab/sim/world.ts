@@ -2,7 +2,7 @@
  * The simulated world of one history: its time, its network and its handling of uncaught errors. Only one exists at a
  * time. Production code reaches it through the modules that hooks.ts substitutes for timers, sockets and files.
  */
-import { assert } from "../../src/base/assert.ts";
+import { assert } from "../../src/lib/assert.ts";
 import type { Operation } from "../check/history.ts";
 import { Network } from "./machines/network.ts";
 import { Schedule } from "./machines/schedule.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { seededRandom } from "../../src/base/random.ts";
-import type { ClusterStatus } from "../../src/wire/process.ts";
+import { seededRandom } from "../../src/lib/random.ts";
+import type { ClusterStatus } from "../../src/protocol/process.ts";
 import { chooseTargets, NoTarget } from "./choose-targets.ts";
 import { affectedBy, type Target, targets } from "./fault-kinds.ts";
 import { planLinkFault } from "./link-faults.ts";

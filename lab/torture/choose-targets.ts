@@ -1,7 +1,7 @@
 /** Resolves the target of a fault to processes: the current leader, a running follower. Pure. */
-import { present } from "../../src/base/assert.ts";
-import { integerBetween, type Random } from "../../src/base/random.ts";
-import type { ClusterStatus } from "../../src/wire/process.ts";
+import { present } from "../../src/lib/assert.ts";
+import { integerBetween, type Random } from "../../src/lib/random.ts";
+import type { ClusterStatus } from "../../src/protocol/process.ts";
 import type { ProcessRow } from "../harness/market.ts";
 import { type Role, rolesOf, type Target } from "./fault-kinds.ts";
 

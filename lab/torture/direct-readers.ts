@@ -5,13 +5,13 @@
  * resumes.
  */
 
-import { present } from "../../src/base/assert.ts";
 import { monotonicNs } from "../../src/client/clock.ts";
-import { readItemRows } from "../../src/frontend/backends/decoding.ts";
-import { readRequests } from "../../src/reads/read-request.ts";
-import { Dialer } from "../../src/wire/dialer.ts";
-import { helloFrame } from "../../src/wire/hello.ts";
-import { type ReadReply, serviceFrames } from "../../src/wire/service.ts";
+import { present } from "../../src/lib/assert.ts";
+import { Dialer } from "../../src/lib/net/dialer.ts";
+import { readItemRows } from "../../src/processes/frontend/backends/decoding.ts";
+import { helloFrame } from "../../src/protocol/hello.ts";
+import { readRequests } from "../../src/protocol/reads/read-request.ts";
+import { type ReadReply, serviceFrames } from "../../src/protocol/service.ts";
 import type { RecordedOperation } from "../shopper/recorder.ts";
 
 /** Unanswered questions per replica; beyond this no more are sent. */

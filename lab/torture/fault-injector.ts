@@ -3,10 +3,10 @@
  * leads then, which follower runs. A fault without a target is skipped.
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import { present } from "../../src/base/assert.ts";
-import { integerBetween, type Random, seededRandom } from "../../src/base/random.ts";
 import { monotonicNs } from "../../src/client/clock.ts";
-import type { ClusterStatus } from "../../src/wire/process.ts";
+import { present } from "../../src/lib/assert.ts";
+import { integerBetween, type Random, seededRandom } from "../../src/lib/random.ts";
+import type { ClusterStatus } from "../../src/protocol/process.ts";
 import type { Market, ProcessRow } from "../harness/market.ts";
 import { poll } from "../harness/wait.ts";
 import { chooseTargets, NoTarget } from "./choose-targets.ts";

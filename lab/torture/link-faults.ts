@@ -2,8 +2,8 @@
  * Draws what happens to a replica's links. The supervisor applies it (`cut`, `slow`), and `heal` ends all of it.
  * Pure.
  */
-import { present } from "../../src/base/assert.ts";
-import { integerBetween, type Random } from "../../src/base/random.ts";
+import { present } from "../../src/lib/assert.ts";
+import { integerBetween, type Random } from "../../src/lib/random.ts";
 
 /** What is cut off from the replica: one other process or all, in both directions or in one. */
 const cutKinds = {

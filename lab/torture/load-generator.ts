@@ -10,9 +10,9 @@
  *   paused finds reads of every age, some of them ahead of newer messages from the leader.
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import { present } from "../../src/base/assert.ts";
-import { integerBetween, type Random, seededRandom } from "../../src/base/random.ts";
 import { monotonicNs } from "../../src/client/clock.ts";
+import { present } from "../../src/lib/assert.ts";
+import { integerBetween, type Random, seededRandom } from "../../src/lib/random.ts";
 import { Pacer } from "../shopper/pacer.ts";
 import type { Endpoint, OperationRecorder } from "./operation-recorder.ts";
 import { PipelinedReader } from "./pipelined-reader.ts";

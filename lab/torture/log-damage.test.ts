@@ -3,8 +3,8 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { present } from "../../src/base/assert.ts";
-import { seededRandom } from "../../src/base/random.ts";
+import { present } from "../../src/lib/assert.ts";
+import { seededRandom } from "../../src/lib/random.ts";
 import { flipBit, logFiles, loseDisk, segmentsOf, tearLog } from "./log-damage.ts";
 
 const names = ["segment-1.wal", "segment-2.wal", "segment-3.wal"] as const;

@@ -1,7 +1,7 @@
 /** Damage as by a failing disk or a careless operator. The replica must not be running. */
 import { readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { integerBetween, type Random } from "../../src/base/random.ts";
+import { integerBetween, type Random } from "../../src/lib/random.ts";
 
 /** A record takes more bytes than this. */
 const lastBytesTorn = 40;

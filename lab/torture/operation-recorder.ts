@@ -4,7 +4,6 @@
  */
 import { randomBytes } from "node:crypto";
 import { setImmediate } from "node:timers/promises";
-import { present } from "../../src/base/assert.ts";
 import { BazaarClient } from "../../src/client/client.ts";
 import { monotonicNs } from "../../src/client/clock.ts";
 import { ClientFailure } from "../../src/client/failure.ts";
@@ -18,6 +17,7 @@ import type {
   ReplyFacts,
   Side,
 } from "../../src/client/types.ts";
+import { present } from "../../src/lib/assert.ts";
 import { type RecordedOperation, Recorder } from "../shopper/recorder.ts";
 import type { PipelinedAnswer } from "./pipelined-reader.ts";
 

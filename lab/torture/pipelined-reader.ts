@@ -7,8 +7,8 @@
  * together with it: before newer messages from the leader.
  */
 import { connect, type Socket } from "node:net";
-import { present } from "../../src/base/assert.ts";
 import { monotonicNs } from "../../src/client/clock.ts";
+import { present } from "../../src/lib/assert.ts";
 import { type RawReply, replySplitter } from "../harness/reply-splitter.ts";
 
 export interface PipelinedAnswer {

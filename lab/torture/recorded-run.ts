@@ -4,7 +4,7 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { monotonicNs } from "../../src/client/clock.ts";
-import type { TimelineEvent } from "../../src/supervisor/timeline.ts";
+import type { TimelineEvent } from "../../src/protocol/timeline.ts";
 import { formatVerdict, type VerifyOptions, verifyHistory } from "../check/main.ts";
 import type { Market } from "../harness/market.ts";
 import { DirectReaders, type DirectReading } from "./direct-readers.ts";

@@ -1,5 +1,5 @@
 /** The report of `torture`, as text and as JSON. */
-import type { TimelineEvent } from "../../src/supervisor/timeline.ts";
+import type { TimelineEvent } from "../../src/protocol/timeline.ts";
 import type { FaultKind } from "./fault-kinds.ts";
 
 /** Distribution of write gaps in milliseconds: how long no client got an answer to an order. */

@@ -12,8 +12,8 @@
  *   healthy: more than that is not promised to be survived;
  * - every fault ends, and all processes are started again.
  */
-import { assert, present } from "../../src/base/assert.ts";
-import { integerBetween, type Random, seededRandom } from "../../src/base/random.ts";
+import { assert, present } from "../../src/lib/assert.ts";
+import { integerBetween, type Random, seededRandom } from "../../src/lib/random.ts";
 import { affectedBy, damagesDisk, type FaultKind, faultKinds, rolesOf, type Target } from "./fault-kinds.ts";
 
 /** The number of processes of each role. */

@@ -3,7 +3,7 @@
  * from a file. The monotonic clock, which all timers use, is not changed.
  */
 import { existsSync, globSync, writeFileSync } from "node:fs";
-import { integerBetween, type Random } from "../../src/base/random.ts";
+import { integerBetween, type Random } from "../../src/lib/random.ts";
 
 const library = globSync("/usr/lib/*/faketime/libfaketimeMT.so.1").find((path) => existsSync(path));
 

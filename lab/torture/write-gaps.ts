@@ -1,7 +1,7 @@
 /**
  * Write gaps: how long no client got an answer to an order, refusals included. Times are in nanoseconds, ascending.
  */
-import { present } from "../../src/base/assert.ts";
+import { present } from "../../src/lib/assert.ts";
 
 /** The longest time in milliseconds between two successive answers, of those whose second answer came in (from, to]. */
 export function longestGapMs(ends: readonly number[], from = -Infinity, to = Infinity): number {

@@ -1,10 +1,11 @@
 /** The references of requests, objects and errors, from the description that `GET /openapi.json` serves. */
-import { present } from "../../src/base/assert.ts";
-import { commonErrors } from "../../src/frontend/common/problem.ts";
-import { describeApi } from "../../src/frontend/docs/openapi.ts";
-import { errorKinds } from "../../src/frontend/routes/feature-api.ts";
-import { featureApis } from "../../src/frontend/server/feature-apis.ts";
-import { operationRoutes } from "../../src/frontend/server/operations.ts";
+
+import { commonErrors } from "../../src/api/http/exchange/problem.ts";
+import { errorKinds } from "../../src/api/http/feature-api.ts";
+import { describeApi } from "../../src/api/openapi/openapi.ts";
+import { featureApis } from "../../src/api/routes/index.ts";
+import { present } from "../../src/lib/assert.ts";
+import { operationRoutes } from "../../src/processes/frontend/server/operations.ts";
 import { type Blocks, code, prose, table } from "./blocks.ts";
 import { alternatives, fieldRows, nameOf, type Schema, typeOf } from "./schema-text.ts";
 

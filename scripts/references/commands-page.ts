@@ -1,7 +1,8 @@
 /** The reference of subcommands and flags, from the table that `--help` prints. */
-import type { Flag } from "../../src/base/flags.ts";
-import { config, data } from "../../src/base/verb.ts";
-import { listedFlags, publicSubcommands } from "../../src/cli/parse.ts";
+
+import { listedFlags, publicSubcommands } from "../../src/cli/arguments/parse.ts";
+import type { Flag } from "../../src/lib/command-line/flags.ts";
+import { config, data } from "../../src/lib/command-line/subcommand.ts";
 import { type Blocks, code, figure, prose, table } from "./blocks.ts";
 
 /** Larger bounds only keep numbers exact, and would tell a reader nothing. */

@@ -1,20 +1,20 @@
 /** The entry point of the command line: runs the subcommand, and turns every failure into a message and an exit code. */
-import { unreachable } from "../base/assert.ts";
-import { CommandFailure, type ExitCode, exitCodes } from "../base/command-failure.ts";
-import { ask } from "../supervisor/control-client.ts";
-import { asInvoked, bannerNote } from "./invocation.ts";
-import { helpText, parseCommandLine, type Run, requireFlagsPassedOn, specOf } from "./parse.ts";
-import { misspeltVariables, type Resolved, resolveFlags, withOrigins } from "./settings.ts";
-import { loadProgram } from "./verb-program.ts";
-import { versionText } from "./version.ts";
+import { unreachable } from "../lib/assert.ts";
+import { CommandFailure, type ExitCode, exitCodes } from "../lib/command-line/command-failure.ts";
+import { ask } from "../processes/supervisor/control/control-client.ts";
+import { asInvoked, bannerNote } from "./arguments/invocation.ts";
+import { helpText, parseCommandLine, type Run, requireFlagsPassedOn, specOf } from "./arguments/parse.ts";
+import { misspeltVariables, type Resolved, resolveFlags, withOrigins } from "./arguments/settings.ts";
+import { versionText } from "./output/version.ts";
+import { loadProgram } from "./subcommand-program.ts";
 
 async function runSubcommand(
   { subcommand, operands }: Run,
   { flags, settings }: Resolved,
 ): Promise<ExitCode> {
-  const { request, feature } = specOf(subcommand);
+  const { request } = specOf(subcommand);
   if (request === undefined)
-    return await (await loadProgram(subcommand, feature)).run(flags as never, operands, settings);
+    return await (await loadProgram(subcommand)).run(flags as never, operands, settings);
   const reply = await ask(String(flags.data), request(operands, flags));
   if (reply.kind === "done") process.stderr.write(`${reply.message}\n`);
   return exitCodes.ok;

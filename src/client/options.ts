@@ -1,5 +1,5 @@
 /** The options of the client. */
-import type { Random } from "../base/random.ts";
+import type { Random } from "../lib/random.ts";
 import type { ClockNs } from "./clock.ts";
 
 /**

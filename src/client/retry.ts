@@ -8,7 +8,7 @@
  *   status is 503, 429 or 408.
  * - A refusal is a final reply and is never repeated. The 429 `buyer-limit` is one: it may last for minutes.
  */
-import type { Random } from "../base/random.ts";
+import type { Random } from "../lib/random.ts";
 import { reasonIn } from "./parse.ts";
 import type { AttemptOutcome } from "./transport.ts";
 

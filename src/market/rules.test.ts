@@ -5,11 +5,11 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { orderNumber } from "../base/units.ts";
-import { goods, inSession, named, openShop, order, tick } from "../features/fixture.test-support.ts";
-import { encodeCommand, latestRules, rulesOf, schema } from "../features/schema.ts";
-import { marketState } from "./market.ts";
-import { encodeState } from "./state-codec.ts";
+import { goods, inSession, named, openShop, order, tick } from "../app/fixture.test-support.ts";
+import { encodeCommand, latestRules, rulesOf, schema } from "../app/schema.ts";
+import { orderNumber } from "../lib/units.ts";
+import { marketState } from "./state/market.ts";
+import { encodeState } from "./state/state-codec.ts";
 
 const cancelled = (sequence: number) =>
   ({ kind: "cancel", id: inSession(sequence), order: orderNumber(0) }) as const;

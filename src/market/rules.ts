@@ -8,7 +8,7 @@
  *
  * A rule that is the same in all versions may be plain code. To change one, first add it to a set.
  */
-import { keyLifetimeTicks } from "./idempotency-key-lifetime.ts";
+import { keyLifetimeTicks } from "./values/idempotency-key-lifetime.ts";
 
 export interface RuleSet<T extends object = object> {
   /** Under version 1. */

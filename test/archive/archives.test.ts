@@ -5,10 +5,13 @@ import { call } from "../../lab/harness/http.ts";
 import type { MarketOptions } from "../../lab/harness/market.ts";
 import { bazaar } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
-import { openArchive } from "../../src/archive/location.ts";
-import { testObjects } from "../../src/archive/objects.test-support.ts";
-import { keysOf } from "../../src/archive/objects.ts";
-import { EtcdCluster, skipWithoutEtcd } from "../../src/log/engine/etcd/etcd-cluster.test-support.ts";
+import {
+  EtcdCluster,
+  skipWithoutEtcd,
+} from "../../src/replication/external/etcd/etcd-cluster.test-support.ts";
+import { openArchive } from "../../src/storage/archive/objects/location.ts";
+import { testObjects } from "../../src/storage/archive/objects/objects.test-support.ts";
+import { keysOf } from "../../src/storage/archive/objects/objects.ts";
 import { archiveOf, caughtUp, loseEverything } from "../processes/archive.test-support.ts";
 import { firstHost, joinMarket, secretOf } from "../processes/hosts.test-support.ts";
 import { cleanUp, startMarket, temporaryDirectory } from "../processes/market.test-support.ts";

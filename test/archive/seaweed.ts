@@ -7,7 +7,7 @@ import type { TestContext } from "node:test";
 import { AwsClient } from "aws4fetch";
 import { eventually } from "../../lab/harness/wait.ts";
 import { missingCondaProgram, provideCondaProgram } from "../../scripts/conda-tools.ts";
-import { choosePort } from "../../src/wire/choose-port.test-support.ts";
+import { choosePort } from "../../src/lib/net/choose-port.test-support.ts";
 import { cleanUp, temporaryDirectory } from "../processes/market.test-support.ts";
 
 const weed = provideCondaProgram("weed");

@@ -3,11 +3,11 @@
  * already in a later term when the replica began to recover: such a voter might have been elected with the
  * vote that the replica has forgotten.
  */
-import { assert as check } from "../../src/base/assert.ts";
-import type { ReplicaId } from "../../src/base/units.ts";
-import { isVoter } from "../../src/raft/membership.ts";
-import type { RecoverGrant } from "../../src/raft/message.ts";
-import type { Raft } from "../../src/raft/raft.ts";
+import { assert as check } from "../../src/lib/assert.ts";
+import type { ReplicaId } from "../../src/lib/units.ts";
+import { isVoter } from "../../src/replication/raft/membership.ts";
+import type { RecoverGrant } from "../../src/replication/raft/message.ts";
+import type { Raft } from "../../src/replication/raft/raft.ts";
 import type { SimReplica } from "./replica.ts";
 
 interface Known {

@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Coverage } from "../../lab/sim/coverage.ts";
 import { testSeed } from "../../scripts/test-seed.ts";
-import { byDepth, isQuick, longTest } from "../../src/base/depth.test-support.ts";
+import { byDepth, isQuick, longTest } from "../../src/lib/depth.test-support.ts";
 import { type HistoryOptions, runHistory } from "./history.ts";
 import keptSeeds from "./kept-seeds.json" with { type: "json" };
 import type { Broken } from "./rule-breaker.ts";

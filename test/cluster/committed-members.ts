@@ -2,10 +2,10 @@
  * The members according to the committed entries, recorded by the checker itself, and the invariants of
  * membership changes.
  */
-import { assert as check } from "../../src/base/assert.ts";
-import type { ReplicaId } from "../../src/base/units.ts";
-import type { Membership } from "../../src/raft/membership.ts";
-import type { Raft } from "../../src/raft/raft.ts";
+import { assert as check } from "../../src/lib/assert.ts";
+import type { ReplicaId } from "../../src/lib/units.ts";
+import type { Membership } from "../../src/replication/raft/membership.ts";
+import type { Raft } from "../../src/replication/raft/raft.ts";
 
 export function votersOf(members: Membership | undefined): readonly ReplicaId[] {
   return members?.filter(({ role }) => role === "voter").map(({ id }) => id) ?? [];

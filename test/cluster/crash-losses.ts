@@ -3,7 +3,7 @@
  * history must not lose more than that before the earlier losses are repaired.
  */
 
-import type { LogBase } from "../../src/raft/log-view.ts";
+import type { LogBase } from "../../src/replication/raft/log-view.ts";
 import type { LogCluster } from "./cluster.ts";
 import type { CrashRules } from "./disk.ts";
 import { configurations, isWhole, votersAmong } from "./operator.ts";

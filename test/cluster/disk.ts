@@ -11,12 +11,12 @@
 import type { Coverage } from "../../lab/sim/coverage.ts";
 import { DiskTimes } from "../../lab/sim/machines/disk-times.ts";
 import type { Machine } from "../../lab/sim/machines/machine.ts";
-import { assert, present } from "../../src/base/assert.ts";
-import { logIndex, type Term, term } from "../../src/base/units.ts";
-import type { Effect, HardState } from "../../src/raft/effect.ts";
-import { type LogBase, zeroBase } from "../../src/raft/log-view.ts";
-import { decodeMembership, type Membership } from "../../src/raft/membership.ts";
-import type { Entry } from "../../src/raft/message.ts";
+import { assert, present } from "../../src/lib/assert.ts";
+import { logIndex, type Term, term } from "../../src/lib/units.ts";
+import type { Effect, HardState } from "../../src/replication/raft/effect.ts";
+import { type LogBase, zeroBase } from "../../src/replication/raft/log-view.ts";
+import { decodeMembership, type Membership } from "../../src/replication/raft/membership.ts";
+import type { Entry } from "../../src/replication/raft/message.ts";
 
 export type DiskWrite = Effect & { readonly kind: "persist" | "reset" };
 type Persist = Effect & { readonly kind: "persist" };

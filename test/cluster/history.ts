@@ -4,8 +4,8 @@
  */
 import { Coverage } from "../../lab/sim/coverage.ts";
 import { hangMinority } from "../../lab/sim/faults/common-faults.ts";
-import { assert, present } from "../../src/base/assert.ts";
-import { integerBetween, seededRandom } from "../../src/base/random.ts";
+import { assert, present } from "../../src/lib/assert.ts";
+import { integerBetween, seededRandom } from "../../src/lib/random.ts";
 import { Clients } from "./clients.ts";
 import { LogCluster } from "./cluster.ts";
 import { reachAgreement, watchAnswers, watchCommits } from "./liveness.ts";

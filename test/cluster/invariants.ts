@@ -2,13 +2,13 @@
  * Invariants that are checked after every step of every replica. The checker sees all replicas, all disks and
  * the whole past, so it knows more than any replica. It shares no code with the core.
  */
-import { assert as check, present } from "../../src/base/assert.ts";
-import type { LogIndex, ReplicaId } from "../../src/base/units.ts";
-import type { Effect, Input } from "../../src/raft/effect.ts";
-import { decodeMembership, isVoter, type Membership } from "../../src/raft/membership.ts";
-import type { Entry, Message } from "../../src/raft/message.ts";
-import type { Raft } from "../../src/raft/raft.ts";
-import { raftTimes } from "../../src/raft/raft-times.ts";
+import { assert as check, present } from "../../src/lib/assert.ts";
+import type { LogIndex, ReplicaId } from "../../src/lib/units.ts";
+import type { Effect, Input } from "../../src/replication/raft/effect.ts";
+import { decodeMembership, isVoter, type Membership } from "../../src/replication/raft/membership.ts";
+import type { Entry, Message } from "../../src/replication/raft/message.ts";
+import type { Raft } from "../../src/replication/raft/raft.ts";
+import { raftTimes } from "../../src/replication/raft/raft-times.ts";
 import { Barriers } from "./barriers.ts";
 import { CommittedMembers, votersOf } from "./committed-members.ts";
 import type { SimHolder } from "./lease-holder.ts";

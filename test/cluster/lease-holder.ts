@@ -4,8 +4,8 @@
  * too fast or too slow. It acknowledges invalidations, and answers from its cache only while its lease lasts.
  */
 import { Machine } from "../../lab/sim/machines/machine.ts";
-import { assert, present } from "../../src/base/assert.ts";
-import { leaseTimes } from "../../src/raft/lease-times.ts";
+import { assert, present } from "../../src/lib/assert.ts";
+import { leaseTimes } from "../../src/replication/raft/lease-times.ts";
 import type { LogCluster } from "./cluster.ts";
 import { LeaseSession } from "./lease-session.ts";
 

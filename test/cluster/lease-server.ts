@@ -3,7 +3,7 @@
  * session. It never ends a session on its own: only the holder can say that it no longer answers from its cache.
  * Otherwise the lease must expire.
  */
-import { logIndex } from "../../src/base/units.ts";
+import { logIndex } from "../../src/lib/units.ts";
 import type { LeaseSession } from "./lease-session.ts";
 import type { SimReplica } from "./replica.ts";
 

@@ -3,10 +3,10 @@
  * its losses, and be led by its highest id. If only lease holders fail, every entry must be committed once
  * their leases have expired.
  */
-import { assert, present } from "../../src/base/assert.ts";
-import { leaseTimes } from "../../src/raft/lease-times.ts";
-import { mayAppend } from "../../src/raft/raft.ts";
-import { raftTimes } from "../../src/raft/raft-times.ts";
+import { assert, present } from "../../src/lib/assert.ts";
+import { leaseTimes } from "../../src/replication/raft/lease-times.ts";
+import { mayAppend } from "../../src/replication/raft/raft.ts";
+import { raftTimes } from "../../src/replication/raft/raft-times.ts";
 import type { Clients } from "./clients.ts";
 import type { LogCluster } from "./cluster.ts";
 import type { SimReplica } from "./replica.ts";

@@ -5,8 +5,8 @@
  */
 import { commonFaults } from "../../lab/sim/faults/common-faults.ts";
 import { type Fault, Nemesis } from "../../lab/sim/faults/nemesis.ts";
-import type { Effect } from "../../src/raft/effect.ts";
-import { raftTimes } from "../../src/raft/raft-times.ts";
+import type { Effect } from "../../src/replication/raft/effect.ts";
+import { raftTimes } from "../../src/replication/raft/raft-times.ts";
 import type { LogCluster } from "./cluster.ts";
 import type { LossProfile } from "./crash-losses.ts";
 import type { SimReplica } from "./replica.ts";

@@ -1,14 +1,19 @@
 /** Detects, from outside the core, which of the required situations a run has reached (coverage.ts). */
 
 import type { Coverage } from "../../lab/sim/coverage.ts";
-import type { ReplicaId } from "../../src/base/units.ts";
-import { diskHangs } from "../../src/raft/disk-health.ts";
-import type { Effect, Input } from "../../src/raft/effect.ts";
-import { isVoter, type Membership, type MembershipChange, voterCount } from "../../src/raft/membership.ts";
-import { changeRefusal } from "../../src/raft/membership-changes.ts";
-import type { Message } from "../../src/raft/message.ts";
-import { countsTowardMajority } from "../../src/raft/progress.ts";
-import type { LeaderState, Raft } from "../../src/raft/raft.ts";
+import type { ReplicaId } from "../../src/lib/units.ts";
+import { diskHangs } from "../../src/replication/raft/disk-health.ts";
+import type { Effect, Input } from "../../src/replication/raft/effect.ts";
+import {
+  isVoter,
+  type Membership,
+  type MembershipChange,
+  voterCount,
+} from "../../src/replication/raft/membership.ts";
+import { changeRefusal } from "../../src/replication/raft/membership-changes.ts";
+import type { Message } from "../../src/replication/raft/message.ts";
+import { countsTowardMajority } from "../../src/replication/raft/progress.ts";
+import type { LeaderState, Raft } from "../../src/replication/raft/raft.ts";
 import type { LogDisk } from "./disk.ts";
 import type { SimStore } from "./store.ts";
 import { isVote } from "./term-promises.ts";

@@ -4,8 +4,13 @@
  * replica is either stopped after its removal is committed, or keeps running and asking for votes. A removed
  * id never returns.
  */
-import { logIndex, type ReplicaId } from "../../src/base/units.ts";
-import { isVoter, type Membership, type MembershipChange, voterCount } from "../../src/raft/membership.ts";
+import { logIndex, type ReplicaId } from "../../src/lib/units.ts";
+import {
+  isVoter,
+  type Membership,
+  type MembershipChange,
+  voterCount,
+} from "../../src/replication/raft/membership.ts";
 import type { LogCluster } from "./cluster.ts";
 import type { SimReplica } from "./replica.ts";
 import { askForChange } from "./rule-breaker.ts";

@@ -5,13 +5,13 @@
 
 import type { SimulatedReplica } from "../../lab/sim/faults/nemesis.ts";
 import { Machine } from "../../lab/sim/machines/machine.ts";
-import { assert, present } from "../../src/base/assert.ts";
-import { type LogIndex, logIndex, type ReplicaId } from "../../src/base/units.ts";
-import { describeEffect, describeInput } from "../../src/raft/describe.test-support.ts";
-import type { Effect, Input } from "../../src/raft/effect.ts";
-import { bootstrapMembership } from "../../src/raft/membership.ts";
-import { createRaft, type Raft } from "../../src/raft/raft.ts";
-import { step } from "../../src/raft/step.ts";
+import { assert, present } from "../../src/lib/assert.ts";
+import { type LogIndex, logIndex, type ReplicaId } from "../../src/lib/units.ts";
+import { describeEffect, describeInput } from "../../src/replication/raft/describe.test-support.ts";
+import type { Effect, Input } from "../../src/replication/raft/effect.ts";
+import { bootstrapMembership } from "../../src/replication/raft/membership.ts";
+import { createRaft, type Raft } from "../../src/replication/raft/raft.ts";
+import { step } from "../../src/replication/raft/step.ts";
 import type { LogCluster } from "./cluster.ts";
 import { type CrashRules, LogDisk } from "./disk.ts";
 import { LeaseServer } from "./lease-server.ts";

@@ -1,11 +1,11 @@
 /** What a replica loses in a crash besides its unfinished writes, and how its next start handles the rest. */
 
 import type { Coverage } from "../../lab/sim/coverage.ts";
-import { assert } from "../../src/base/assert.ts";
-import { logIndex } from "../../src/base/units.ts";
-import { LogView, type TermRun, zeroBase } from "../../src/raft/log-view.ts";
-import { bootstrapMembership, decodeMembership } from "../../src/raft/membership.ts";
-import type { MembershipRun } from "../../src/raft/membership-history.ts";
+import { assert } from "../../src/lib/assert.ts";
+import { logIndex } from "../../src/lib/units.ts";
+import { LogView, type TermRun, zeroBase } from "../../src/replication/raft/log-view.ts";
+import { bootstrapMembership, decodeMembership } from "../../src/replication/raft/membership.ts";
+import type { MembershipRun } from "../../src/replication/raft/membership-history.ts";
 import type { LogCluster } from "./cluster.ts";
 import type { CrashRules, LogDisk } from "./disk.ts";
 import type { SimStore } from "./store.ts";

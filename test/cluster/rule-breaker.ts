@@ -3,10 +3,15 @@
  * check that never fails proves nothing.
  */
 
-import { applyChange, isVoter, type MembershipChange, voterCount } from "../../src/raft/membership.ts";
-import { appendMembership } from "../../src/raft/membership-changes.ts";
-import { countsTowardMajority } from "../../src/raft/progress.ts";
-import { type LeaderState, mayAppend, type Raft } from "../../src/raft/raft.ts";
+import {
+  applyChange,
+  isVoter,
+  type MembershipChange,
+  voterCount,
+} from "../../src/replication/raft/membership.ts";
+import { appendMembership } from "../../src/replication/raft/membership-changes.ts";
+import { countsTowardMajority } from "../../src/replication/raft/progress.ts";
+import { type LeaderState, mayAppend, type Raft } from "../../src/replication/raft/raft.ts";
 import type { LogCluster } from "./cluster.ts";
 import type { SimReplica } from "./replica.ts";
 

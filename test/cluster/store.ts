@@ -4,9 +4,9 @@
  * connection is cut, and then begins again. The snapshot is installed *before* the log is told, and a crash
  * may happen in between.
  */
-import { present } from "../../src/base/assert.ts";
-import { logIndex } from "../../src/base/units.ts";
-import type { LogBase } from "../../src/raft/log-view.ts";
+import { present } from "../../src/lib/assert.ts";
+import { logIndex } from "../../src/lib/units.ts";
+import type { LogBase } from "../../src/replication/raft/log-view.ts";
 import type { LogCluster } from "./cluster.ts";
 import { baseAt } from "./disk.ts";
 import type { SimReplica } from "./replica.ts";

@@ -2,9 +2,9 @@
  * Checks what replicas promised over all their incarnations: terms never fall, and there is one vote for each
  * term. A replica that lost its disk no longer knows its promises, but this checker does.
  */
-import { assert as check } from "../../src/base/assert.ts";
-import type { ReplicaId } from "../../src/base/units.ts";
-import type { Ballot, Message } from "../../src/raft/message.ts";
+import { assert as check } from "../../src/lib/assert.ts";
+import type { ReplicaId } from "../../src/lib/units.ts";
+import type { Ballot, Message } from "../../src/replication/raft/message.ts";
 import type { SimReplica } from "./replica.ts";
 
 export function isVote(ballot: Ballot | undefined): boolean {

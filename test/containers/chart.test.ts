@@ -7,12 +7,15 @@ import { join } from "node:path";
 import { before, describe, type TestContext, test } from "node:test";
 import { eventually } from "../../lab/harness/wait.ts";
 import { missingCondaProgram, provideCondaProgram } from "../../scripts/conda-tools.ts";
-import { present } from "../../src/base/assert.ts";
-import { EtcdCluster, skipWithoutEtcd } from "../../src/log/engine/etcd/etcd-cluster.test-support.ts";
+import { present } from "../../src/lib/assert.ts";
+import {
+  EtcdCluster,
+  skipWithoutEtcd,
+} from "../../src/replication/external/etcd/etcd-cluster.test-support.ts";
 import {
   PostgresCluster,
   skipWithoutPostgres,
-} from "../../src/log/engine/postgres/postgres-cluster.test-support.ts";
+} from "../../src/replication/external/postgres/postgres-cluster.test-support.ts";
 import { skipWithoutS3, startS3 } from "../archive/seaweed.ts";
 import { cleanUp, temporaryDirectory } from "../processes/market.test-support.ts";
 import { Buyer } from "./buyer.ts";

@@ -3,7 +3,7 @@ import { cpSync } from "node:fs";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
 import { root } from "../../scripts/check.ts";
-import { present } from "../../src/base/assert.ts";
+import { present } from "../../src/lib/assert.ts";
 import { cleanUp, temporaryDirectory } from "../processes/market.test-support.ts";
 import { type ContainerSpec, uniqueName } from "./container.ts";
 import { output, podman } from "./podman.ts";

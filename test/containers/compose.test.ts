@@ -6,8 +6,11 @@ import { before, describe, test } from "node:test";
 import { call } from "../../lab/harness/http.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { missingCondaProgram, provideCondaProgram } from "../../scripts/conda-tools.ts";
-import { present } from "../../src/base/assert.ts";
-import { EtcdCluster, skipWithoutEtcd } from "../../src/log/engine/etcd/etcd-cluster.test-support.ts";
+import { present } from "../../src/lib/assert.ts";
+import {
+  EtcdCluster,
+  skipWithoutEtcd,
+} from "../../src/replication/external/etcd/etcd-cluster.test-support.ts";
 import { cleanUp } from "../processes/market.test-support.ts";
 import { Buyer } from "./buyer.ts";
 import { ComposeProject } from "./compose-project.ts";

@@ -4,9 +4,9 @@ import { chmodSync, chownSync, copyFileSync, mkdirSync, readFileSync, writeFileS
 import { dirname } from "node:path";
 import type { TestContext } from "node:test";
 import { eventually } from "../../lab/harness/wait.ts";
-import { makeCertificate } from "../../src/base/certificate.test-support.ts";
-import { choosePort } from "../../src/wire/choose-port.test-support.ts";
-import type { ClusterStatus } from "../../src/wire/process.ts";
+import { makeCertificate } from "../../src/lib/certificate.test-support.ts";
+import { choosePort } from "../../src/lib/net/choose-port.test-support.ts";
+import type { ClusterStatus } from "../../src/protocol/process.ts";
 import { shopName } from "../processes/https.test-support.ts";
 import { cleanUp } from "../processes/market.test-support.ts";
 import { limits, output, podman, podmanFlags, succeeds } from "./podman.ts";

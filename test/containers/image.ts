@@ -11,7 +11,7 @@ import { cp, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises"
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { root } from "../../scripts/check.ts";
-import { present } from "../../src/base/assert.ts";
+import { present } from "../../src/lib/assert.ts";
 import { limits, output, podman, providePodman, succeeds } from "./podman.ts";
 
 /** It stays in Podman's store, because making it takes a minute or two. */

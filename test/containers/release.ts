@@ -7,7 +7,7 @@ import { join } from "node:path";
 import type { TestContext } from "node:test";
 import { parseAllDocuments } from "yaml";
 import { root } from "../../scripts/check.ts";
-import { present } from "../../src/base/assert.ts";
+import { present } from "../../src/lib/assert.ts";
 import { callSecurely } from "../processes/https.test-support.ts";
 import { Container, type ContainerSpec, runOnce, writeSecret } from "./container.ts";
 import { output } from "./podman.ts";

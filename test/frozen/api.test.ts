@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { worldFor } from "../../src/frontend/testing/fake-world.test-support.ts";
+import { worldFor } from "../../src/processes/frontend/testing/fake-world.test-support.ts";
 import { apiFacts } from "./api-facts.test-support.ts";
 
 test("the API's description has every operation, parameter, field and status that was released", async (t) => {

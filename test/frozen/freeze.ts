@@ -7,9 +7,7 @@ import { appendFileSync, existsSync, readFileSync, writeFileSync } from "node:fs
 import { gzipSync } from "node:zlib";
 import fc from "fast-check";
 import { someCommand } from "../../lab/features/commands.test-support.ts";
-import { ByteWriter } from "../../src/base/bytes.ts";
-import type { Codec } from "../../src/base/codec.ts";
-import { at, goods } from "../../src/features/fixture.test-support.ts";
+import { at, goods } from "../../src/app/fixture.test-support.ts";
 import {
   apply,
   type Command,
@@ -20,9 +18,11 @@ import {
   latestRules,
   requiredRules,
   schema,
-} from "../../src/features/schema.ts";
-import { startWorld } from "../../src/frontend/testing/fake-world.test-support.ts";
-import { StoredRowCache } from "../../src/market/stored-rows.ts";
+} from "../../src/app/schema.ts";
+import { ByteWriter } from "../../src/lib/bytes.ts";
+import type { Codec } from "../../src/lib/codec.ts";
+import { StoredRowCache } from "../../src/market/state/stored-rows.ts";
+import { startWorld } from "../../src/processes/frontend/testing/fake-world.test-support.ts";
 import { apiFacts } from "./api-facts.test-support.ts";
 import { replay } from "./replay.test-support.ts";
 

@@ -6,13 +6,13 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import Database from "better-sqlite3";
-import { formatHash } from "../../src/base/hash128.ts";
-import { logIndex, position, replicaId, term } from "../../src/base/units.ts";
-import { apply, decodeBatch, emptyMarket, encodeReply, schema } from "../../src/features/schema.ts";
-import { marketState } from "../../src/market/market.ts";
-import { encodeState } from "../../src/market/state-codec.ts";
-import { StoredRowCache } from "../../src/market/stored-rows.ts";
-import { openSqliteStore } from "../../src/store/sqlite/open-sqlite-store.ts";
+import { apply, decodeBatch, emptyMarket, encodeReply, schema } from "../../src/app/schema.ts";
+import { formatHash } from "../../src/lib/hash128.ts";
+import { logIndex, position, replicaId, term } from "../../src/lib/units.ts";
+import { marketState } from "../../src/market/state/market.ts";
+import { encodeState } from "../../src/market/state/state-codec.ts";
+import { StoredRowCache } from "../../src/market/state/stored-rows.ts";
+import { openSqliteStore } from "../../src/storage/sqlite/open-sqlite-store.ts";
 
 export interface Summary {
   /** After every hundredth entry, and after the last. */

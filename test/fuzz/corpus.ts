@@ -3,9 +3,6 @@
  * row.
  */
 
-import { ByteWriter } from "../../src/base/bytes.ts";
-import type { FailureCode } from "../../src/base/failure.ts";
-import { itemId, logIndex, orderNumber, position, replicaId, term } from "../../src/base/units.ts";
 import {
   acknowledgement,
   at,
@@ -17,17 +14,20 @@ import {
   type Shop,
   tick,
   underKey,
-} from "../../src/features/fixture.test-support.ts";
-import type { Command } from "../../src/features/schema.ts";
-import { encodeBatch, encodeCommand, encodeReply, latestRules, schema } from "../../src/features/schema.ts";
-import { marketState } from "../../src/market/market.ts";
-import { cancellationRow, itemsTable, orderRow } from "../../src/market/rows.ts";
-import { encodeState } from "../../src/market/state-codec.ts";
-import { readRequests } from "../../src/reads/read-request.ts";
-import { copyReplies, copyRequests } from "../../src/wire/copy.ts";
-import type { Outgoing } from "../../src/wire/frame.ts";
-import { helloFrame } from "../../src/wire/hello.ts";
-import { serviceFrames } from "../../src/wire/service.ts";
+} from "../../src/app/fixture.test-support.ts";
+import type { Command } from "../../src/app/schema.ts";
+import { encodeBatch, encodeCommand, encodeReply, latestRules, schema } from "../../src/app/schema.ts";
+import { ByteWriter } from "../../src/lib/bytes.ts";
+import type { FailureCode } from "../../src/lib/failure.ts";
+import type { Outgoing } from "../../src/lib/net/frame.ts";
+import { itemId, logIndex, orderNumber, position, replicaId, term } from "../../src/lib/units.ts";
+import { marketState } from "../../src/market/state/market.ts";
+import { encodeState } from "../../src/market/state/state-codec.ts";
+import { cancellationRow, itemsTable, orderRow } from "../../src/market/tables/rows.ts";
+import { copyReplies, copyRequests } from "../../src/protocol/copy.ts";
+import { helloFrame } from "../../src/protocol/hello.ts";
+import { readRequests } from "../../src/protocol/reads/read-request.ts";
+import { serviceFrames } from "../../src/protocol/service.ts";
 
 export function bytesOf(write: (writer: ByteWriter) => void): Uint8Array {
   const writer = new ByteWriter(256);

@@ -5,19 +5,19 @@
  */
 
 import fc from "fast-check";
-import { ByteReader } from "../../src/base/bytes.ts";
-import { replicaId } from "../../src/base/units.ts";
-import { openShop, Shop } from "../../src/features/fixture.test-support.ts";
-import { decodeBatch, decodeCommand, decodeReply, restoreMarket, schema } from "../../src/features/schema.ts";
-import { readMessage as readRaftMessage } from "../../src/log/embedded/message-codec.ts";
-import { counters } from "../../src/market/market.ts";
-import { cancellationRow, itemsTable, orderRow } from "../../src/market/rows.ts";
-import { encodeState, readState } from "../../src/market/state-codec.ts";
-import { checkRange } from "../../src/order/copied-row-checks.ts";
-import { copyReplies, copyRequests } from "../../src/wire/copy.ts";
-import { readMessage } from "../../src/wire/frame.ts";
-import { readHello } from "../../src/wire/hello.ts";
-import { serviceFrames } from "../../src/wire/service.ts";
+import { openShop, Shop } from "../../src/app/fixture.test-support.ts";
+import { decodeBatch, decodeCommand, decodeReply, restoreMarket, schema } from "../../src/app/schema.ts";
+import { ByteReader } from "../../src/lib/bytes.ts";
+import { readMessage } from "../../src/lib/net/frame.ts";
+import { replicaId } from "../../src/lib/units.ts";
+import { counters } from "../../src/market/state/market.ts";
+import { encodeState, readState } from "../../src/market/state/state-codec.ts";
+import { cancellationRow, itemsTable, orderRow } from "../../src/market/tables/rows.ts";
+import { copyReplies, copyRequests } from "../../src/protocol/copy.ts";
+import { readHello } from "../../src/protocol/hello.ts";
+import { serviceFrames } from "../../src/protocol/service.ts";
+import { readMessage as readRaftMessage } from "../../src/replication/embedded/message-codec.ts";
+import { checkRange } from "../../src/storage/state-copy/copied-row-checks.ts";
 import { bytesOf, hellos, history, replyFrames, requestFrames, rowsOf } from "./corpus.ts";
 import { framed, receive } from "./framing.ts";
 import { cuts, mutated } from "./mutations.ts";

@@ -5,8 +5,8 @@
 import assert from "node:assert/strict";
 import { EventEmitter } from "node:events";
 import type { Socket } from "node:net";
-import { type ByteReader, DecodeError } from "../../src/base/bytes.ts";
-import { Connection } from "../../src/wire/connection.ts";
+import { type ByteReader, DecodeError } from "../../src/lib/bytes.ts";
+import { Connection } from "../../src/lib/net/connection.ts";
 import { bytesOf } from "./corpus.ts";
 import { cutUp } from "./mutations.ts";
 

@@ -8,7 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { call, dataOf } from "../../lab/harness/http.ts";
 import { Market, type MarketOptions, type ProcessRow } from "../../lab/harness/market.ts";
-import { present } from "../../src/base/assert.ts";
+import { present } from "../../src/lib/assert.ts";
 import { itemNames } from "./http-heads.ts";
 import type { Reply } from "./replies.ts";
 import type { FuzzRequest } from "./requests.ts";

@@ -1,6 +1,6 @@
 /** Valid and unusual parts of a request's head: paths, queries and header lines. */
 import fc from "fast-check";
-import { anyCharacter } from "../../src/base/characters.test-support.ts";
+import { anyCharacter } from "../../src/lib/characters.test-support.ts";
 import { mostly, words } from "./mutations.ts";
 
 export const itemNames = [...words("Lamp lamp Äpfel a/b 100% Rare Rope Anvil"), "🦊 fox", "Nothing"];

@@ -3,7 +3,7 @@
  * sometimes one error, in the value or in the text.
  */
 import fc from "fast-check";
-import { anyCharacter } from "../../src/base/characters.test-support.ts";
+import { anyCharacter } from "../../src/lib/characters.test-support.ts";
 import { mostly } from "./mutations.ts";
 
 type Schema = Readonly<Record<string, unknown>>;

@@ -6,15 +6,15 @@
  */
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { OperatingFailure } from "../../src/base/failure.ts";
-import { seededRandom } from "../../src/base/random.ts";
-import { logIndex, replicaId, term } from "../../src/base/units.ts";
-import { nextIncarnation } from "../../src/log/embedded/incarnation.ts";
-import { readVote, writeVote } from "../../src/log/embedded/vote-record.ts";
-import { CrashFiles } from "../../src/log/embedded/wal/crash-files.ts";
-import { WalDamaged } from "../../src/log/embedded/wal/damage.ts";
-import { LogDirectory } from "../../src/log/embedded/wal/log-directory.ts";
-import { type Recovered, type WalWrite, WriteAheadLog } from "../../src/log/embedded/wal/write-ahead-log.ts";
+import { OperatingFailure } from "../../src/lib/failure.ts";
+import { seededRandom } from "../../src/lib/random.ts";
+import { logIndex, replicaId, term } from "../../src/lib/units.ts";
+import { readVote, writeVote } from "../../src/replication/embedded/vote-record.ts";
+import { WalDamaged } from "../../src/replication/wal/damage.ts";
+import { CrashFiles } from "../../src/replication/wal/doubles/crash-files.ts";
+import { nextIncarnation } from "../../src/replication/wal/incarnation.ts";
+import { LogDirectory } from "../../src/replication/wal/log-directory.ts";
+import { type Recovered, type WalWrite, WriteAheadLog } from "../../src/replication/wal/write-ahead-log.ts";
 import { caseTarget, type Target } from "./target.ts";
 
 const dir = "/wal";

@@ -4,7 +4,7 @@
  * unframed request is always the last one.
  */
 import fc from "fast-check";
-import { anyCharacter } from "../../src/base/characters.test-support.ts";
+import { anyCharacter } from "../../src/lib/characters.test-support.ts";
 import {
   brokenLines,
   brokenPaths,

@@ -5,17 +5,17 @@
 
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { ByteReader } from "../../src/base/bytes.ts";
-import { OperatingFailure } from "../../src/base/failure.ts";
-import { equalHash } from "../../src/base/hash128.ts";
-import { logIndex, term } from "../../src/base/units.ts";
-import { schema } from "../../src/features/schema.ts";
-import type { RowChanges } from "../../src/market/state.ts";
-import { encodeState, readState } from "../../src/market/state-codec.ts";
-import { openMemoryStore } from "../../src/store/memory.ts";
-import type { Store } from "../../src/store/port.ts";
-import { sampleEntries } from "../../src/store/sample-entries.test-support.ts";
-import { Scratch } from "../../src/store/sqlite/scratch.test-support.ts";
+import { schema } from "../../src/app/schema.ts";
+import { ByteReader } from "../../src/lib/bytes.ts";
+import { OperatingFailure } from "../../src/lib/failure.ts";
+import { equalHash } from "../../src/lib/hash128.ts";
+import { logIndex, term } from "../../src/lib/units.ts";
+import type { RowChanges } from "../../src/market/state/state.ts";
+import { encodeState, readState } from "../../src/market/state/state-codec.ts";
+import { Scratch } from "../../src/storage/sqlite/scratch.test-support.ts";
+import { openMemoryStore } from "../../src/storage/store/doubles/memory-store.ts";
+import type { Store } from "../../src/storage/store/port.ts";
+import { sampleEntries } from "../../src/storage/store/sample-entries.test-support.ts";
 import { mostly, mutated } from "./mutations.ts";
 import { caseTarget, decoded, type Target } from "./target.ts";
 

@@ -3,7 +3,7 @@
  * and a path replay a case.
  */
 import fc from "fast-check";
-import { DecodeError } from "../../src/base/bytes.ts";
+import { DecodeError } from "../../src/lib/bytes.ts";
 
 export interface Failure {
   /** Description of the failure and its input. */

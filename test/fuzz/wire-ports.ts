@@ -5,9 +5,9 @@
  * own connection.
  */
 import fc from "fast-check";
-import { ByteReader } from "../../src/base/bytes.ts";
-import { helloFrame } from "../../src/wire/hello.ts";
-import { serviceFrames } from "../../src/wire/service.ts";
+import { ByteReader } from "../../src/lib/bytes.ts";
+import { helloFrame } from "../../src/protocol/hello.ts";
+import { serviceFrames } from "../../src/protocol/service.ts";
 import { bytesOf, history, requestFrames } from "./corpus.ts";
 import { readRaftFrame } from "./decoders.ts";
 import { framed } from "./framing.ts";

@@ -79,7 +79,7 @@ if (!values.json) {
 }
 const rows: Row[] = [];
 for (const { name, rule, file } of chosen) {
-  const inCluster = file.startsWith("raft/")
+  const inCluster = file.startsWith("replication/raft/")
     ? await huntInCluster(name, options.from, Number(values.histories))
     : undefined;
   const found = inCluster?.caught === undefined ? await hunt(name, options) : inCluster;

@@ -2,8 +2,8 @@
  * The public API as a table: every call and every refusal, with the request to a new market and the expected reply. The
  * rows are sent in their order, so each depends on the ones before it.
  */
-import { fromMinor } from "../../src/market/currency.ts";
-import type { ItemDefinition, MarketDefinition } from "../../src/market/definition.ts";
+import { fromMinor } from "../../src/market/definition/currency.ts";
+import type { ItemDefinition, MarketDefinition } from "../../src/market/definition/definition.ts";
 
 interface Given {
   /** JSON, or a text as it is. */

@@ -7,9 +7,9 @@ import { describe, type TestContext, test } from "node:test";
 import { type Answer, call, metric } from "../../lab/harness/http.ts";
 import type { Market, MarketOptions } from "../../lab/harness/market.ts";
 import { eventually } from "../../lab/harness/wait.ts";
-import { builtinMarkets } from "../../src/market/builtin-markets.ts";
-import type { MarketDefinition } from "../../src/market/definition.ts";
-import { requestLimits } from "../../src/market/request-limits.ts";
+import { builtinMarkets } from "../../src/market/definition/builtin-markets.ts";
+import type { MarketDefinition } from "../../src/market/definition/definition.ts";
+import { requestLimits } from "../../src/market/values/request-limits.ts";
 import { apiTable, type Row } from "./api-table.test-support.ts";
 import { isFullDepth, startMarket } from "./market.test-support.ts";
 

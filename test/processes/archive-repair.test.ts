@@ -1,4 +1,4 @@
-/** What an operator sees and types when the archive is harmed. src/backup/archive tests the cases. */
+/** What an operator sees and types when the archive is harmed. src/storage/archive/restore tests the cases. */
 import assert from "node:assert/strict";
 import { globSync, rmSync, truncateSync } from "node:fs";
 import { join } from "node:path";

@@ -1,4 +1,4 @@
-/** What crosses processes when S3 misbehaves. src/archive tests the single faults. */
+/** What crosses processes when S3 misbehaves. src/storage/archive/shipping tests the single faults. */
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { writeFileSync } from "node:fs";
@@ -7,7 +7,7 @@ import { test } from "node:test";
 import { promisify } from "node:util";
 import { call, dataOf } from "../../lab/harness/http.ts";
 import { eventually } from "../../lab/harness/wait.ts";
-import { MockS3 } from "../../src/archive/mock-s3.test-support.ts";
+import { MockS3 } from "../../src/storage/archive/objects/mock-s3.test-support.ts";
 import { caughtUp } from "./archive.test-support.ts";
 import { cleanUp, startMarket, temporaryDirectory } from "./market.test-support.ts";
 

@@ -7,7 +7,7 @@ import { call, dataOf } from "../../lab/harness/http.ts";
 import type { Market, MarketOptions } from "../../lab/harness/market.ts";
 import { bazaar } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
-import type { ArchiveStatus } from "../../src/wire/archive.ts";
+import type { ArchiveStatus } from "../../src/protocol/archive.ts";
 import { isFullDepth, startMarket, temporaryDirectory } from "./market.test-support.ts";
 
 /** Waits until the report of the leader, or of the replica of `host`, satisfies `holds`. */

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import type { Browser, Page } from "playwright-core";
 import { findProgram } from "../../scripts/debian-tools.ts";
-import { present } from "../../src/base/assert.ts";
+import { present } from "../../src/lib/assert.ts";
 
 /** Debian's Chromium, because a browser from a registry would not get its security updates. */
 const executablePath = findProgram("chromium");

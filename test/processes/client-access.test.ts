@@ -10,9 +10,9 @@ import { setDefaultCACertificates } from "node:tls";
 import { build } from "esbuild";
 import { eventually } from "../../lab/harness/wait.ts";
 import { root } from "../../scripts/check.ts";
-import { makeCertificate } from "../../src/base/certificate.test-support.ts";
 import { BazaarClient, type ClientOptions, type Scope, signBuyerToken } from "../../src/client/index.ts";
-import { choosePort } from "../../src/wire/choose-port.test-support.ts";
+import { makeCertificate } from "../../src/lib/certificate.test-support.ts";
+import { choosePort } from "../../src/lib/net/choose-port.test-support.ts";
 import { launchChromium, withoutChromium } from "./browser.test-support.ts";
 import { cleanUp, shareMarket } from "./market.test-support.ts";
 

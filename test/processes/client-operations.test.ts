@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { BazaarClient } from "../../src/client/client.ts";
-import { choosePort } from "../../src/wire/choose-port.test-support.ts";
+import { choosePort } from "../../src/lib/net/choose-port.test-support.ts";
 import { cleanUp, startMarket } from "./market.test-support.ts";
 
 test("the typed client manages webhooks and imports items", async (t) => {

@@ -7,7 +7,7 @@ import { after, test } from "node:test";
 import type { Browser, Page } from "playwright-core";
 import { call, dataOf } from "../../lab/harness/http.ts";
 import { eventually } from "../../lab/harness/wait.ts";
-import { present } from "../../src/base/assert.ts";
+import { present } from "../../src/lib/assert.ts";
 import {
   assertAccessible,
   launchChromium,

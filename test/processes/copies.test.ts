@@ -5,7 +5,7 @@
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { present } from "../../src/base/assert.ts";
+import { present } from "../../src/lib/assert.ts";
 import { databaseDamages, surviveDatabaseDamage } from "./database-damage.test-support.ts";
 import { isFullDepth } from "./market.test-support.ts";
 import {

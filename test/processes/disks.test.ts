@@ -13,7 +13,7 @@ import type { Market } from "../../lab/harness/market.ts";
 import { unmountAtEnd } from "../../lab/harness/mounted-disk.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { cannotMount, ResizableDisk } from "../../lab/torture/resizable-disk.ts";
-import { present } from "../../src/base/assert.ts";
+import { present } from "../../src/lib/assert.ts";
 import type { Ledger } from "./ledger.test-support.ts";
 import { cleanUp, isFullDepth } from "./market.test-support.ts";
 import { agree, heard, openScene, preferredReplicaLeads, shortLog } from "./recovery.test-support.ts";

@@ -2,7 +2,7 @@
  * Requests of the published systems' clients, with the answers from their documents, in an order that works in a new
  * market. Only stocks, and numbers that count from the start, are our market's own.
  */
-import type { DialectName } from "../../src/wire/dialects.ts";
+import type { DialectName } from "../../src/protocol/dialects.ts";
 
 export interface DocumentedExchange {
   /** `METHOD /path`. */

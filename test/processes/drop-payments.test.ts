@@ -6,9 +6,9 @@ import Stripe from "stripe";
 import type { Session } from "../../examples/drop/demo/stand-in-session.ts";
 import { StripeStandIn } from "../../examples/drop/demo/stripe-stand-in.ts";
 import { eventually } from "../../lab/harness/wait.ts";
-import { present } from "../../src/base/assert.ts";
 import { BazaarClient } from "../../src/client/client.ts";
-import { choosePort } from "../../src/wire/choose-port.test-support.ts";
+import { present } from "../../src/lib/assert.ts";
+import { choosePort } from "../../src/lib/net/choose-port.test-support.ts";
 import { startProgram } from "./drop.test-support.ts";
 import { cleanUp, startMarket, succeed } from "./market.test-support.ts";
 

@@ -15,12 +15,12 @@ import { test } from "node:test";
 import { call, dataOf } from "../../lab/harness/http.ts";
 import type { Market } from "../../lab/harness/market.ts";
 import { eventually } from "../../lab/harness/wait.ts";
-import { notesIn, standingWarnings } from "../../src/archive/local-notes.ts";
-import { openArchive } from "../../src/archive/location.ts";
-import { reportEarlierMarkets } from "../../src/backup/archive/earlier-markets.ts";
-import { autoRestore } from "../../src/cli/auto-restore.ts";
-import { type EmptyStart, guardCreation } from "../../src/cli/creation-guard.ts";
-import { EtcdCluster, hasEtcd } from "../../src/log/engine/etcd/etcd-cluster.test-support.ts";
+import { autoRestore } from "../../src/cli/startup/auto-restore.ts";
+import { type EmptyStart, guardCreation } from "../../src/cli/startup/creation-guard.ts";
+import { EtcdCluster, hasEtcd } from "../../src/replication/external/etcd/etcd-cluster.test-support.ts";
+import { openArchive } from "../../src/storage/archive/objects/location.ts";
+import { reportEarlierMarkets } from "../../src/storage/archive/restore/earlier-markets.ts";
+import { notesIn, standingWarnings } from "../../src/storage/archive/shipping/local-notes.ts";
 import { caughtUp } from "./archive.test-support.ts";
 import { cleanUp, startMarket, succeed, temporaryDirectory } from "./market.test-support.ts";
 

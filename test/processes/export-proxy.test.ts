@@ -2,9 +2,9 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { call } from "../../lab/harness/http.ts";
-import { exportLimits } from "../../src/frontend/common/limits.ts";
-import { until, type World, worldFor } from "../../src/frontend/testing/fake-world.test-support.ts";
-import { choosePort } from "../../src/wire/choose-port.test-support.ts";
+import { exportLimits } from "../../src/api/http/exchange/limits.ts";
+import { choosePort } from "../../src/lib/net/choose-port.test-support.ts";
+import { until, type World, worldFor } from "../../src/processes/frontend/testing/fake-world.test-support.ts";
 import { startProxy, without } from "./proxy.test-support.ts";
 
 const skip = without("nginx");

@@ -5,8 +5,8 @@ import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { call } from "../../lab/harness/http.ts";
 import { eventually } from "../../lab/harness/wait.ts";
+import { number, sheetXml, workbook } from "../../src/api/spreadsheets/xlsx/workbook.test-support.ts";
 import { BazaarClient } from "../../src/client/client.ts";
-import { number, sheetXml, workbook } from "../../src/spreadsheet/workbook.test-support.ts";
 import { shareMarket } from "./market.test-support.ts";
 
 const theMarket = shareMarket({ frontends: 2 });

@@ -7,8 +7,8 @@ import { call, dataOf } from "../../lab/harness/http.ts";
 import type { Market } from "../../lab/harness/market.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { cannotSetClock, WallClock } from "../../lab/torture/wall-clock.ts";
-import { present } from "../../src/base/assert.ts";
-import { hasEtcd, startEtcd } from "../../src/log/engine/etcd/etcd-cluster.test-support.ts";
+import { present } from "../../src/lib/assert.ts";
+import { hasEtcd, startEtcd } from "../../src/replication/external/etcd/etcd-cluster.test-support.ts";
 import { firstHost, joinMarket, secretOf } from "./hosts.test-support.ts";
 import { succeed, temporaryDirectory } from "./market.test-support.ts";
 

@@ -9,8 +9,8 @@ import { test } from "node:test";
 import type { Market } from "../../lab/harness/market.ts";
 import { bazaar } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
-import { present } from "../../src/base/assert.ts";
-import { EtcdCluster, hasEtcd } from "../../src/log/engine/etcd/etcd-cluster.test-support.ts";
+import { present } from "../../src/lib/assert.ts";
+import { EtcdCluster, hasEtcd } from "../../src/replication/external/etcd/etcd-cluster.test-support.ts";
 import { joinMarket, secretOf } from "./hosts.test-support.ts";
 import { cleanUp, startMarket, succeed } from "./market.test-support.ts";
 

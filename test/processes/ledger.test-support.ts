@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { type Answer, call } from "../../lab/harness/http.ts";
 import type { Market } from "../../lab/harness/market.ts";
 import { eventually } from "../../lab/harness/wait.ts";
-import { present } from "../../src/base/assert.ts";
+import { present } from "../../src/lib/assert.ts";
 import { isFullDepth } from "./market.test-support.ts";
 
 interface OrderBody {

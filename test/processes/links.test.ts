@@ -4,7 +4,7 @@ import { afterEach, test } from "node:test";
 import { call, dataOf } from "../../lab/harness/http.ts";
 import type { Market } from "../../lab/harness/market.ts";
 import { eventually } from "../../lab/harness/wait.ts";
-import { present } from "../../src/base/assert.ts";
+import { present } from "../../src/lib/assert.ts";
 import { Ledger } from "./ledger.test-support.ts";
 import { isFullDepth, shareMarket, succeed } from "./market.test-support.ts";
 import { agree, preferredReplicaLeads } from "./recovery.test-support.ts";

@@ -3,10 +3,10 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { call, dataOf, metric } from "../../lab/harness/http.ts";
 import { eventually } from "../../lab/harness/wait.ts";
-import { addKey, buyerOf } from "../../src/features/access/api/access.test-support.ts";
-import { liveLimits } from "../../src/features/live/api/limits.ts";
-import { openPage, stockOf, type TestPage } from "../../src/features/live/api/page.test-support.ts";
-import { worldFor } from "../../src/frontend/testing/fake-world.test-support.ts";
+import { addKey, buyerOf } from "../../src/api/routes/access/access.test-support.ts";
+import { liveLimits } from "../../src/api/routes/live/limits.ts";
+import { openPage, stockOf, type TestPage } from "../../src/api/routes/live/page.test-support.ts";
+import { worldFor } from "../../src/processes/frontend/testing/fake-world.test-support.ts";
 import { cleanUp, startMarket } from "./market.test-support.ts";
 
 const buy = async (url: string, name: string) =>

@@ -10,13 +10,16 @@ import { call, dataOf } from "../../lab/harness/http.ts";
 import type { Market } from "../../lab/harness/market.ts";
 import { entry } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
-import { present } from "../../src/base/assert.ts";
-import { hasEtcd, startEtcd } from "../../src/log/engine/etcd/etcd-cluster.test-support.ts";
+import { present } from "../../src/lib/assert.ts";
+import {
+  newHostPosition,
+  readHighestPosition,
+} from "../../src/processes/supervisor/data-directory/highest-position.ts";
+import { hasEtcd, startEtcd } from "../../src/replication/external/etcd/etcd-cluster.test-support.ts";
 import {
   PostgresCluster,
   skipWithoutPostgres,
-} from "../../src/log/engine/postgres/postgres-cluster.test-support.ts";
-import { newHostPosition, readHighestPosition } from "../../src/supervisor/highest-position.ts";
+} from "../../src/replication/external/postgres/postgres-cluster.test-support.ts";
 import { firstHost, joinMarket, secretOf } from "./hosts.test-support.ts";
 import { cleanUp, startMarket, succeed } from "./market.test-support.ts";
 import { empty } from "./recovery.test-support.ts";

@@ -3,8 +3,8 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import type { Market } from "../../lab/harness/market.ts";
 import { eventually } from "../../lab/harness/wait.ts";
-import type { Report } from "../../src/cli/doctor-checks.ts";
-import { EtcdCluster, hasEtcd } from "../../src/log/engine/etcd/etcd-cluster.test-support.ts";
+import type { Report } from "../../src/cli/diagnosis/doctor-checks.ts";
+import { EtcdCluster, hasEtcd } from "../../src/replication/external/etcd/etcd-cluster.test-support.ts";
 import { firstHost, joinMarket, secretOf } from "./hosts.test-support.ts";
 import { cleanUp, isFullDepth, startMarket, succeed } from "./market.test-support.ts";
 

@@ -8,7 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, afterEach, before, type TestContext } from "node:test";
 import { Market, type MarketOptions } from "../../lab/harness/market.ts";
-import { present } from "../../src/base/assert.ts";
+import { present } from "../../src/lib/assert.ts";
 
 /** Whether tests run at full depth (`npm run prove`) instead of the short form of `npm run test:all`. */
 export const isFullDepth = process.env.BAZAAR_TEST_DEPTH === "full";

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { root } from "../../scripts/check.ts";
 import { writeOfficePage } from "../../scripts/office-page.ts";
-import { makeCertificate, skipWithoutOpenssl } from "../../src/base/certificate.test-support.ts";
+import { makeCertificate, skipWithoutOpenssl } from "../../src/lib/certificate.test-support.ts";
 import { assertAccessible, launchChromium, watchPage, withoutChromium } from "./browser.test-support.ts";
 import { cleanUp, startMarket } from "./market.test-support.ts";
 

@@ -7,11 +7,11 @@ import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { exitOf, hasExited, outputOf } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
-import { present } from "../../src/base/assert.ts";
+import { startReceiver } from "../../src/api/routes/webhooks/receiver-example.test-support.ts";
+import { retryPauseMs } from "../../src/api/routes/webhooks/retry-pause.ts";
 import { BazaarClient } from "../../src/client/client.ts";
-import { startReceiver } from "../../src/features/webhooks/api/receiver-example.test-support.ts";
-import { retryPauseMs } from "../../src/features/webhooks/api/retry-pause.ts";
-import { choosePort } from "../../src/wire/choose-port.test-support.ts";
+import { present } from "../../src/lib/assert.ts";
+import { choosePort } from "../../src/lib/net/choose-port.test-support.ts";
 import { cleanUp, isFullDepth, startMarket, succeed } from "./market.test-support.ts";
 
 /** For the attempts themselves, after the longest pause before the first one that can succeed. */

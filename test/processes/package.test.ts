@@ -9,8 +9,8 @@ import { cpSync, globSync, readFileSync, rmSync, symlinkSync, writeFileSync } fr
 import { join, relative } from "node:path";
 import { after, before, test } from "node:test";
 import { isAlive } from "../../lab/harness/processes.ts";
+import { number, sheetXml, workbook } from "../../src/api/spreadsheets/xlsx/workbook.test-support.ts";
 import { BazaarClient } from "../../src/client/client.ts";
-import { number, sheetXml, workbook } from "../../src/spreadsheet/workbook.test-support.ts";
 import { isFullDepth } from "./market.test-support.ts";
 import { root, signalGroup, Terminal } from "./terminal.test-support.ts";
 

@@ -5,9 +5,9 @@ import { pathToFileURL } from "node:url";
 import type { Browser, Locator, Page } from "playwright-core";
 import { call, dataOf } from "../../lab/harness/http.ts";
 import { eventually } from "../../lab/harness/wait.ts";
-import { present } from "../../src/base/assert.ts";
-import { worldFor } from "../../src/frontend/testing/fake-world.test-support.ts";
-import { tokenOf } from "../../src/supervisor/running-market.ts";
+import { present } from "../../src/lib/assert.ts";
+import { worldFor } from "../../src/processes/frontend/testing/fake-world.test-support.ts";
+import { tokenOf } from "../../src/processes/supervisor/control/running-market.ts";
 import {
   assertAccessible,
   launchChromium,

@@ -2,7 +2,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { eventually } from "../../lab/harness/wait.ts";
-import { hasPostgres, PostgresCluster } from "../../src/log/engine/postgres/postgres-cluster.test-support.ts";
+import {
+  hasPostgres,
+  PostgresCluster,
+} from "../../src/replication/external/postgres/postgres-cluster.test-support.ts";
 import { cleanUp, startMarket } from "./market.test-support.ts";
 
 const skip = hasPostgres ? false : "PostgreSQL is not installed";

@@ -9,7 +9,7 @@ import type { TestContext } from "node:test";
 import { exitOf, hasExited, outputOf } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { findProgram } from "../../scripts/debian-tools.ts";
-import { present } from "../../src/base/assert.ts";
+import { present } from "../../src/lib/assert.ts";
 import { cleanUp, temporaryDirectory } from "./market.test-support.ts";
 
 export type ProxyName = "nginx" | "caddy";

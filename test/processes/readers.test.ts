@@ -13,8 +13,8 @@ import type { Market } from "../../lab/harness/market.ts";
 import { bazaar } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { testSeed } from "../../scripts/test-seed.ts";
-import { integerBetween, seededRandom } from "../../src/base/random.ts";
-import type { Command } from "../../src/features/schema.ts";
+import type { Command } from "../../src/app/schema.ts";
+import { integerBetween, seededRandom } from "../../src/lib/random.ts";
 import { cleanUp, startMarket, succeed } from "./market.test-support.ts";
 
 type Change = Request & { readonly path: string };

@@ -10,7 +10,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { isAlive } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
-import { isQuick, longTest } from "../../src/base/depth.test-support.ts";
+import { isQuick, longTest } from "../../src/lib/depth.test-support.ts";
 import { root, signalGroup, Terminal } from "./terminal.test-support.ts";
 
 const install = "npm ci && ";

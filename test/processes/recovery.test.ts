@@ -13,7 +13,7 @@ import type { Market } from "../../lab/harness/market.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { logFiles, type Segment, segmentsOf } from "../../lab/torture/log-damage.ts";
 import { cannotInjectSyncFaults, SyncFaults } from "../../lab/torture/sync-faults.ts";
-import { present } from "../../src/base/assert.ts";
+import { present } from "../../src/lib/assert.ts";
 import { proveCatchUp } from "../proof/catch-up.ts";
 import { Findings } from "../proof/findings.ts";
 import {

@@ -7,12 +7,12 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { call } from "../../lab/harness/http.ts";
 import { bazaar, entry, type Ran } from "../../lab/harness/processes.ts";
-import { present } from "../../src/base/assert.ts";
-import type { CommandFailure } from "../../src/base/command-failure.ts";
-import { builtinMarkets } from "../../src/market/builtin-markets.ts";
-import { askSupervisor } from "../../src/supervisor/control-client.ts";
-import { createCluster } from "../../src/supervisor/data-directory.ts";
-import { writeSupervisorFile } from "../../src/supervisor/supervisor-file.ts";
+import { present } from "../../src/lib/assert.ts";
+import type { CommandFailure } from "../../src/lib/command-line/command-failure.ts";
+import { builtinMarkets } from "../../src/market/definition/builtin-markets.ts";
+import { askSupervisor } from "../../src/processes/supervisor/control/control-client.ts";
+import { createCluster } from "../../src/processes/supervisor/data-directory/data-directory.ts";
+import { writeSupervisorFile } from "../../src/processes/supervisor/data-directory/supervisor-file.ts";
 import { startMarket, temporaryDirectory } from "./market.test-support.ts";
 
 const single = { orders: 1, catalogs: 0 } as const;

@@ -9,7 +9,7 @@ import { test } from "node:test";
 import { gunzipSync } from "node:zlib";
 import { call } from "../../lab/harness/http.ts";
 import type { Market } from "../../lab/harness/market.ts";
-import { lockDirectory } from "../../src/store/sqlite/directory-lock.ts";
+import { lockDirectory } from "../../src/storage/sqlite/file/directory-lock.ts";
 import { startMarket } from "./market.test-support.ts";
 import { empty, shortLog } from "./recovery.test-support.ts";
 import {

@@ -6,7 +6,7 @@ import { fileURLToPath } from "node:url";
 import { call } from "../../lab/harness/http.ts";
 import type { Market } from "../../lab/harness/market.ts";
 import { eventually } from "../../lab/harness/wait.ts";
-import { latestRules } from "../../src/features/schema.ts";
+import { latestRules } from "../../src/app/schema.ts";
 
 export const releasedFile = (format: number, name: string): string =>
   fileURLToPath(new URL(`../released/format-${format}/${name}`, import.meta.url));

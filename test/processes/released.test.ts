@@ -8,11 +8,11 @@ import { gunzipSync } from "node:zlib";
 import { call } from "../../lab/harness/http.ts";
 import type { Market } from "../../lab/harness/market.ts";
 import { bazaar } from "../../lab/harness/processes.ts";
-import { flagsOf } from "../../src/cli/parse.ts";
+import { featureMetrics } from "../../src/api/routes/index.ts";
+import { flagsOf } from "../../src/cli/arguments/parse.ts";
 import * as client from "../../src/client/index.ts";
-import { featureMetrics } from "../../src/frontend/server/feature-apis.ts";
-import { lockDirectory } from "../../src/store/sqlite/directory-lock.ts";
-import { metricFamilies } from "../../src/wire/metrics.ts";
+import { metricFamilies } from "../../src/protocol/metrics.ts";
+import { lockDirectory } from "../../src/storage/sqlite/file/directory-lock.ts";
 import { startMarket, temporaryDirectory } from "./market.test-support.ts";
 import {
   adoptsNewestRules,

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { present } from "../../src/base/assert.ts";
+import { present } from "../../src/lib/assert.ts";
 import { root, Terminal } from "./terminal.test-support.ts";
 
 const page = readFileSync(join(root, "docs/stock.md"), "utf8");

@@ -5,9 +5,9 @@ import { type TestContext, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Market } from "../../lab/harness/market.ts";
 import { bazaar } from "../../lab/harness/processes.ts";
-import { present } from "../../src/base/assert.ts";
 import { BazaarClient } from "../../src/client/client.ts";
 import type { Change, Hold, Item } from "../../src/client/types.ts";
+import { present } from "../../src/lib/assert.ts";
 import { cleanUp, shareMarket, startMarket, succeed } from "./market.test-support.ts";
 
 const hallSeats = 1_000;

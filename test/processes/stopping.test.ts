@@ -12,7 +12,7 @@ import { type TestContext, test } from "node:test";
 import { call, metric } from "../../lab/harness/http.ts";
 import { isAlive } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
-import { readLoggedEvents } from "../../src/supervisor/logged-events.ts";
+import { readLoggedEvents } from "../../src/processes/supervisor/children/logged-events.ts";
 import { isFullDepth, startMarket } from "./market.test-support.ts";
 import { Terminal, type Typed } from "./terminal.test-support.ts";
 

@@ -12,9 +12,9 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { hasExited, isMarked, type Output, outputOf } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
-import { present } from "../../src/base/assert.ts";
-import { askSupervisor } from "../../src/supervisor/control-client.ts";
-import type { ClusterStatus } from "../../src/wire/process.ts";
+import { present } from "../../src/lib/assert.ts";
+import { askSupervisor } from "../../src/processes/supervisor/control/control-client.ts";
+import type { ClusterStatus } from "../../src/protocol/process.ts";
 
 export const root = fileURLToPath(new URL("../../", import.meta.url));
 const commandWithinMs = 60_000;

@@ -6,7 +6,7 @@ import { test } from "node:test";
 import { call } from "../../lab/harness/http.ts";
 import { bazaar } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
-import { makeCertificate, skipWithoutOpenssl as skip } from "../../src/base/certificate.test-support.ts";
+import { makeCertificate, skipWithoutOpenssl as skip } from "../../src/lib/certificate.test-support.ts";
 import { callSecurely, shopName } from "./https.test-support.ts";
 import { startMarket, succeed, temporaryDirectory } from "./market.test-support.ts";
 

@@ -6,8 +6,8 @@ import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { call, dataOf } from "../../lab/harness/http.ts";
 import { eventually } from "../../lab/harness/wait.ts";
-import { startReceiver } from "../../src/features/webhooks/api/receiver-example.test-support.ts";
-import { choosePort } from "../../src/wire/choose-port.test-support.ts";
+import { startReceiver } from "../../src/api/routes/webhooks/receiver-example.test-support.ts";
+import { choosePort } from "../../src/lib/net/choose-port.test-support.ts";
 import { cleanUp, shareMarket, succeed } from "./market.test-support.ts";
 
 interface Page {

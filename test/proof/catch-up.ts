@@ -3,7 +3,7 @@
  * still have the missing entries, otherwise by copying another replica's state.
  */
 import type { Market } from "../../lab/harness/market.ts";
-import { present } from "../../src/base/assert.ts";
+import { present } from "../../src/lib/assert.ts";
 import { Ledger } from "../processes/ledger.test-support.ts";
 import { agree, outgrowLogs, whileOrdersFlow } from "../processes/recovery.test-support.ts";
 import type { Findings } from "./findings.ts";

@@ -9,11 +9,14 @@ import { allFaultKinds, type FaultKind } from "../../lab/torture/fault-kinds.ts"
 import { Nemesis } from "../../lab/torture/nemesis.ts";
 import { runRecorded } from "../../lab/torture/recorded-run.ts";
 import { longestGapMs } from "../../lab/torture/write-gaps.ts";
-import { present } from "../../src/base/assert.ts";
-import { integerBetween, type Random, seededRandom } from "../../src/base/random.ts";
 import { monotonicNs } from "../../src/client/clock.ts";
-import { EtcdCluster, hasEtcd } from "../../src/log/engine/etcd/etcd-cluster.test-support.ts";
-import { hasPostgres, PostgresCluster } from "../../src/log/engine/postgres/postgres-cluster.test-support.ts";
+import { present } from "../../src/lib/assert.ts";
+import { integerBetween, type Random, seededRandom } from "../../src/lib/random.ts";
+import { EtcdCluster, hasEtcd } from "../../src/replication/external/etcd/etcd-cluster.test-support.ts";
+import {
+  hasPostgres,
+  PostgresCluster,
+} from "../../src/replication/external/postgres/postgres-cluster.test-support.ts";
 import { type Findings, rounded } from "./findings.ts";
 
 /** They concern the embedded log, or its choice of a leader. */

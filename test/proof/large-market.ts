@@ -7,7 +7,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { call } from "../../lab/harness/http.ts";
 import type { Market, MarketOptions } from "../../lab/harness/market.ts";
-import { requestLimits } from "../../src/market/request-limits.ts";
+import { requestLimits } from "../../src/market/values/request-limits.ts";
 
 export const resource = "wares";
 /** Has three of ten orders, but none of `rareItem`. */

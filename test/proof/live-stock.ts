@@ -5,7 +5,7 @@ import { Worker } from "node:worker_threads";
 import { memoryMiB, processorTime } from "../../bench/processes.ts";
 import { metric } from "../../lab/harness/http.ts";
 import type { Market, MarketOptions } from "../../lab/harness/market.ts";
-import { present } from "../../src/base/assert.ts";
+import { present } from "../../src/lib/assert.ts";
 import { type Findings, rounded } from "./findings.ts";
 import type { PagesOptions, Watched } from "./live-stock-pages.ts";
 import { measure, timesText } from "./steady-client.ts";

@@ -15,8 +15,8 @@ import { countEvents } from "../../lab/torture/report.ts";
 import { drawFault } from "../../lab/torture/schedule.ts";
 import { testMarket } from "../../lab/torture/test-market.ts";
 import { longestGapMs, quantile } from "../../lab/torture/write-gaps.ts";
-import { seededRandom } from "../../src/base/random.ts";
 import { monotonicNs } from "../../src/client/clock.ts";
+import { seededRandom } from "../../src/lib/random.ts";
 import { requireFalsificationsRejected } from "./falsify.ts";
 import { type Findings, rounded } from "./findings.ts";
 

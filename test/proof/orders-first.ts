@@ -8,7 +8,7 @@ import { once } from "node:events";
 import { fileURLToPath } from "node:url";
 import type { Market } from "../../lab/harness/market.ts";
 import { eventually } from "../../lab/harness/wait.ts";
-import { raftTimes } from "../../src/raft/raft-times.ts";
+import { raftTimes } from "../../src/replication/raft/raft-times.ts";
 import { type CompetingLoad, competingLoads, type LoadKind } from "./competing-load.ts";
 import type { Findings } from "./findings.ts";
 import { fill, itemsOf, ordersOf } from "./large-market.ts";

@@ -1,7 +1,7 @@
 /** The whole system in the simulator: the seeds that once found something, and a few others. */
 import assert from "node:assert/strict";
 import { runTasks } from "../../lab/sim/runner.ts";
-import { byDepth, longTest } from "../../src/base/depth.test-support.ts";
+import { byDepth, longTest } from "../../src/lib/depth.test-support.ts";
 import { testHistories } from "./histories.test-support.ts";
 import keptSeeds from "./kept-seeds.json" with { type: "json" };
 

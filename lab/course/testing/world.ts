@@ -6,7 +6,7 @@
  * Only the test can delay the chain of promises, so a scenario always runs in the same way.
  */
 import { setImmediate } from "node:timers/promises";
-import { assert, present } from "../../../src/base/assert.ts";
+import { assert, present } from "../../../src/lib/assert.ts";
 import { Catalog, type CourseRules } from "../catalog.ts";
 import { type CourseFiles, readLines } from "../files.ts";
 import { FrontEnd } from "../frontend.ts";

@@ -1,8 +1,8 @@
 /** Random commands about keys and access. */
 import fc from "fast-check";
-import { position } from "../../../src/base/units.ts";
 import type { access } from "../../../src/features/access/feature.ts";
 import { accessKinds, scopes } from "../../../src/features/access/tables.ts";
+import { position } from "../../../src/lib/units.ts";
 import { type CommandGenerator, requestId } from "../generator.test-support.ts";
 
 const kind = fc.constantFrom(...accessKinds);

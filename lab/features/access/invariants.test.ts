@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { itemId, position, ticks } from "../../../src/base/units.ts";
+import type { JournalChange } from "../../../src/app/schema.ts";
 import { type AccessKind, defaultAccess } from "../../../src/features/access/tables.ts";
 import type { HoldRow } from "../../../src/features/holds/tables.ts";
-import type { JournalChange } from "../../../src/features/schema.ts";
+import { itemId, position, ticks } from "../../../src/lib/units.ts";
 import { limitProblem } from "./invariants.ts";
 
 /** Ann's holds of a lamp, in a market that allows her 4 units and 3 seconds. */

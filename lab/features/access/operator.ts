@@ -1,5 +1,5 @@
 /** The simulated operator, who sets the access and its limits, rotates the shop's key, and reads the feed at the end. */
-import { assert } from "../../../src/base/assert.ts";
+import { assert } from "../../../src/lib/assert.ts";
 import type { Clients } from "../../sim/market/clients.ts";
 import type { Scene } from "../../sim/market/simulated-feature.ts";
 import { sent } from "../../sim/market/writes.ts";

@@ -1,5 +1,5 @@
 /** In a quarter of the histories the market has keys, which all usual clients send, and is closed at least for a while. */
-import { seededRandom } from "../../../src/base/random.ts";
+import { seededRandom } from "../../../src/lib/random.ts";
 import type { Simulation } from "../../sim/market/simulated-feature.ts";
 import { Buyers } from "./buyers.ts";
 import { Callers } from "./callers.ts";

@@ -1,9 +1,9 @@
 /** Random erasures of the customers that random orders and holds name. */
 
 import fc from "fast-check";
-import { orderNumber, position } from "../../../src/base/units.ts";
+import type { CommandOf } from "../../../src/app/schema.ts";
 import type { customers } from "../../../src/features/customers/feature.ts";
-import type { CommandOf } from "../../../src/features/schema.ts";
+import { orderNumber, position } from "../../../src/lib/units.ts";
 import type { CommandGenerator } from "../generator.test-support.ts";
 
 const forgetCommand = fc.constantFrom("Ann", "Bob").map((customer): CommandOf<"forget-customer"> => {

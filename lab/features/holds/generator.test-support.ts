@@ -1,9 +1,9 @@
 /** Random commands about holds. */
 
 import fc from "fast-check";
-import type { Hash128 } from "../../../src/base/hash128.ts";
+import type { CommandOf } from "../../../src/app/schema.ts";
 import type { holds } from "../../../src/features/holds/feature.ts";
-import type { CommandOf } from "../../../src/features/schema.ts";
+import type { Hash128 } from "../../../src/lib/hash128.ts";
 import { type CommandGenerator, requestId } from "../generator.test-support.ts";
 import { placeCommand } from "../orders/generator.test-support.ts";
 

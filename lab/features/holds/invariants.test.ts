@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { itemId, orderNumber, position, ticks } from "../../../src/base/units.ts";
+import type { JournalChange } from "../../../src/app/schema.ts";
 import type { HoldEnd, HoldRow } from "../../../src/features/holds/tables.ts";
-import type { JournalChange } from "../../../src/features/schema.ts";
-import type { ItemRow, OrderRow } from "../../../src/market/rows.ts";
+import { itemId, orderNumber, position, ticks } from "../../../src/lib/units.ts";
+import type { ItemRow, OrderRow } from "../../../src/market/tables/rows.ts";
 import { lamp, madeUpRows } from "../../sim/market/replica-rows.test-support.ts";
 import type { ReplicaRows } from "../../sim/market/replica-rows.ts";
 import { holdProblem, journalProblem } from "./invariants.ts";

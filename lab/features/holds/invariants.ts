@@ -4,11 +4,11 @@
  */
 
 import { isDeepStrictEqual } from "node:util";
+import type { JournalChange } from "../../../src/app/schema.ts";
 import type { HoldRow } from "../../../src/features/holds/tables.ts";
 import { holdsTable } from "../../../src/features/holds/tables.ts";
-import type { JournalChange } from "../../../src/features/schema.ts";
-import type { OrderRow } from "../../../src/market/rows.ts";
-import { itemsTable } from "../../../src/market/rows.ts";
+import type { OrderRow } from "../../../src/market/tables/rows.ts";
+import { itemsTable } from "../../../src/market/tables/rows.ts";
 import type { ReplicaRows } from "../../sim/market/replica-rows.ts";
 import { placesOf, Tally, takenBy } from "../../sim/market/stock-rows.ts";
 

@@ -1,8 +1,8 @@
 /** Random histories with holds: both checkers accept every legal one, and notice one changed answer. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { byDepth } from "../../../src/base/depth.test-support.ts";
-import { integerBetween, seededRandom } from "../../../src/base/random.ts";
+import { byDepth } from "../../../src/lib/depth.test-support.ts";
+import { integerBetween, seededRandom } from "../../../src/lib/random.ts";
 import { checkByPosition } from "../../check/by-position.ts";
 import type { Operation } from "../../check/history.ts";
 import { checkLinearizable } from "../../check/linearizable.ts";

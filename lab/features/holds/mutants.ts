@@ -49,7 +49,7 @@ export const mutants: MutantTable = {
   },
   "holds-not-restored": {
     rule: "a state that is restored or copied has all holds",
-    file: "market/market.ts",
+    file: "market/state/market.ts",
     from: "new MemoryTable(table, rowsIn(state, table))",
     to: 'new MemoryTable(table, rowsIn(state, table).slice(table.name === "holds" ? 1 : 0))',
   },
@@ -81,7 +81,7 @@ export const mutants: MutantTable = {
   },
   "added-units-at-the-old-price": {
     rule: "units that are added to a hold cost the present price",
-    file: "market/order-line.ts",
+    file: "market/tables/order-line.ts",
     from: "[id, priceMinor, form(from),",
     to: "[id, form(from),",
   },
@@ -93,7 +93,7 @@ export const mutants: MutantTable = {
   },
   "journal-lacks-the-second-change": {
     rule: "the journal has every change",
-    file: "market/entry.ts",
+    file: "market/state/transaction.ts",
     from: "last.entries.push(change);",
     to: "return;",
   },

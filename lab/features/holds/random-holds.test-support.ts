@@ -1,5 +1,5 @@
 /** Holds in random histories: clients make, extend, confirm, release and query them, and some expire. */
-import { integerBetween, type Random } from "../../../src/base/random.ts";
+import { integerBetween, type Random } from "../../../src/lib/random.ts";
 import type { HoldState, Operation, OrderedLine } from "../../check/history.ts";
 import type { Interval, RandomTrading } from "../../check/random-trading.test-support.ts";
 

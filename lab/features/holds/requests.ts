@@ -1,7 +1,8 @@
 /** Requests about holds: how each is sent, recorded in a history, and read from its answer. */
-import { assert } from "../../../src/base/assert.ts";
+
 import { parseBody, parseHold, parseOrder } from "../../../src/client/parse.ts";
 import type { Hold, Order } from "../../../src/client/types.ts";
+import { assert } from "../../../src/lib/assert.ts";
 import type { HoldState, Operation, OrderedLine } from "../../check/history.ts";
 import type { Clients } from "../../sim/market/clients.ts";
 import type { OrderRequest } from "../../sim/market/order-requests.ts";

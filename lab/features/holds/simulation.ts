@@ -1,5 +1,5 @@
 /** In half of the histories, clients hold units. The invariants of holds are checked in all. */
-import { seededRandom } from "../../../src/base/random.ts";
+import { seededRandom } from "../../../src/lib/random.ts";
 import type { Simulation } from "../../sim/market/simulated-feature.ts";
 import { HoldClients, type HoldSituation, situations } from "./clients.ts";
 import { holdProblem, journalProblem } from "./invariants.ts";

@@ -1,13 +1,13 @@
 /** Random parts of one import, and the commands that accept and apply it. */
 
 import fc from "fast-check";
-import { ByteWriter } from "../../../src/base/bytes.ts";
-import { itemId } from "../../../src/base/units.ts";
+import type { CommandOf } from "../../../src/app/schema.ts";
 import type { imports } from "../../../src/features/imports/feature.ts";
 import type { ImportRow } from "../../../src/features/imports/import-rows.ts";
 import { importRow } from "../../../src/features/imports/import-rows.ts";
-import type { CommandOf } from "../../../src/features/schema.ts";
-import type { RequestId } from "../../../src/market/request-id.ts";
+import { ByteWriter } from "../../../src/lib/bytes.ts";
+import { itemId } from "../../../src/lib/units.ts";
+import type { RequestId } from "../../../src/market/values/request-id.ts";
 import { type CommandGenerator, requestId } from "../generator.test-support.ts";
 import { locationNames, newItem, product, skus, uses } from "../items/generator.test-support.ts";
 

@@ -1,14 +1,14 @@
 /** Random commands that add and edit items. */
 
 import fc from "fast-check";
-import { itemId } from "../../../src/base/units.ts";
-import { at } from "../../../src/features/fixture.test-support.ts";
+import { at } from "../../../src/app/fixture.test-support.ts";
+import type { CommandOf } from "../../../src/app/schema.ts";
 import type { items } from "../../../src/features/items/feature.ts";
-import type { CommandOf } from "../../../src/features/schema.ts";
-import type { ItemDefinition } from "../../../src/market/definition.ts";
-import type { ProductRequest, UsesRequest } from "../../../src/market/item-links.ts";
-import type { ItemReference } from "../../../src/market/item-reference.ts";
-import type { TermsChange } from "../../../src/market/item-terms.ts";
+import { itemId } from "../../../src/lib/units.ts";
+import type { ItemDefinition } from "../../../src/market/definition/definition.ts";
+import type { ProductRequest, UsesRequest } from "../../../src/market/items/item-links.ts";
+import type { ItemReference } from "../../../src/market/items/item-reference.ts";
+import type { TermsChange } from "../../../src/market/items/item-terms.ts";
 import { type CommandGenerator, requestId } from "../generator.test-support.ts";
 
 const names = fc.constantFrom("Lamp", "lamp", "ROPE", "Äpfel", "Unknown", "New");

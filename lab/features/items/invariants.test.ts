@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { JournalChange } from "../../../src/features/schema.ts";
+import type { JournalChange } from "../../../src/app/schema.ts";
 import { lamp, madeUpRows } from "../../sim/market/replica-rows.test-support.ts";
 import { supplyProblem } from "./invariants.ts";
 

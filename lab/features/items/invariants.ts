@@ -1,8 +1,9 @@
 /** An invariant of items, checked in the rows of one replica. It knows only what the rows mean. */
+
+import type { JournalChange } from "../../../src/app/schema.ts";
 import { holdsTable } from "../../../src/features/holds/tables.ts";
-import type { JournalChange } from "../../../src/features/schema.ts";
-import type { MarketDefinition } from "../../../src/market/definition.ts";
-import { itemsTable } from "../../../src/market/rows.ts";
+import type { MarketDefinition } from "../../../src/market/definition/definition.ts";
+import { itemsTable } from "../../../src/market/tables/rows.ts";
 import type { ReplicaRows } from "../../sim/market/replica-rows.ts";
 import { placesOf, Tally, takenBy, tradedUnits, type Units } from "../../sim/market/stock-rows.ts";
 

@@ -4,13 +4,13 @@ import type { MutantTable } from "../../sim/mutant.ts";
 export const mutants: MutantTable = {
   "time-never-goes-back": {
     rule: "sale dates are right again when a wrong clock is gone",
-    file: "market/entry.ts",
+    file: "market/state/transaction.ts",
     from: " || market.time - at >= clockStepMsMax",
     to: "",
   },
   "new-item-unsearched": {
     rule: "a search finds what was added since the last one",
-    file: "market/item-table.ts",
+    file: "market/items/item-table.ts",
     from: "indexLinks(table, item, undefined);\n  invalidateTextBlock(table, item.id);",
     to: "indexLinks(table, item, undefined);",
   },

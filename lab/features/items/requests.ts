@@ -2,7 +2,7 @@
 
 import { parseItem } from "../../../src/client/parse.ts";
 import type { Item } from "../../../src/client/types.ts";
-import type { ItemDefinition } from "../../../src/market/definition.ts";
+import type { ItemDefinition } from "../../../src/market/definition/definition.ts";
 import { sent, stateOf, type Write } from "../../sim/market/writes.ts";
 
 interface ItemChange {

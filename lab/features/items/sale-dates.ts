@@ -6,7 +6,7 @@
  * whether the item is on sale, and the history of the other clients stays complete.
  */
 
-import type { ItemDefinition } from "../../../src/market/definition.ts";
+import type { ItemDefinition } from "../../../src/market/definition/definition.ts";
 import type { Machine } from "../../sim/machines/machine.ts";
 import type { Clients } from "../../sim/market/clients.ts";
 import type { SimCluster } from "../../sim/market/cluster.ts";

@@ -1,6 +1,6 @@
 /** Shoppers change prices and stocks, and add items. Some histories have items with sale dates. */
 
-import { seededRandom } from "../../../src/base/random.ts";
+import { seededRandom } from "../../../src/lib/random.ts";
 import type { SimCluster } from "../../sim/market/cluster.ts";
 import { type KnownItem, pickItem } from "../../sim/market/order-requests.ts";
 import { writeWithKey } from "../../sim/market/retried-write.ts";

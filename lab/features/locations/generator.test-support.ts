@@ -1,6 +1,6 @@
 /** Random additions of locations, and transfers between them. */
 import fc from "fast-check";
-import type { locations } from "../../../src/features/locations/feature.ts";
+import type { locations } from "../../../src/features/items/locations.ts";
 import { type CommandGenerator, requestId } from "../generator.test-support.ts";
 import { locationNames, reference } from "../items/generator.test-support.ts";
 

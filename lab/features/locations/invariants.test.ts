@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { itemId, orderNumber, position } from "../../../src/base/units.ts";
-import type { OrderRow } from "../../../src/market/rows.ts";
+import { itemId, orderNumber, position } from "../../../src/lib/units.ts";
+import type { OrderRow } from "../../../src/market/tables/rows.ts";
 import { lamp, madeUpRows } from "../../sim/market/replica-rows.test-support.ts";
 import { accountingProblem, oversoldProblem } from "./invariants.ts";
 

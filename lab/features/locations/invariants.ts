@@ -1,5 +1,5 @@
 /** The accounting promise for every item at every location, checked in the rows of one replica. `undefined`: all is well. */
-import { itemsTable } from "../../../src/market/rows.ts";
+import { itemsTable } from "../../../src/market/tables/rows.ts";
 import type { ReplicaRows } from "../../sim/market/replica-rows.ts";
 import { placesOf, Tally, tradedUnits } from "../../sim/market/stock-rows.ts";
 

@@ -26,13 +26,13 @@ export const mutants: MutantTable = {
   },
   "returned-to-the-default-location": {
     rule: "a return gives back what its line took, to where it was",
-    file: "features/returns/feature.ts",
+    file: "features/orders/returns.ts",
     from: "takeBack(transaction, given, restock, target)",
     to: "takeBack(transaction, given.from?.length ? { ...given, from: undefined } : given, restock, target)",
   },
   "transfer-stops-half-way": {
     rule: "a transfer moves all of its lines, or none",
-    file: "features/locations/feature.ts",
+    file: "features/items/locations.ts",
     from: `if (refused !== undefined) return refused;
     }
     for (const [item, quantity] of sums) changeStocks(transaction, item, changesOf(quantity));`,
@@ -57,31 +57,31 @@ export const mutants: MutantTable = {
   },
   "damaged-goods-sold": {
     rule: "a location that does not sell gives no units to orders",
-    file: "market/locations.ts",
+    file: "market/stock/locations.ts",
     from: "if (added.sells) this.selling",
     to: "this.selling",
   },
   "cached-reply-ignores-used-items": {
     rule: "a cached reply is dropped with any item that its items use",
-    file: "frontend/cache/reply-cache.ts",
+    file: "processes/frontend/cache/reply-cache.ts",
     from: "ids.push(...links.uses.map(({ id }) => id));",
     to: ";",
   },
   "waiter-older-than-a-used-item": {
     rule: "a reader of an item that uses others gets every change of them before the read",
-    file: "frontend/cache/leased-reads.ts",
+    file: "processes/frontend/cache/leased-reads.ts",
     from: "content.rows.some(usesOthers)",
     to: "false",
   },
   "pushed-row-ignores-used-items": {
     rule: "a pushed row of an item that uses others is not shown",
-    file: "frontend/cache/leased-reads.ts",
+    file: "processes/frontend/cache/leased-reads.ts",
     from: "pushed.filter((row) => !usesOthers(row))",
     to: "pushed",
   },
   "order-announces-no-used-items": {
     rule: "caches drop a used item before an order takes units of it",
-    file: "market/scope.ts",
+    file: "market/core/write-set.ts",
     from: "for (const { id } of item.links.uses) this.items.add(id);",
     to: ";",
     without: assertions.writeSet,
@@ -95,7 +95,7 @@ export const mutants: MutantTable = {
   },
   "cancellation-announces-no-used-items": {
     rule: "caches drop a used item before an order gives units of it back",
-    file: "order/affected-items.ts",
+    file: "processes/replica/affected-items.ts",
     from: "partsOf(state.order.lines)",
     to: "state.order.lines",
     without: assertions.writeSet,

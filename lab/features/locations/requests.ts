@@ -1,5 +1,5 @@
 /** Requests about linked items: how each is sent, recorded in a history, and read from its answer. */
-import { assert } from "../../../src/base/assert.ts";
+import { assert } from "../../../src/lib/assert.ts";
 import type { Operation } from "../../check/history.ts";
 import type { Line, LinkedAnswer, LinkedRequest, RequestOf, ShownItem } from "../../check/linked-history.ts";
 import type { Clients } from "../../sim/market/clients.ts";

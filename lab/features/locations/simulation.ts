@@ -2,8 +2,8 @@
  * In a quarter of the histories the market also has linked items (shop.ts), with clients of their own. The accounting of
  * every item at every location is checked in all.
  */
-import { seededRandom } from "../../../src/base/random.ts";
-import { definedStocks, type ItemDefinition } from "../../../src/market/definition.ts";
+import { seededRandom } from "../../../src/lib/random.ts";
+import { definedStocks, type ItemDefinition } from "../../../src/market/definition/definition.ts";
 import type { Simulation } from "../../sim/market/simulated-feature.ts";
 import { Customers } from "./customers.ts";
 import { accountingProblem, oversoldProblem } from "./invariants.ts";

@@ -1,12 +1,12 @@
 /** Random orders and cancellations. */
 
 import fc from "fast-check";
-import { anyCharacter } from "../../../src/base/characters.test-support.ts";
-import { orderNumber } from "../../../src/base/units.ts";
-import { named } from "../../../src/features/fixture.test-support.ts";
+import { named } from "../../../src/app/fixture.test-support.ts";
+import type { CommandOf } from "../../../src/app/schema.ts";
 import type { orders } from "../../../src/features/orders/feature.ts";
 import type { LineRequest } from "../../../src/features/orders/order-request.ts";
-import type { CommandOf } from "../../../src/features/schema.ts";
+import { anyCharacter } from "../../../src/lib/characters.test-support.ts";
+import { orderNumber } from "../../../src/lib/units.ts";
 import { type CommandGenerator, requestId } from "../generator.test-support.ts";
 import { locationNames, reference } from "../items/generator.test-support.ts";
 

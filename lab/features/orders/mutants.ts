@@ -31,7 +31,7 @@ export const mutants: MutantTable = {
   },
   "cancellations-of-a-batch-not-seen": {
     rule: "a cancelled order returns its stock once, also within what is applied together",
-    file: "market/stored-rows.ts",
+    file: "market/state/stored-rows.ts",
     from: "if (known !== undefined) this.rememberOrder({ ...known, cancellation });",
     to: "",
   },
@@ -61,7 +61,7 @@ export const mutants: MutantTable = {
   },
   "cancelled-items-untold": {
     rule: "a lease holder is told which items a cancellation changes",
-    file: "market/scope.ts",
+    file: "market/core/write-set.ts",
     from: "else for (const item of items) this.items.add(item);",
     to: "",
     without: assertions.writeSet,

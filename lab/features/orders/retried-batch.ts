@@ -3,9 +3,9 @@
  * result. The answer reports each order without its position, so the position is queried by order number.
  */
 
-import { assert } from "../../../src/base/assert.ts";
 import { fields, list } from "../../../src/client/fields.ts";
 import { parseBody, parseOrder, parseRefusal } from "../../../src/client/parse.ts";
+import { assert } from "../../../src/lib/assert.ts";
 import type { Operation } from "../../check/history.ts";
 import type { Clients } from "../../sim/market/clients.ts";
 import type { OrderRequest } from "../../sim/market/order-requests.ts";

@@ -1,7 +1,7 @@
 /** Shoppers cancel orders, and send batches of them. Single orders are the load of every history (lab/sim/market). */
 
-import { assert } from "../../../src/base/assert.ts";
 import { parseOrder } from "../../../src/client/parse.ts";
+import { assert } from "../../../src/lib/assert.ts";
 import type { Operation, OrderedLine } from "../../check/history.ts";
 import { drawOrderRequest } from "../../sim/market/order-requests.ts";
 import { writeWithKey } from "../../sim/market/retried-write.ts";

@@ -1,8 +1,8 @@
 /** Random settlements of payments. */
 import fc from "fast-check";
-import { itemId, position, ticks } from "../../../src/base/units.ts";
-import type { payments } from "../../../src/features/payments/feature.ts";
-import type { CommandOf } from "../../../src/features/schema.ts";
+import type { CommandOf } from "../../../src/app/schema.ts";
+import type { payments } from "../../../src/features/holds/payments.ts";
+import { itemId, position, ticks } from "../../../src/lib/units.ts";
 import { type CommandGenerator, requestId } from "../generator.test-support.ts";
 import { holdId } from "../holds/generator.test-support.ts";
 

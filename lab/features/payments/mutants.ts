@@ -1,7 +1,7 @@
 /** Bugs in payments that come late or twice. */
 import { type MutantTable, ofScarceGoods } from "../../sim/mutant.ts";
 
-const file = "features/payments/feature.ts";
+const file = "features/holds/payments.ts";
 
 export const mutants: MutantTable = ofScarceGoods({
   "retaken-at-the-current-price": {
@@ -30,7 +30,7 @@ export const mutants: MutantTable = ofScarceGoods({
   },
   "oldest-row-of-the-journal": {
     rule: "a forgotten hold is read as it was last stored",
-    file: "features/holds/api/recorded-hold.ts",
+    file: "api/routes/holds/recorded-hold.ts",
     from: "rows.at(-1) ?? {}",
     to: "rows.at(0) ?? {}",
   },

@@ -1,6 +1,6 @@
 /** Random changes of a product's terms. */
 import fc from "fast-check";
-import type { products } from "../../../src/features/products/feature.ts";
+import type { products } from "../../../src/features/items/products.ts";
 import { type CommandGenerator, requestId } from "../generator.test-support.ts";
 import { productNames, terms } from "../items/generator.test-support.ts";
 

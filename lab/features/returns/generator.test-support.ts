@@ -1,9 +1,9 @@
 /** Random returns of units. */
 
 import fc from "fast-check";
-import { orderNumber } from "../../../src/base/units.ts";
-import type { returns } from "../../../src/features/returns/feature.ts";
-import type { CommandOf } from "../../../src/features/schema.ts";
+import type { CommandOf } from "../../../src/app/schema.ts";
+import type { returns } from "../../../src/features/orders/returns.ts";
+import { orderNumber } from "../../../src/lib/units.ts";
 import { type CommandGenerator, requestId } from "../generator.test-support.ts";
 import { locationNames } from "../items/generator.test-support.ts";
 

@@ -2,8 +2,9 @@
  * Shoppers return units of some purchases, once for each. Those orders are never cancelled: the history would have to
  * say how many of their units are left.
  */
-import { assert } from "../../../src/base/assert.ts";
+
 import { parseOrder } from "../../../src/client/parse.ts";
+import { assert } from "../../../src/lib/assert.ts";
 import { writeWithKey } from "../../sim/market/retried-write.ts";
 import type { Simulation } from "../../sim/market/simulated-feature.ts";
 import { sent, type Write } from "../../sim/market/writes.ts";

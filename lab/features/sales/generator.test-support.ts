@@ -1,8 +1,8 @@
 /** Random commands about sales. Most sales are of an item that other commands seldom need. */
 import fc from "fast-check";
-import { position } from "../../../src/base/units.ts";
-import type { sales } from "../../../src/features/sales/feature.ts";
-import type { CommandOf } from "../../../src/features/schema.ts";
+import type { CommandOf } from "../../../src/app/schema.ts";
+import type { sales } from "../../../src/features/waiting-room/feature.ts";
+import { position } from "../../../src/lib/units.ts";
 import { type CommandGenerator, requestId } from "../generator.test-support.ts";
 
 const name = fc.constantFrom("drop", "Drop", "late");

@@ -6,8 +6,8 @@
  * their holds in the journal. Wall clocks are corrected regularly, so that sales open. And the usual shoppers act less often,
  * which keeps the cost of a history.
  */
-import { seededRandom } from "../../../src/base/random.ts";
-import type { ItemDefinition } from "../../../src/market/definition.ts";
+import { seededRandom } from "../../../src/lib/random.ts";
+import type { ItemDefinition } from "../../../src/market/definition/definition.ts";
 import type { Participant, Scene, Simulation } from "../../sim/market/simulated-feature.ts";
 import { watchEntries } from "../../sim/modules/apply.ts";
 import { hasKeys } from "../access/simulation.ts";

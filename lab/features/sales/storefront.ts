@@ -1,5 +1,5 @@
 /** The shop's server, through which all clients of the scarce goods call the market. It records every answer for the models. */
-import { assert } from "../../../src/base/assert.ts";
+import { assert } from "../../../src/lib/assert.ts";
 import type { Reply } from "../../sim/http-client.ts";
 import type { Clients } from "../../sim/market/clients.ts";
 import { get } from "../../sim/market/reads.ts";

@@ -1,8 +1,8 @@
 /** Random commands about waiting lists. Entries share their ids with the random holds, so offers are confirmed and released. */
 import fc from "fast-check";
-import { itemId } from "../../../src/base/units.ts";
-import type { CommandOf } from "../../../src/features/schema.ts";
+import type { CommandOf } from "../../../src/app/schema.ts";
 import type { waitingLists } from "../../../src/features/waiting-lists/feature.ts";
+import { itemId } from "../../../src/lib/units.ts";
 import { type CommandGenerator, requestId } from "../generator.test-support.ts";
 import { holdId } from "../holds/generator.test-support.ts";
 import { placeCommand } from "../orders/generator.test-support.ts";

@@ -1,9 +1,9 @@
 /** Random commands about webhooks. */
 
 import fc from "fast-check";
-import { position } from "../../../src/base/units.ts";
-import type { CommandOf } from "../../../src/features/schema.ts";
+import type { CommandOf } from "../../../src/app/schema.ts";
 import type { webhooks } from "../../../src/features/webhooks/feature.ts";
+import { position } from "../../../src/lib/units.ts";
 import { type CommandGenerator, requestId } from "../generator.test-support.ts";
 
 /** Webhooks are known by the positions of their commands, which are low in these tests. */

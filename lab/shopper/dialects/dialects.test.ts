@@ -3,7 +3,6 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { longTest } from "../../../src/base/depth.test-support.ts";
 import {
   type Answer,
   type FakeHttp,
@@ -11,6 +10,7 @@ import {
   startFakeHttp,
 } from "../../../src/client/fake-http.test-support.ts";
 import { FakeMarket } from "../../../src/client/fake-market.test-support.ts";
+import { longTest } from "../../../src/lib/depth.test-support.ts";
 import { startShop } from "../main.ts";
 import type { ShopOptions } from "../options.ts";
 import { type ShopReport, shopExitCode } from "../report.ts";

@@ -3,9 +3,10 @@
  * front-end, each on a machine of its own. The protocol is unsafe. It is here to prove that the simulator and the
  * checkers find its violations.
  */
-import type { MarketDefinition } from "../../../src/market/definition.ts";
-import type { ServiceAddress } from "../../../src/wire/address.ts";
-import type { ProcessHost, RunningProcess } from "../../../src/wire/process.ts";
+
+import type { ServiceAddress } from "../../../src/lib/net/address.ts";
+import type { MarketDefinition } from "../../../src/market/definition/definition.ts";
+import type { ProcessHost, RunningProcess } from "../../../src/protocol/process.ts";
 import { startCourseCatalog } from "../../course/catalog.ts";
 import { readLines } from "../../course/files.ts";
 import { startCourseFrontend } from "../../course/frontend.ts";

@@ -3,7 +3,7 @@
  * is repaired, all items and orders are read once more, and the recorded history is checked like those of our own
  * system.
  */
-import type { MarketDefinition } from "../../../src/market/definition.ts";
+import type { MarketDefinition } from "../../../src/market/definition/definition.ts";
 import type { HistoryHeader, Recording } from "../../check/history.ts";
 import { Nemesis } from "../faults/nemesis.ts";
 import { judgeBySearch } from "../judge.ts";

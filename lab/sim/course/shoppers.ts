@@ -2,8 +2,9 @@
  * Clients of the published protocol. Each sends one request at a time and records a history (lab/check/history.ts)
  * without positions. An order is never retried, because the API has no keys.
  */
-import { assert, present } from "../../../src/base/assert.ts";
+
 import { parseBody, parseItem, parseOrder, parseRefusal } from "../../../src/client/parse.ts";
+import { assert, present } from "../../../src/lib/assert.ts";
 import type { Operation } from "../../check/history.ts";
 import { HttpClient, type Reply } from "../http-client.ts";
 import type { Schedule } from "../machines/schedule.ts";

@@ -2,8 +2,9 @@
  * The faults of a whole market, besides those of every system (common-faults.ts): power, disks, clocks, and sequences of
  * faults that hardly ever occur by chance. Data is destroyed on a minority of the order replicas at a time.
  */
-import type { Operation } from "../../../src/log/embedded/wal/crash-files.ts";
-import { orderTimes } from "../../../src/wire/request-deadlines.ts";
+
+import { orderTimes } from "../../../src/protocol/request-deadlines.ts";
+import type { Operation } from "../../../src/replication/wal/doubles/crash-files.ts";
 import type { Machine } from "../machines/machine.ts";
 import type { SimCluster } from "../market/cluster.ts";
 import type { OrderReplica } from "../market/order-replica.ts";

@@ -1,16 +1,16 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { longTest } from "../../../src/base/depth.test-support.ts";
-import { integerBetween, seededRandom } from "../../../src/base/random.ts";
-import { replicaId, term } from "../../../src/base/units.ts";
-import { markBehind, markedBehind } from "../../../src/log/embedded/behind-mark.ts";
-import { readVote, writeVote } from "../../../src/log/embedded/vote-record.ts";
-import { WalDamaged } from "../../../src/log/embedded/wal/damage.ts";
-import type { WalFile } from "../../../src/log/embedded/wal/files.ts";
-import { isFormatted } from "../../../src/log/embedded/wal/format-record.ts";
-import { LogDirectory } from "../../../src/log/embedded/wal/log-directory.ts";
-import { entry, identity } from "../../../src/log/embedded/wal/model.test-support.ts";
-import { WriteAheadLog } from "../../../src/log/embedded/wal/write-ahead-log.ts";
+import { longTest } from "../../../src/lib/depth.test-support.ts";
+import { integerBetween, seededRandom } from "../../../src/lib/random.ts";
+import { replicaId, term } from "../../../src/lib/units.ts";
+import { markBehind, markedBehind } from "../../../src/replication/embedded/behind-mark.ts";
+import { readVote, writeVote } from "../../../src/replication/embedded/vote-record.ts";
+import { WalDamaged } from "../../../src/replication/wal/damage.ts";
+import type { WalFile } from "../../../src/replication/wal/files.ts";
+import { isFormatted } from "../../../src/replication/wal/format-record.ts";
+import { LogDirectory } from "../../../src/replication/wal/log-directory.ts";
+import { entry, identity } from "../../../src/replication/wal/model.test-support.ts";
+import { WriteAheadLog } from "../../../src/replication/wal/write-ahead-log.ts";
 import { OneMachine } from "./one-machine.test-support.ts";
 
 const dir = "/order-1/log";

@@ -1,11 +1,11 @@
 /**
  * The disk of one replica: the files of its write-ahead log, completed after a random virtual time, and its store's
- * file, with the faults that can happen to them. The log's own tests use the same files (wal/crash-files.ts).
+ * file, with the faults that can happen to them. The log's own tests use the same files (replication/wal/doubles/crash-files.ts).
  *
  * A disk serves one process at a time. Whoever ends the process calls `die` or `losePower`, and `start` before the
  * next process uses the disk. Calls in between are ignored.
  */
-import { CrashFiles, type Operation } from "../../../src/log/embedded/wal/crash-files.ts";
+import { CrashFiles, type Operation } from "../../../src/replication/wal/doubles/crash-files.ts";
 import { DiskTimes } from "./disk-times.ts";
 import { flipBit, logBase, truncateLog } from "./log-damage.ts";
 import type { Machine } from "./machine.ts";

@@ -1,7 +1,7 @@
 /** Damages a replica's log on a simulated disk. Groups of records are found by their headers. */
 import { basename, dirname } from "node:path";
 import { crc32 } from "node:zlib";
-import type { CrashFiles } from "../../../src/log/embedded/wal/crash-files.ts";
+import type { CrashFiles } from "../../../src/replication/wal/doubles/crash-files.ts";
 import {
   groupField,
   groupHeaderBytes,
@@ -9,7 +9,7 @@ import {
   segmentHeaderBytes,
   segmentNumber,
   viewOf,
-} from "../../../src/log/embedded/wal/segment-format.ts";
+} from "../../../src/replication/wal/segment-format.ts";
 import type { Schedule } from "./schedule.ts";
 
 /** One write of log records. */

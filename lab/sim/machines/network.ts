@@ -3,7 +3,7 @@
  * cuts, ended processes and power failures. It promises what TCP promises, and no more: data in flight may be lost
  * when a connection ends, a cut is silent, and the connections of a paused process stay open.
  */
-import { assert, present } from "../../../src/base/assert.ts";
+import { assert, present } from "../../../src/lib/assert.ts";
 import type { Machine } from "./machine.ts";
 import type { Schedule } from "./schedule.ts";
 

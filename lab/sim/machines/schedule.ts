@@ -6,7 +6,7 @@
  * is paused. Each event runs to completion, with all promises that it settles, before the next one: production code
  * that awaits behaves as in a process of its own.
  */
-import { integerBetween, type Random, seededRandom } from "../../../src/base/random.ts";
+import { integerBetween, type Random, seededRandom } from "../../../src/lib/random.ts";
 
 /** A paused process receives timers and input through different channels, so either may come first when it resumes. */
 export type EventKind = "timer" | "input";

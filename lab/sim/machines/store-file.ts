@@ -4,13 +4,13 @@
  *
  * The file outlives its process. Its durable rows are in a memory store, which only the writer's thread changes.
  */
-import { OperatingFailure } from "../../../src/base/failure.ts";
-import { MemoryStore } from "../../../src/store/memory.ts";
-import type { SetAside } from "../../../src/store/sqlite/damage.ts";
-import type { Identity } from "../../../src/store/sqlite/database.ts";
+import { OperatingFailure } from "../../../src/lib/failure.ts";
+import type { SetAside } from "../../../src/storage/sqlite/file/damage.ts";
+import type { Identity } from "../../../src/storage/sqlite/file/database.ts";
+import { MemoryStore } from "../../../src/storage/store/doubles/memory-store.ts";
 import type { DiskTimes } from "./disk-times.ts";
 
-/** Replaces the class of the same name in src/store/sqlite/damage.ts. */
+/** Replaces the class of the same name in src/storage/sqlite/file/damage.ts. */
 export class StoreDamage extends OperatingFailure {
   constructor(message: string, cause?: unknown) {
     super("wrong-data", message, { cause });

@@ -2,7 +2,7 @@
  * What all simulated clients of one history share: their machine, what they know of the market, and the record of their
  * operations (lab/check/history.ts).
  */
-import type { MarketDefinition } from "../../../src/market/definition.ts";
+import type { MarketDefinition } from "../../../src/market/definition/definition.ts";
 import { type Operation, placesOrder } from "../../check/history.ts";
 import type { Coverage } from "../coverage.ts";
 import { HttpClient } from "../http-client.ts";

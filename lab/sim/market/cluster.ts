@@ -3,17 +3,21 @@
  * choose are drawn from the seed.
  */
 
-import { present } from "../../../src/base/assert.ts";
-import { OperatingFailure } from "../../../src/base/failure.ts";
-import { startCatalog } from "../../../src/catalog/main.ts";
-import { startFrontend } from "../../../src/frontend/main.ts";
-import { bootstrapLog } from "../../../src/log/engine/found-log.ts";
-import type { ItemDefinition, LocationDefinition, MarketDefinition } from "../../../src/market/definition.ts";
-import { formatReplica } from "../../../src/order/format-replica.ts";
-import { startOrder } from "../../../src/order/main.ts";
-import type { ServiceAddress } from "../../../src/wire/address.ts";
-import type { ProcessEvent, ProcessHost, ProcessStatus } from "../../../src/wire/process.ts";
-import type { GroupMember } from "../../../src/wire/process-events.ts";
+import { present } from "../../../src/lib/assert.ts";
+import { OperatingFailure } from "../../../src/lib/failure.ts";
+import type { ServiceAddress } from "../../../src/lib/net/address.ts";
+import type {
+  ItemDefinition,
+  LocationDefinition,
+  MarketDefinition,
+} from "../../../src/market/definition/definition.ts";
+import { startCatalog } from "../../../src/processes/catalog/main.ts";
+import { startFrontend } from "../../../src/processes/frontend/main.ts";
+import { formatReplica } from "../../../src/processes/replica/format-replica.ts";
+import { startOrder } from "../../../src/processes/replica/main.ts";
+import type { ProcessEvent, ProcessHost, ProcessStatus } from "../../../src/protocol/process.ts";
+import type { GroupMember } from "../../../src/protocol/process-events.ts";
+import { bootstrapLog } from "../../../src/replication/external/bootstrap-log.ts";
 import { type Coverage, situationOf } from "../coverage.ts";
 import type { SimulatedSystem } from "../faults/nemesis.ts";
 import type { Machine } from "../machines/machine.ts";

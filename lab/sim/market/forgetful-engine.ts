@@ -3,7 +3,7 @@
  * acknowledged orders. Then an operator tries what comes to mind. The market must take no further order, and each replica
  * that ran at the time must stop with all orders in its database.
  */
-import { assert } from "../../../src/base/assert.ts";
+import { assert } from "../../../src/lib/assert.ts";
 import { backUpEngine, restoreEngine } from "../modules/engine.ts";
 import type { Clients } from "./clients.ts";
 import type { SimCluster } from "./cluster.ts";

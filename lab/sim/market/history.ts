@@ -4,13 +4,13 @@
  * product judge the recorded operations.
  */
 
-import { assert } from "../../../src/base/assert.ts";
-import { OperatingFailure } from "../../../src/base/failure.ts";
-import { seededRandom } from "../../../src/base/random.ts";
-import { features } from "../../../src/features/index.ts";
-import { latestRules, rulesOf } from "../../../src/features/schema.ts";
-import { IncarnationOutdated } from "../../../src/log/embedded/incarnation.ts";
-import type { Digest } from "../../../src/store/port.ts";
+import { features } from "../../../src/app/features.ts";
+import { latestRules, rulesOf } from "../../../src/app/schema.ts";
+import { assert } from "../../../src/lib/assert.ts";
+import { OperatingFailure } from "../../../src/lib/failure.ts";
+import { seededRandom } from "../../../src/lib/random.ts";
+import { IncarnationOutdated } from "../../../src/replication/wal/incarnation.ts";
+import type { Digest } from "../../../src/storage/store/port.ts";
 import { type HistoryHeader, type InitialItem, type Operation, placesOrder } from "../../check/history.ts";
 import { loadParts } from "../../features/parts.ts";
 import type { Coverage } from "../coverage.ts";

@@ -4,7 +4,7 @@
  * incarnation, no stock is below zero, and the rows keep the invariants of all features.
  */
 
-import { itemsTable } from "../../../src/market/rows.ts";
+import { itemsTable } from "../../../src/market/tables/rows.ts";
 import type { SimProcess } from "../process.ts";
 import type { OrderReplica } from "./order-replica.ts";
 import { type ReplicaRows, replicaRows } from "./replica-rows.ts";

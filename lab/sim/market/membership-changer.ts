@@ -1,11 +1,11 @@
 /**
- * Changes the group while a history runs, as `member add` and `member remove` do (supervisor/replica-changes.ts). It
+ * Changes the group while a history runs, as `member add` and `member remove` do (processes/supervisor/requests/replica-changes.ts). It
  * adds a replica with an empty disk, waits until the log says that it is a voter, and removes another replica. All
  * processes learn the address of a new replica before the group does, and forget an old one after the group has
  * removed it.
  */
-import type { MemberChange } from "../../../src/wire/process.ts";
-import type { GroupMember } from "../../../src/wire/process-events.ts";
+import type { MemberChange } from "../../../src/protocol/process.ts";
+import type { GroupMember } from "../../../src/protocol/process-events.ts";
 import type { SimCluster } from "./cluster.ts";
 import type { OrderReplica } from "./order-replica.ts";
 

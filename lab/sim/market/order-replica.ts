@@ -1,5 +1,5 @@
 /** A simulated order replica. Its disk outlives its processes. */
-import type { ServiceAddress } from "../../../src/wire/address.ts";
+import type { ServiceAddress } from "../../../src/lib/net/address.ts";
 import type { SimulatedReplica } from "../faults/nemesis.ts";
 import { SimDisk } from "../machines/disk.ts";
 import type { Machine } from "../machines/machine.ts";

@@ -2,7 +2,7 @@
  * Random orders of the items that clients know: one or several items, sometimes two lines of one item, by name, id or
  * SKU, with limits near the price.
  */
-import { present } from "../../../src/base/assert.ts";
+import { present } from "../../../src/lib/assert.ts";
 import type { Operation, OrderedLine } from "../../check/history.ts";
 import type { Schedule } from "../machines/schedule.ts";
 

@@ -1,6 +1,7 @@
 /** Reads of simulated clients, and how a history records them. */
-import { assert } from "../../../src/base/assert.ts";
+
 import { parseBody, parseItem, parseItems, parseOrder } from "../../../src/client/parse.ts";
+import { assert } from "../../../src/lib/assert.ts";
 import type { Operation } from "../../check/history.ts";
 import type { Reply } from "../http-client.ts";
 import type { Clients } from "./clients.ts";

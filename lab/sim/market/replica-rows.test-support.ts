@@ -1,9 +1,10 @@
 /** Made-up rows of a replica, for tests of invariants. */
-import { itemId, position, ticks } from "../../../src/base/units.ts";
-import type { JournalChange } from "../../../src/features/schema.ts";
-import type { Counters } from "../../../src/market/counters.ts";
-import type { ItemRow, OrderRow } from "../../../src/market/rows.ts";
-import { rowsIn } from "../../../src/market/table.ts";
+
+import type { JournalChange } from "../../../src/app/schema.ts";
+import { itemId, position, ticks } from "../../../src/lib/units.ts";
+import type { ItemRow, OrderRow } from "../../../src/market/tables/rows.ts";
+import { rowsIn } from "../../../src/market/tables/table.ts";
+import type { Counters } from "../../../src/market/values/counters.ts";
 import type { ReplicaRows } from "./replica-rows.ts";
 
 export const lamp: ItemRow = {

@@ -1,10 +1,10 @@
 /** The rows in a replica's store, as invariants read them. */
-import type { JournalChange } from "../../../src/features/schema.ts";
-import type { JournalRow } from "../../../src/market/change.ts";
-import type { Counters } from "../../../src/market/counters.ts";
-import type { OrderRow } from "../../../src/market/rows.ts";
-import type { Table } from "../../../src/market/table.ts";
-import type { MemoryStore } from "../../../src/store/memory.ts";
+import type { JournalChange } from "../../../src/app/schema.ts";
+import type { JournalRow } from "../../../src/market/changes/change.ts";
+import type { OrderRow } from "../../../src/market/tables/rows.ts";
+import type { Table } from "../../../src/market/tables/table.ts";
+import type { Counters } from "../../../src/market/values/counters.ts";
+import type { MemoryStore } from "../../../src/storage/store/doubles/memory-store.ts";
 
 export interface ReplicaRows {
   readonly orders: readonly OrderRow[];

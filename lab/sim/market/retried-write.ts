@@ -3,9 +3,10 @@
  * the front-end assigned. Some requests are repeated after their answer, which must be the same. Some are abandoned
  * after an answer that they certainly had no effect, and then must not have had one.
  */
-import { assert, present } from "../../../src/base/assert.ts";
+
 import { fields, optionalText } from "../../../src/client/fields.ts";
 import { parseBody, parseRefusal } from "../../../src/client/parse.ts";
+import { assert, present } from "../../../src/lib/assert.ts";
 import type { Operation } from "../../check/history.ts";
 import type { Situation } from "../coverage.ts";
 import type { Reply } from "../http-client.ts";

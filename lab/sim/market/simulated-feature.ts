@@ -1,5 +1,5 @@
 /** What a feature's `simulation.ts` adds to simulated histories: items, clients and invariants. */
-import type { ItemDefinition, LocationDefinition } from "../../../src/market/definition.ts";
+import type { ItemDefinition, LocationDefinition } from "../../../src/market/definition/definition.ts";
 import type { HistoryHeader, Operation } from "../../check/history.ts";
 import type { Nemesis } from "../faults/nemesis.ts";
 import type { Clients } from "./clients.ts";

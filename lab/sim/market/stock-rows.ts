@@ -1,7 +1,7 @@
 /** Reads from stored rows where units are, for invariants. It uses none of the product's functions for that. */
-import { present } from "../../../src/base/assert.ts";
-import type { OrderLine } from "../../../src/market/order-line.ts";
-import type { ItemRow } from "../../../src/market/rows.ts";
+import { present } from "../../../src/lib/assert.ts";
+import type { OrderLine } from "../../../src/market/tables/order-line.ts";
+import type { ItemRow } from "../../../src/market/tables/rows.ts";
 import type { ReplicaRows } from "./replica-rows.ts";
 
 /** Units of one item at one location. */

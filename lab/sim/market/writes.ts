@@ -1,7 +1,8 @@
 /** The writes of simulated clients: how each is sent, recorded in a history, and read from its answer. */
-import { assert, present } from "../../../src/base/assert.ts";
+
 import { parseOrder } from "../../../src/client/parse.ts";
 import type { Hold, Item, Order } from "../../../src/client/types.ts";
+import { assert, present } from "../../../src/lib/assert.ts";
 import type { Operation, OrderedLine } from "../../check/history.ts";
 import type { Request } from "../modules/http.ts";
 import type { ClientRequest } from "./clients.ts";

@@ -1,6 +1,6 @@
-/** Wraps src/market/apply.ts, so that a history can see commands that no client sent and no reply shows. */
-import type { Command } from "../../../src/features/schema.ts";
-import { applyBatch as applyUnwatched } from "../../../src/market/apply.ts";
+/** Wraps src/market/core/apply.ts, so that a history can see commands that no client sent and no reply shows. */
+import type { Command } from "../../../src/app/schema.ts";
+import { applyBatch as applyUnwatched } from "../../../src/market/core/apply.ts";
 
 /** Called each time that a replica has applied an entry. `position`: that of its first command. `time`: the market's. */
 type Watcher = (commands: readonly Command[], position: number, time: number) => void;

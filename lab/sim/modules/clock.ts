@@ -2,7 +2,7 @@
  * Replaces the global timers and clocks for simulated production code (hooks.ts). All of them belong to the machine
  * whose event is running.
  */
-import { assert, present } from "../../../src/base/assert.ts";
+import { assert, present } from "../../../src/lib/assert.ts";
 import { Machine } from "../machines/machine.ts";
 import type { Event, Schedule } from "../machines/schedule.ts";
 

@@ -1,5 +1,5 @@
 /** Replaces `node:crypto` for simulated production code: randomness comes from the history's seed. */
-import { type Random, seededRandom } from "../../../src/base/random.ts";
+import { type Random, seededRandom } from "../../../src/lib/random.ts";
 import { currentSchedule, hasWorld } from "./clock.ts";
 
 export { createHmac, hash, timingSafeEqual } from "node:crypto";

@@ -1,10 +1,15 @@
 /**
- * Replaces the connection to an external engine (src/log/engine/open-engine.ts). All processes of a world share one engine in
+ * Replaces the connection to an external engine (src/replication/external/open-engine.ts). All processes of a world share one engine in
  * memory. It is linearizable, as the real ones are. Their network is not kind: requests and answers are late or lost, a
  * write may arrive again long after its sender gave up, and a machine may not reach the engine for seconds.
  */
-import type { LogIndex } from "../../../src/base/units.ts";
-import { type Chunk, type Engine, type LogRecord, lastIndexOf } from "../../../src/log/engine/engine.ts";
+import type { LogIndex } from "../../../src/lib/units.ts";
+import {
+  type Chunk,
+  type Engine,
+  type LogRecord,
+  lastIndexOf,
+} from "../../../src/replication/external/port/engine.ts";
 import type { Machine } from "../machines/machine.ts";
 import { currentMachine } from "./clock.ts";
 

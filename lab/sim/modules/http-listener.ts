@@ -1,5 +1,8 @@
-/** Replaces frontend/http/http-listener.ts. Simulated requests arrive parsed, so there are no connections to own. */
-import type { HttpListener, ListenerOptions } from "../../../src/frontend/http/http-listener.ts";
+/** Replaces processes/frontend/connections/http-listener.ts. Simulated requests arrive parsed, so there are no connections to own. */
+import type {
+  HttpListener,
+  ListenerOptions,
+} from "../../../src/processes/frontend/connections/http-listener.ts";
 import { Server } from "./http.ts";
 
 export async function openHttpListener({ address, answer }: ListenerOptions): Promise<HttpListener> {

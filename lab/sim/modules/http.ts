@@ -3,7 +3,7 @@
  * uses a connection of its own, so replies are not ordered.
  */
 import { EventEmitter } from "node:events";
-import { present } from "../../../src/base/assert.ts";
+import { present } from "../../../src/lib/assert.ts";
 import type { Machine } from "../machines/machine.ts";
 import { Channel, type Network } from "../machines/network.ts";
 import { currentMachine } from "./clock.ts";

@@ -3,9 +3,9 @@
  * features that our wire protocol uses.
  */
 import { EventEmitter } from "node:events";
-import { assert, present } from "../../../src/base/assert.ts";
-import { ByteReader } from "../../../src/base/bytes.ts";
-import { helloFrame, readHello } from "../../../src/wire/hello.ts";
+import { assert, present } from "../../../src/lib/assert.ts";
+import { ByteReader } from "../../../src/lib/bytes.ts";
+import { helloFrame, readHello } from "../../../src/protocol/hello.ts";
 import type { Machine } from "../machines/machine.ts";
 import { Channel, type Network } from "../machines/network.ts";
 import { currentMachine } from "./clock.ts";

@@ -1,11 +1,14 @@
 /**
- * Replaces frontend/pages/page-renderer.ts: a simulated front-end has no threads, so it renders lists
+ * Replaces processes/frontend/pages/page-renderer.ts: a simulated front-end has no threads, so it renders lists
  * itself.
  */
-import { DecodeError } from "../../../src/base/bytes.ts";
-import type { CurrencyFormat, RenderedPage } from "../../../src/frontend/pages/page-renderer-thread.ts";
-import { type ListPage, renderPage } from "../../../src/frontend/pages/render-page.ts";
-import { createRenderer, type Renderer } from "../../../src/market/renderer.ts";
+import { DecodeError } from "../../../src/lib/bytes.ts";
+import { createRenderer, type Renderer } from "../../../src/market/changes/renderer.ts";
+import type {
+  CurrencyFormat,
+  RenderedPage,
+} from "../../../src/processes/frontend/pages/page-renderer-thread.ts";
+import { type ListPage, renderPage } from "../../../src/processes/frontend/pages/render-page.ts";
 
 export class PageRenderer {
   readonly #renderer: Renderer;

@@ -1,15 +1,15 @@
 /**
- * Replaces production functions that use a replica's disk: the log's file system (log/embedded/wal/node-files.ts), the
- * store's lock (store/sqlite/directory-lock.ts) and the handling of damaged stores (store/sqlite/damage.ts).
+ * Replaces production functions that use a replica's disk: the log's file system (replication/wal/node-files.ts), the
+ * store's lock (storage/sqlite/file/directory-lock.ts) and the handling of damaged stores (storage/sqlite/file/damage.ts).
  *
  * Production code does not know machines. So this table finds the disk by its directory. It covers the whole simulated
  * world, of which there is only one at a time.
  */
-import { present } from "../../../src/base/assert.ts";
-import { OperatingFailure } from "../../../src/base/failure.ts";
-import type { WalFiles } from "../../../src/log/embedded/wal/files.ts";
-import type { SetAside } from "../../../src/store/sqlite/damage.ts";
-import type { DirectoryLock } from "../../../src/store/sqlite/directory-lock.ts";
+import { present } from "../../../src/lib/assert.ts";
+import { OperatingFailure } from "../../../src/lib/failure.ts";
+import type { WalFiles } from "../../../src/replication/wal/files.ts";
+import type { SetAside } from "../../../src/storage/sqlite/file/damage.ts";
+import type { DirectoryLock } from "../../../src/storage/sqlite/file/directory-lock.ts";
 import type { SimDisk } from "../machines/disk.ts";
 import { StoreDamage } from "../machines/store-file.ts";
 

@@ -1,21 +1,21 @@
 /** The production store on simulated threads and files. */
 import assert from "node:assert/strict";
 import { beforeEach, describe, it } from "node:test";
-import { OperatingFailure } from "../../../src/base/failure.ts";
-import { seededRandom } from "../../../src/base/random.ts";
-import { orderNumber } from "../../../src/base/units.ts";
-import type { Store } from "../../../src/store/port.ts";
-import type { SqliteStoreOptions } from "../../../src/store/sqlite/open-sqlite-store.ts";
+import { OperatingFailure } from "../../../src/lib/failure.ts";
+import { seededRandom } from "../../../src/lib/random.ts";
+import { orderNumber } from "../../../src/lib/units.ts";
+import type { SqliteStoreOptions } from "../../../src/storage/sqlite/open-sqlite-store.ts";
+import type { Store } from "../../../src/storage/store/port.ts";
 
 // Modules that are replaced or changed must be loaded after this one.
 await import("../hooks.ts");
 const { assertSameOrders, assertSameState, describeStore, sorted } = await import(
-  "../../../src/store/conformance.ts"
+  "../../../src/storage/store/conformance.test-support.ts"
 );
-const { copyRange, describeCopying } = await import("../../../src/store/copying.test-support.ts");
-const { openMemoryStore } = await import("../../../src/store/memory.ts");
-const { appendRange, sampleRows } = await import("../../../src/store/sample-entries.test-support.ts");
-const { openSqliteStore } = await import("../../../src/store/sqlite/open-sqlite-store.ts");
+const { copyRange, describeCopying } = await import("../../../src/storage/store/copying.test-support.ts");
+const { openMemoryStore } = await import("../../../src/storage/store/doubles/memory-store.ts");
+const { appendRange, sampleRows } = await import("../../../src/storage/store/sample-entries.test-support.ts");
+const { openSqliteStore } = await import("../../../src/storage/sqlite/open-sqlite-store.ts");
 const { OneMachine } = await import("../machines/one-machine.test-support.ts");
 const { StoreDamage } = await import("../machines/store-file.ts");
 

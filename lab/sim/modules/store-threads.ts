@@ -1,30 +1,30 @@
 /**
- * Replaces src/threads/start-thread.ts for simulated replicas: the writer's and the readers' threads of the store, which
+ * Replaces src/lib/threads/start-thread.ts for simulated replicas: the writer's and the readers' threads of the store, which
  * answer its calls from rows in memory. Each call of the writer takes a sync of the disk and is atomic. A full disk
  * delays it.
  */
 
 import { EventEmitter } from "node:events";
 import { dirname } from "node:path";
-import { assert, present } from "../../../src/base/assert.ts";
-import { ByteReader } from "../../../src/base/bytes.ts";
-import { OperatingFailure } from "../../../src/base/failure.ts";
-import type { Hash128 } from "../../../src/base/hash128.ts";
-import type { OrderNumber, Position } from "../../../src/base/units.ts";
-import { schema } from "../../../src/features/schema.ts";
-import { itemsTable, orderRow } from "../../../src/market/rows.ts";
-import type { RowChanges } from "../../../src/market/state.ts";
-import { allTablesWith } from "../../../src/market/state.ts";
-import { rowsIn } from "../../../src/market/table.ts";
-import type { MemoryStore } from "../../../src/store/memory.ts";
-import type { IncomingCopy, Snapshot } from "../../../src/store/port.ts";
-import { decodeRange, encodeRange } from "../../../src/store/row-ranges.ts";
-import { hashToBlob } from "../../../src/store/sqlite/columns.ts";
-import type { SealedGroup } from "../../../src/store/sqlite/entry-group.ts";
-import type { Queries, SnapshotPart } from "../../../src/store/sqlite/queries.ts";
-import type { ReaderOptions } from "../../../src/store/sqlite/reader-worker.ts";
-import type { Call, ThreadReport } from "../../../src/store/sqlite/thread-messages.ts";
-import type { CopyStep, WriterCalls, WriterOptions } from "../../../src/store/sqlite/writer-worker.ts";
+import { schema } from "../../../src/app/schema.ts";
+import { assert, present } from "../../../src/lib/assert.ts";
+import { ByteReader } from "../../../src/lib/bytes.ts";
+import { OperatingFailure } from "../../../src/lib/failure.ts";
+import type { Hash128 } from "../../../src/lib/hash128.ts";
+import type { OrderNumber, Position } from "../../../src/lib/units.ts";
+import type { RowChanges } from "../../../src/market/state/state.ts";
+import { allTablesWith } from "../../../src/market/state/state.ts";
+import { itemsTable, orderRow } from "../../../src/market/tables/rows.ts";
+import { rowsIn } from "../../../src/market/tables/table.ts";
+import type { Call, ThreadReport } from "../../../src/storage/sqlite/file/thread-messages.ts";
+import type { Queries, SnapshotPart } from "../../../src/storage/sqlite/queries.ts";
+import type { ReaderOptions } from "../../../src/storage/sqlite/reader-worker.ts";
+import { hashToBlob } from "../../../src/storage/sqlite/tables/columns.ts";
+import type { SealedGroup } from "../../../src/storage/sqlite/tables/entry-group.ts";
+import type { CopyStep, WriterCalls, WriterOptions } from "../../../src/storage/sqlite/writer-worker.ts";
+import type { MemoryStore } from "../../../src/storage/store/doubles/memory-store.ts";
+import type { IncomingCopy, Snapshot } from "../../../src/storage/store/port.ts";
+import { decodeRange, encodeRange } from "../../../src/storage/store/row-ranges.ts";
 import { StoreDamage, type StoreFile } from "../machines/store-file.ts";
 import { diskOf } from "./replica-disk.ts";
 

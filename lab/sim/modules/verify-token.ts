@@ -1,5 +1,5 @@
 /**
- * Replaces features/access/api/verify-token.ts, whose library verifies on a thread pool. As there, the result comes in a
+ * Replaces api/routes/access/verify-token.ts, whose library verifies on a thread pool. As there, the result comes in a
  * later event, so a key may be revoked meanwhile.
  */
 import { createHmac } from "node:crypto";

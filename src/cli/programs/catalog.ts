@@ -1,5 +1,5 @@
 /** The program of a catalog. */
-import { startCatalog } from "../../catalog/main.ts";
+import { startCatalog } from "../../processes/catalog/main.ts";
 import { runRole } from "./run-role.ts";
 
 runRole("catalog", startCatalog);

@@ -1,5 +1,5 @@
 /** The program of an order replica. */
-import { startOrder } from "../../order/main.ts";
+import { startOrder } from "../../processes/replica/main.ts";
 import { runRole } from "./run-role.ts";
 
 runRole("order", startOrder);

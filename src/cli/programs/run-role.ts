@@ -1,9 +1,9 @@
 /** Runs one process of the market: takes its configuration from the supervisor, and starts its role. */
 import { flushCompileCache } from "node:module";
-import { assert } from "../../base/assert.ts";
-import { SupervisedHost } from "../../supervisor/process-host.ts";
-import type { CourseConfig } from "../../wire/course.ts";
-import type { ProcessConfig, ProcessHost, RunningProcess } from "../../wire/process.ts";
+import { assert } from "../../lib/assert.ts";
+import { SupervisedHost } from "../../processes/supervisor/children/process-host.ts";
+import type { CourseConfig } from "../../protocol/course.ts";
+import type { ProcessConfig, ProcessHost, RunningProcess } from "../../protocol/process.ts";
 
 /**
  * Node writes its compile cache when a process exits normally, but these processes are often killed. So the cache is

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Hash128 } from "../../base/hash128.ts";
-import { position } from "../../base/units.ts";
-import type { Actor } from "../../market/actor.ts";
-import { counters, marketState, rowsOf } from "../../market/market.ts";
-import { findItem, goods, inSession, named, openShop, tick } from "../fixture.test-support.ts";
-import { type Command, type Reply, requiredRules, restoreMarket } from "../schema.ts";
+import { findItem, goods, inSession, named, openShop, tick } from "../../app/fixture.test-support.ts";
+import { type Command, type Reply, requiredRules, restoreMarket } from "../../app/schema.ts";
+import type { Hash128 } from "../../lib/hash128.ts";
+import { position } from "../../lib/units.ts";
+import type { Actor } from "../../market/changes/actor.ts";
+import { counters, marketState, rowsOf } from "../../market/state/market.ts";
 import { buyersTable } from "./buyer-holds.ts";
 import { accessOf, keysMax, keysTable } from "./tables.ts";
 

@@ -2,12 +2,12 @@
  * For how long each buyer has kept each item in holds. A buyer may keep an item for `secondsPerItem` in all, however many
  * holds that takes. The count begins anew after as long without a hold of the item.
  */
-import { type Described, list, record, varint } from "../../base/codec.ts";
-import type { ItemId } from "../../base/units.ts";
-import { putRow, removeRows, type Transaction } from "../../market/entry.ts";
-import { commandPosition, existingItemId, orderFields } from "../../market/field-codecs.ts";
-import { indexOf, type Market } from "../../market/market.ts";
-import { type TableIndex, table } from "../../market/table.ts";
+import { type Described, list, record, varint } from "../../lib/codec.ts";
+import type { ItemId } from "../../lib/units.ts";
+import { indexOf, type Market } from "../../market/state/market.ts";
+import { putRow, removeRows, type Transaction } from "../../market/state/transaction.ts";
+import { type TableIndex, table } from "../../market/tables/table.ts";
+import { commandPosition, existingItemId, orderFields } from "../../market/values/field-codecs.ts";
 import { accessOf, accessSince } from "./tables.ts";
 
 /** When it is reached, the buyer is forgotten whose last hold is the oldest. */

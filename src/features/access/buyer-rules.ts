@@ -1,14 +1,14 @@
 /** What a buyer may do with holds: only with their own, and only within the limits that stop hoarding. */
 
-import type { ValueOf } from "../../base/codec.ts";
-import type { Hash128 } from "../../base/hash128.ts";
-import type { ItemId } from "../../base/units.ts";
-import type { Transaction } from "../../market/entry.ts";
-import type { Guard } from "../../market/feature.ts";
-import { stricterTerms } from "../../market/item-terms.ts";
-import { indexOf, itemWithId, type Market, resolveItem } from "../../market/market.ts";
-import { partsOf } from "../../market/order-line.ts";
-import type { OneOf } from "../../market/reply.ts";
+import type { ValueOf } from "../../lib/codec.ts";
+import type { Hash128 } from "../../lib/hash128.ts";
+import type { ItemId } from "../../lib/units.ts";
+import type { Guard } from "../../market/core/feature.ts";
+import { stricterTerms } from "../../market/items/item-terms.ts";
+import { indexOf, itemWithId, type Market, resolveItem } from "../../market/state/market.ts";
+import type { OneOf } from "../../market/state/reply.ts";
+import type { Transaction } from "../../market/state/transaction.ts";
+import { partsOf } from "../../market/tables/order-line.ts";
 import type { holds } from "../holds/feature.ts";
 import { currentHold } from "../holds/rules.ts";
 import { type HoldRow, holdsTable, partialTick } from "../holds/tables.ts";

@@ -1,7 +1,7 @@
-/** Access: what strangers may do, the keys of the shop's own programs, and the limits of buyers. api/gate.ts enforces them. */
+/** Access: what strangers may do, the keys of the shop's own programs, and the limits of buyers. api/routes/access/gate.ts enforces them. */
 
-import { choice, list, optional, type RecordOf, record, varint } from "../../base/codec.ts";
-import type { Position } from "../../base/units.ts";
+import { choice, list, optional, type RecordOf, record, varint } from "../../lib/codec.ts";
+import type { Position } from "../../lib/units.ts";
 import {
   type AnyCommand,
   allItemsAffected,
@@ -9,13 +9,13 @@ import {
   noItems,
   nothing,
   outsideBody,
-} from "../../market/command.ts";
-import { putRow, recordChange, removeRows, type Transaction } from "../../market/entry.ts";
-import type { Feature } from "../../market/feature.ts";
-import { hash } from "../../market/field-codecs.ts";
-import { type Market, rowsOf } from "../../market/market.ts";
-import { query } from "../../market/query.ts";
-import { smallWork } from "../../market/work.ts";
+} from "../../market/core/command.ts";
+import type { Feature } from "../../market/core/feature.ts";
+import { query } from "../../market/core/query.ts";
+import { type Market, rowsOf } from "../../market/state/market.ts";
+import { putRow, recordChange, removeRows, type Transaction } from "../../market/state/transaction.ts";
+import { hash } from "../../market/values/field-codecs.ts";
+import { smallWork } from "../../market/values/work.ts";
 import { buyersTable, forgetIdleBuyers } from "./buyer-holds.ts";
 import { buyerGuards } from "./buyer-rules.ts";
 import { accessEvents, accessSettings, accessSubcommands } from "./operation.ts";

@@ -1,10 +1,10 @@
 /** The subcommands, settings and events of access. */
 
-import { usageFailure } from "../../base/command-failure.ts";
-import { bad } from "../../base/event.ts";
-import { choice, integer, shown, texts } from "../../base/flags.ts";
-import type { Settings } from "../../base/setting.ts";
-import { data, json, type Subcommand } from "../../base/verb.ts";
+import { usageFailure } from "../../lib/command-line/command-failure.ts";
+import { choice, integer, shown, texts } from "../../lib/command-line/flags.ts";
+import type { Settings } from "../../lib/command-line/setting.ts";
+import { data, json, type Subcommand } from "../../lib/command-line/subcommand.ts";
+import { bad } from "../../lib/event.ts";
 import { accessKinds, limitMax, scopes } from "./tables.ts";
 
 const limit = (placeholder: string, help: string) => integer(`${placeholder}|off`, [1, limitMax], help);

@@ -1,8 +1,8 @@
 /** What the commands on keys and access answer, and show in the feed of changes. */
 
-import { choice, type RecordOf, record, varint } from "../../base/codec.ts";
-import { change } from "../../market/change.ts";
-import { refusal, reply, transient } from "../../market/reply.ts";
+import { choice, type RecordOf, record, varint } from "../../lib/codec.ts";
+import { change } from "../../market/changes/change.ts";
+import { refusal, reply, transient } from "../../market/state/reply.ts";
 import { type AccessRow, accessRow, keyFacts, keyRow } from "./tables.ts";
 
 /** The key as the API's JSON. */

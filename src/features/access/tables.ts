@@ -1,9 +1,9 @@
 /** Who may use the market: its kind of access with the limits, and its keys. */
-import { choice, type Described, integer, list, record, varint } from "../../base/codec.ts";
-import type { Position } from "../../base/units.ts";
-import { commandPosition, hash, text } from "../../market/field-codecs.ts";
-import { type Market, rowsOf } from "../../market/market.ts";
-import { table } from "../../market/table.ts";
+import { choice, type Described, integer, list, record, varint } from "../../lib/codec.ts";
+import type { Position } from "../../lib/units.ts";
+import { type Market, rowsOf } from "../../market/state/market.ts";
+import { table } from "../../market/tables/table.ts";
+import { commandPosition, hash, text } from "../../market/values/field-codecs.ts";
 
 export const accessSince = 6;
 

@@ -1,13 +1,13 @@
 /** What the market knows of customers: how much each has bought of limited items, and how they are erased. */
 
-import { list, type ValueOf, varint } from "../../base/codec.ts";
-import type { OrderNumber, Position } from "../../base/units.ts";
-import { command, noItems } from "../../market/command.ts";
-import { customerErased } from "../../market/erased-rows.ts";
-import type { Feature } from "../../market/feature.ts";
-import { text } from "../../market/field-codecs.ts";
-import { requestLimits } from "../../market/request-limits.ts";
-import { workPerTurn } from "../../market/work.ts";
+import { list, type ValueOf, varint } from "../../lib/codec.ts";
+import type { OrderNumber, Position } from "../../lib/units.ts";
+import { customerErased } from "../../market/changes/erased-rows.ts";
+import { command, noItems } from "../../market/core/command.ts";
+import type { Feature } from "../../market/core/feature.ts";
+import { text } from "../../market/values/field-codecs.ts";
+import { requestLimits } from "../../market/values/request-limits.ts";
+import { workPerTurn } from "../../market/values/work.ts";
 import { forgetCustomer } from "./forget-customer.ts";
 import {
   customerRules,
@@ -17,7 +17,7 @@ import {
   purchaseCounts,
   purchasesTable,
 } from "./purchases.ts";
-import { customerSubcommands } from "./verbs.ts";
+import { customerSubcommands } from "./subcommands.ts";
 
 const forget = command({
   kind: "forget-customer",

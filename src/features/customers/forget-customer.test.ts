@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { formatHash } from "../../base/hash128.ts";
-import { orderNumber, position } from "../../base/units.ts";
-import { counters, rowsOf } from "../../market/market.ts";
-import { inSession, named, openShop, order } from "../fixture.test-support.ts";
+import { inSession, named, openShop, order } from "../../app/fixture.test-support.ts";
+import type { Command } from "../../app/schema.ts";
+import { formatHash } from "../../lib/hash128.ts";
+import { orderNumber, position } from "../../lib/units.ts";
+import { counters, rowsOf } from "../../market/state/market.ts";
 import { holdsTable } from "../holds/tables.ts";
-import type { Command } from "../schema.ts";
 import { purchasesTable } from "./purchases.ts";
 
 const lamp = { kind: "name", name: "Lamp" } as const;

@@ -6,9 +6,17 @@
  * then records what was erased, by which every store finds the rows to change, also those that it copies.
  */
 
-import type { OrderNumber, Position } from "../../base/units.ts";
-import type { PersonalRow } from "../../market/change.ts";
-import type { Transaction } from "../../market/entry.ts";
+import type { OrderNumber, Position } from "../../lib/units.ts";
+import type { PersonalRow } from "../../market/changes/change.ts";
+import {
+  customerErased,
+  erasureFields,
+  journalWithout,
+  personalRow,
+  withoutCustomer,
+} from "../../market/changes/erased-rows.ts";
+import { rowsOf } from "../../market/state/market.ts";
+import type { Transaction } from "../../market/state/transaction.ts";
 import {
   eraseFromJournal,
   eraseFromOrder,
@@ -16,16 +24,8 @@ import {
   orderState,
   putRow,
   recordChange,
-} from "../../market/entry.ts";
-import {
-  customerErased,
-  erasureFields,
-  journalWithout,
-  personalRow,
-  withoutCustomer,
-} from "../../market/erased-rows.ts";
-import { rowsOf } from "../../market/market.ts";
-import type { Table } from "../../market/table.ts";
+} from "../../market/state/transaction.ts";
+import type { Table } from "../../market/tables/table.ts";
 import { customerId, resetPurchases } from "./purchases.ts";
 
 export function forgetCustomer(

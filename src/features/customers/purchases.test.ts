@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { formatHash } from "../../base/hash128.ts";
-import { orderNumber } from "../../base/units.ts";
-import type { TermsChange } from "../../market/item-terms.ts";
-import { counters, marketState, rowsOf } from "../../market/market.ts";
-import { at, goods, named, openShop, order, Shop, tick, underKey } from "../fixture.test-support.ts";
-import { restoreMarket } from "../schema.ts";
+import { at, goods, named, openShop, order, Shop, tick, underKey } from "../../app/fixture.test-support.ts";
+import { restoreMarket } from "../../app/schema.ts";
+import { formatHash } from "../../lib/hash128.ts";
+import { orderNumber } from "../../lib/units.ts";
+import type { TermsChange } from "../../market/items/item-terms.ts";
+import { counters, marketState, rowsOf } from "../../market/state/market.ts";
 import { purchasesTable } from "./purchases.ts";
 
 /** A market in which each customer may have two lamps and two ropes. */

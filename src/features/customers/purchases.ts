@@ -1,20 +1,20 @@
 /** Counts the units that each customer has bought or reserved, for items and products with `maxPerCustomer`. */
 
-import { integer, record } from "../../base/codec.ts";
-import type { ItemId, Position } from "../../base/units.ts";
-import { customerKey } from "../../market/customer-key.ts";
-import type { Transaction } from "../../market/entry.ts";
-import { putRow, removeRows } from "../../market/entry.ts";
-import { existingItemId, text } from "../../market/field-codecs.ts";
-import { stockSince } from "../../market/item-links.ts";
-import { variantsOf } from "../../market/item-table.ts";
-import type { StoredTerms } from "../../market/item-terms.ts";
-import type { Market } from "../../market/market.ts";
-import { itemWithId, rowsOf } from "../../market/market.ts";
-import { foldName } from "../../market/names.ts";
-import type { OrderLine } from "../../market/order-line.ts";
+import { integer, record } from "../../lib/codec.ts";
+import type { ItemId, Position } from "../../lib/units.ts";
+import { stockSince } from "../../market/items/item-links.ts";
+import { variantsOf } from "../../market/items/item-table.ts";
+import type { StoredTerms } from "../../market/items/item-terms.ts";
 import { ruleSet } from "../../market/rules.ts";
-import { type Table, table } from "../../market/table.ts";
+import type { Market } from "../../market/state/market.ts";
+import { itemWithId, rowsOf } from "../../market/state/market.ts";
+import type { Transaction } from "../../market/state/transaction.ts";
+import { putRow, removeRows } from "../../market/state/transaction.ts";
+import type { OrderLine } from "../../market/tables/order-line.ts";
+import { type Table, table } from "../../market/tables/table.ts";
+import { customerKey } from "../../market/values/customer-key.ts";
+import { existingItemId, text } from "../../market/values/field-codecs.ts";
+import { foldName } from "../../market/values/names.ts";
 
 export const customerRules = ruleSet(
   {
@@ -22,7 +22,7 @@ export const customerRules = ruleSet(
     purchaseCountsMax: 250_000,
     /** Beyond this many counts, each tick forgets those of sales that have ended. */
     purchaseCountsKept: Number.POSITIVE_INFINITY,
-    /** Whether limits and erasure compare customers by their keys (market/customer-key.ts). Otherwise the exact text. */
+    /** Whether limits and erasure compare customers by their keys (market/values/customer-key.ts). Otherwise the exact text. */
     comparesCustomerKeys: false,
   },
   { 5: { purchaseCountsMax: 1_000_000, purchaseCountsKept: 900_000, comparesCustomerKeys: true } },

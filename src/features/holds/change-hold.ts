@@ -2,15 +2,15 @@
  * Replaces the lines of a hold in one step. Units that stay keep their price and their location. Only added units are
  * checked, as if the dropped ones were free already. So a buyer can swap a size without racing others.
  */
-import type { RecordOf, ValueOf } from "../../base/codec.ts";
-import { putRow, recordChange, type Transaction } from "../../market/entry.ts";
-import { referenceText } from "../../market/item-reference.ts";
-import { defaultLocation } from "../../market/item-stock.ts";
-import { moveLine } from "../../market/ledger.ts";
-import { indexOf, type Market, resolveItem } from "../../market/market.ts";
-import { joinLines, type OrderLine, partsOf, sliceLine } from "../../market/order-line.ts";
-import type { OneOf } from "../../market/reply.ts";
-import { requestLimits } from "../../market/request-limits.ts";
+import type { RecordOf, ValueOf } from "../../lib/codec.ts";
+import { referenceText } from "../../market/items/item-reference.ts";
+import { defaultLocation } from "../../market/items/item-stock.ts";
+import { indexOf, type Market, resolveItem } from "../../market/state/market.ts";
+import type { OneOf } from "../../market/state/reply.ts";
+import { putRow, recordChange, type Transaction } from "../../market/state/transaction.ts";
+import { moveLine } from "../../market/stock/ledger.ts";
+import { joinLines, type OrderLine, partsOf, sliceLine } from "../../market/tables/order-line.ts";
+import { requestLimits } from "../../market/values/request-limits.ts";
 import { countLines } from "../customers/purchases.ts";
 import { type LineRequest, orderRules, type Sourcing } from "../orders/order-request.ts";
 import { selectLines, totalOf } from "../orders/place-order.ts";

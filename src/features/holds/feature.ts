@@ -1,18 +1,18 @@
 /** Holds reserve units for a buyer, who may confirm them later. rules.ts has the decisions. */
 
-import { varint } from "../../base/codec.ts";
-import type { Hash128 } from "../../base/hash128.ts";
-import { allItemsAffected, command, noItems, nothing } from "../../market/command.ts";
-import type { Feature } from "../../market/feature.ts";
-import { hash } from "../../market/field-codecs.ts";
-import { stockSince } from "../../market/item-links.ts";
-import { indexOf, type Market } from "../../market/market.ts";
-import { orderPlaced } from "../../market/order-changes.ts";
-import { partsOf } from "../../market/order-line.ts";
-import { query } from "../../market/query.ts";
-import type { WriteSet } from "../../market/scope.ts";
-import { unknownItem } from "../../market/stock-refusals.ts";
-import { orderWork, unknownLinesWork, workPerTurn } from "../../market/work.ts";
+import { varint } from "../../lib/codec.ts";
+import type { Hash128 } from "../../lib/hash128.ts";
+import { orderPlaced } from "../../market/changes/order-changes.ts";
+import { allItemsAffected, command, noItems, nothing } from "../../market/core/command.ts";
+import type { Feature } from "../../market/core/feature.ts";
+import { query } from "../../market/core/query.ts";
+import type { WriteSet } from "../../market/core/write-set.ts";
+import { stockSince } from "../../market/items/item-links.ts";
+import { indexOf, type Market } from "../../market/state/market.ts";
+import { unknownItem } from "../../market/stock/stock-refusals.ts";
+import { partsOf } from "../../market/tables/order-line.ts";
+import { hash } from "../../market/values/field-codecs.ts";
+import { orderWork, unknownLinesWork, workPerTurn } from "../../market/values/work.ts";
 import { affectsLines, describeLines, linesSince, shapeProblem, stockWork } from "../orders/order-request.ts";
 import { lineRefusals, placedReply } from "../orders/replies.ts";
 import { changeHold } from "./change-hold.ts";

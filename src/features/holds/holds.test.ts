@@ -2,9 +2,6 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { someCommand } from "../../../lab/features/commands.test-support.ts";
-import type { Hash128 } from "../../base/hash128.ts";
-import { formatHash } from "../../base/hash128.ts";
-import { counters, indexOf, marketState } from "../../market/market.ts";
 import {
   findItem,
   goods,
@@ -15,10 +12,13 @@ import {
   type Shop,
   tick,
   underKey,
-} from "../fixture.test-support.ts";
+} from "../../app/fixture.test-support.ts";
+import type { Command, CommandOf, Reply } from "../../app/schema.ts";
+import { restoreMarket } from "../../app/schema.ts";
+import type { Hash128 } from "../../lib/hash128.ts";
+import { formatHash } from "../../lib/hash128.ts";
+import { counters, indexOf, marketState } from "../../market/state/market.ts";
 import type { LineRequest } from "../orders/order-request.ts";
-import type { Command, CommandOf, Reply } from "../schema.ts";
-import { restoreMarket } from "../schema.ts";
 import { currentHold } from "./rules.ts";
 import { holdsTable } from "./tables.ts";
 

@@ -1,15 +1,15 @@
 /** What the commands on holds answer, and show in the feed of changes. */
 
-import { varint } from "../../base/codec.ts";
-import type { Hash128 } from "../../base/hash128.ts";
-import { formatHash } from "../../base/hash128.ts";
-import type { OrderNumber } from "../../base/units.ts";
-import { type ChangeKind, change, type ShownChange } from "../../market/change.ts";
-import type { StockMovement } from "../../market/item-stock.ts";
-import { lineMovements, orderLines } from "../../market/order-line.ts";
-import type { Renderer } from "../../market/renderer.ts";
-import { refusal, reply } from "../../market/reply.ts";
-import { ofUnits } from "../../market/stock-refusals.ts";
+import { varint } from "../../lib/codec.ts";
+import type { Hash128 } from "../../lib/hash128.ts";
+import { formatHash } from "../../lib/hash128.ts";
+import type { OrderNumber } from "../../lib/units.ts";
+import { type ChangeKind, change, type ShownChange } from "../../market/changes/change.ts";
+import type { Renderer } from "../../market/changes/renderer.ts";
+import type { StockMovement } from "../../market/items/item-stock.ts";
+import { refusal, reply } from "../../market/state/reply.ts";
+import { ofUnits } from "../../market/stock/stock-refusals.ts";
+import { lineMovements, orderLines } from "../../market/tables/order-line.ts";
 import type { HoldRow } from "./tables.ts";
 import { heldUntil, holdRow, versionOf } from "./tables.ts";
 

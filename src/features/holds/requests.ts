@@ -1,11 +1,11 @@
 /** What can be asked about a hold, and within which limits. */
 
-import { integer, optional, varint } from "../../base/codec.ts";
-import { outsideBody } from "../../market/command.ts";
-import { hash, orderFields } from "../../market/field-codecs.ts";
+import { integer, optional, varint } from "../../lib/codec.ts";
+import { outsideBody } from "../../market/core/command.ts";
 import { ruleSet } from "../../market/rules.ts";
+import { hash, orderFields } from "../../market/values/field-codecs.ts";
 import { linesBody, requestedLines } from "../orders/order-request.ts";
-import { salesSince } from "../sales/admission.ts";
+import { salesSince } from "../waiting-room/admission.ts";
 
 /** Entries of existing logs are validated against these, so they may rise but never fall. */
 export const holdRequestLimits = {

@@ -6,19 +6,19 @@
  * client is still there.
  */
 
-import { present } from "../../base/assert.ts";
-import type { RecordOf, ValueOf } from "../../base/codec.ts";
-import type { Hash128 } from "../../base/hash128.ts";
-import { ticks } from "../../base/units.ts";
-import type { ChangeKind } from "../../market/change.ts";
-import type { Transaction } from "../../market/entry.ts";
-import { putRow, recordChange, removeRows } from "../../market/entry.ts";
-import { moveLine, tradeLine } from "../../market/ledger.ts";
-import type { Market } from "../../market/market.ts";
-import { indexOf, resolveItem } from "../../market/market.ts";
-import type { OneOf } from "../../market/reply.ts";
-import type { Mutable, OrderRow } from "../../market/rows.ts";
-import type { unknownItem } from "../../market/stock-refusals.ts";
+import { present } from "../../lib/assert.ts";
+import type { RecordOf, ValueOf } from "../../lib/codec.ts";
+import type { Hash128 } from "../../lib/hash128.ts";
+import { ticks } from "../../lib/units.ts";
+import type { ChangeKind } from "../../market/changes/change.ts";
+import type { Market } from "../../market/state/market.ts";
+import { indexOf, resolveItem } from "../../market/state/market.ts";
+import type { OneOf } from "../../market/state/reply.ts";
+import type { Transaction } from "../../market/state/transaction.ts";
+import { putRow, recordChange, removeRows } from "../../market/state/transaction.ts";
+import { moveLine, tradeLine } from "../../market/stock/ledger.ts";
+import type { unknownItem } from "../../market/stock/stock-refusals.ts";
+import type { Mutable, OrderRow } from "../../market/tables/rows.ts";
 import { countLines } from "../customers/purchases.ts";
 import { canonicalSourcing } from "../orders/allocate.ts";
 import type { Placed } from "../orders/place-order.ts";

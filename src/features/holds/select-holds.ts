@@ -1,10 +1,10 @@
 /** Finds the active holds of a customer or of an item, to list or to release them. */
-import { list, optional, type RecordOf } from "../../base/codec.ts";
-import { formatHash } from "../../base/hash128.ts";
-import { hash, itemName, text } from "../../market/field-codecs.ts";
-import { indexOf, type Market, resolveItem } from "../../market/market.ts";
-import { partsOf } from "../../market/order-line.ts";
-import { requestLimits } from "../../market/request-limits.ts";
+import { list, optional, type RecordOf } from "../../lib/codec.ts";
+import { formatHash } from "../../lib/hash128.ts";
+import { indexOf, type Market, resolveItem } from "../../market/state/market.ts";
+import { partsOf } from "../../market/tables/order-line.ts";
+import { hash, itemName, text } from "../../market/values/field-codecs.ts";
+import { requestLimits } from "../../market/values/request-limits.ts";
 import { type HoldRow, holdsTable } from "./tables.ts";
 
 /** All given conditions must hold. */

@@ -1,6 +1,6 @@
 /** The limits that an operator can set for holds. */
-import { integer } from "../../base/flags.ts";
-import type { Settings } from "../../base/setting.ts";
+import { integer } from "../../lib/command-line/flags.ts";
+import type { Settings } from "../../lib/command-line/setting.ts";
 import { holdRequestLimits } from "./requests.ts";
 
 export const holdSettings = {

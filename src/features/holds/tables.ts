@@ -3,16 +3,16 @@
  * what became of its hold.
  */
 
-import type { Described } from "../../base/codec.ts";
-import { checked, choice, constant, optional, record, varint } from "../../base/codec.ts";
-import type { Hash128 } from "../../base/hash128.ts";
-import { formatHash } from "../../base/hash128.ts";
-import type { ItemId, OrderNumber, Position, Ticks } from "../../base/units.ts";
-import { customerKey } from "../../market/customer-key.ts";
-import { commandPosition, hash, orderFields, text } from "../../market/field-codecs.ts";
-import { orderLines, partsOf } from "../../market/order-line.ts";
-import type { TableIndex } from "../../market/table.ts";
-import { table } from "../../market/table.ts";
+import type { Described } from "../../lib/codec.ts";
+import { checked, choice, constant, optional, record, varint } from "../../lib/codec.ts";
+import type { Hash128 } from "../../lib/hash128.ts";
+import { formatHash } from "../../lib/hash128.ts";
+import type { ItemId, OrderNumber, Position, Ticks } from "../../lib/units.ts";
+import { orderLines, partsOf } from "../../market/tables/order-line.ts";
+import type { TableIndex } from "../../market/tables/table.ts";
+import { table } from "../../market/tables/table.ts";
+import { customerKey } from "../../market/values/customer-key.ts";
+import { commandPosition, hash, orderFields, text } from "../../market/values/field-codecs.ts";
 import { sourcing } from "../orders/order-request.ts";
 
 const holdEnd = checked(

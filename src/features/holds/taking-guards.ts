@@ -1,10 +1,10 @@
 /** One guard for all commands by which a client takes free units: purchases, holds, and changes of a hold's lines. */
-import type { RecordOf } from "../../base/codec.ts";
-import type { ItemId } from "../../base/units.ts";
-import type { AnyCommand } from "../../market/command.ts";
-import type { Transaction } from "../../market/entry.ts";
-import type { Guard } from "../../market/feature.ts";
-import { type Item, type Market, resolveItem } from "../../market/market.ts";
+import type { RecordOf } from "../../lib/codec.ts";
+import type { ItemId } from "../../lib/units.ts";
+import type { AnyCommand } from "../../market/core/command.ts";
+import type { Guard } from "../../market/core/feature.ts";
+import { type Item, type Market, resolveItem } from "../../market/state/market.ts";
+import type { Transaction } from "../../market/state/transaction.ts";
 import type { LinesRequest, OrderRequest } from "../orders/order-request.ts";
 import type { changeBody } from "./requests.ts";
 import { findActive } from "./rules.ts";

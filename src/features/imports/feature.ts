@@ -1,14 +1,14 @@
 /** Imports add and change many items by one decision, all or none. rules.ts has the decisions. */
 
-import { boolean, varint } from "../../base/codec.ts";
-import { allItemsAffected, command, noItems, nothing } from "../../market/command.ts";
-import type { Feature } from "../../market/feature.ts";
-import { hash } from "../../market/field-codecs.ts";
-import { indexOf } from "../../market/market.ts";
-import { query } from "../../market/query.ts";
-import { workPerTurn } from "../../market/work.ts";
+import { boolean, varint } from "../../lib/codec.ts";
+import { allItemsAffected, command, noItems, nothing } from "../../market/core/command.ts";
+import type { Feature } from "../../market/core/feature.ts";
+import { query } from "../../market/core/query.ts";
+import { indexOf } from "../../market/state/market.ts";
+import { hash } from "../../market/values/field-codecs.ts";
+import { workPerTurn } from "../../market/values/work.ts";
+import { locationAdded } from "../items/add-location.ts";
 import { itemAdded, itemChanged } from "../items/changes.ts";
-import { locationAdded } from "../locations/add-location.ts";
 import { decodeImportRows, importRows, rulesOfRows } from "./import-rows.ts";
 import {
   applyImport,
@@ -19,8 +19,8 @@ import {
   importRules,
   stageImport,
 } from "./rules.ts";
+import { importSubcommands } from "./subcommands.ts";
 import { importerTable, partsTable } from "./tables.ts";
-import { importSubcommands } from "./verbs.ts";
 
 const common = { since: 4, loads: nothing, replies: [importReply] } as const;
 

@@ -2,12 +2,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { importPart } from "../../../lab/features/imports/generator.test-support.ts";
-import { itemId } from "../../base/units.ts";
-import { validateNewDefinition } from "../../market/definition-validation.ts";
-import { marketState } from "../../market/market.ts";
-import { requestLimits } from "../../market/request-limits.ts";
-import { goods, inSession, named, openShop, order, Shop } from "../fixture.test-support.ts";
-import { commandWork, restoreMarket } from "../schema.ts";
+import { goods, inSession, named, openShop, order, Shop } from "../../app/fixture.test-support.ts";
+import { commandWork, restoreMarket } from "../../app/schema.ts";
+import { itemId } from "../../lib/units.ts";
+import { validateNewDefinition } from "../../market/definition/definition-validation.ts";
+import { marketState } from "../../market/state/market.ts";
+import { requestLimits } from "../../market/values/request-limits.ts";
 import type { ImportRow } from "./import-rows.ts";
 
 const locations = Array.from({ length: 50 }, (_, i) => ({ name: `Store ${i}`, sells: true }));

@@ -1,7 +1,7 @@
 /** The rows of an import: locations and items to add, and changes of items. They stay encoded until they are used, because there may be very many. */
 
-import { ByteReader } from "../../base/bytes.ts";
-import type { Codec, Described } from "../../base/codec.ts";
+import { ByteReader } from "../../lib/bytes.ts";
+import type { Codec, Described } from "../../lib/codec.ts";
 import {
   checked,
   constant,
@@ -12,14 +12,14 @@ import {
   signed,
   union,
   varint,
-} from "../../base/codec.ts";
-import type { ItemId } from "../../base/units.ts";
-import { hasStockFields } from "../../market/definition.ts";
-import { itemDefinition, locationFields } from "../../market/definition-codec.ts";
-import { ownBytes } from "../../market/field-codecs.ts";
-import { hasRepeatedName, stockSince } from "../../market/item-links.ts";
-import { defaultLocation, perLocation } from "../../market/item-stock.ts";
-import type { OneOf } from "../../market/reply.ts";
+} from "../../lib/codec.ts";
+import type { ItemId } from "../../lib/units.ts";
+import { hasStockFields } from "../../market/definition/definition.ts";
+import { itemDefinition, locationFields } from "../../market/definition/definition-codec.ts";
+import { hasRepeatedName, stockSince } from "../../market/items/item-links.ts";
+import { defaultLocation, perLocation } from "../../market/items/item-stock.ts";
+import type { OneOf } from "../../market/state/reply.ts";
+import { ownBytes } from "../../market/values/field-codecs.ts";
 import { editFields, type ItemEdit, linkFields } from "../items/edit-fields.ts";
 import { stockChangeFields } from "../items/stock-changes.ts";
 

@@ -1,7 +1,7 @@
 /** What the staged rows of an import will take. It follows from the rows alone, so a restarted replica finds the same. */
-import type { ItemId } from "../../base/units.ts";
-import type { LocationDefinition } from "../../market/definition.ts";
-import { foldName } from "../../market/names.ts";
+import type { ItemId } from "../../lib/units.ts";
+import type { LocationDefinition } from "../../market/definition/definition.ts";
+import { foldName } from "../../market/values/names.ts";
 import { type ImportRow, stocksOfRow, textsOf } from "./import-rows.ts";
 
 /** Names are folded, except in `usable`. */

@@ -5,22 +5,22 @@
  * once, and everything that follows it is certain to succeed.
  */
 
-import { assert } from "../../base/assert.ts";
-import { ByteReader } from "../../base/bytes.ts";
-import type { ValueOf } from "../../base/codec.ts";
-import { varint } from "../../base/codec.ts";
-import type { Hash128 } from "../../base/hash128.ts";
-import { equalHash } from "../../base/hash128.ts";
-import type { Transaction } from "../../market/entry.ts";
-import { putRow, removeRows } from "../../market/entry.ts";
-import { defaultLocation } from "../../market/item-stock.ts";
-import type { Item, Market } from "../../market/market.ts";
-import { indexOf, itemWithId, rowsOf } from "../../market/market.ts";
-import type { OneOf } from "../../market/reply.ts";
-import { refusal, reply } from "../../market/reply.ts";
+import { assert } from "../../lib/assert.ts";
+import { ByteReader } from "../../lib/bytes.ts";
+import type { ValueOf } from "../../lib/codec.ts";
+import { varint } from "../../lib/codec.ts";
+import type { Hash128 } from "../../lib/hash128.ts";
+import { equalHash } from "../../lib/hash128.ts";
+import { defaultLocation } from "../../market/items/item-stock.ts";
 import { ruleSet } from "../../market/rules.ts";
+import type { Item, Market } from "../../market/state/market.ts";
+import { indexOf, itemWithId, rowsOf } from "../../market/state/market.ts";
+import type { OneOf } from "../../market/state/reply.ts";
+import { refusal, reply } from "../../market/state/reply.ts";
+import type { Transaction } from "../../market/state/transaction.ts";
+import { putRow, removeRows } from "../../market/state/transaction.ts";
+import { addLocation } from "../items/add-location.ts";
 import { addItem, additionRefusal, applyEdit, editRefusal } from "../items/rules.ts";
-import { addLocation } from "../locations/add-location.ts";
 import { additionsOf, decodeImportRows, type ImportRow, importRow } from "./import-rows.ts";
 import { Reserved } from "./reserved.ts";
 import { rowRefusal, rowRefusals } from "./staging-refusal.ts";

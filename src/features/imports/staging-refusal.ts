@@ -2,18 +2,18 @@
  * Checks a row of an import against the market and the rows before it, so that carrying it out cannot fail. Where an
  * earlier row would make room, as by leaving a product, the check does not count on that.
  */
-import type { ProductRequest, UsesRequest } from "../../market/item-links.ts";
-import { referenceText } from "../../market/item-reference.ts";
-import { stockAt } from "../../market/item-stock.ts";
-import { findLocation } from "../../market/locations.ts";
-import { type Item, indexOf, type Market } from "../../market/market.ts";
-import { foldName } from "../../market/names.ts";
-import type { OneOf } from "../../market/reply.ts";
+import type { ProductRequest, UsesRequest } from "../../market/items/item-links.ts";
+import { referenceText } from "../../market/items/item-reference.ts";
+import { stockAt } from "../../market/items/item-stock.ts";
+import { type Item, indexOf, type Market } from "../../market/state/market.ts";
+import type { OneOf } from "../../market/state/reply.ts";
+import { findLocation } from "../../market/stock/locations.ts";
+import { foldName } from "../../market/values/names.ts";
+import { locationRefusal, locationRefusals } from "../items/add-location.ts";
 import { editRefusals, stockChanged } from "../items/changes.ts";
 import { productRefusal, usesRefusal } from "../items/link-refusals.ts";
 import { additionRefusal, editRefusal } from "../items/rules.ts";
 import type { FindLocation } from "../items/stock-changes.ts";
-import { locationRefusal, locationRefusals } from "../locations/add-location.ts";
 import { additionsOf, type ImportRow, stocksOfRow, textsOf } from "./import-rows.ts";
 import { partsTable } from "./tables.ts";
 

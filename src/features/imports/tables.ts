@@ -3,17 +3,17 @@
  * accepted or dropped. Then they are carried out one after another, so that no command blocks the replicas for long.
  */
 
-import type { Described } from "../../base/codec.ts";
-import { integer, record, varint } from "../../base/codec.ts";
-import { formatHash } from "../../base/hash128.ts";
-import type { Ticks } from "../../base/units.ts";
-import { actor, actorsSince } from "../../market/actor.ts";
-import { commandPosition, hash } from "../../market/field-codecs.ts";
-import type { Market } from "../../market/market.ts";
-import { rowsOf } from "../../market/market.ts";
-import { refusal } from "../../market/reply.ts";
-import type { TableIndex } from "../../market/table.ts";
-import { table } from "../../market/table.ts";
+import type { Described } from "../../lib/codec.ts";
+import { integer, record, varint } from "../../lib/codec.ts";
+import { formatHash } from "../../lib/hash128.ts";
+import type { Ticks } from "../../lib/units.ts";
+import { actor, actorsSince } from "../../market/changes/actor.ts";
+import type { Market } from "../../market/state/market.ts";
+import { rowsOf } from "../../market/state/market.ts";
+import { refusal } from "../../market/state/reply.ts";
+import type { TableIndex } from "../../market/tables/table.ts";
+import { table } from "../../market/tables/table.ts";
+import { commandPosition, hash } from "../../market/values/field-codecs.ts";
 import { decodeImportRows, importRows } from "./import-rows.ts";
 import { Reserved } from "./reserved.ts";
 

@@ -1,11 +1,19 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { itemId } from "../../base/units.ts";
-import type { MarketDefinition } from "../../market/definition.ts";
-import { listItems } from "../../market/market.ts";
-import type { RequestId } from "../../market/request-id.ts";
-import { findItem, goods, inSession, named, openShop, order, underKey } from "../fixture.test-support.ts";
-import type { CommandOf } from "../schema.ts";
+import {
+  findItem,
+  goods,
+  inSession,
+  named,
+  openShop,
+  order,
+  underKey,
+} from "../../app/fixture.test-support.ts";
+import type { CommandOf } from "../../app/schema.ts";
+import { itemId } from "../../lib/units.ts";
+import type { MarketDefinition } from "../../market/definition/definition.ts";
+import { listItems } from "../../market/state/market.ts";
+import type { RequestId } from "../../market/values/request-id.ts";
 
 type Change = Omit<CommandOf<"change-item">, "kind" | "id" | "item">;
 

@@ -1,15 +1,15 @@
 /** What the commands on items answer, and show in the feed of changes. */
 
-import { optional, signed, varint } from "../../base/codec.ts";
-import type { ShownChange } from "../../market/change.ts";
-import { change } from "../../market/change.ts";
-import { existingItemId, itemName, text } from "../../market/field-codecs.ts";
-import { defaultLocation, locationName, stockAt } from "../../market/item-stock.ts";
-import type { Renderer } from "../../market/renderer.ts";
-import { laterRefusal, refusal, reply } from "../../market/reply.ts";
-import type { ItemRow } from "../../market/rows.ts";
-import { itemsTable } from "../../market/rows.ts";
-import { ofItem, unknownLocation } from "../../market/stock-refusals.ts";
+import { optional, signed, varint } from "../../lib/codec.ts";
+import type { ShownChange } from "../../market/changes/change.ts";
+import { change } from "../../market/changes/change.ts";
+import type { Renderer } from "../../market/changes/renderer.ts";
+import { defaultLocation, locationName, stockAt } from "../../market/items/item-stock.ts";
+import { laterRefusal, refusal, reply } from "../../market/state/reply.ts";
+import { ofItem, unknownLocation } from "../../market/stock/stock-refusals.ts";
+import type { ItemRow } from "../../market/tables/rows.ts";
+import { itemsTable } from "../../market/tables/rows.ts";
+import { existingItemId, itemName, text } from "../../market/values/field-codecs.ts";
 import { linkRefusals } from "./link-refusals.ts";
 import { stockChangeRefusals, stockChanges, stockMovements } from "./stock-changes.ts";
 

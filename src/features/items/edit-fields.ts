@@ -1,11 +1,11 @@
 /** The fields that change an item, in a command and in a row of an import. */
 
-import type { RecordOf } from "../../base/codec.ts";
-import { nullable, optional, record, signed } from "../../base/codec.ts";
-import { itemText, price } from "../../market/field-codecs.ts";
-import { productRequest, usesRequest } from "../../market/item-links.ts";
-import { termsChange } from "../../market/item-terms.ts";
-import { nameProblem } from "../../market/names.ts";
+import type { RecordOf } from "../../lib/codec.ts";
+import { nullable, optional, record, signed } from "../../lib/codec.ts";
+import { productRequest, usesRequest } from "../../market/items/item-links.ts";
+import { termsChange } from "../../market/items/item-terms.ts";
+import { itemText, price } from "../../market/values/field-codecs.ts";
+import { nameProblem } from "../../market/values/names.ts";
 import type { StockChanges } from "./stock-changes.ts";
 
 export const editFields = {

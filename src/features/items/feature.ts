@@ -1,23 +1,23 @@
 /** Items are added, edited, counted and restocked. Their table is in the kernel, because its ledger moves their units. */
 
-import type { RecordOf, ValueOf } from "../../base/codec.ts";
-import { integer, optional, record, signed, varint } from "../../base/codec.ts";
-import { command, nothing } from "../../market/command.ts";
-import { hasStockFields } from "../../market/definition.ts";
-import { itemDefinition } from "../../market/definition-codec.ts";
-import type { Transaction } from "../../market/entry.ts";
-import type { Feature } from "../../market/feature.ts";
-import { itemText, price } from "../../market/field-codecs.ts";
-import { stockSince } from "../../market/item-links.ts";
-import type { ItemReference } from "../../market/item-reference.ts";
-import { describeReference, itemReference, referenceText } from "../../market/item-reference.ts";
-import { defaultLocation, locationName, stockAt } from "../../market/item-stock.ts";
-import { findLocation } from "../../market/locations.ts";
-import type { Market } from "../../market/market.ts";
-import { resolveItem } from "../../market/market.ts";
-import { requestLimits } from "../../market/request-limits.ts";
-import type { WriteSet } from "../../market/scope.ts";
-import { smallWork } from "../../market/work.ts";
+import type { RecordOf, ValueOf } from "../../lib/codec.ts";
+import { integer, optional, record, signed, varint } from "../../lib/codec.ts";
+import { command, nothing } from "../../market/core/command.ts";
+import type { Feature } from "../../market/core/feature.ts";
+import type { WriteSet } from "../../market/core/write-set.ts";
+import { hasStockFields } from "../../market/definition/definition.ts";
+import { itemDefinition } from "../../market/definition/definition-codec.ts";
+import { stockSince } from "../../market/items/item-links.ts";
+import type { ItemReference } from "../../market/items/item-reference.ts";
+import { describeReference, itemReference, referenceText } from "../../market/items/item-reference.ts";
+import { defaultLocation, locationName, stockAt } from "../../market/items/item-stock.ts";
+import type { Market } from "../../market/state/market.ts";
+import { resolveItem } from "../../market/state/market.ts";
+import type { Transaction } from "../../market/state/transaction.ts";
+import { findLocation } from "../../market/stock/locations.ts";
+import { itemText, price } from "../../market/values/field-codecs.ts";
+import { requestLimits } from "../../market/values/request-limits.ts";
+import { smallWork } from "../../market/values/work.ts";
 import { importInProgress, isImporting } from "../imports/tables.ts";
 import {
   addedReply,

@@ -1,7 +1,5 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { listItems } from "../../market/market.ts";
-import { noStoredRows } from "../../market/stored-rows.ts";
 import {
   at,
   findItem,
@@ -12,9 +10,11 @@ import {
   order,
   type Shop,
   tick,
-} from "../fixture.test-support.ts";
-import type { Command, CommandOf, Reply } from "../schema.ts";
-import { apply } from "../schema.ts";
+} from "../../app/fixture.test-support.ts";
+import type { Command, CommandOf, Reply } from "../../app/schema.ts";
+import { apply } from "../../app/schema.ts";
+import { listItems } from "../../market/state/market.ts";
+import { noStoredRows } from "../../market/state/stored-rows.ts";
 
 const lamp = { kind: "name", name: "Lamp" } as const;
 

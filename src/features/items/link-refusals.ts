@@ -1,12 +1,13 @@
 /** Why an item cannot join a product, or use other items. */
-import { itemName } from "../../market/field-codecs.ts";
-import type { ProductRequest, UsesRequest } from "../../market/item-links.ts";
-import { referenceText } from "../../market/item-reference.ts";
-import { variantsOf } from "../../market/item-table.ts";
-import { type Item, type Market, resolveItem } from "../../market/market.ts";
-import { type OneOf, refusal } from "../../market/reply.ts";
-import { requestLimits } from "../../market/request-limits.ts";
-import { outOfRange, unknownItem } from "../../market/stock-refusals.ts";
+
+import type { ProductRequest, UsesRequest } from "../../market/items/item-links.ts";
+import { referenceText } from "../../market/items/item-reference.ts";
+import { variantsOf } from "../../market/items/item-table.ts";
+import { type Item, type Market, resolveItem } from "../../market/state/market.ts";
+import { type OneOf, refusal } from "../../market/state/reply.ts";
+import { outOfRange, unknownItem } from "../../market/stock/stock-refusals.ts";
+import { itemName } from "../../market/values/field-codecs.ts";
+import { requestLimits } from "../../market/values/request-limits.ts";
 
 const nameOf = ({ name }: { readonly name: string }): string => name;
 

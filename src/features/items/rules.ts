@@ -1,19 +1,19 @@
 /** Decides additions, edits and restocks of items. */
 
-import type { ItemDefinition, RestockRule } from "../../market/definition.ts";
-import type { Transaction } from "../../market/entry.ts";
-import { recordChange, recordItemChange } from "../../market/entry.ts";
-import type { ProductRequest } from "../../market/item-links.ts";
-import { defaultLocation } from "../../market/item-stock.ts";
-import { isRetired, setName, setSku, setTexts } from "../../market/item-table.ts";
-import { changedTerms } from "../../market/item-terms.ts";
-import { createItem, maxStock, moveUnits } from "../../market/ledger.ts";
-import { changeLinks, joinProduct, setUses } from "../../market/link-items.ts";
-import { findLocation } from "../../market/locations.ts";
-import type { Item, Market } from "../../market/market.ts";
-import { shownItem } from "../../market/market.ts";
-import type { OneOf } from "../../market/reply.ts";
-import type { ItemRow } from "../../market/rows.ts";
+import type { ItemDefinition, RestockRule } from "../../market/definition/definition.ts";
+import type { ProductRequest } from "../../market/items/item-links.ts";
+import { defaultLocation } from "../../market/items/item-stock.ts";
+import { isRetired, setName, setSku, setTexts } from "../../market/items/item-table.ts";
+import { changedTerms } from "../../market/items/item-terms.ts";
+import type { Item, Market } from "../../market/state/market.ts";
+import { shownItem } from "../../market/state/market.ts";
+import type { OneOf } from "../../market/state/reply.ts";
+import type { Transaction } from "../../market/state/transaction.ts";
+import { recordChange, recordItemChange } from "../../market/state/transaction.ts";
+import { createItem, maxStock, moveUnits } from "../../market/stock/ledger.ts";
+import { changeLinks, joinProduct, setUses } from "../../market/stock/link-items.ts";
+import { findLocation } from "../../market/stock/locations.ts";
+import type { ItemRow } from "../../market/tables/rows.ts";
 import { forgetEndedProduct } from "../customers/purchases.ts";
 import {
   type additionRefusals,

@@ -2,10 +2,10 @@
  * A restored market begins with this command, so that a dropped item's id never names other goods. Ids are places in
  * arrays and have no gaps, so a retired item without stock takes each id.
  */
-import { integer } from "../../base/codec.ts";
-import { allItemsAffected, command, nothing } from "../../market/command.ts";
-import { requestLimits } from "../../market/request-limits.ts";
-import { workPerTurn } from "../../market/work.ts";
+import { integer } from "../../lib/codec.ts";
+import { allItemsAffected, command, nothing } from "../../market/core/command.ts";
+import { requestLimits } from "../../market/values/request-limits.ts";
+import { workPerTurn } from "../../market/values/work.ts";
 import { itemAdded } from "./changes.ts";
 import { addItem } from "./rules.ts";
 

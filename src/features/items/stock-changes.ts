@@ -1,20 +1,20 @@
 /** Changes of an item's units at its locations, other than by trades. */
-import { type Described, record, signed } from "../../base/codec.ts";
-import type { ItemId } from "../../base/units.ts";
-import type { Transaction } from "../../market/entry.ts";
+import { type Described, record, signed } from "../../lib/codec.ts";
+import type { ItemId } from "../../lib/units.ts";
 import {
   defaultLocation,
   locationName,
   perLocation,
   type StockMovement,
   stockAt,
-} from "../../market/item-stock.ts";
-import { maxStock, moveUnits, stockRefusal } from "../../market/ledger.ts";
-import { findLocation, type Location } from "../../market/locations.ts";
-import type { Item, Market } from "../../market/market.ts";
-import type { OneOf } from "../../market/reply.ts";
-import type { ItemRow } from "../../market/rows.ts";
-import { noOwnStock, outOfRange, stockRefusals, unknownLocation } from "../../market/stock-refusals.ts";
+} from "../../market/items/item-stock.ts";
+import type { Item, Market } from "../../market/state/market.ts";
+import type { OneOf } from "../../market/state/reply.ts";
+import type { Transaction } from "../../market/state/transaction.ts";
+import { maxStock, moveUnits, stockRefusal } from "../../market/stock/ledger.ts";
+import { findLocation, type Location } from "../../market/stock/locations.ts";
+import { noOwnStock, outOfRange, stockRefusals, unknownLocation } from "../../market/stock/stock-refusals.ts";
+import type { ItemRow } from "../../market/tables/rows.ts";
 
 export const stockChangeFields = {
   location: locationName,

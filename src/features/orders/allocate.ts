@@ -2,13 +2,13 @@
  * Checks and allocates the units of a request in one step, so that what was checked is what is taken. The demand on each
  * item is summed over all lines first, because several lines may take the same item, directly or through `uses`.
  */
-import type { ItemId } from "../../base/units.ts";
-import { defaultLocation, stockAt, stocksOf } from "../../market/item-stock.ts";
-import { findLocation, locationsTable } from "../../market/locations.ts";
-import { type Item, indexOf, itemWithId, type Market } from "../../market/market.ts";
-import { type OrderLine, partsOf, type Source } from "../../market/order-line.ts";
-import type { OneOf } from "../../market/reply.ts";
-import { requestLimits } from "../../market/request-limits.ts";
+import type { ItemId } from "../../lib/units.ts";
+import { defaultLocation, stockAt, stocksOf } from "../../market/items/item-stock.ts";
+import { type Item, indexOf, itemWithId, type Market } from "../../market/state/market.ts";
+import type { OneOf } from "../../market/state/reply.ts";
+import { findLocation, locationsTable } from "../../market/stock/locations.ts";
+import { type OrderLine, partsOf, type Source } from "../../market/tables/order-line.ts";
+import { requestLimits } from "../../market/values/request-limits.ts";
 import type { Sourcing } from "./order-request.ts";
 import type { allocationRefusals } from "./replies.ts";
 import type { Basket } from "./terms-refusal.ts";

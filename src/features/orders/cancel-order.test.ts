@@ -1,7 +1,5 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { orderNumber } from "../../base/units.ts";
-import type { RequestId } from "../../market/request-id.ts";
 import {
   at,
   findItem,
@@ -12,8 +10,10 @@ import {
   order,
   type Shop,
   underKey,
-} from "../fixture.test-support.ts";
-import type { CommandOf } from "../schema.ts";
+} from "../../app/fixture.test-support.ts";
+import type { CommandOf } from "../../app/schema.ts";
+import { orderNumber } from "../../lib/units.ts";
+import type { RequestId } from "../../market/values/request-id.ts";
 
 function cancellation(id: RequestId, number = 0): CommandOf<"cancel"> {
   return { kind: "cancel", id, order: orderNumber(number) };

@@ -7,17 +7,17 @@
  * exist, and the buyer has a right to return them. (Rules version 1 refused such a cancellation.)
  */
 
-import type { ValueOf } from "../../base/codec.ts";
-import type { OrderNumber } from "../../base/units.ts";
-import type { Transaction } from "../../market/entry.ts";
-import { orderState, recordCancellation } from "../../market/entry.ts";
-import { moveLine, stockRefusal } from "../../market/ledger.ts";
-import type { Item, Market } from "../../market/market.ts";
-import { itemWithId } from "../../market/market.ts";
-import { remainingLines } from "../../market/order-changes.ts";
-import type { OneOf } from "../../market/reply.ts";
-import type { OrderState } from "../../market/rows.ts";
-import type { outOfRange, stockRefusals } from "../../market/stock-refusals.ts";
+import type { ValueOf } from "../../lib/codec.ts";
+import type { OrderNumber } from "../../lib/units.ts";
+import { remainingLines } from "../../market/changes/order-changes.ts";
+import type { Item, Market } from "../../market/state/market.ts";
+import { itemWithId } from "../../market/state/market.ts";
+import type { OneOf } from "../../market/state/reply.ts";
+import type { Transaction } from "../../market/state/transaction.ts";
+import { orderState, recordCancellation } from "../../market/state/transaction.ts";
+import { moveLine, stockRefusal } from "../../market/stock/ledger.ts";
+import type { outOfRange, stockRefusals } from "../../market/stock/stock-refusals.ts";
+import type { OrderState } from "../../market/tables/rows.ts";
 import { countLines } from "../customers/purchases.ts";
 import { orderRules } from "./order-request.ts";
 import type { reversalRefusals } from "./replies.ts";

@@ -3,16 +3,16 @@
  * batch waits for some time until its last orders are submitted.
  */
 
-import { assert } from "../../base/assert.ts";
-import { ByteReader, ByteWriter, DecodeError } from "../../base/bytes.ts";
-import { record } from "../../base/codec.ts";
-import type { Hash128 } from "../../base/hash128.ts";
-import type { Actor } from "../../market/actor.ts";
-import { writeActor } from "../../market/actor.ts";
-import { hash } from "../../market/field-codecs.ts";
-import type { RequestId } from "../../market/request-id.ts";
-import { requestId } from "../../market/request-id.ts";
-import { orderWork } from "../../market/work.ts";
+import { assert } from "../../lib/assert.ts";
+import { ByteReader, ByteWriter, DecodeError } from "../../lib/bytes.ts";
+import { record } from "../../lib/codec.ts";
+import type { Hash128 } from "../../lib/hash128.ts";
+import type { Actor } from "../../market/changes/actor.ts";
+import { writeActor } from "../../market/changes/actor.ts";
+import { hash } from "../../market/values/field-codecs.ts";
+import type { RequestId } from "../../market/values/request-id.ts";
+import { requestId } from "../../market/values/request-id.ts";
+import { orderWork } from "../../market/values/work.ts";
 import type { OrderRequest } from "./order-request.ts";
 import { orderBody, placeCode } from "./order-request.ts";
 

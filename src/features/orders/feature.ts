@@ -1,14 +1,14 @@
 /** Orders are placed and cancelled. Their rows grow without bound, so the store keeps them, in tables that are tuned by hand. */
 
-import { bytes, varint } from "../../base/codec.ts";
-import type { OrderNumber } from "../../base/units.ts";
-import { command, nothing } from "../../market/command.ts";
-import type { Feature } from "../../market/feature.ts";
-import { orderCancelled, orderPlaced } from "../../market/order-changes.ts";
-import { query } from "../../market/query.ts";
-import { skippedOrdersTable } from "../../market/skipped-orders.ts";
-import { outOfRange, stockRefusals } from "../../market/stock-refusals.ts";
-import { orderWork, unknownLinesWork } from "../../market/work.ts";
+import { bytes, varint } from "../../lib/codec.ts";
+import type { OrderNumber } from "../../lib/units.ts";
+import { orderCancelled, orderPlaced } from "../../market/changes/order-changes.ts";
+import { command, nothing } from "../../market/core/command.ts";
+import type { Feature } from "../../market/core/feature.ts";
+import { query } from "../../market/core/query.ts";
+import { outOfRange, stockRefusals } from "../../market/stock/stock-refusals.ts";
+import { skippedOrdersTable } from "../../market/tables/skipped-orders.ts";
+import { orderWork, unknownLinesWork } from "../../market/values/work.ts";
 import { cancelOrder } from "./cancel-order.ts";
 import { readBodies } from "./encoded-orders.ts";
 import {

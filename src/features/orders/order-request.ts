@@ -1,18 +1,18 @@
 /** An order as it is requested. All of its lines are filled, or none. */
 
-import type { Described, RecordOf } from "../../base/codec.ts";
-import { flag, list, optional, record, varint } from "../../base/codec.ts";
-import { orderFields, quantity } from "../../market/field-codecs.ts";
-import { stockSince } from "../../market/item-links.ts";
-import { describeReference, itemReference } from "../../market/item-reference.ts";
-import { locationName, perLocation } from "../../market/item-stock.ts";
-import { hasParts } from "../../market/locations.ts";
-import { type Item, type Market, resolveItem } from "../../market/market.ts";
-import { requestLimits } from "../../market/request-limits.ts";
+import type { Described, RecordOf } from "../../lib/codec.ts";
+import { flag, list, optional, record, varint } from "../../lib/codec.ts";
+import type { WriteSet } from "../../market/core/write-set.ts";
+import { stockSince } from "../../market/items/item-links.ts";
+import { describeReference, itemReference } from "../../market/items/item-reference.ts";
+import { locationName, perLocation } from "../../market/items/item-stock.ts";
 import { ruleSet } from "../../market/rules.ts";
-import type { WriteSet } from "../../market/scope.ts";
-import { placesPerWork, workPerPart } from "../../market/work.ts";
-import { admission, salesSince } from "../sales/admission.ts";
+import { type Item, type Market, resolveItem } from "../../market/state/market.ts";
+import { hasParts } from "../../market/stock/locations.ts";
+import { orderFields, quantity } from "../../market/values/field-codecs.ts";
+import { requestLimits } from "../../market/values/request-limits.ts";
+import { placesPerWork, workPerPart } from "../../market/values/work.ts";
+import { admission, salesSince } from "../waiting-room/admission.ts";
 
 const line = record("a line", {
   item: itemReference(1, 4),

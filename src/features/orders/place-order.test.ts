@@ -1,7 +1,5 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { itemId } from "../../base/units.ts";
-import type { MarketDefinition } from "../../market/definition.ts";
 import {
   acknowledgement,
   at,
@@ -13,7 +11,9 @@ import {
   openShop,
   order,
   underKey,
-} from "../fixture.test-support.ts";
+} from "../../app/fixture.test-support.ts";
+import { itemId } from "../../lib/units.ts";
+import type { MarketDefinition } from "../../market/definition/definition.ts";
 import type { LineRequest } from "./order-request.ts";
 
 const lampId = { kind: "id", id: itemId(1) } as const;

@@ -3,19 +3,19 @@
  * order changes nothing. Whatever reserves units uses the same checks.
  */
 
-import { present } from "../../base/assert.ts";
-import type { Side } from "../../market/definition.ts";
-import type { Transaction } from "../../market/entry.ts";
-import { recordOrder } from "../../market/entry.ts";
-import type { ItemReference } from "../../market/item-reference.ts";
-import { referenceText } from "../../market/item-reference.ts";
-import { stockRefusal, tradeLine } from "../../market/ledger.ts";
-import type { Item, Market } from "../../market/market.ts";
-import { resolveItem } from "../../market/market.ts";
-import type { OrderLine } from "../../market/order-line.ts";
-import { newOrderNumber } from "../../market/order-numbers.ts";
-import type { OneOf } from "../../market/reply.ts";
-import type { Mutable, OrderRow } from "../../market/rows.ts";
+import { present } from "../../lib/assert.ts";
+import type { Side } from "../../market/definition/definition.ts";
+import type { ItemReference } from "../../market/items/item-reference.ts";
+import { referenceText } from "../../market/items/item-reference.ts";
+import type { Item, Market } from "../../market/state/market.ts";
+import { resolveItem } from "../../market/state/market.ts";
+import { newOrderNumber } from "../../market/state/order-numbers.ts";
+import type { OneOf } from "../../market/state/reply.ts";
+import type { Transaction } from "../../market/state/transaction.ts";
+import { recordOrder } from "../../market/state/transaction.ts";
+import { stockRefusal, tradeLine } from "../../market/stock/ledger.ts";
+import type { OrderLine } from "../../market/tables/order-line.ts";
+import type { Mutable, OrderRow } from "../../market/tables/rows.ts";
 import { countLines } from "../customers/purchases.ts";
 import { allocate } from "./allocate.ts";
 import type { LineRequest, LinesRequest, OrderRequest } from "./order-request.ts";

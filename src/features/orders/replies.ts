@@ -1,11 +1,9 @@
 /** What the commands on orders answer. */
 
-import { choice, optional, varint } from "../../base/codec.ts";
-import type { OrderNumber } from "../../base/units.ts";
-import { lineIndex } from "../../market/field-codecs.ts";
-import { locationName } from "../../market/item-stock.ts";
-import { laterRefusal, refusal, reply } from "../../market/reply.ts";
-import { orderRow, returnRows } from "../../market/rows.ts";
+import { choice, optional, varint } from "../../lib/codec.ts";
+import type { OrderNumber } from "../../lib/units.ts";
+import { locationName } from "../../market/items/item-stock.ts";
+import { laterRefusal, refusal, reply } from "../../market/state/reply.ts";
 import {
   describeShortage,
   noOwnStock,
@@ -16,7 +14,9 @@ import {
   stockRefusals,
   unknownItem,
   unknownLocation,
-} from "../../market/stock-refusals.ts";
+} from "../../market/stock/stock-refusals.ts";
+import { orderRow, returnRows } from "../../market/tables/rows.ts";
+import { lineIndex } from "../../market/values/field-codecs.ts";
 
 export const placedReply = reply({
   kind: "placed",

@@ -1,11 +1,11 @@
 /** A restored market begins with this command, so that a dropped order's number never names another order. */
-import { varint } from "../../base/codec.ts";
-import type { OrderNumber } from "../../base/units.ts";
-import { command, nothing } from "../../market/command.ts";
-import { putRow } from "../../market/entry.ts";
-import { newOrderNumber } from "../../market/order-numbers.ts";
-import { skippedOrdersTable } from "../../market/skipped-orders.ts";
-import { smallWork } from "../../market/work.ts";
+import { varint } from "../../lib/codec.ts";
+import type { OrderNumber } from "../../lib/units.ts";
+import { command, nothing } from "../../market/core/command.ts";
+import { newOrderNumber } from "../../market/state/order-numbers.ts";
+import { putRow } from "../../market/state/transaction.ts";
+import { skippedOrdersTable } from "../../market/tables/skipped-orders.ts";
+import { smallWork } from "../../market/values/work.ts";
 
 export const skipOrders = command({
   kind: "skip-orders",

@@ -1,12 +1,12 @@
 /** Which requests the terms of an item or of its product refuse: retirement, sale dates and limits. */
 
-import type { Position } from "../../base/units.ts";
-import type { Side } from "../../market/definition.ts";
-import type { StoredTerms } from "../../market/item-terms.ts";
-import { type Item, itemWithId, type Market } from "../../market/market.ts";
-import { foldName } from "../../market/names.ts";
-import type { OrderLine } from "../../market/order-line.ts";
-import type { OneOf } from "../../market/reply.ts";
+import type { Position } from "../../lib/units.ts";
+import type { Side } from "../../market/definition/definition.ts";
+import type { StoredTerms } from "../../market/items/item-terms.ts";
+import { type Item, itemWithId, type Market } from "../../market/state/market.ts";
+import type { OneOf } from "../../market/state/reply.ts";
+import type { OrderLine } from "../../market/tables/order-line.ts";
+import { foldName } from "../../market/values/names.ts";
 import { isFullOfCounts, type Limited, unitsBought } from "../customers/purchases.ts";
 import type { termsRefusals } from "./replies.ts";
 

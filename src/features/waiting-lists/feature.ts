@@ -1,17 +1,24 @@
 /** A customer asks for a sold-out item, and gets an offer when units come back. offers.ts makes them. */
-import { list, type RecordOf } from "../../base/codec.ts";
-import { type AnyCommand, command, noItems, nothing, outsideBody } from "../../market/command.ts";
-import { putRow, recordChange, removeRows, type Transaction } from "../../market/entry.ts";
-import type { Feature, Guard } from "../../market/feature.ts";
-import { existingItemId, hash, orderFields, text } from "../../market/field-codecs.ts";
-import { describeReference, itemReference, referenceText } from "../../market/item-reference.ts";
-import { availableUnits, stocksTaken } from "../../market/item-stock.ts";
-import { type Item, indexOf, itemWithId, type Market, resolveItem, rowsOf } from "../../market/market.ts";
-import { partsOf } from "../../market/order-line.ts";
-import type { Mutable } from "../../market/rows.ts";
-import type { WriteSet } from "../../market/scope.ts";
-import { stockRefusals, unknownItem } from "../../market/stock-refusals.ts";
-import { smallWork, unknownLinesWork, workPerTurn } from "../../market/work.ts";
+import { list, type RecordOf } from "../../lib/codec.ts";
+import { type AnyCommand, command, noItems, nothing, outsideBody } from "../../market/core/command.ts";
+import type { Feature, Guard } from "../../market/core/feature.ts";
+import type { WriteSet } from "../../market/core/write-set.ts";
+import { describeReference, itemReference, referenceText } from "../../market/items/item-reference.ts";
+import { availableUnits, stocksTaken } from "../../market/items/item-stock.ts";
+import {
+  type Item,
+  indexOf,
+  itemWithId,
+  type Market,
+  resolveItem,
+  rowsOf,
+} from "../../market/state/market.ts";
+import { putRow, recordChange, removeRows, type Transaction } from "../../market/state/transaction.ts";
+import { stockRefusals, unknownItem } from "../../market/stock/stock-refusals.ts";
+import { partsOf } from "../../market/tables/order-line.ts";
+import type { Mutable } from "../../market/tables/rows.ts";
+import { existingItemId, hash, orderFields, text } from "../../market/values/field-codecs.ts";
+import { smallWork, unknownLinesWork, workPerTurn } from "../../market/values/work.ts";
 import { unitsRefusal } from "../access/buyer-rules.ts";
 import { buyerLimit } from "../access/replies.ts";
 import { describeHold } from "../holds/replies.ts";
@@ -21,8 +28,8 @@ import { takingGuards } from "../holds/taking-guards.ts";
 import { setOrderTexts } from "../orders/place-order.ts";
 import { termsRefusals } from "../orders/replies.ts";
 import { termsRefusal } from "../orders/terms-refusal.ts";
-import { salesSince } from "../sales/admission.ts";
-import { isQueuedFor } from "../sales/gate.ts";
+import { salesSince } from "../waiting-room/admission.ts";
+import { isQueuedFor } from "../waiting-room/gate.ts";
 import { awaitedItems, itemsWithOffersDue, makeOffers, withheldRefusal } from "./offers.ts";
 import { entriesOf, findEntry, listQueries, placeOf } from "./queries.ts";
 import { entryNotFound, entryReply, holdOffered, joinRefusals, listJoined, listLeft } from "./replies.ts";

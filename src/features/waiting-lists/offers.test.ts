@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { formatHash } from "../../base/hash128.ts";
-import { orderNumber } from "../../base/units.ts";
-import { counters } from "../../market/market.ts";
-import { inSession, named, openShop, order } from "../fixture.test-support.ts";
+import { inSession, named, openShop, order } from "../../app/fixture.test-support.ts";
+import { formatHash } from "../../lib/hash128.ts";
+import { orderNumber } from "../../lib/units.ts";
+import { counters } from "../../market/state/market.ts";
 
 test("an offer is recorded only at its own position, although the commands before it have the same actor", () => {
   const shop = openShop();

@@ -2,17 +2,17 @@
  * Free units go to the waiting customers as holds, oldest entry first. Nothing records which offers are still to be made:
  * units are withheld for as long as some entry fits them.
  */
-import { firstWhere } from "../../base/binary-search.ts";
-import type { ValueOf } from "../../base/codec.ts";
-import { type ItemId, ticks } from "../../base/units.ts";
-import { removeRows, type Transaction } from "../../market/entry.ts";
-import { availableUnits, stocksTaken } from "../../market/item-stock.ts";
-import { isOnSale } from "../../market/item-table.ts";
-import { moveLine } from "../../market/ledger.ts";
-import { type Item, indexOf, itemWithId, type Market } from "../../market/market.ts";
-import type { OrderLine } from "../../market/order-line.ts";
-import type { Mutable } from "../../market/rows.ts";
-import type { stockRefusals } from "../../market/stock-refusals.ts";
+import { firstWhere } from "../../lib/binary-search.ts";
+import type { ValueOf } from "../../lib/codec.ts";
+import { type ItemId, ticks } from "../../lib/units.ts";
+import { availableUnits, stocksTaken } from "../../market/items/item-stock.ts";
+import { isOnSale } from "../../market/items/item-table.ts";
+import { type Item, indexOf, itemWithId, type Market } from "../../market/state/market.ts";
+import { removeRows, type Transaction } from "../../market/state/transaction.ts";
+import { moveLine } from "../../market/stock/ledger.ts";
+import type { stockRefusals } from "../../market/stock/stock-refusals.ts";
+import type { OrderLine } from "../../market/tables/order-line.ts";
+import type { Mutable } from "../../market/tables/rows.ts";
 import { unitsRefusal } from "../access/buyer-rules.ts";
 import { countLines } from "../customers/purchases.ts";
 import { holdRules } from "../holds/requests.ts";
@@ -20,7 +20,7 @@ import { storeHold } from "../holds/rules.ts";
 import { type HoldRow, holdsTable, partialTick, sizeOf } from "../holds/tables.ts";
 import type { TakenLine } from "../holds/taking-guards.ts";
 import { selectLines, setOrderTexts, totalOf } from "../orders/place-order.ts";
-import { isQueuedFor } from "../sales/gate.ts";
+import { isQueuedFor } from "../waiting-room/gate.ts";
 import { holdOffered } from "./replies.ts";
 import { countThrough, type EntryRow, entriesTable, listLimits } from "./tables.ts";
 

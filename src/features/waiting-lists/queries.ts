@@ -1,10 +1,10 @@
 /** Finds entries of the waiting lists, and their places. */
-import { optional, type RecordOf, record, varint } from "../../base/codec.ts";
-import { formatHash, type Hash128 } from "../../base/hash128.ts";
-import { customerKey } from "../../market/customer-key.ts";
-import { hash, itemName, text } from "../../market/field-codecs.ts";
-import { indexOf, type Market, resolveItem } from "../../market/market.ts";
-import { query } from "../../market/query.ts";
+import { optional, type RecordOf, record, varint } from "../../lib/codec.ts";
+import { formatHash, type Hash128 } from "../../lib/hash128.ts";
+import { query } from "../../market/core/query.ts";
+import { indexOf, type Market, resolveItem } from "../../market/state/market.ts";
+import { customerKey } from "../../market/values/customer-key.ts";
+import { hash, itemName, text } from "../../market/values/field-codecs.ts";
 import { currentHold } from "../holds/rules.ts";
 import { holdRow } from "../holds/tables.ts";
 import { countThrough, type EntryRow, entriesTable, entryRow } from "./tables.ts";

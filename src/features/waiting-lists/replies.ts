@@ -1,9 +1,9 @@
 /** What the commands on waiting lists answer, and show in the feed of changes. */
-import { optional, varint } from "../../base/codec.ts";
-import { formatHash } from "../../base/hash128.ts";
-import { change } from "../../market/change.ts";
-import { refusal, reply } from "../../market/reply.ts";
-import { ofItem } from "../../market/stock-refusals.ts";
+import { optional, varint } from "../../lib/codec.ts";
+import { formatHash } from "../../lib/hash128.ts";
+import { change } from "../../market/changes/change.ts";
+import { refusal, reply } from "../../market/state/reply.ts";
+import { ofItem } from "../../market/stock/stock-refusals.ts";
 import { holdChange } from "../holds/replies.ts";
 import { type EntryRow, entryRow } from "./tables.ts";
 

@@ -1,6 +1,6 @@
 /** What an operator can set for waiting lists. */
-import { integer } from "../../base/flags.ts";
-import type { Settings } from "../../base/setting.ts";
+import { integer } from "../../lib/command-line/flags.ts";
+import type { Settings } from "../../lib/command-line/setting.ts";
 import { holdRequestLimits } from "../holds/requests.ts";
 
 export const offerSecondsByDefault = 3_600;

@@ -1,13 +1,19 @@
 /** The customers who wait for sold-out items. An entry is removed when it becomes an offer. */
-import { firstWhere } from "../../base/binary-search.ts";
-import { type Described, flag, integer, record, varint } from "../../base/codec.ts";
-import { formatHash } from "../../base/hash128.ts";
-import type { ItemId } from "../../base/units.ts";
-import { customerKey } from "../../market/customer-key.ts";
-import { commandPosition, existingItemId, hash, itemName, orderFields } from "../../market/field-codecs.ts";
-import { type TableIndex, table } from "../../market/table.ts";
+import { firstWhere } from "../../lib/binary-search.ts";
+import { type Described, flag, integer, record, varint } from "../../lib/codec.ts";
+import { formatHash } from "../../lib/hash128.ts";
+import type { ItemId } from "../../lib/units.ts";
+import { type TableIndex, table } from "../../market/tables/table.ts";
+import { customerKey } from "../../market/values/customer-key.ts";
+import {
+  commandPosition,
+  existingItemId,
+  hash,
+  itemName,
+  orderFields,
+} from "../../market/values/field-codecs.ts";
 import { holdRequestLimits } from "../holds/requests.ts";
-import { salesSince } from "../sales/admission.ts";
+import { salesSince } from "../waiting-room/admission.ts";
 
 export const listLimits = {
   entries: 100_000,

@@ -1,5 +1,5 @@
 /** What front-ends report about their deliveries. */
-import { bad, good, notable } from "../../base/event.ts";
+import { bad, good, notable } from "../../lib/event.ts";
 
 interface Failure {
   readonly webhook: number;

@@ -3,19 +3,20 @@
  * any front-end can continue.
  */
 
-import { checked, list, varint } from "../../base/codec.ts";
-import type { Position } from "../../base/units.ts";
-import { type AnyCommand, command, noItems, nothing } from "../../market/command.ts";
-import { putRow, removeRows } from "../../market/entry.ts";
-import type { Feature } from "../../market/feature.ts";
-import { type Market, rowsOf } from "../../market/market.ts";
-import { query } from "../../market/query.ts";
-import { refusal, reply } from "../../market/reply.ts";
-import { smallWork } from "../../market/work.ts";
+import { checked, list, varint } from "../../lib/codec.ts";
+import type { Position } from "../../lib/units.ts";
+import { type AnyCommand, command, noItems, nothing } from "../../market/core/command.ts";
+import type { Feature } from "../../market/core/feature.ts";
+import { query } from "../../market/core/query.ts";
+import { type Market, rowsOf } from "../../market/state/market.ts";
+import { refusal, reply } from "../../market/state/reply.ts";
+import { putRow, removeRows } from "../../market/state/transaction.ts";
+import { smallWork } from "../../market/values/work.ts";
 import { webhookEvents } from "./events.ts";
 import { overlapSeconds } from "./overlap.ts";
 import { endClaims, recordReport, webhookReport } from "./reports.ts";
 import { webhookSettings } from "./settings.ts";
+import { webhookSubcommands } from "./subcommands.ts";
 import {
   currentSecret,
   restoredError,
@@ -24,7 +25,6 @@ import {
   webhooksTable,
   webhookUrl,
 } from "./tables.ts";
-import { webhookSubcommands } from "./verbs.ts";
 
 const webhookReply = <const Kind extends string>(kind: Kind, code: number) =>
   reply({

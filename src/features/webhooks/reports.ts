@@ -2,14 +2,14 @@
  * What front-ends have delivered, and which webhooks they claim. Usually one front-end delivers to a webhook, because it has
  * the claim. Two would do no harm but repeat changes: each begins after `delivered` and continues in order.
  */
-import type { Described } from "../../base/codec.ts";
-import { flag, optional, record, varint } from "../../base/codec.ts";
-import type { Position } from "../../base/units.ts";
-import { position, ticks } from "../../base/units.ts";
-import type { Transaction } from "../../market/entry.ts";
-import { putRow } from "../../market/entry.ts";
-import { text } from "../../market/field-codecs.ts";
-import { rowsOf } from "../../market/market.ts";
+import type { Described } from "../../lib/codec.ts";
+import { flag, optional, record, varint } from "../../lib/codec.ts";
+import type { Position } from "../../lib/units.ts";
+import { position, ticks } from "../../lib/units.ts";
+import { rowsOf } from "../../market/state/market.ts";
+import type { Transaction } from "../../market/state/transaction.ts";
+import { putRow } from "../../market/state/transaction.ts";
+import { text } from "../../market/values/field-codecs.ts";
 import type { WebhookRow } from "./tables.ts";
 import { webhookRules, webhooksTable } from "./tables.ts";
 

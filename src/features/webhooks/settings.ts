@@ -1,6 +1,6 @@
 /** What an operator can allow for webhooks. */
-import { toggle } from "../../base/flags.ts";
-import type { Settings } from "../../base/setting.ts";
+import { toggle } from "../../lib/command-line/flags.ts";
+import type { Settings } from "../../lib/command-line/setting.ts";
 
 export const webhookSettings = {
   allowsPrivateWebhooks: {

@@ -1,10 +1,10 @@
 /** The receivers of changes. */
-import type { Described } from "../../base/codec.ts";
-import { checked, flag, optional, record, string, varint } from "../../base/codec.ts";
-import type { Position, Ticks } from "../../base/units.ts";
-import { commandPosition, text } from "../../market/field-codecs.ts";
+import type { Described } from "../../lib/codec.ts";
+import { checked, flag, optional, record, string, varint } from "../../lib/codec.ts";
+import type { Position, Ticks } from "../../lib/units.ts";
 import { ruleSet } from "../../market/rules.ts";
-import { table } from "../../market/table.ts";
+import { table } from "../../market/tables/table.ts";
+import { commandPosition, text } from "../../market/values/field-codecs.ts";
 
 export const webhookRules = ruleSet(
   {

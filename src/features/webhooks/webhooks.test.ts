@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { formatHash } from "../../base/hash128.ts";
-import { position } from "../../base/units.ts";
-import { counters, marketState, rowsOf } from "../../market/market.ts";
-import { at, goods, inSession, openShop, type Shop, tick } from "../fixture.test-support.ts";
-import type { Command } from "../schema.ts";
-import { requiredRules, restoreMarket } from "../schema.ts";
+import { at, goods, inSession, openShop, type Shop, tick } from "../../app/fixture.test-support.ts";
+import type { Command } from "../../app/schema.ts";
+import { requiredRules, restoreMarket } from "../../app/schema.ts";
+import { formatHash } from "../../lib/hash128.ts";
+import { position } from "../../lib/units.ts";
+import { counters, marketState, rowsOf } from "../../market/state/market.ts";
 import type { WebhookReport } from "./reports.ts";
 import type { WebhookRow } from "./tables.ts";
 import { webhooksTable } from "./tables.ts";

@@ -1,0 +1,230 @@
+/** How a front-end with a dialect distinguishes its requests from the API's, and executes them. */
+import assert from "node:assert/strict";
+import { describe, test } from "node:test";
+import { present } from "../../lib/assert.ts";
+import {
+  raw,
+  shareWorld,
+  under,
+  type World,
+  worldFor,
+} from "../../processes/frontend/testing/fake-world.test-support.ts";
+
+interface Heard {
+  readonly status: number;
+  readonly headers: Headers;
+  readonly text: string;
+}
+
+async function ask(world: World, path: string, init?: RequestInit): Promise<Heard> {
+  const reply = await fetch(world.url + path, init);
+  return { status: reply.status, headers: reply.headers, text: await reply.text() };
+}
+
+/** Sent as bytes, for which `fetch` adds no content type. */
+function send(world: World, path: string, body: string, type?: string): Promise<Heard> {
+  const headers = type === undefined ? {} : { "content-type": type };
+  return ask(world, path, { method: "POST", body: Buffer.from(body), headers });
+}
+
+describe("a front-end that speaks flask", () => {
+  const world = shareWorld({ dialect: "flask", token: "sesame" });
+
+  test("answers requests of the dialect even if the API has the same ones, but never under /api", async () => {
+    const { port } = (await world.get("/api/leader")).body.data as unknown as { readonly port: number };
+    assert.deepEqual(JSON.parse((await ask(world, "/leader")).text), { leader: port });
+  });
+
+  test("leaves all other requests to the API, including those without the dialect's parameter", async () => {
+    assert.equal((await world.get("/stocks/FishCo")).body.data.name, "FishCo");
+    assert.equal((await world.get("/stocks?limit=3")).body.list.length, 3);
+    assert.equal((await world.get("/orders")).status, 401);
+    assert.equal((await ask(world, "/rm")).status, 404);
+  });
+
+  test("reads JSON that is sent as a form or without a type, and ignores unknown fields", async () => {
+    const order = `{"stock_name":"FishCo","trade_type":"buy","quantity":"2","broker":"me"}`;
+    for (const type of [undefined, "application/x-www-form-urlencoded", "application/json"]) {
+      const { status, text } = await send(world, "/orders", order, type);
+      assert.equal(status, 200, text);
+    }
+    assert.equal(world.market.orders.at(-1)?.lines[0]?.quantity, 2);
+    assert.equal((await send(world, "/orders", order, "text/csv")).status, 415);
+    assert.equal((await send(world, "/api/orders", order)).status, 415);
+  });
+
+  test("refuses a body that is not a JSON object, and a malformed argument, and says why", async () => {
+    for (const body of ["[]", "null", "7", "{", ""]) {
+      const { status, text } = await send(world, "/orders", body);
+      assert.equal(status, 400);
+      assert.match(text, /"message":"the body must be/i);
+    }
+    const nameless = await send(world, "/orders", "{}");
+    assert.deepEqual([nameless.status, nameless.headers.get("bazaar-reason")], [400, "malformed"]);
+    assert.match(nameless.text, /^{"order_no":-1,"message":"name/);
+  });
+
+  test("shows how an order's type was written, and nothing else of its reference, even to clients without the token", async () => {
+    const first = world.market.orders.length;
+    await send(world, "/orders", `{"stock_name":"FishCo","trade_type":"Buy","quantity":2}`);
+    const order = { name: "FishCo", quantity: 1, reference: "for Obelix", customer: "Getafix" };
+    await world.post("/api/orders", order);
+    const shown = { stock_name: "FishCo", trade_type: "Buy", quantity: 2 };
+    for (const [i, data] of [shown, { ...shown, trade_type: "buy", quantity: 1 }].entries()) {
+      const { text } = await ask(world, `/orders?order_no=${first + i}`);
+      assert.deepEqual(JSON.parse(text), { data: { order_no: first + i, ...data } });
+    }
+    assert.doesNotMatch((await ask(world, `/api/orders/${first}`)).text, /reference/);
+  });
+
+  test("describes the dialect and the API in the API's description", async () => {
+    const { info, servers } = JSON.parse((await ask(world, "/openapi.json")).text);
+    assert.match(info.description, /GET \/rm\?stock_name/);
+    assert.deepEqual(servers, [{ url: "/api" }]);
+  });
+});
+
+describe("a front-end that speaks pygmy", () => {
+  const world = shareWorld({ dialect: "pygmy" });
+
+  test("places an order for GET /buy, but not for requests that only look like it", async () => {
+    const { length } = world.market.orders;
+    for (const method of ["HEAD", "POST", "OPTIONS"])
+      assert.equal((await ask(world, "/buy?item=1", { method })).status, 404);
+    assert.equal((await ask(world, "/api/buy?item=1")).status, 404);
+    assert.equal(world.market.orders.length, length);
+    assert.equal((await ask(world, "/buy?item=1")).text, "Bought FishCo");
+    assert.equal((await ask(world, "/buy?item=BoarCo")).text, "Bought BoarCo");
+    assert.equal(world.market.orders.length, length + 2);
+  });
+
+  test("ignores requests that follow the last one on a connection", async () => {
+    const { length } = world.market.orders;
+    const buy = "GET /buy?item=1 HTTP/1.1\r\nHost: a\r\n\r\n";
+    const order =
+      'POST /api/orders HTTP/1.1\r\nHost: a\r\nContent-Type: application/json\r\nContent-Length: 30\r\n\r\n{"name":"FishCo","quantity":1}';
+    assert.equal((await raw(world.port, buy + buy + order)).match(/^HTTP/gm)?.length, 1);
+    assert.equal(world.market.orders.length, length + 1);
+  });
+
+  test("sells a book under the title that it shows, whatever other title the item has", async () => {
+    const item = { name: "Dune", title: "Dune, the first book", priceMinor: 100, quantity: 1 };
+    const { id } = (await world.post("/api/stocks", item)).body.data as unknown as { readonly id: number };
+    const { books } = JSON.parse((await ask(world, `/lookup?item=${id}`)).text);
+    assert.equal((await ask(world, `/buy?item=${id}`)).text, `Bought ${books[0].title}`);
+  });
+
+  test("gives an order an idempotency key, which repeats the answer", async () => {
+    const { length } = world.market.orders;
+    const first = await ask(world, "/buy?item=2");
+    const key = present(first.headers.get("idempotency-key"), "the reply's key");
+    const again = await ask(world, "/buy?item=2", { headers: under(key) });
+    assert.deepEqual([again.text, again.headers.get("idempotent-replayed")], [first.text, "true"]);
+    assert.equal(world.market.orders.length, length + 1);
+  });
+
+  test("refuses numbers that the API would refuse, and says which", async () => {
+    for (const [body, field] of [
+      [`{"cost":1.234}`, "priceMinor"],
+      [`{"cost":-1}`, "priceMinor"],
+      [`{"cost":"7"}`, "priceMinor"],
+      [`{"delta":0.5}`, "delta"],
+    ] as const) {
+      const { status, text } = await send(world, "/update?item=1", body);
+      assert.equal(status, 400, text);
+      assert.match(text, new RegExp(`"message":"${field} must be`));
+    }
+    assert.equal((await send(world, "/update?item=1", "{}")).text, (await ask(world, "/lookup?item=1")).text);
+  });
+
+  test("refuses unknown items as the API does, and accepts only one spelling of an id", async () => {
+    const { length } = world.market.orders;
+    for (const item of ["99", "01", "0"]) {
+      const { status, text } = await ask(world, `/buy?item=${item}`);
+      assert.equal(status, 404);
+      assert.match(text, /item-not-found/);
+    }
+    assert.equal(world.market.orders.length, length);
+  });
+
+  test("ignores a slash at the end of a path", async () => {
+    assert.equal((await ask(world, "/heartbeat/")).text, "Heartbeat successful!");
+    assert.equal((await ask(world, "/invalidate/?topic=a/")).text, "Successfully invalidated topic");
+  });
+});
+
+describe("a front-end that speaks asterix", () => {
+  const world = shareWorld({
+    dialect: "asterix",
+    catalogs: 1,
+    cache: 8,
+    prepare: ({ leases }) => {
+      leases.remainingMs = 2_000;
+    },
+  });
+
+  test("returns names as the client wrote them, except for items requested by id", async () => {
+    assert.equal((await world.get("/stocks/fishCO")).body.data.name, "fishCO");
+    assert.equal((await world.get("/stocks/1")).body.data.name, "FishCo");
+    assert.equal((await world.post("/orders", { name: "FISHCO", quantity: 1 })).body.data.name, "FISHCO");
+    const lines = [{ name: "boarco" }, { id: 1 }].map((item) => ({ ...item, quantity: 1 }));
+    const { data } = (await world.post("/orders", { lines, reference: "r1" })).body;
+    const names = (data.lines as readonly { readonly name: string }[]).map(({ name }) => name);
+    assert.deepEqual([data.reference, ...names], ["r1", "boarco", "FishCo"]);
+  });
+
+  test("reads items as the API does, including query parameters, and refuses malformed paths", async () => {
+    assert.notEqual((await world.get("/stocks/FishCo?consistency=stale")).headers.get("age"), null);
+    assert.equal((await world.get("/stocks/FishCo?fresh=1")).status, 400);
+    const { status, text } = await ask(world, "/cache_invalid/%ZZ");
+    assert.equal(status, 400);
+    assert.match(text, /malformed %-escape/);
+  });
+
+  test("reads an item again that a client drops from the cache, once", async () => {
+    const cacheOf = async (name: string) => (await world.get(`/stocks/${name}`)).headers.get("x-cache");
+    let tries = 0;
+    while ((await cacheOf("FishCo")) !== "hit") assert.ok(++tries < 2_000, "it is never kept");
+    await ask(world, "/cache_invalid/BoarCo");
+    assert.equal(await cacheOf("FishCo"), "hit");
+    await ask(world, "/cache_invalid/FISHco");
+    assert.equal(await cacheOf("FishCo"), "miss");
+    assert.equal(await cacheOf("FishCo"), "hit");
+  });
+});
+
+test("an order with an unknown outcome has headers that say so and how to retry", async (t) => {
+  const world = await worldFor(t, { dialect: "toystore" });
+  const replica = present(world.replicas[0], "the leader");
+  replica.spoils = ({ kind }) => kind === "place";
+  const order = `{"name":"FishCo","qty":1}`;
+  const unknown = await send(world, "/orders", order);
+  replica.spoils = () => false;
+  assert.deepEqual([unknown.status, JSON.parse(unknown.text)], [500, { error: "Internal Server Error" }]);
+  assert.equal(unknown.headers.get("bazaar-reason"), "outcome-unknown");
+  const key = present(unknown.headers.get("idempotency-key"), "the reply's key");
+  const again = await ask(world, "/orders", {
+    method: "POST",
+    body: Buffer.from(order),
+    headers: under(key),
+  });
+  assert.equal(again.headers.get("idempotent-replayed"), "true");
+  assert.equal(world.market.orders.length, 1);
+});
+
+test("a dialect keeps or ends a connection after a reply, as the original did, and the API keeps it", async (t) => {
+  for (const [dialect, path, replies] of [
+    ["asterix", "/orders/0", 2],
+    ["toystore", "/orders/0", 1],
+    ["pygmy", "/heartbeat", 1],
+    ["flask", "/orders?order_no=0", 1],
+  ] as const) {
+    const world = await worldFor(t, { dialect });
+    const answered = async (path: string): Promise<number | undefined> => {
+      const first = `GET ${path} HTTP/1.1\r\nHost: a\r\nConnection: keep-alive\r\n\r\n`;
+      const last = "GET /livez HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n";
+      return (await raw(world.port, first + last)).match(/^HTTP/gm)?.length;
+    };
+    assert.deepEqual([await answered(path), await answered("/api/orders/0")], [replies, 2], dialect);
+  }
+});

@@ -1,0 +1,149 @@
+/**
+ * Finds the requests that belong to a dialect, and executes them as calls of the API, through the API's own
+ * routes, with a translator between the API and the client. Requests under `/api` never belong to a dialect.
+ */
+
+import type { IncomingMessage, ServerResponse } from "node:http";
+import type { Renderer } from "../../market/changes/renderer.ts";
+import type { LeasedReads } from "../../processes/frontend/cache/leased-reads.ts";
+import type { AnswerFromCache } from "../../processes/frontend/reads/cached-replies.ts";
+import type { Gate } from "../http/exchange/caller.ts";
+import { openly } from "../http/exchange/caller.ts";
+import {
+  admit,
+  type ExchangeHost,
+  HttpExchange,
+  respond,
+  respondProblem,
+  type Serve,
+} from "../http/exchange/http-exchange.ts";
+import { readJson } from "../http/exchange/json-body.ts";
+import { describeValue, malformed, type Problem } from "../http/exchange/problem.ts";
+import { isFields } from "../http/schemas/reader.ts";
+import { readSegment, splitUrl, withoutTrailingSlash } from "../http/schemas/url.ts";
+import type { Action, ApiCall, Dialect } from "./dialect.ts";
+
+interface DialectHost extends ExchangeHost {
+  readonly resource: string;
+  readonly gate: Gate;
+  readonly renderer: Renderer;
+  readonly leased: Pick<LeasedReads<unknown, unknown>, "cache">;
+}
+
+type Answer = Dialect["answers"][keyof Dialect["answers"]];
+
+interface Claim {
+  /** A query parameter that the request must have. */
+  readonly parameter: string | undefined;
+  readonly answer: Answer;
+}
+
+/** Stands for the argument in the key of a path that has one. No path contains a space. */
+const anyArgument = " word";
+
+/** By method and path. */
+function readClaims({ answers }: Dialect): ReadonlyMap<string, readonly Claim[]> {
+  const claims = new Map<string, Claim[]>();
+  for (const [request, answer] of Object.entries(answers)) {
+    const [place = "", parameter] = request.split("?");
+    const key = place.replace(/:\w+$/, anyArgument);
+    claims.set(key, [...(claims.get(key) ?? []), { parameter, answer }]);
+  }
+  return claims;
+}
+
+/** The API's method for each call, and the beginning of its URL. */
+function readCalls(resource: string): Readonly<Record<ApiCall, readonly [method: string, url: string]>> {
+  return {
+    item: ["GET", `/${resource}/`],
+    change: ["PATCH", `/${resource}/`],
+    items: ["GET", `/${resource}`],
+    place: ["POST", "/orders"],
+    order: ["GET", "/orders/"],
+    leader: ["GET", "/leader"],
+  };
+}
+
+type Claims = ReturnType<typeof readClaims>;
+
+interface Claimed {
+  readonly answer: Answer;
+  /** The argument of the request, or what is wrong with it. */
+  readonly argument: string | Problem;
+  readonly query: string;
+}
+
+/** The dialect's answer to this request, if it has one. */
+function find(claims: Claims, method: string | undefined, url: string): Claimed | undefined {
+  const { path, segment, query } = splitUrl(url);
+  const here = claims.get(`${method} ${path}`);
+  if (here !== undefined) {
+    const parameters = new URLSearchParams(query);
+    for (const { parameter, answer } of here) {
+      const argument = parameter === undefined ? "" : parameters.get(parameter);
+      if (argument !== null) return { answer, argument, query };
+    }
+  }
+  if (segment === "") return undefined;
+  const [inPath] = claims.get(`${method} ${path.slice(0, -segment.length)}${anyArgument}`) ?? [];
+  return inPath && { answer: inPath.answer, argument: readSegment(segment), query };
+}
+
+/** Returns a function that tells whether the dialect answers a request otherwise than the API or its cache would. */
+export function translatedBy(dialect: Dialect): (method: string, url: string) => boolean {
+  const claims = readClaims(dialect);
+  return (method, url) =>
+    !(dialect.itemsAsInApi && method === "GET") &&
+    find(claims, method, withoutTrailingSlash(url)) !== undefined;
+}
+
+/**
+ * Returns a function that answers a request if it belongs to the dialect. Otherwise it does nothing and
+ * returns false.
+ */
+export function createDialectHandler(
+  host: DialectHost,
+  dialect: Dialect,
+  serve: Serve,
+  answerFromCache: AnswerFromCache,
+): (request: IncomingMessage, response: ServerResponse) => boolean {
+  const claims = readClaims(dialect);
+  const calls = readCalls(host.resource);
+  const { currency } = host.renderer;
+
+  const execute = (exchange: HttpExchange, action: Action): void => {
+    if ("reply" in action) {
+      return admit(host.gate, exchange, openly("read"), () => {
+        const { status, body, type } = action.reply((cacheable) => host.leased.cache.forget(cacheable));
+        respond(exchange, status, body, [], type);
+      });
+    }
+    const [method, url] = calls[action.call];
+    exchange.translator = action;
+    return serve(exchange, method, url + action.at);
+  };
+
+  return (request, response) => {
+    const { method, url = "" } = request;
+    if (dialect.itemsAsInApi && method === "GET" && answerFromCache(url, request, response)) return true;
+    const found = find(claims, method, url);
+    if (found === undefined) return false;
+    const exchange = new HttpExchange(request, response, host);
+    if (dialect.connection === "closed") response.setHeader("Connection", "close");
+    const { answer, argument, query } = found;
+    if (typeof argument !== "string") respondProblem(exchange, argument);
+    else if (method !== "POST") execute(exchange, answer(argument, { body: {}, query, currency }));
+    else {
+      const execution = (body: unknown): void => {
+        if (isFields(body)) execute(exchange, answer(argument, { body, query, currency }));
+        else
+          respondProblem(exchange, malformed(`the body must be a JSON object; got ${describeValue(body)}`));
+      };
+      // Which call it is depends on the body, which is not read for everybody.
+      admit(host.gate, exchange, { keys: "any", strangers: "open" }, () =>
+        readJson(exchange, execution, { acceptsForms: true }),
+      );
+    }
+    return true;
+  };
+}

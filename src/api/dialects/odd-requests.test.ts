@@ -1,0 +1,52 @@
+/** Every request in a dialect gets an answer, and errors in it never count as failures of the front-end. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import fc from "fast-check";
+import { anyCharacter } from "../../lib/characters.test-support.ts";
+import { byDepth } from "../../lib/depth.test-support.ts";
+import { worldFor } from "../../processes/frontend/testing/fake-world.test-support.ts";
+import { dialectNames } from "../../protocol/dialects.ts";
+import { dialects } from "./all.ts";
+
+const names = ["FishCo", "1", "0", "9".repeat(400), "__proto__", "constructor", ".", "..", "a/b", "%", "\0"];
+const argument = fc.oneof(
+  fc.constantFrom(...names),
+  fc.string({ unit: anyCharacter }).map((text) => text.toWellFormed()),
+);
+const fields = ["name", "stock_name", "quantity", "qty", "type", "trade_type", "lines", "__proto__"];
+const field = fc.constantFrom(...fields);
+const value = fc.oneof(
+  fc.constantFrom("FishCo", "Buy", "buy", "1", 1, 0, -1, 1e9),
+  fc.jsonValue({ maxDepth: 2 }),
+);
+const body = fc.oneof(
+  fc.array(fc.tuple(field, value)).map((fields) => JSON.stringify(Object.fromEntries(fields))),
+  fc.json({ maxDepth: 2 }),
+);
+
+/** A request from the dialect's table with this argument. */
+function urlOf(request: string, text: string): string {
+  const escaped = encodeURIComponent(text);
+  const path = request.slice(request.indexOf("/"));
+  return path.includes(":") ? path.replace(/:\w+$/, escaped) : `${path}=${escaped}`;
+}
+
+for (const dialect of dialectNames) {
+  test(`unusual arguments and bodies in ${dialect} get an answer, and never a 5xx`, async (t) => {
+    const world = await worldFor(t, { dialect });
+    const requests = Object.keys(dialects[dialect].answers);
+    await fc.assert(
+      fc.asyncProperty(fc.constantFrom(...requests), argument, body, async (request, text, sent) => {
+        const method = request.slice(0, request.indexOf(" "));
+        const reply = await fetch(world.url + urlOf(request, text), {
+          method,
+          ...(method === "POST" && { body: Buffer.from(sent) }),
+        });
+        const told = await reply.text();
+        assert.ok(reply.status < 500, `${reply.status}: ${told}`);
+        if (reply.headers.get("content-type")?.startsWith("application/json")) JSON.parse(told);
+      }),
+      { numRuns: byDepth(40, 400) },
+    );
+  });
+}

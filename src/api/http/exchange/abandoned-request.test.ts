@@ -1,0 +1,31 @@
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import type { IncomingMessage, ServerResponse } from "node:http";
+import { connect } from "node:net";
+import { test } from "node:test";
+import { listenerFor } from "../../../processes/frontend/testing/listener.test-support.ts";
+import { clientEnded, onAbandoned } from "./abandoned-request.ts";
+
+for (const [what, close, isAnswered] of [
+  ["closes its connection before the reply has abandoned", "destroy", false],
+  ["resets its connection before the reply has abandoned", "resetAndDestroy", false],
+  ["closes its connection after the reply has not abandoned", "destroy", true],
+] as const) {
+  test(`a client that ${what} its request`, async (t) => {
+    const asked = Promise.withResolvers<[IncomingMessage, ServerResponse]>();
+    const { port } = await listenerFor(t, { answer: (...exchange) => asked.resolve(exchange) });
+    const client = connect(port, "127.0.0.1");
+    client.write("POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 2\r\n\r\n{}");
+    const [request, response] = await asked.promise;
+    let calls = 0;
+    onAbandoned({ request, response }, () => calls++);
+    await once(request.resume(), "end");
+    if (isAnswered) {
+      response.end();
+      await once(client, "data");
+    }
+    client[close]();
+    await new Promise((resolve) => request.socket.once(clientEnded, resolve).once("close", resolve));
+    assert.equal(calls, isAnswered ? 0 : 1);
+  });
+}

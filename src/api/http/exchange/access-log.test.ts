@@ -1,0 +1,132 @@
+/** `X-Request-Id` and the access log, for requests that are answered directly and for those that pass Node's server. */
+import assert from "node:assert/strict";
+import { connect } from "node:net";
+import { describe, test } from "node:test";
+import { present } from "../../../lib/assert.ts";
+import {
+  raw,
+  shareWorld,
+  until,
+  type World,
+  worldFor,
+} from "../../../processes/frontend/testing/fake-world.test-support.ts";
+import type { RequestRecord } from "../../../protocol/process.ts";
+import { AccessLog } from "./access-log.ts";
+
+const fish = { name: "FishCo", quantity: 1 };
+const named = (id: string): Record<string, string> => ({ "x-request-id": id });
+
+/** A request with two Host fields is never answered directly. */
+const ways = { directly: "", "through Node's server": "Host: a\r\n" };
+
+function order(fields: string, body = JSON.stringify(fish)): string {
+  const head = `POST /orders HTTP/1.1\r\nHost: a\r\n${fields}Connection: close\r\n`;
+  return `${head}Content-Type: application/json\r\nContent-Length: ${body.length}\r\n\r\n${body}`;
+}
+
+const idIn = (reply: string): string | undefined => /^x-request-id: (.*)$/m.exec(reply)?.[1];
+
+/** The only record with this id, without the fields that are left out of its line, and without its duration. */
+function recordOf({ requests }: World, id: string | undefined): Partial<RequestRecord> {
+  const found = requests.filter((record) => record.id === id);
+  assert.equal(found.length, 1, `records of ${id}`);
+  const { id: _, ms, ...rest } = JSON.parse(JSON.stringify(found[0]));
+  assert.ok(ms >= 0);
+  return rest;
+}
+
+test("without an access log, a reply repeats a usable id, and any other is ignored", async (t) => {
+  const world = await worldFor(t);
+  const longest = "x".repeat(128);
+  for (const way of Object.values(ways)) {
+    for (const id of ["Root=1-67891233-abc;a/b+c", longest])
+      assert.equal(idIn(await raw(world.port, order(`${way}X-Request-ID: ${id}\r\n`))), id);
+    for (const id of ["", `${longest}x`, 'a"b', "a b", "é", "a\r\nX-Request-Id: b"]) {
+      const reply = await raw(world.port, order(`${way}X-Request-Id: ${id}\r\n`));
+      assert.deepEqual([reply.slice(9, 12), idIn(reply)], ["200", undefined], id);
+    }
+  }
+  assert.deepEqual(world.requests, []);
+});
+
+describe("the access log", () => {
+  const world = shareWorld({
+    ...{ config: { hasAccessLog: true }, token: "sesame", cache: 64, catalogs: 1 },
+    prepare: (replica) => {
+      replica.leases.remainingMs = 60_000;
+    },
+  });
+  const posted = { method: "POST", route: "/orders" };
+
+  for (const [how, way] of Object.entries(ways)) {
+    test(`leads from an id to its order, its repetition and its refusal, answered ${how}`, async () => {
+      const keyed = order(
+        `${way}Idempotency-Key: key-${way.length}\r\nX-Request-Id: first-${way.length}\r\n`,
+      );
+      const reply = await raw(world.port, keyed);
+      const position = Number(/bazaar-position: (\d+)/.exec(reply)?.[1]);
+      const placed = { ...posted, status: 200, position, order: world.market.orders.at(-1)?.number };
+      assert.deepEqual(recordOf(world, `first-${way.length}`), placed);
+
+      const again = recordOf(world, idIn(await raw(world.port, keyed.replace("first", "again"))));
+      assert.deepEqual([again.order, again.replayed], [placed.order, true]);
+
+      const newId = idIn(await raw(world.port, order(way, "{")));
+      assert.deepEqual(recordOf(world, newId), { ...posted, status: 400, reason: "malformed" });
+    });
+
+    test(`has the order of a client that left before the reply, answered ${how}`, async () => {
+      const replica = present(world.replicas[0], "the replica");
+      const [id, before] = [`left-${way.length}`, replica.submissions];
+      replica.silent = true;
+      const socket = connect(world.port, "127.0.0.1");
+      socket.write(order(`${way}X-Request-Id: ${id}\r\n`));
+      await until("the submission", () => replica.submissions > before);
+      socket.resetAndDestroy();
+      await world.get("/nothing");
+      replica.silent = false;
+      // The front-end repeats what it has submitted when there is a new term.
+      replica.lead(way.length + 2, 1, true);
+      await until("the record", () => world.requests.some((record) => record.id === id));
+      assert.equal(recordOf(world, id).order, world.market.orders.at(-1)?.number);
+    });
+  }
+
+  test("has the orders of a batch, and the route of a cached read", async () => {
+    const first = world.market.orders.length;
+    await world.post("/orders/batch", { orders: [fish, { name: "Nobody", quantity: 1 }, fish] }, named("b"));
+    assert.deepEqual(recordOf(world, "b").orders, [[first, first + 1]]);
+    let { headers } = await world.get("/stocks/FishCo");
+    while (headers.get("x-cache") !== "hit") ({ headers } = await world.get("/stocks/FishCo"));
+    const { route, cache } = recordOf(world, headers.get("x-request-id") ?? "");
+    assert.deepEqual([route, cache], ["/stocks/:name", "hit"]);
+  });
+
+  test("has no secret and no customer, wherever a request carries them", async () => {
+    const authorization = "Bearer sesame";
+    const wish = { ...fish, customer: "zoe", reference: "zoe" };
+    const { body } = await world.post("/orders", wish, { "idempotency-key": "zoe" });
+    const { number, secret } = body.data;
+    const before = world.requests.length;
+    const paths = [
+      `/orders/${number}?secret=${secret}`,
+      "/orders?customer=zoe",
+      "/holds/zoe",
+      "/zoe",
+      "/%zoe",
+    ];
+    for (const path of paths) await world.get(path, { headers: { authorization } });
+    assert.equal(world.requests.length, before + paths.length);
+    assert.doesNotMatch(JSON.stringify(world.requests), new RegExp(`zoe|sesame|${secret}`));
+  });
+});
+
+test("a record has at most a hundred ranges of orders, and counts the others", () => {
+  const records: RequestRecord[] = [];
+  const log = new AccessLog({ write: (record) => records.push(record), routeOf: () => "", now: () => 0 });
+  const logged = log.begin("a", "POST");
+  logged.batch().push(1, ...Array.from({ length: 103 }, (_, i) => 2 * (102 - i)));
+  log.answered(logged, "/", "HTTP/1.1 200 OK\r\n");
+  const { orders = [], moreOrders } = present(records[0], "the record");
+  assert.deepEqual([orders.length, orders[0], orders.at(-1), moreOrders], [100, [0, 2], [200, 200], 2]);
+});

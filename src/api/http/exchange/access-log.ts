@@ -1,0 +1,162 @@
+/**
+ * The access log: one record for each request, made when its reply begins.
+ *
+ * Of what the client sent, a record has only the method, the checked id and an order's number. Paths, queries, other
+ * headers and bodies may have secrets or name customers, so it has the route's pattern instead.
+ */
+
+import { randomUUID } from "node:crypto";
+import type { IncomingMessage, ServerResponse } from "node:http";
+import type { RequestRecord } from "../../../protocol/process.ts";
+import type { Caller } from "./caller.ts";
+import type { MeteredRoute } from "./metrics.ts";
+
+/** A batch's orders are mostly consecutive. Those beyond so many ranges are only counted. */
+const rangesMax = 100;
+/** A change whose client has left may still be executed. Its record waits this long for the result. */
+const lateResultMs = 60_000;
+/** Not a status of HTTP, but what nginx logs for a client that left before the reply. */
+const clientLeft = 499;
+
+/** What becomes known about a request while it is served. */
+export class LoggedRequest {
+  readonly id: string;
+  readonly method: string;
+  readonly startedMs: number;
+  route: string | undefined;
+  keyId: number | undefined;
+  /** Of the error. */
+  reason: string | undefined;
+  order: number | undefined;
+  /** Of a batch, in any sequence. */
+  orders: number[] | undefined;
+  /** Whether its route changes the market. A dialect may order by `GET`. */
+  isChange = false;
+
+  constructor(id: string | undefined, method: string, startedMs: number) {
+    this.id = id ?? randomUUID();
+    this.method = method;
+    this.startedMs = startedMs;
+  }
+
+  /** `segment`: the path's parameter. */
+  routed({ method, path }: MeteredRoute, segment: string): void {
+    this.route = path;
+    this.isChange = method !== "GET";
+    if (path.startsWith("/orders/:number") && /^[0-9]{1,15}$/.test(segment)) this.order = Number(segment);
+  }
+
+  /** The list to which a batch adds the numbers of its orders. */
+  batch(): number[] {
+    this.orders = [];
+    return this.orders;
+  }
+
+  admitted({ actor }: Caller): void {
+    // The market's own tokens have the id 0.
+    this.keyId = actor?.key?.id || undefined;
+  }
+}
+
+function rangesOf(numbers: readonly number[]): Pick<RequestRecord, "orders" | "moreOrders"> {
+  const orders: [number, number][] = [];
+  let moreOrders = 0;
+  for (const number of Float64Array.from(numbers).sort()) {
+    const last = orders.at(-1);
+    if (last !== undefined && number <= last[1] + 1) last[1] = number;
+    else if (orders.length < rangesMax) orders.push([number, number]);
+    else moreOrders++;
+  }
+  return { orders, ...(moreOrders > 0 && { moreOrders }) };
+}
+
+/** The value of a header in the head of a direct reply. */
+function valueIn(head: string, name: string): string | undefined {
+  const at = head.indexOf(`\n${name}: `);
+  return at === -1 ? undefined : head.slice(at + name.length + 3, head.indexOf("\r", at));
+}
+
+export interface AccessLogHost {
+  /** Must not block. */
+  write(record: RequestRecord): void;
+  /** The pattern of the route of a `GET`. The cache answers without looking for it. */
+  routeOf(url: string): string | undefined;
+  /** Monotonic milliseconds. */
+  now(): number;
+}
+
+export class AccessLog {
+  readonly #host: AccessLogHost;
+  readonly #requests = new WeakMap<IncomingMessage, LoggedRequest>();
+
+  constructor(host: AccessLogHost) {
+    this.#host = host;
+  }
+
+  /** Without `id`, the request gets a new one. */
+  begin(id: string | undefined, method: string): LoggedRequest {
+    return new LoggedRequest(id, method, this.#host.now());
+  }
+
+  /** Logs a request that is answered directly, with the head of its reply. */
+  answered(logged: LoggedRequest, url: string, head: string): void {
+    const status = Number(head.slice("HTTP/1.1 ".length, "HTTP/1.1 200".length));
+    this.#write(logged, url, status, (name) => valueIn(head, name));
+  }
+
+  /** Logs a request of Node's server, whoever answers it. The caller must set a header, or Node keeps none to be read. */
+  follow(request: IncomingMessage, response: ServerResponse, id: string | undefined): LoggedRequest {
+    const logged = this.begin(id, request.method ?? "");
+    this.#requests.set(request, logged);
+    let isWritten = false;
+    let timer: NodeJS.Timeout | undefined;
+    const write = (status: number): void => {
+      if (isWritten) return;
+      isWritten = true;
+      clearTimeout(timer);
+      this.#write(logged, request.url ?? "", status, (name) => response.getHeader(name)?.toString());
+    };
+    // Node has no event for the beginning of a reply, and none at all for a reply to a client that has left.
+    const writeHead = response.writeHead.bind(response);
+    response.writeHead = ((...head: Parameters<typeof writeHead>) => {
+      writeHead(...head);
+      write(response.statusCode);
+      return response;
+    }) as typeof writeHead;
+    response.on("close", () => {
+      if (isWritten || !logged.isChange || !request.complete) write(clientLeft);
+      else timer = setTimeout(write, lateResultMs, clientLeft).unref();
+    });
+    return logged;
+  }
+
+  /** The request that `follow` was given. */
+  of(request: IncomingMessage): LoggedRequest | undefined {
+    return this.#requests.get(request);
+  }
+
+  #write(
+    logged: LoggedRequest,
+    url: string,
+    status: number,
+    header: (name: string) => string | undefined,
+  ): void {
+    const { id, method, startedMs, keyId, reason, order, orders } = logged;
+    const position = header("bazaar-position");
+    const cache = header("x-cache");
+    this.#host.write({
+      id,
+      method,
+      route: logged.route ?? (cache === "hit" ? this.#host.routeOf(url) : undefined),
+      status,
+      reason,
+      ms: Math.round((this.#host.now() - startedMs) * 1_000) / 1_000,
+      position: position === undefined ? undefined : Number(position),
+      order,
+      replayed: header("idempotent-replayed") === undefined ? undefined : true,
+      cache,
+      keyId,
+      ...(orders && rangesOf(orders)),
+    });
+  }
+}

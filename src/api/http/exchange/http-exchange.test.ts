@@ -1,0 +1,28 @@
+import assert from "node:assert/strict";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { test } from "node:test";
+import { raw } from "../../../processes/frontend/testing/fake-world.test-support.ts";
+import { HttpExchange, respond } from "./http-exchange.ts";
+import { createMetrics } from "./metrics.ts";
+
+test("a reply that is ready before its turn follows its request's `100 Continue`, as text and as bytes", async (t) => {
+  const context = { metrics: createMetrics([], []), now: () => performance.now() };
+  const text = '{"data":[]}';
+  const bodies = [text, text, Buffer.from(text)];
+  const exchanges: HttpExchange[] = [];
+  const server = createServer((request, response) => {
+    exchanges.push(new HttpExchange(request, response, context));
+    if (exchanges.length < bodies.length) return;
+    for (const body of bodies.toReversed()) respond(exchanges.pop() as HttpExchange, 200, body);
+  });
+  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+  t.after(() => server.close());
+
+  const get = "GET / HTTP/1.1\r\nHost: a\r\n";
+  const expecting = `${get}Expect: 100-continue\r\n`;
+  const { port } = server.address() as AddressInfo;
+  const answer = await raw(port, `${get}\r\n${expecting}\r\n${expecting}Connection: close\r\n\r\n`);
+  const final = String.raw`HTTP/1\.1 200 OK\r\n[^{]*\r\n\r\n{"data":\[\]}\n`;
+  assert.match(answer, new RegExp(String.raw`^${final}(HTTP/1\.1 100 Continue\r\n\r\n${final}){2}$`));
+});

@@ -1,0 +1,159 @@
+/** Bodies: how deep they nest, how many are held at once, and those that do not arrive in time. */
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import type { IncomingMessage, ServerResponse } from "node:http";
+import { connect, type Socket } from "node:net";
+import { test } from "node:test";
+import fc from "fast-check";
+import { requestLimits } from "../../../market/values/request-limits.ts";
+import { fateOf, until, worldFor } from "../../../processes/frontend/testing/fake-world.test-support.ts";
+import { listenerFor } from "../../../processes/frontend/testing/listener.test-support.ts";
+import { HttpExchange } from "./http-exchange.ts";
+import { readJson } from "./json-body.ts";
+import { JsonNesting } from "./json-nesting.ts";
+import { LargeBodyQueue } from "./large-body-queue.ts";
+import { httpLimits } from "./limits.ts";
+import { createMetrics } from "./metrics.ts";
+
+const nestsDeeper = (text: Uint8Array, most: number): boolean => new JsonNesting(most).exceedsLimit(text);
+const bytes = (text: string): Uint8Array => Buffer.from(text);
+
+function depthOf(value: unknown): number {
+  if (typeof value !== "object" || value === null) return 0;
+  return 1 + Math.max(0, ...Object.values(value).map(depthOf));
+}
+
+test("the measured depth is that of the value, whatever its strings contain", () => {
+  const texts = fc.string({ unit: fc.constantFrom(...'[]{}"\\,: aé') });
+  const values = fc.letrec((tie) => ({
+    value: fc.oneof(
+      { maxDepth: 6 },
+      texts,
+      fc.nat(),
+      fc.array(tie("value"), { maxLength: 3 }),
+      fc.dictionary(texts, tie("value"), { maxKeys: 3 }),
+    ),
+  })).value;
+  fc.assert(
+    fc.property(values, fc.integer({ min: 1, max: 9 }), (value, piece) => {
+      const json = bytes(JSON.stringify(value));
+      const depth = depthOf(value);
+      for (const most of [depth, depth - 1]) {
+        const inPieces = new JsonNesting(most);
+        let isDeeper = false;
+        for (let end = piece; !isDeeper && end < json.length + piece; end += piece) {
+          isDeeper = inPieces.exceedsLimit(json.subarray(0, end));
+        }
+        assert.equal(isDeeper, most < depth);
+        assert.equal(nestsDeeper(json, most), most < depth);
+      }
+    }),
+  );
+});
+
+test("brackets that are never closed count", () => {
+  assert.equal(nestsDeeper(bytes("[".repeat(33)), 32), true);
+  assert.equal(nestsDeeper(bytes('{"a":'.repeat(33)), 32), true);
+  assert.equal(nestsDeeper(bytes("[]".repeat(1_000)), 32), false);
+});
+
+const settled = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+
+test("one large body is read at a time, the next when it is answered, and beyond a limit they are refused", async () => {
+  const bodies = new LargeBodyQueue();
+  const begun: number[] = [];
+  const answers: (() => void)[] = [];
+  const arrive = (number: number): boolean =>
+    bodies.enqueue({
+      bytes: number,
+      startedMs: 0,
+      read: () => {
+        begun.push(number);
+        return new Promise((resolve) => answers.push(resolve));
+      },
+    });
+  const taken = Array.from({ length: 20 }, (_, number) => arrive(number));
+  assert.deepEqual(begun, [0]);
+  assert.deepEqual(taken.indexOf(false), 17, "one is read and sixteen wait");
+  answers.shift()?.();
+  await settled();
+  await settled();
+  assert.deepEqual(begun, [0, 1]);
+  assert.equal(arrive(20), true);
+});
+
+test("incomplete bodies have a common limit, beyond which large ones are refused and small ones are not", async (t) => {
+  const world = await worldFor(t);
+  const heldBytes = (): unknown =>
+    world.frontend.metrics?.().find(({ name }) => name === "bazaar_partial_body_bytes")?.value;
+  const placeLarge = async () => {
+    const body = JSON.stringify({ orders: [{ name: "Nothing", quantity: 1 }] }) + " ".repeat(500_000);
+    return fateOf(await world.post("/orders/batch", body));
+  };
+
+  const { bodyBytes } = requestLimits;
+  const head = `POST /orders/batch HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nContent-Length: ${bodyBytes}\r\n\r\n`;
+  const unfinished = Buffer.alloc(bodyBytes - 1, " ");
+  // As many as fit. There is no room for another large one.
+  const sockets = Array.from({ length: Math.floor(httpLimits.partialBodyBytes / unfinished.length) }, () =>
+    connect(world.port, "127.0.0.1"),
+  );
+  t.after(() => {
+    for (const socket of sockets) socket.destroy();
+  });
+  for (const socket of sockets) {
+    socket.write(head);
+    socket.write(unfinished);
+  }
+  await until("all to have come", () => heldBytes() === sockets.length * unfinished.length);
+
+  assert.deepEqual(await placeLarge(), [429, "too-many-requests"]);
+  assert.equal((await world.post("/orders", { name: "FishCo", quantity: 1 })).status, 200);
+
+  for (const socket of sockets) socket.destroy();
+  await until("all to be forgotten", () => heldBytes() === 0);
+  assert.deepEqual(await placeLarge(), [200, undefined]);
+});
+
+const body = '{"name":"FishCo","quantity":1}';
+const head = `POST /orders HTTP/1.1\r\nHost: a\r\nContent-Type: application/json\r\nContent-Length: ${body.length}\r\n\r\n`;
+
+/** Everything that comes, when the connection is closed; `more` is sent as soon as something came. */
+async function answerTo(socket: Socket, more: string): Promise<string> {
+  let answer = "";
+  socket.on("data", (chunk) => {
+    if (answer === "") socket.write(more);
+    answer += chunk;
+  });
+  await once(socket, "close");
+  return answer;
+}
+
+test("an order on a connection that timed out before anything came is not placed", async (t) => {
+  // Only the timeouts of this front-end are short.
+  const usual = { ...httpLimits };
+  Object.assign(httpLimits, { headersTimeoutMs: 100, requestTimeoutMs: 100 });
+  const world = await worldFor(t);
+  Object.assign(httpLimits, usual);
+  const answer = await answerTo(connect(world.port, "127.0.0.1"), head + body);
+  assert.match(answer, /^HTTP\/1\.1 408 /);
+  assert.match(answer, /\r\nConnection: close\r\n/);
+  assert.equal(answer.match(/HTTP\/1\.1/g)?.length, 1, "one reply");
+  assert.equal(world.market.orders.length, 0);
+});
+
+test("a body whose rest comes after its request timed out is not read", async (t) => {
+  const host = { metrics: createMetrics([], []), now: () => performance.now() };
+  const timeouts = { headersTimeoutMs: 100, requestTimeoutMs: 100 };
+  let read = 0;
+  const requests: string[] = [];
+  const answer = (request: IncomingMessage, response: ServerResponse): void => {
+    requests.push(`${request.method} ${request.url}`);
+    readJson(new HttpExchange(request, response, host), () => read++);
+  };
+  const { port } = await listenerFor(t, { answer }, timeouts);
+  const socket = connect(port, "127.0.0.1");
+  socket.write(head + body.slice(0, 9));
+  assert.match(await answerTo(socket, body.slice(9)), /^HTTP\/1\.1 408 /);
+  assert.deepEqual([requests, read], [["POST /orders"], 0]);
+});

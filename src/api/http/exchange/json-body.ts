@@ -1,0 +1,222 @@
+/**
+ * Reads a request's body as JSON: the right content type, a limited size, well-formed UTF-8. `JSON.parse`
+ * makes even `__proto__` a plain own property, which the validators then refuse as an unknown field.
+ */
+import { isUtf8 } from "node:buffer";
+import type { IncomingMessage } from "node:http";
+import { requestLimits } from "../../../market/values/request-limits.ts";
+import {
+  type Exchange,
+  type HttpExchange,
+  header,
+  isLastReplySent,
+  respondProblem,
+  type WholeExchange,
+} from "./http-exchange.ts";
+import { JsonNesting } from "./json-nesting.ts";
+import { httpLimits } from "./limits.ts";
+import { describeValue, malformed, type Problem, problem, tooManyRequests } from "./problem.ts";
+
+const jsonType = /^application\/json[ \t]*(;[ \t]*charset[ \t]*=[ \t]*"?utf-8"?[ \t]*)?$/i;
+
+const tooLarge = (bytesMax: number): Problem =>
+  problem("too-large", `The body is larger than ${bytesMax} bytes; split the request into smaller ones.`);
+
+const tooDeep = malformed(`The body nests lists and objects more than ${httpLimits.nesting} levels deep.`);
+
+/** The content type that `curl -d` and browsers' forms send. */
+const formType = /^application\/x-www-form-urlencoded[ \t]*(;|$)/i;
+
+function isJsonType(type: string | undefined): boolean {
+  return type === "application/json" || (type !== undefined && jsonType.test(type));
+}
+
+/** `acceptsForms`: for clients that send JSON with a form's content type, or with none. */
+function typeProblem({ request }: Exchange, acceptsForms: boolean): Problem | undefined {
+  const type = header(request, "content-type");
+  if (!isJsonType(type) && !(acceptsForms && (type === undefined || formType.test(type))))
+    return problem(
+      "unsupported-media-type",
+      `The body must be sent with Content-Type: application/json; got ${describeValue(type)}.`,
+    );
+  const encoding = header(request, "content-encoding");
+  if (encoding !== undefined && encoding.toLowerCase() !== "identity")
+    return problem(
+      "unsupported-media-type",
+      `The body must be sent without Content-Encoding; got ${describeValue(encoding)}.`,
+    );
+  return undefined;
+}
+
+/**
+ * Whether this is a cross-origin browser request. A page of another site may send empty bodies, and bodies
+ * that are not JSON, without a preflight. So in such requests, and only there, even an empty body must
+ * declare that it is JSON. Pages of allowed origins count as our own.
+ */
+export function isCrossOrigin({ request, response }: HttpExchange): boolean {
+  if (response.hasHeader("access-control-allow-origin")) return false;
+  const origin = header(request, "origin");
+  return origin !== undefined && origin.replace(/^https?:\/\//, "") !== header(request, "host");
+}
+
+interface BodyOptions {
+  /** Given to `read` if the client sent no body. Absent: that is an error. */
+  readonly empty?: unknown;
+  readonly acceptsForms?: boolean;
+}
+
+/**
+ * Calls `read` with the parsed body. If something is wrong with the body, answers the request with the error and
+ * does not call `read`.
+ */
+export function readJson(
+  exchange: HttpExchange | WholeExchange,
+  read: (body: unknown) => void,
+  { empty, acceptsForms = false }: BodyOptions = {},
+): void {
+  if (exchange.translator !== undefined) return read(exchange.translator.body);
+  const handleBody = (bytes: Buffer): void => {
+    const parsed = parseJson(bytes);
+    if ("status" in parsed) respondProblem(exchange, parsed);
+    else read(parsed.body);
+  };
+  if ("body" in exchange) {
+    if (exchange.body.length === 0 && empty !== undefined) return read(empty);
+    const wrongType = typeProblem(exchange, acceptsForms);
+    return wrongType === undefined ? handleBody(exchange.body) : respondProblem(exchange, wrongType);
+  }
+  const handleEmpty = empty === undefined ? undefined : () => read(empty);
+  return receive(exchange, typeProblem(exchange, acceptsForms), handleBody, handleEmpty);
+}
+
+/**
+ * Handles the bytes of a body that is declared as JSON. If it returns a promise, that resolves when the
+ * request no longer takes much memory.
+ */
+export type HandleBody = (bytes: Buffer) => Promise<void> | void;
+
+/**
+ * Calls `handleBody` with the body's bytes, to be parsed by `parseJson`. If something is wrong with the
+ * request, answers it with the error instead.
+ */
+export function readJsonBytes(exchange: HttpExchange, handleBody: HandleBody): void {
+  receive(exchange, typeProblem(exchange, false), handleBody);
+}
+
+function receive(
+  exchange: HttpExchange,
+  wrongType: Problem | undefined,
+  handleBody: HandleBody,
+  handleEmpty?: () => void,
+): void {
+  const { request } = exchange;
+  const setPartialBytes = trackPartialBody(exchange);
+  // `NaN` for a chunked body, which does not announce its length.
+  const announced = Number(header(request, "content-length"));
+  let bytes: Buffer = emptyBuffer;
+  let length = 0;
+  const bytesMax =
+    exchange.caller.actor?.buyer === undefined ? requestLimits.bodyBytes : httpLimits.buyerBodyBytes;
+  let wrong = wrongType ?? (announced > bytesMax ? tooLarge(bytesMax) : undefined);
+  let refused = false;
+  request.on("data", (chunk: Buffer) => {
+    const before = length;
+    length += chunk.length;
+    if (length > bytesMax) wrong ??= tooLarge(bytesMax);
+    else if (before > 0) wrong ??= setPartialBytes(length);
+    if (wrong === undefined) {
+      bytes = appendBytes(bytes, before, chunk);
+      return;
+    }
+    bytes = emptyBuffer;
+    setPartialBytes(0);
+    // Clients read a refusal only after they have sent the body, so the rest is read and discarded, up to a
+    // limit.
+    if (length <= httpLimits.drainBytes || refused) return;
+    refused = true;
+    respondProblem(exchange, wrong, ["connection", "close"]);
+  });
+  request.on("end", () => {
+    setPartialBytes(0);
+    if (refused || isLastReplySent(exchange)) return;
+    const mayBeEmpty = handleEmpty !== undefined && (wrong === undefined || !isCrossOrigin(exchange));
+    if (length === 0 && mayBeEmpty) handleEmpty();
+    else if (wrong !== undefined) respondProblem(exchange, wrong);
+    else if (length <= httpLimits.largeBodyBytes) void handleBody(bytes.subarray(0, length));
+    else queueLargeBody(exchange, bytes.subarray(0, length), handleBody);
+  });
+}
+
+/** Large bodies are handled one after the other. If too many wait, the request is refused. */
+function queueLargeBody(exchange: HttpExchange, bytes: Buffer, handleBody: HandleBody): void {
+  const { request, metrics, startedMs } = exchange;
+  const read = async (): Promise<void> => {
+    // A client that has disconnected meanwhile got no answer, and may have sent the request again.
+    if (!request.socket.destroyed && !isLastReplySent(exchange)) await handleBody(bytes);
+  };
+  const waits = metrics.bodies.large.enqueue({ bytes: bytes.length, startedMs, read });
+  if (!waits) respondProblem(exchange, busyFor(request));
+}
+
+function busyFor(request: IncomingMessage): Problem {
+  return header(request, "idempotency-key") === undefined
+    ? tooManyRequests.withoutKey
+    : tooManyRequests.withKey;
+}
+
+/**
+ * Returns a function that records how many bytes of this request's incomplete body are held. It returns a
+ * problem if the incomplete bodies of all requests are too large together. Most bodies arrive whole and cost
+ * nothing here.
+ */
+function trackPartialBody({ request, metrics }: HttpExchange): (length: number) => Problem | undefined {
+  const { bodies } = metrics;
+  let held: number | undefined;
+  const hold = (length: number): Problem | undefined => {
+    if (held === undefined) {
+      if (length === 0) return undefined;
+      // The client may disconnect before the rest has arrived.
+      request.once("close", () => hold(0));
+    }
+    bodies.partialBytes += length - (held ?? 0);
+    held = length;
+    if (bodies.partialBytes <= httpLimits.partialBodyBytes) return undefined;
+    return busyFor(request);
+  };
+  return hold;
+}
+
+const emptyBuffer = Buffer.alloc(0);
+
+/**
+ * Appends `chunk` to the first `length` bytes of `bytes`. A body may arrive in chunks of one byte each: a
+ * list of them would take a hundred times as much memory as the body. A body that arrives whole is not
+ * copied.
+ */
+export function appendBytes(bytes: Buffer, length: number, chunk: Buffer): Buffer {
+  if (length === 0) return chunk;
+  const needed = length + chunk.length;
+  const target = needed <= bytes.length ? bytes : Buffer.allocUnsafe(Math.max(needed, 2 * length));
+  if (target !== bytes) bytes.copy(target, 0, 0, length);
+  chunk.copy(target, length);
+  return target;
+}
+
+/** The parsed value, or a problem. */
+export function parseJson(bytes: Buffer): { readonly body: unknown } | Problem {
+  if (
+    bytes.length > httpLimits.nestingUncheckedBytes &&
+    new JsonNesting(httpLimits.nesting).exceedsLimit(bytes)
+  ) {
+    return tooDeep;
+  }
+  try {
+    if (!isUtf8(bytes)) throw new SyntaxError("it is not UTF-8");
+    const text = bytes.toString();
+    // A file saved by an editor may begin with a byte order mark, which RFC 8259 allows readers to ignore.
+    return { body: JSON.parse(text.startsWith("\ufeff") ? text.slice(1) : text) };
+  } catch (error) {
+    const why = error instanceof Error ? error.message.slice(0, 120).toWellFormed() : "it cannot be read";
+    return malformed(`The body must be JSON: ${why}.`);
+  }
+}

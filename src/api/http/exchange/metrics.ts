@@ -1,0 +1,81 @@
+/** What a front-end counts. */
+
+import { present } from "../../../lib/assert.ts";
+import { DurationHistogram } from "../../../lib/duration-histogram.ts";
+import { LargeBodyQueue } from "./large-body-queue.ts";
+import type { Problem } from "./problem.ts";
+
+/** Replies to changes of one kind. */
+export interface ChangeCounts {
+  done: number;
+  refused: number;
+  replayed: number;
+  /** 503: certainly not executed. */
+  unavailable: number;
+  /** 504: possibly executed. */
+  unknown: number;
+}
+
+/** A metric that counts changes by their outcome. */
+export interface ChangeCounter {
+  readonly name: `bazaar_${string}_total`;
+  readonly help: string;
+  /** The label of changes that succeeded, if it is not `done`. */
+  readonly done?: string;
+}
+
+export interface Metrics {
+  readonly changes: ReadonlyMap<ChangeCounter, ChangeCounts>;
+  /** Replies to reads. */
+  readonly reads: { answered: number; unavailable: number };
+  /** Reads by how the cache was used (`X-Cache`), and leases that expired. */
+  readonly cache: { hits: number; misses: number; bypasses: number; lapses: number };
+  /** Requests that were malformed, unauthorized, too large and the like. */
+  rejected: number;
+  /** Errors that were sent to clients. */
+  readonly errors: Record<string, number>;
+  /** The bytes of incomplete bodies, which json-body.ts limits, and the queue of large bodies. */
+  readonly bodies: { partialBytes: number; readonly large: LargeBodyQueue };
+  /** Large replies that clients have not read yet. unread-replies.ts limits them. */
+  readonly replies: { unreadBytes: number };
+  /** Durations of replies that the cache found by their URL, before any routing. */
+  readonly cachedReplies: DurationHistogram;
+  /** Durations of all other replies, by route. Requests without a route share one histogram. */
+  readonly durations: Map<MeteredRoute | undefined, DurationHistogram>;
+}
+
+/** A route of the table. */
+export type MeteredRoute = { readonly method: string; readonly path: string };
+
+/** All series begin at 0, because a rate can only be computed from an existing series. */
+export function createMetrics(counters: readonly ChangeCounter[], reasons: readonly string[]): Metrics {
+  const counts = (): ChangeCounts => ({ done: 0, refused: 0, replayed: 0, unavailable: 0, unknown: 0 });
+  return {
+    changes: new Map(counters.map((counter) => [counter, counts()])),
+    reads: { answered: 0, unavailable: 0 },
+    cache: { hits: 0, misses: 0, bypasses: 0, lapses: 0 },
+    rejected: 0,
+    errors: Object.fromEntries(reasons.map((reason) => [reason, 0])),
+    bodies: { partialBytes: 0, large: new LargeBodyQueue() },
+    replies: { unreadBytes: 0 },
+    cachedReplies: new DurationHistogram(),
+    durations: new Map(),
+  };
+}
+
+export function countDuration({ durations }: Metrics, route: MeteredRoute | undefined, ms: number): void {
+  let histogram = durations.get(route);
+  if (histogram === undefined) {
+    histogram = new DurationHistogram();
+    durations.set(route, histogram);
+  }
+  histogram.add(ms);
+}
+
+export function countsOf({ changes }: Metrics, counter: ChangeCounter): ChangeCounts {
+  return present(changes.get(counter), "the counts of a route's metric");
+}
+
+export function countError({ errors }: Metrics, { reason }: Problem): void {
+  errors[reason] = (errors[reason] ?? 0) + 1;
+}

@@ -1,0 +1,244 @@
+/**
+ * The errors that any call may give; features describe their own. The body is always
+ * `{"error":{"code":…,"reason":…,"message":…}}`, with further fields for some reasons.
+ */
+import * as v from "valibot";
+import { invisibleCharacter } from "../../../market/values/invisible-characters.ts";
+import type { RulesNotice } from "../../../protocol/service.ts";
+
+export const commonKinds = {
+  malformed: { status: 400, meaning: "The request is not valid. `message` says what to change." },
+  unauthorized: { status: 401, meaning: "The token or key is missing." },
+  "invalid-token": { status: 401, meaning: "The token or key is wrong, expired or revoked." },
+  forbidden: {
+    status: 403,
+    meaning:
+      "This key or buyer may not make the call, the order's secret is wrong, or a web page's origin is not allowed.",
+  },
+  "not-found": { status: 404, meaning: "There is no such path." },
+  "item-not-found": { status: 404, meaning: "There is no such item." },
+  "order-not-found": { status: 404, meaning: "There is no such order." },
+  "method-not-allowed": {
+    status: 405,
+    meaning: "The path does not have this method. `Allow` lists those that it has.",
+  },
+  "request-timeout": { status: 408, meaning: "The request did not arrive completely in time." },
+  "position-lost": {
+    status: 410,
+    meaning:
+      "The position or order number is from after the backup that the market was restored from. For `/changes`, `next` is the position to continue after.",
+  },
+  "too-large": { status: 413, meaning: "The body is larger than the call allows." },
+  "unsupported-media-type": { status: 415, meaning: "The body is not `application/json`." },
+  "expectation-failed": { status: 417, meaning: "`Expect` is not `100-continue`." },
+  "idempotency-key-reused": { status: 422, meaning: "The key belongs to another request." },
+  "idempotency-key-expired": {
+    status: 422,
+    meaning:
+      "The key, which Bazaar issued, is too old. Nobody knows any more whether its request took effect.",
+  },
+  "too-many-requests": {
+    status: 429,
+    meaning:
+      "Too much is in progress, or the caller is too fast. Repeat the request after `Retry-After` seconds.",
+  },
+  "headers-too-large": { status: 431, meaning: "The headers are too large." },
+  internal: {
+    status: 500,
+    meaning:
+      "The front-end failed, and its log says why. If a change may have been executed, the reply has its `Idempotency-Key`: repeat the request with it.",
+  },
+  unavailable: {
+    status: 503,
+    meaning:
+      "There is no leader or no majority, or too many lists are requested. Repeat the request after `Retry-After` seconds.",
+  },
+  "outcome-unknown": {
+    status: 504,
+    meaning: "The outcome was not learned in time. Repeat the request with its key.",
+  },
+} as const satisfies Record<string, Pick<ErrorKind, "status" | "meaning">>;
+
+export type Reason = keyof typeof commonKinds;
+
+export interface ErrorKind {
+  readonly reason: string;
+  readonly status: number;
+  /** For the reference: when it occurs, in whole sentences. */
+  readonly meaning: string;
+  /** The schemas of its further fields. */
+  readonly facts?: v.ObjectEntries | undefined;
+}
+
+export const commonErrors: readonly ErrorKind[] = Object.entries(commonKinds).map(([reason, kind]) => {
+  const facts = reason === "position-lost" ? { next: v.exactOptional(v.string()) } : undefined;
+  return { reason, ...kind, facts };
+});
+
+export interface Problem {
+  readonly status: number;
+  readonly reason: string;
+  readonly message: string;
+  /** Further fields of the error, such as the available quantity. */
+  readonly facts?: Facts;
+  /** Names and values, in a flat list. */
+  readonly headers?: readonly string[];
+}
+
+export type Facts = Readonly<Record<string, string | number | readonly object[]>>;
+
+export function problem(
+  kind: Reason | Pick<ErrorKind, "reason" | "status">,
+  message: string,
+  facts?: Facts,
+): Problem {
+  const { reason, status } =
+    typeof kind === "string" ? { reason: kind, status: commonKinds[kind].status } : kind;
+  return facts === undefined ? { status, reason, message } : { status, reason, message, facts };
+}
+
+export function malformed(message: string): Problem {
+  return problem("malformed", message);
+}
+
+/** `item`: the name as the client sent it. `line`: the order's line, if the order has several. */
+export function itemNotFound(item: string, line?: number): Problem {
+  const hidden = invisibleCharacter(item);
+  const why = hidden === undefined ? "" : ` That name has the invisible character ${hidden}: try without it.`;
+  const message = `There is no item ${JSON.stringify(item)}.${why}`;
+  return problem("item-not-found", message, line === undefined ? { item } : { item, line });
+}
+
+export function orderNotFound(order: number): Problem {
+  return problem("order-not-found", `There is no order ${order}.`, { order });
+}
+
+/** The reply's body. */
+export function renderProblem({ status, reason, message, facts }: Problem): string {
+  return JSON.stringify({ error: { code: status, reason, message, ...facts } });
+}
+
+/** Describes a value in a message: short, and without reading its members. */
+export function describeValue(value: unknown): string {
+  switch (typeof value) {
+    case "string":
+      return value.length > 40
+        ? `a text of ${value.length} characters`
+        : JSON.stringify(value.isWellFormed() ? value : value.toWellFormed());
+    case "number":
+      return Number.isFinite(value) ? String(value) : "a number that is too large";
+    case "object":
+      if (value === null) return "null";
+      return Array.isArray(value) ? "a list" : "an object";
+    case "undefined":
+      return "nothing";
+    default:
+      return String(value);
+  }
+}
+
+/**
+ * The errors for a change that was certainly not executed. A client that sent a key may have sent the request
+ * before: that this attempt did nothing says nothing about the earlier one.
+ */
+interface Unavailable {
+  /** For a client that sent no key. */
+  readonly withoutKey: Problem;
+  readonly withKey: Problem;
+}
+
+function unavailable(why: string, reason: Reason = "unavailable"): Unavailable {
+  const retry =
+    "This attempt changed nothing. If an earlier one ended without an answer, its outcome is still unknown; retry with the same Idempotency-Key to find out.";
+  return {
+    withoutKey: problem(reason, `${why} Nothing happened; try again shortly.`),
+    withKey: problem(reason, `${why} ${retry}`),
+  };
+}
+
+export const tooManyRequests = unavailable("Too many requests are under way.", "too-many-requests");
+export const noLeader = unavailable("The order service has no leader at the moment.");
+export const notSubmitted = unavailable("The order could not be sent to the order service in time.");
+export const rulesChanged = unavailable("The market has just adopted new rules.");
+export const internalError = problem("internal", "The front-end failed; see its log.");
+export const changeFailed = problem(
+  "internal",
+  "The front-end failed; see its log. The request may have been executed. Retry with this reply's Idempotency-Key to find out.",
+);
+export const starting = problem(
+  "unavailable",
+  "The front-end is starting. Nothing happened; try again shortly.",
+);
+export const tooManyLists = problem(
+  "unavailable",
+  "Too many lists are being requested, and orders have priority. Try again shortly, with one request at a time.",
+);
+export const olderReplicas = problem(
+  "unavailable",
+  "The market does not support this request yet. It will when all of its order replicas run this version. Try again then.",
+);
+export const readTimedOut = problem(
+  "unavailable",
+  "No replica could answer in time. Try again shortly, or read the last known value with ?consistency=stale.",
+);
+export const noReplicaData = problem(
+  "unavailable",
+  "No replica has data to show at present. Try again shortly.",
+);
+
+/** The reader requires a position that no replica reached in time. */
+export function positionNotReached(position: number): Problem {
+  return problem(
+    "unavailable",
+    `No replica reached position ${position} in time. It may not be reached yet: try again shortly, or leave atLeast out.`,
+  );
+}
+
+/** The reader requires a position from after the backup that the market was restored from. */
+export function positionLost(position: number): Problem {
+  return problem(
+    "position-lost",
+    `Position ${position} is lost: the market was restored from an earlier backup. What was read or ordered then may be gone; leave atLeast out to see what there is.`,
+  );
+}
+
+/** The same for a follower of changes. `next`: the last position before `position` that the market still has. */
+export function changesLost(position: number, next: number): Problem {
+  return problem(
+    "position-lost",
+    `Position ${position} is lost: the market was restored from a backup that ends at position ${next}. The changes that you have read after that are undone. Continue with after=${next}.`,
+    { next: String(next) },
+  );
+}
+
+/** The same for an order after which a reader wants to continue. */
+export function orderLost(order: number): Problem {
+  return problem(
+    "position-lost",
+    `There is no order ${order} any more: the market was restored from an earlier backup, and its number will be another order's. Leave after out to see the newest orders.`,
+  );
+}
+
+export const outcomeUnknown = problem(
+  "outcome-unknown",
+  "No answer came in time, so the outcome is unknown: the request may have been executed. Retry with the same Idempotency-Key to find out.",
+);
+export const sessionLost = problem(
+  "unavailable",
+  "The front-end's session with the market had ended. Nothing happened; try again.",
+);
+
+/**
+ * The error if the market has not adopted this version of the rules, or its rules are not known yet. A replica of an
+ * older version could not read what came later.
+ */
+export function unsupported(
+  rules: RulesNotice | undefined,
+  version: number,
+  what = "this request",
+): Problem | undefined {
+  if (version <= (rules?.version ?? 1)) return undefined;
+  if (rules === undefined) return starting;
+  const message = `The market does not support ${what} yet. It will when all of its processes run this version. Nothing happened; try again then.`;
+  return problem("unavailable", message);
+}

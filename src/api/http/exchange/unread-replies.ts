@@ -1,0 +1,87 @@
+/**
+ * Large replies are held in memory until their clients have taken them. All of them together have a limit, beyond which a read
+ * is refused: clients that ask for long lists and never read them must not use up the front-end's memory. One connection may hold
+ * only a part of it, so that a client that sends many requests at once, and reads no reply, leaves room for others.
+ */
+import type { IncomingMessage, ServerResponse } from "node:http";
+import type { Socket } from "node:net";
+import { httpLimits } from "./limits.ts";
+import type { Metrics } from "./metrics.ts";
+import { problem } from "./problem.ts";
+
+interface Asked {
+  readonly request: IncomingMessage;
+  readonly response: ServerResponse;
+}
+
+export const tooManyUnreadReplies = problem(
+  "unavailable",
+  "Too many large replies have not been read by their clients yet. Try again later, or request a shorter page.",
+);
+
+/** Replies that the client of one connection has not read yet. */
+class UnreadReplies {
+  readonly #replies: Metrics["replies"];
+  readonly #held = new Map<ServerResponse, number>();
+  #bytes = 0;
+
+  constructor(socket: Socket, replies: Metrics["replies"]) {
+    this.#replies = replies;
+    // Node 24.9 reports a closed connection only to the reply that is being written.
+    socket.once("close", () => {
+      for (const response of this.#held.keys()) this.#release(response);
+    });
+  }
+
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  hold(response: ServerResponse, bytes: number): void {
+    this.#held.set(response, bytes);
+    this.#count(bytes);
+    response.once("close", () => this.#release(response));
+  }
+
+  #release(response: ServerResponse): void {
+    const bytes = this.#held.get(response);
+    if (bytes !== undefined && this.#held.delete(response)) this.#count(-bytes);
+  }
+
+  #count(bytes: number): void {
+    this.#bytes += bytes;
+    this.#replies.unreadBytes += bytes;
+  }
+}
+
+const connections = new WeakMap<Socket, UnreadReplies>();
+
+/** Whether the connection is closed: no reply can arrive any more. */
+export function isDisconnected({ request, response }: Asked): boolean {
+  return response.destroyed || request.socket.destroyed;
+}
+
+/**
+ * Whether a reply of this size may be sent. If so, it counts until the client has read all of it or is gone.
+ * Replies to changes are always sent, because the change was executed.
+ */
+export function admitReply(exchange: Asked & { readonly metrics: Metrics }, bytes: number): boolean {
+  const { request, response, metrics } = exchange;
+  const { replies } = metrics;
+  // A reply that waits for its turn on the connection is in memory whole. Of any other, the operating system
+  // takes the first part.
+  const least = response.socket === null ? httpLimits.waitingReplyBytes : httpLimits.largeReplyBytes;
+  // Nothing is sent to a client that is gone, and no event would report that the reply was read.
+  if (bytes < least || isDisconnected(exchange)) return true;
+  const { socket } = request;
+  const unread = connections.get(socket) ?? new UnreadReplies(socket, replies);
+  connections.set(socket, unread);
+  if (request.method === "GET") {
+    if (replies.unreadBytes + bytes > httpLimits.unreadReplyBytes) return false;
+    if (unread.bytes > 0 && unread.bytes + bytes > httpLimits.unreadConnectionBytes) return false;
+  }
+  unread.hold(response, bytes);
+  // Node restores the connection's usual timeout for its next request.
+  response.setTimeout(httpLimits.unreadReplyMs);
+  return true;
+}

@@ -1,0 +1,46 @@
+/** Lets a route that lists a table page by page also export all of it, with `format=csv` or `format=jsonl`. */
+
+import { type ExportTable, exportTypes } from "../../processes/frontend/exports/exports.ts";
+import type { Allow } from "./exchange/caller.ts";
+import { operators } from "./exchange/caller.ts";
+import { reject, respondProblem } from "./exchange/http-exchange.ts";
+import { mediaTypes, type Route } from "./route.ts";
+import { time, word } from "./schemas/fields.ts";
+import type { Entries, ValuesOf } from "./schemas/reader.ts";
+import { string } from "./schemas/replies.ts";
+import { parameter, queryReader } from "./schemas/url.ts";
+
+const format = parameter(
+  "The whole table instead of a page, for spreadsheets and programs. Needs the token, or a key with the scope `read`. Only `since`, `until` and `decimal` can be added, where the call has them.",
+  word("csv", "jsonl"),
+);
+
+export const period = {
+  since: parameter("Only what happened at this time or later.", time),
+  until: parameter("Only what happened before this time.", time),
+};
+
+/** `query`: the parameters of an export, besides `format`. */
+export function withExport<Part, const Query extends Entries>(
+  list: Route<Part>,
+  query: Query,
+  table: ExportTable<ValuesOf<Query>>,
+  allow: Allow = operators("read"),
+): Route<Part> {
+  const readQuery = queryReader<Entries>({ format, ...query });
+  const files = Object.values(exportTypes).map((type) => [type.replace(/;.*/, ""), string]);
+  return {
+    ...list,
+    query: { ...query, ...list.query, format },
+    errors: [...(list.errors ?? []), "out-of-range"],
+    reply: { ...mediaTypes(list.reply), ...Object.fromEntries(files) },
+    serve(exchange, segment, text, context, part) {
+      if (!/(?:^|&)format=/.test(text)) return list.serve(exchange, segment, text, context, part);
+      const options = readQuery(text);
+      if ("status" in options) return reject(exchange, options);
+      const lacking = exchange.caller.lacks(allow);
+      if (lacking !== undefined) return respondProblem(exchange, lacking);
+      return context.exports.send(exchange, table, options.value as Parameters<typeof table>[2]);
+    },
+  };
+}

@@ -1,0 +1,57 @@
+/** What a feature adds to the HTTP API. Its `api/api.ts` exports this as `api`. */
+
+import type { JournalChange } from "../../app/schema.ts";
+import type { Family } from "../../lib/metric.ts";
+import type { Views } from "../../processes/frontend/writes/change-context.ts";
+import type { Sample } from "../../protocol/metrics.ts";
+import type { ProcessStatus } from "../../protocol/process.ts";
+import type { Gate } from "./exchange/caller.ts";
+import type { ErrorKind } from "./exchange/problem.ts";
+import { commonErrors } from "./exchange/problem.ts";
+import type { Route } from "./route.ts";
+import type { RouteContext } from "./route-context.ts";
+import type { Entries } from "./schemas/reader.ts";
+
+export type FeatureSample = Pick<Sample, "labels" | "value"> & { readonly name: string };
+
+/** What a feature may do between requests. */
+export interface Background {
+  /** Called every few milliseconds, with the monotonic clock. */
+  tick?(nowMs: number): void;
+  /** For the one feature that decides who is served. */
+  readonly gate?: Gate;
+  /** The front-end has started when all features are ready. */
+  isReady?(): boolean;
+  status?(): Pick<ProcessStatus, "access" | "isUnencrypted" | "warnings">;
+  /** While the host is draining, requests are served, but none may last long. */
+  setDraining?(isDraining: boolean): void;
+  /** Called when the front-end begins to stop. */
+  stop?(): void;
+  /** Values of the feature's `metrics`. */
+  samples?(): readonly FeatureSample[];
+}
+
+export interface FeatureApi<Part = never, Started = unknown> extends Partial<Views> {
+  /** Creates what the feature keeps in a front-end. Its routes get that as their second argument. */
+  start?(context: RouteContext): Started & Background;
+  readonly routes: readonly Route<Part>[];
+  /** For each of its kinds of change: the fields that the feed shows besides the common ones. */
+  readonly changes?: { readonly [Kind in JournalChange["kind"]]?: Entries };
+  /** Its metrics by their names, besides the counters of its routes. */
+  readonly metrics?: Readonly<Record<string, Family>>;
+  /** Requests that the service sends, as in the section `webhooks` of OpenAPI. */
+  readonly sends?: Readonly<Record<string, object>>;
+}
+
+/** Checks that the routes take what `start` returns, and then hides that type. */
+export const featureApi = <Part = unknown>(api: FeatureApi<Part, Part>): FeatureApi => api;
+
+/** Every error of the service by its reason. */
+export function errorKinds(apis: readonly FeatureApi[]): ReadonlyMap<string, ErrorKind> {
+  const refusals = apis.flatMap(({ refusals = {} }) =>
+    Object.entries(refusals).map(([reason, view]) => ({ ...view, reason })),
+  );
+  const ofRoutes = apis.flatMap(({ routes }) => routes.flatMap(({ errors = [] }) => errors));
+  const all = [...commonErrors, ...refusals, ...ofRoutes.filter((error) => typeof error === "object")];
+  return new Map(all.map((kind) => [kind.reason, kind]));
+}

@@ -1,0 +1,215 @@
+/**
+ * The description of a call of the API. From it follow the checks of a request, the types of its handler, OpenAPI with the
+ * reference page, the metrics, and the client's types.
+ */
+
+import * as v from "valibot";
+import type { Command, Refusal } from "../../app/schema.ts";
+import { type IdentifiedCommand, requiredRules } from "../../app/schema.ts";
+import { present } from "../../lib/assert.ts";
+import type { Actor } from "../../market/changes/actor.ts";
+import { actorsSince } from "../../market/changes/actor.ts";
+import { type Consistency, consistencyOf } from "../../processes/frontend/reads/consistency.ts";
+import type { ChangeContext } from "../../processes/frontend/writes/change-context.ts";
+import { readChangeBody, submitChange } from "../../processes/frontend/writes/submit-change.ts";
+import type { Allow } from "./exchange/caller.ts";
+import { type Exchange, type HttpExchange, reject } from "./exchange/http-exchange.ts";
+import { readJson } from "./exchange/json-body.ts";
+import { type ChangeCounter, type ChangeCounts, countsOf } from "./exchange/metrics.ts";
+import { type ErrorKind, type Problem, type Reason, unsupported } from "./exchange/problem.ts";
+import type { RouteContext } from "./route-context.ts";
+import { text } from "./schemas/fields.ts";
+import {
+  describe,
+  type Entries,
+  object,
+  optional,
+  type Reader,
+  readValue,
+  type ValuesOf,
+} from "./schemas/reader.ts";
+import { type PathParameter, queryReader, readSegment } from "./schemas/url.ts";
+
+type Method = "GET" | "POST" | "PATCH" | "DELETE";
+
+/** A request that has passed the checks of its route. */
+export interface Call<Parameter = unknown, Query = unknown, Body = unknown, Via = HttpExchange> {
+  readonly exchange: Via;
+  readonly context: RouteContext;
+  readonly route: Route<never>;
+  readonly parameter: Parameter;
+  readonly query: Query;
+  readonly consistency: Consistency;
+  readonly body: Body;
+}
+
+interface Description {
+  readonly summary: string;
+  readonly allow: Allow;
+  /** The version of the rules that the call needs. A command that is submitted is checked anyway. */
+  readonly since?: number;
+  /** A body that the handler reads itself, by its media type. */
+  readonly unreadBody?: Readonly<Record<string, Reader>>;
+  /** The reply's schema, or its schemas by media type. */
+  readonly reply: Reader | Readonly<Record<string, Reader>>;
+  /** Errors besides those that follow from the rest of the description. */
+  readonly errors?: readonly (Reason | Refusal["reason"] | ErrorKind)[];
+  /** Commands that the handler submits without the request's key, and whose refusals it passes on. */
+  readonly refusalsOf?: readonly Command["kind"][];
+  /** For a change with an idempotency key: what it submits, which gives its refusals, and the metric of its outcomes. */
+  readonly changes?: {
+    readonly commands: readonly IdentifiedCommand["kind"][];
+    readonly counter: ChangeCounter;
+  };
+  /** Whether its replies have `Bazaar-Position`, although it has neither `query` nor `changes`. */
+  readonly hasPosition?: true;
+}
+
+interface Request<Parameter, Query, Body, Direct> {
+  readonly parameter?: PathParameter<Parameter>;
+  /** Every read of the market's state has it, if only as `{}`. */
+  readonly query?: Query;
+  /** A JSON body. If the schema accepts `{}`, the client need not send one. */
+  readonly body?: Reader<Body>;
+  /** For a frequent `POST` with a short body and a short reply: it may be served without Node's own HTTP objects. */
+  readonly isDirect?: Direct;
+}
+
+/** `Part`: what the route's feature keeps in each front-end. */
+export interface Route<Part = unknown> extends Description, Request<unknown, Entries, unknown, boolean> {
+  readonly method: Method;
+  /** With at most one parameter, as in `/orders/:number/cancel`. `{items}` stands for the market's word for its items. */
+  readonly path: string;
+  readonly isBodyOptional: boolean;
+  /** `segment`: the path's parameter as sent. `query`: the text after the question mark. */
+  readonly serve: (
+    exchange: HttpExchange,
+    segment: string,
+    query: string,
+    context: RouteContext,
+    part: Part,
+  ) => void;
+}
+
+/** The body of a change that needs none. */
+export const noBody = object("this request", {});
+
+const noParameter = { value: undefined };
+
+function readParameter(
+  parameter: Route["parameter"],
+  segment: string,
+): { readonly value: unknown } | Problem {
+  if (parameter === undefined) return noParameter;
+  const decoded = readSegment(segment);
+  return typeof decoded === "string" ? parameter.read(decoded) : decoded;
+}
+
+export function route<
+  Parameter = undefined,
+  const Query extends Entries = Record<never, never>,
+  Body = undefined,
+  Direct extends boolean = false,
+  Part = unknown,
+>(
+  name: `${Method} /${string}`,
+  description: Description &
+    Request<Parameter, Query, Body, Direct> & {
+      handle(
+        call: Call<Parameter, ValuesOf<Query>, Body, Direct extends true ? Exchange : HttpExchange>,
+        part: Part,
+      ): void;
+    },
+): Route<Part> {
+  const [method, path] = name.split(" ") as [Method, string];
+  const { body: schema, changes, since = 1 } = description;
+  const handle = description.handle as (call: Call, part: Part) => void;
+  const readQuery = queryReader<Entries>(description.query ?? {});
+  const empty = schema !== undefined && v.is(schema, {}) ? {} : undefined;
+
+  const serve: Route<Part>["serve"] = (exchange, segment, queryText, context, part) => {
+    const parameter = readParameter(description.parameter, segment);
+    if ("status" in parameter) return reject(exchange, parameter);
+    const query = readQuery(queryText);
+    if ("status" in query) return reject(exchange, query);
+    const consistency = consistencyOf(query.value, context.restorations);
+    if ("status" in consistency) return reject(exchange, consistency);
+    const proceed = (body: unknown): void => {
+      const early = unsupported(context.replicas.rules, since);
+      if (early !== undefined) return reject(exchange, early);
+      const call = {
+        exchange,
+        context,
+        route: made,
+        parameter: parameter.value,
+        query: query.value,
+        consistency,
+        body,
+      };
+      return handle(call, part);
+    };
+    if (schema === undefined) return proceed(undefined);
+    const check = (given: unknown): void => {
+      const body = readValue(schema, given);
+      return "status" in body ? reject(exchange, body) : proceed(body.value);
+    };
+    return changes === undefined
+      ? readJson(exchange, check, { empty })
+      : readChangeBody(context, exchange, check, empty);
+  };
+  const made: Route<Part> = { ...description, method, path, isBodyOptional: empty !== undefined, serve };
+  return made;
+}
+
+type WithoutId<Command> = Command extends unknown ? Omit<Command, "id"> : never;
+
+/** A command whose id will follow from the request's idempotency key. */
+export type NewCommand = WithoutId<IdentifiedCommand>;
+
+export type AnyCall = Call<unknown, unknown, unknown, Exchange>;
+
+/** The outcomes of the call's route so far. */
+export function outcomesOf({ context, route: { changes, path } }: AnyCall): ChangeCounts {
+  return countsOf(context.metrics, present(changes, `the changes of ${path}`).counter);
+}
+
+interface Submitting {
+  /** Why the stock changes, for the feed. */
+  readonly note?: string | undefined;
+  /** The request is answered so long after the market has. */
+  readonly delayMs?: number;
+}
+
+/** Submits the command, and answers the request with the market's reply. */
+export function submit(call: AnyCall, command: NewCommand, { note, delayMs }: Submitting = {}): void {
+  const { context, exchange } = call;
+  const by = actorOf(context, exchange, note);
+  if (by !== undefined) Object.assign(command, { by });
+  const early = unsupported(context.replicas.rules, requiredRules(command));
+  if (early !== undefined) return reject(exchange, early);
+  return submitChange(
+    context,
+    exchange,
+    outcomesOf(call),
+    ({ id }) => Object.assign(command, { id: id(0) }),
+    delayMs,
+  );
+}
+
+/** Who makes the request's commands. Older rules know no actors, and refuse a command that has a note. */
+export function actorOf(
+  { replicas }: ChangeContext,
+  { caller: { actor } }: Exchange,
+  note?: string,
+): Actor | undefined {
+  if (note !== undefined) return { ...actor, note };
+  return (replicas.rules?.version ?? 1) >= actorsSince ? actor : undefined;
+}
+
+/** The field `note` of a change of stock. */
+export const noteField = { note: optional(describe("Why the stock changes. The feed shows it.", text)) };
+
+/** The schemas of a reply by their media types. */
+export function mediaTypes(reply: Route["reply"]): Readonly<Record<string, Reader>> {
+  return "~run" in reply ? { "application/json": reply as Reader } : reply;
+}

@@ -1,0 +1,114 @@
+/**
+ * The kinds of fields that bodies and queries have. Names and other texts are normalised to NFC and checked against the
+ * market's rules.
+ */
+import { isoTimeAdvice, parseIsoTime } from "../../../lib/iso-time.ts";
+import {
+  cleanName,
+  nameProblem,
+  newNameProblem,
+  newTextProblem,
+  skuProblem,
+  textProblem,
+} from "../../../market/values/names.ts";
+import { requestLimits } from "../../../market/values/request-limits.ts";
+import { describeValue } from "../exchange/problem.ts";
+import { type Fields, field, Invalid, invalid, mustBe, type Reader } from "./reader.ts";
+
+const longest = requestLimits.nameCodePoints;
+const aText = `a text of 1 to ${longest} characters`;
+
+/** Nearly all texts are printable ASCII, and no further rule can refuse them. */
+const plain = new RegExp(`^[ -~]{1,${longest}}$`);
+
+function readText(value: unknown): string | Invalid {
+  if (typeof value !== "string") return mustBe(aText, value);
+  if (plain.test(value)) return value;
+  // Text that is far too long is not normalised first, because the sender would decide what that costs.
+  const text = value.length <= longest * 8 && value.isWellFormed() ? value.normalize("NFC") : value;
+  const wrong = text.length > longest * 8 ? `is longer than ${longest} code points` : textProblem(text);
+  return wrong === undefined ? text : invalid(`${wrong}; it must be ${aText}`);
+}
+
+/** No control characters. Unpaired surrogates are refused too, which a pattern cannot express. */
+const textJson = {
+  type: "string",
+  minLength: 1,
+  maxLength: longest,
+  pattern: "^[^\\u0000-\\u001f\\u007f-\\u009f]*$",
+} as const;
+
+function textWith(
+  json: Fields,
+  prepare: (value: unknown) => unknown,
+  problemOf: (text: string) => string | undefined,
+): Reader<string> {
+  return field({ ...textJson, ...json }, (value) => {
+    const prepared = prepare(value);
+    const read = prepared instanceof Invalid ? prepared : readText(prepared);
+    const wrong = typeof read === "string" ? problemOf(read) : undefined;
+    return wrong === undefined ? read : invalid(wrong);
+  });
+}
+
+const cleaned = (value: unknown): unknown => (typeof value === "string" ? cleanName(value) : value);
+
+export const text = field(textJson, readText);
+
+/** An item's sku, as printed on the goods. */
+export const sku = textWith(
+  { maxLength: requestLimits.skuCodePoints },
+  (value) =>
+    typeof value === "number"
+      ? invalid(`must be a text; got ${describeValue(value)}: write it in quotes, with all its zeros`)
+      : value,
+  skuProblem,
+);
+
+/** A text to be stored. Surplus white space is removed, and something must be left. */
+export const newText = textWith({ not: { type: "string", pattern: "^\\s*$" } }, cleaned, newTextProblem);
+
+/** The same for a name, which must also be usable in a URL, and must not look like an id. */
+export const newName = textWith(
+  { not: { pattern: "^\\s*([0-9]*|\\.{1,2})\\s*$" } },
+  cleaned,
+  (name) => newTextProblem(name) ?? nameProblem(name) ?? newNameProblem(name),
+);
+
+export function integerIn(minimum: number, maximum = Number.MAX_SAFE_INTEGER): Reader<number> {
+  return field({ type: "integer", minimum, maximum }, (value) => {
+    if (typeof value === "number" && Number.isInteger(value) && value >= minimum && value <= maximum)
+      return value;
+    const [low, high] = [minimum, maximum].map((limit) => limit.toLocaleString("en-US"));
+    return mustBe(`a whole number from ${low} to ${high}`, value);
+  });
+}
+
+/** Units of one line of an order. */
+export const quantity = integerIn(requestLimits.quantityMin, requestLimits.quantityMax);
+
+export const price = integerIn(0, requestLimits.priceMinorMax);
+
+export const flag = field({ type: "boolean" }, (value) =>
+  typeof value === "boolean" ? value : mustBe("true or false", value),
+);
+
+export function word<const Word extends string>(...words: readonly Word[]): Reader<Word> {
+  const listed = new Set<unknown>(words);
+  const quoted = words.map((each) => `"${each}"`);
+  const choices = words.length > 2 ? `one of ${quoted.join(", ")}` : quoted.join(" or ");
+  return field({ type: "string", enum: words }, (value) =>
+    listed.has(value) ? (value as Word) : mustBe(choices, value),
+  );
+}
+
+/** A time in ISO 8601, read as Unix milliseconds. */
+export const time = field({ type: "string", format: "date-time" }, (value) => {
+  const ms = typeof value === "string" ? parseIsoTime(value) : undefined;
+  return ms ?? invalid(`${isoTimeAdvice}; got ${describeValue(value)}`);
+});
+
+/** Any text, such as a cursor. */
+export const anyText = field({ type: "string" }, (value) =>
+  typeof value === "string" ? value : mustBe("a text", value),
+);

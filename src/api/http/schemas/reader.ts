@@ -1,0 +1,171 @@
+/**
+ * Schemas of requests, built on Valibot. One schema gives a value's type, its JSON Schema for the API's description, its
+ * normal form, and the message for a wrong value. Nothing is coerced.
+ */
+import * as v from "valibot";
+import { describeValue, malformed, type Problem } from "../exchange/problem.ts";
+
+/** Reads any value as a `T`. */
+export type Reader<T = unknown> = v.GenericSchema<unknown, T>;
+
+/** Schemas by the names of their fields. */
+export type Entries = v.ObjectEntries;
+export type ValuesOf<E extends Entries> = v.InferOutput<v.ObjectSchema<E, undefined>>;
+
+/** An object of a request's body. */
+export type Fields = Readonly<Record<string, unknown>>;
+
+export const optional = v.exactOptional;
+
+export function isFields(value: unknown): value is Fields {
+  return typeof value === "object" && value !== null && !Array.isArray(value);
+}
+
+/** Why a value is refused. `path` names the value, such as `lines[0].quantity`; it is empty for the whole body. */
+export class Invalid {
+  readonly explain: (path: string) => string;
+
+  constructor(explain: (path: string) => string) {
+    this.explain = explain;
+  }
+}
+
+/** `text` follows the value's name: "must be a text". For a whole body it is a sentence of its own. */
+export const invalid = (text: string): Invalid => new Invalid((path) => `${path} ${text}`.trimStart());
+
+export const mustBe = (what: string, value: unknown): Invalid =>
+  invalid(`must be ${what}; got ${describeValue(value)}`);
+
+const fieldPath = (path: string, name: string): string => (path === "" ? name : `${path}.${name}`);
+
+/** For a field that the object at the path lacks. The message says what the field must be. */
+export function missing(name: string, schema: v.GenericSchema): Invalid {
+  return new Invalid((path) => {
+    const read = readValue(schema, undefined, fieldPath(path, name));
+    return "status" in read ? read.message : `${fieldPath(path, name)} is missing`;
+  });
+}
+
+type Read<T> = (value: unknown) => T | Invalid;
+
+/**
+ * The functions of the schemas that `field` has made. Schemas that contain them call these directly: through Valibot's
+ * pipes, an order of a batch would take a twentieth more processor time.
+ */
+const reads = new WeakMap<object, Read<unknown>>();
+
+/** The problem of a member, as one of the value that contains it. */
+const within = (key: string | number, { explain }: Invalid): Invalid =>
+  new Invalid((path) => explain(typeof key === "number" ? `${path}[${key}]` : fieldPath(path, key)));
+
+const firstIssue = { abortEarly: true } as const;
+
+function readOf<T>(schema: v.GenericSchema<unknown, T>): Read<T> {
+  const byValibot = (value: unknown): T | Invalid => {
+    const read = v.safeParse(schema, value, firstIssue);
+    if (read.success) return read.output;
+    const [{ path = [], input, message }] = read.issues;
+    const problem = input instanceof Invalid ? input : invalid(message);
+    return path
+      .map(({ key }) => key as string | number)
+      .reduceRight((inner, key) => within(key, inner), problem);
+  };
+  return (reads.get(schema) as Read<T> | undefined) ?? byValibot;
+}
+
+/** `json`: the JSON Schema of what `read` accepts. It may contain other schemas of this kind. */
+export function field<T>(json: Fields, read: Read<T>): Reader<T> {
+  const step = v.rawTransform<unknown, T>(({ dataset, addIssue, NEVER }) => {
+    const output = read(dataset.value);
+    if (!(output instanceof Invalid)) return output;
+    addIssue({ input: output });
+    return NEVER;
+  });
+  const schema = v.pipe(v.unknown(), v.metadata(json), step);
+  reads.set(schema, read);
+  return schema;
+}
+
+/** Checks or converts what the schema has read, for example a combination of fields. */
+export function convert<T, U>(schema: Reader<T>, read: (value: T) => U | Invalid): Reader<U> {
+  const readFirst = readOf(schema);
+  return field({ extends: schema }, (value) => {
+    const first = readFirst(value);
+    return first instanceof Invalid ? first : read(first);
+  });
+}
+
+/** Adds keywords to the published schema. One with a `title` is published once, under that name. */
+export function annotate<T>(schema: Reader<T>, json: Fields): Reader<T> {
+  return publishAs(schema, { ...json, extends: schema });
+}
+
+/** Publishes `json` instead of the schema's own description. A test must show that both accept the same. */
+export function publishAs<T>(schema: Reader<T>, json: Fields): Reader<T> {
+  return field(json, readOf(schema));
+}
+
+export const describe = <T>(description: string, schema: Reader<T>): Reader<T> =>
+  annotate(schema, { description });
+
+/** An object with these fields and no others. `what` names it in messages: "an order". */
+export function object<const E extends Entries>(what: string, entries: E): Reader<ValuesOf<E>> {
+  const known = new Set(Object.keys(entries));
+  const required = Object.entries(entries).filter(([, { type }]) => type !== "exact_optional");
+  const listed = known.size === 0 ? "there are none" : `known: ${[...known].join(", ")}`;
+  const members = Object.entries(entries).map(([name, schema]) => {
+    const isOptional = v.isOfType("exact_optional", schema);
+    return { name, read: readOf((isOptional ? Reflect.get(schema, "wrapped") : schema) as Reader) };
+  });
+  return field({ extends: v.strictObject(entries) }, (value) => {
+    if (!isFields(value)) {
+      const shape = `with the fields of ${what} (${listed}); got ${describeValue(value)}`;
+      return new Invalid(
+        (path) => `${path ? `${path} must be an` : "the body must be a JSON"} object ${shape}`,
+      );
+    }
+    // A misspelt name is reported before the field that seems to be missing because of it.
+    for (const name in value) {
+      if (known.has(name)) continue;
+      const given = describeValue(name);
+      return new Invalid((path) => `${given} is not a field of ${path || what}; leave it out (${listed})`);
+    }
+    for (const [name, schema] of required) if (value[name] === undefined) return missing(name, schema);
+    const fields: Record<string, unknown> = {};
+    for (const { name, read } of members) {
+      if (value[name] === undefined) continue;
+      const member = read(value[name]);
+      if (member instanceof Invalid) return within(name, member);
+      fields[name] = member;
+    }
+    return fields as ValuesOf<E>;
+  });
+}
+
+/** A list of 1 to `max` members, which `what` names: "lines". Its length is checked before any member is read. */
+export function list<T>(what: string, member: Reader<T>, max: number): Reader<readonly T[]> {
+  const read = readOf(member);
+  return field({ type: "array", minItems: 1, maxItems: max, items: member }, (value) => {
+    if (!Array.isArray(value) || value.length < 1 || value.length > max) {
+      const got = Array.isArray(value) ? `${value.length} ${what}` : describeValue(value);
+      return invalid(`must be a list of 1 to ${max.toLocaleString("en-US")} ${what}; got ${got}`);
+    }
+    const members: T[] = [];
+    for (const given of value) {
+      const next = read(given);
+      if (next instanceof Invalid) return within(members.length, next);
+      members.push(next);
+    }
+    return members;
+  });
+}
+
+/** `name`: what messages call the value, unless it is a whole body. */
+export function readValue<T>(
+  schema: v.GenericSchema<unknown, T>,
+  value: unknown,
+  name = "",
+): { readonly value: T } | Problem {
+  const read = readOf(schema)(value);
+  return read instanceof Invalid ? malformed(read.explain(name)) : { value: read };
+}

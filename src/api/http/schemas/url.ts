@@ -1,0 +1,154 @@
+/**
+ * Reads query strings and path segments strictly: unknown and repeated parameters and malformed escapes are
+ * errors. Nothing is guessed.
+ */
+import * as v from "valibot";
+import { requestLimits } from "../../../market/values/request-limits.ts";
+import { describeValue, malformed, type Problem } from "../exchange/problem.ts";
+import {
+  describe,
+  type Entries,
+  field,
+  mustBe,
+  optional,
+  type Reader,
+  readValue,
+  type ValuesOf,
+} from "./reader.ts";
+
+/**
+ * The path, its last part as sent, and the query. Routers decode the path; handlers report what is wrong with
+ * it.
+ */
+export function splitUrl(url: string): {
+  readonly path: string;
+  readonly segment: string;
+  readonly query: string;
+} {
+  const mark = url.indexOf("?");
+  const path = mark === -1 ? url : url.slice(0, mark);
+  return {
+    path,
+    segment: path.slice(path.lastIndexOf("/") + 1),
+    query: mark === -1 ? "" : url.slice(mark + 1),
+  };
+}
+
+/** The URL without slashes at the end of its path: `/orders/` becomes `/orders`. */
+export function withoutTrailingSlash(url: string): string {
+  const mark = url.indexOf("?");
+  const end = mark === -1 ? url.length : mark;
+  let kept = end;
+  while (kept > 1 && url.charCodeAt(kept - 1) === slash) kept--;
+  return kept === end ? url : url.slice(0, kept) + url.slice(end);
+}
+
+const slash = "/".charCodeAt(0);
+
+function decodeComponent(text: string): string | undefined {
+  try {
+    return decodeURIComponent(text);
+  } catch {
+    return undefined; // a malformed %-escape, or one that is no UTF-8
+  }
+}
+
+const malformedEscape = (place: string, text: string): Problem =>
+  malformed(`the ${place} has a malformed %-escape in ${describeValue(text)}; escape a percent sign as %25`);
+
+/** A part of a path, decoded. */
+export function readSegment(text: string): string | Problem {
+  return (text.includes("%") ? decodeComponent(text) : text) ?? malformedEscape("path", text);
+}
+
+/** Reads what follows the question mark. All parameters are optional; those made by `repeated` may be given several times. */
+export function queryReader<E extends Entries>(
+  entries: E,
+): (text: string) => { readonly value: ValuesOf<E> } | Problem {
+  const schema = v.object(entries);
+  const known = new Map(Object.entries(entries));
+  const listed = known.size === 0 ? "this call takes none" : `known: ${[...known.keys()].join(", ")}`;
+  const empty = { value: {} as ValuesOf<E> };
+  return (text) => {
+    if (text === "") return empty;
+    const given: Record<string, string | string[]> = {};
+    for (const part of text.split("&")) {
+      const split = part.indexOf("=");
+      const name = decodeComponent(split === -1 ? part : part.slice(0, split));
+      const value = decodeComponent((split === -1 ? "" : part.slice(split + 1)).replaceAll("+", "%20"));
+      if (name === undefined || value === undefined) return malformedEscape("query string", part);
+      const entry = known.get(name);
+      if (entry === undefined)
+        return malformed(
+          `${describeValue(name)} is not a query parameter of this call; leave it out (${listed})`,
+        );
+      const earlier = given[name];
+      if (typeof earlier === "string")
+        return malformed(`the query parameter ${name} is given twice; give it once`);
+      if (earlier !== undefined) earlier.push(value);
+      else given[name] = "isRepeated" in entry ? [value] : value;
+    }
+    return readValue(schema, given);
+  };
+}
+
+export const parameter = <T>(
+  description: string,
+  schema: Reader<T>,
+): v.ExactOptionalSchema<Reader<T>, undefined> => optional(describe(description, schema));
+
+/** `schema` reads the list of all values. */
+export const repeated = <T>(description: string, schema: Reader<T>): ReturnType<typeof parameter<T>> =>
+  Object.assign(parameter(description, schema), { isRepeated: true });
+
+export const allDigits = /^[0-9]+$/;
+
+/** Whole numbers have one spelling: `1`, neither `01` nor `+1`. */
+const canonical = /^(?:0|[1-9][0-9]{0,15})$/;
+
+/** The number that has these decimal digits. Undefined if the spelling is wrong, or the number too large. */
+export function parseDigits(digits: string): number | undefined {
+  const number = canonical.test(digits) ? Number(digits) : Number.NaN;
+  return Number.isSafeInteger(number) ? number : undefined;
+}
+
+/** A whole number in a query. */
+export function digits(minimum: number, maximum = Number.MAX_SAFE_INTEGER): Reader<number> {
+  return field({ type: "integer", minimum, maximum }, (value) => {
+    const text = String(value);
+    const number = parseDigits(text);
+    if (number !== undefined && number >= minimum && number <= maximum) return number;
+    const written = allDigits.test(text) && Number(text) <= maximum ? ", without zeros before it" : "";
+    return mustBe(`a whole number from ${minimum} to ${maximum}${written}`, value);
+  });
+}
+
+/** `true` or `false` in a query. */
+export const toggle = field({ type: "boolean" }, (value) =>
+  value === "true" || value === "false" ? value === "true" : mustBe("true or false", value),
+);
+
+const { pageDefault, pageMax } = requestLimits;
+
+export const limit = parameter(
+  `The maximum number of results; by default ${pageDefault}.`,
+  digits(1, pageMax),
+);
+
+/** The parameters by which a reader says how fresh the answer must be. */
+export const freshness = {
+  consistency: parameter(
+    "`stale`: the last known value, with its Age. Works even if no majority of replicas is available. Without it the read is linearizable.",
+    field({ type: "string", enum: ["stale"] }, (value) =>
+      value === "stale" ? value : mustBe('"stale"; leave it out for a linearizable read', value),
+    ),
+  ),
+  atLeast: parameter("Wait for a state at or beyond this position.", digits(0)),
+};
+
+/** The variable part of a route's path. */
+export interface PathParameter<T> {
+  readonly schema: Reader;
+  /** `text` is decoded. */
+  read(text: string): { readonly value: T } | Problem;
+}

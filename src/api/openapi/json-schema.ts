@@ -1,0 +1,43 @@
+/** Turns the schemas of requests and replies into JSON Schema. */
+import { toJsonSchema } from "@valibot/to-json-schema";
+import { type Fields, isFields, type Reader } from "../http/schemas/reader.ts";
+
+/** Schemas by their titles. */
+export type NamedSchemas = Record<string, Fields>;
+
+/**
+ * Converts every schema in the value, at any depth. With `named`, a schema that has a title is moved there and replaced by a
+ * reference.
+ */
+export function jsonSchema(value: object, named?: NamedSchemas): Fields {
+  const visit = (node: unknown): unknown => {
+    if (Array.isArray(node)) return node.map(visit);
+    if (!isFields(node)) return node;
+    const converted = Object.entries(expand(node)).map(([key, inner]) => [key, visit(inner)]);
+    const { title, ...schema }: Fields = Object.fromEntries(converted);
+    // Elsewhere, `title` is the name of a field.
+    if (named === undefined || typeof title !== "string" || !isSchema(schema))
+      return Object.fromEntries(converted);
+    named[title] = schema;
+    return { $ref: `#/components/schemas/${title}` };
+  };
+  return visit(value) as Fields;
+}
+
+const isSchema = (node: Fields): boolean => "type" in node || "oneOf" in node;
+
+/** The outermost level of a schema, with the simplest keywords that say the same. */
+function expand(node: Fields): Fields {
+  if ("~run" in node) {
+    const config = { typeMode: "input", target: "draft-2020-12" } as const;
+    const { $schema: _, ...json } = toJsonSchema(node as unknown as Reader, config);
+    return expand(json);
+  }
+  const { extends: base, ...more } = node;
+  if (isFields(base)) return { ...expand(base), ...more };
+  const { anyOf, ...own } = node;
+  // As `nullable` gives it.
+  if (!Array.isArray(anyOf) || anyOf[1]?.type !== "null") return node;
+  const wrapped = expand(anyOf[0] as Fields);
+  return { ...wrapped, ...own, type: [wrapped.type, "null"] };
+}

@@ -1,0 +1,174 @@
+/** The published description is valid and correct: about what is refused, and about the replies. */
+
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { before, describe, test } from "node:test";
+import { runInNewContext } from "node:vm";
+import { Ajv2020, type ValidateFunction } from "ajv/dist/2020.js";
+import { longTest } from "../../lib/depth.test-support.ts";
+import { shareWorld } from "../../processes/frontend/testing/fake-world.test-support.ts";
+import { isTime } from "../http/schemas/reader.test-support.ts";
+import { addKey, local, sending } from "../routes/access/access.test-support.ts";
+
+type Schema = Readonly<Record<string, unknown>>;
+
+interface Parameter {
+  readonly name: string;
+  readonly in: "query" | "path" | "header";
+  readonly schema: Schema;
+}
+
+interface Call {
+  readonly parameters: Parameter[];
+  readonly requestBody?: { readonly content: { readonly "application/json": { readonly schema: Schema } } };
+}
+
+interface Description {
+  readonly paths: Readonly<Record<string, Readonly<Record<string, Call>>>>;
+  readonly components: { readonly schemas: Readonly<Record<string, Schema>> };
+}
+
+/** As published by the OpenAPI Initiative (spec.openapis.org/oas/3.1/schema). */
+const official = new URL("../../../test/schemas/openapi-3.1.json", import.meta.url);
+
+const values = ["", "0", "1", "5", "1000", "1001", "-1", "1.5", "x", "stale", "a\0b", "é", "x".repeat(129)];
+
+const fish = { name: "FishCo", quantity: 1 };
+const noHold = "0".repeat(32);
+
+/** What the text is to a schema of numbers. */
+function typed(value: string, { type }: Schema): unknown {
+  return type === "integer" && /^-?[0-9.]+$/.test(value) ? Number(value) : value;
+}
+
+describe("the API's description", () => {
+  // Other formats are for readers here.
+  const ignored = Object.fromEntries(
+    ["uri", "uri-reference", "email", "media-range", "regex"].map((name) => [name, true]),
+  );
+  const ajv = new Ajv2020({ strict: false, formats: { ...ignored, "date-time": isTime } });
+  const world = shareWorld({ catalogs: 1, allowsPrivateWebhooks: true });
+  let api: Description;
+  before(async () => {
+    api = (await (await fetch(`${world.url}/openapi.json`)).json()) as Description;
+    ajv.addSchema(api, "api");
+  });
+
+  /** The schema at a place in the description, with whatever it refers to. */
+  function schemaAt(...path: readonly string[]): ValidateFunction {
+    const pointer = path.map((part) => part.replaceAll("~", "~0").replaceAll("/", "~1")).join("/");
+    return ajv.compile({ $ref: `api#/${pointer}` });
+  }
+
+  longTest("is valid OpenAPI 3.1", () => {
+    const validate = ajv.compile(JSON.parse(readFileSync(official, "utf8")) as Schema);
+    assert.ok(validate(api), ajv.errorsText(validate.errors));
+    for (const [name, schema] of Object.entries(api.components.schemas)) {
+      assert.ok(ajv.validateSchema(schema), `${name}: ${ajv.errorsText()}`);
+    }
+  });
+
+  test("becomes a page with examples that are accepted unchanged", async () => {
+    const page = await (await fetch(`${world.url}/openapi.html`)).text();
+    const functions = ["resolve", "example"].map(
+      (name) => new RegExp(`^function ${name}\\b.*?^}`, "ms").exec(page)?.[0],
+    );
+    const example = runInNewContext(`${functions.join("\n")}\nexample`, { api }) as (
+      schema: Schema,
+      name: string,
+      item: string,
+    ) => unknown;
+    let sent = 0;
+    await world.get("/stocks/FishCo", sending("PATCH", local, { product: "FishCo" }));
+    await world.post("/stocks", { name: "Rare", priceMinor: 1, quantity: 0 }, local);
+    for (const [path, calls] of Object.entries(api.paths)) {
+      for (const [method, { requestBody }] of Object.entries(calls)) {
+        // A webhook's example names a host that is not here.
+        if (requestBody === undefined || path.startsWith("/webhooks")) continue;
+        const [[type, { schema }] = assert.fail("a body without content")] = Object.entries(
+          requestBody.content,
+        );
+        const given = example(schema, "", "FishCo");
+        const body = typeof given === "string" ? given : JSON.stringify(given);
+        const hold = path.startsWith("/holds/{") ? (await world.post("/holds", fish)).body.data.id : "";
+        const order = path.startsWith("/orders/") ? (await world.post("/orders", fish)).body.data.number : 0;
+        const id = path.startsWith("/keys/") ? `${(await addKey(world, "read")).id}` : hold;
+        const entry = path === "/waiting-list/{id}" && (await world.get("/waiting-list")).body.list[0];
+        const url = path
+          .replace("{number}", `${order}`)
+          .replace("{id}", entry ? Reflect.get(entry, "id") : id)
+          .replace(/{\w+}/, path.startsWith("/sales") ? "drop" : "FishCo");
+        const headers = { "content-type": type, ...local };
+        const answer = await world.get(url, { method: method.toUpperCase(), headers, body });
+        assert.equal(answer.status, 200, `${method} ${path} ${body}: ${answer.body.error?.message}`);
+        for (const slot of answer.body.list) assert.equal(slot.error, undefined, `${path} ${body}`);
+        sent++;
+      }
+    }
+    assert.ok(sent >= 4, `${sent} bodies`);
+  });
+
+  longTest("describes the accepted values of every query parameter", async () => {
+    for (let i = 0; i < 5; i++) await world.post("/orders", { name: "FishCo", quantity: 1 });
+    const tried = Object.entries(api.paths).flatMap(([path, { get }]) =>
+      (get?.parameters ?? [])
+        .filter((parameter) => parameter.in === "query")
+        .flatMap((parameter) => values.map((value) => ({ path, parameter, value })))
+        .filter(({ parameter: { name }, value }) => {
+          // A cursor is whatever was given: there is nothing to say of it but that it is a text.
+          if (name === "after" && path !== "/orders") return false;
+          // A read would wait for a position that was not reached yet.
+          return name !== "atLeast" || !(Number(value) > 5);
+        }),
+    );
+    assert.ok(tried.length > 100);
+    const wrong = await Promise.all(
+      tried.map(async ({ path, parameter: { name, schema }, value }) => {
+        const url = `${path.replace("{id}", noHold).replace(/{\w+}/, "1")}?${name}=${encodeURIComponent(value)}`;
+        const taken = (await world.get(url)).status !== 400;
+        return taken === ajv.validate(schema, typed(value, schema))
+          ? []
+          : [`${path} ${name}=${value}: ${taken}`];
+      }),
+    );
+    assert.deepEqual(wrong.flat(), []);
+  });
+
+  test("matches the actual replies", async () => {
+    const placed = await world.post("/orders", { name: "FishCo", quantity: 1, customer: "carla" });
+    const lines = [{ id: 1, quantity: 1 }];
+    const orders = [{ lines }, { name: "FishCo", quantity: 1_000_000 }];
+    const number = placed.body.data.order_number;
+    const held = await world.post("/holds", { ...fish, customer: "carla" });
+    const hold = `/holds/${held.body.data.id}`;
+    const replies = [
+      ["POST", "/holds", "/holds", held],
+      ["GET", "/holds/{id}", hold],
+      ["DELETE", "/holds/{id}", hold, await world.get(hold, { method: "DELETE" })],
+      ["DELETE", "/holds/{id}", hold, await world.get(hold, { method: "DELETE" })],
+      ["GET", "/holds/{id}", hold],
+      ["GET", "/holds/{id}", `/holds/${noHold}`],
+      ["POST", "/orders", "/orders", placed],
+      ["POST", "/orders", "/orders", await world.post("/orders", { name: "FishCo" })],
+      ["POST", "/orders/batch", "/orders/batch", await world.post("/orders/batch", { orders })],
+      ["GET", "/orders", "/orders?limit=2"],
+      ["GET", "/orders/{number}", `/orders/${number}`],
+      ["GET", "/orders/{number}", "/orders/99999"],
+      ["GET", "/stocks", "/stocks?limit=2"],
+      ["GET", "/stocks/{name}", "/stocks/FishCo"],
+      ["GET", "/stocks/{name}", "/stocks/NoSuchCo"],
+      ["POST", "/webhooks", "/webhooks", await world.post("/webhooks", { url: "http://127.0.0.1:9/" })],
+      ["GET", "/webhooks", "/webhooks"],
+      ["GET", "/leader", "/leader"],
+      ["GET", "/cluster", "/cluster"],
+      ["GET", "/readyz", "/readyz"],
+    ] as const;
+    for (const [method, path, url, given] of replies) {
+      const { status, body } = given ?? (await world.get(url));
+      const { list: _, ...sent } = body;
+      const operation = ["paths", path, method.toLowerCase(), "responses", String(status)] as const;
+      const validate = schemaAt(...operation, "content", "application/json", "schema");
+      assert.ok(validate(sent), `${method} ${url}: ${status} ${ajv.errorsText(validate.errors)}`);
+    }
+  });
+});

@@ -1,0 +1,266 @@
+/** The API's description in OpenAPI 3.1, for `GET /openapi.json`. It follows from the descriptions of the routes. */
+
+import { schema } from "../../app/schema.ts";
+import { requestLimits } from "../../market/values/request-limits.ts";
+import { requestIdPattern } from "../../processes/frontend/connections/request-id.ts";
+import { dialectNames } from "../../protocol/dialects.ts";
+import type { Dialect } from "../dialects/dialect.ts";
+import type { Allow } from "../http/exchange/caller.ts";
+import type { ErrorKind, Reason } from "../http/exchange/problem.ts";
+import type { FeatureApi } from "../http/feature-api.ts";
+import { errorKinds } from "../http/feature-api.ts";
+import { mediaTypes, type Route } from "../http/route.ts";
+import type { Entries, Fields, Reader } from "../http/schemas/reader.ts";
+import { describe } from "../http/schemas/reader.ts";
+import {
+  anyError,
+  array,
+  described,
+  integer,
+  named,
+  reply,
+  string,
+  timestamp,
+  words,
+} from "../http/schemas/replies.ts";
+import { jsonSchema, type NamedSchemas } from "./json-schema.ts";
+import { byTopic } from "./topics.ts";
+
+export interface DescribedMarket {
+  readonly resource: string;
+  readonly dialect?: Dialect | undefined;
+}
+
+const headers = {
+  "Server-Timing": "Milliseconds that each tier took: `frontend`, `order`, `catalog`.",
+  "Bazaar-Position": "The log position of the state that the answer shows.",
+  "X-Cache": "`hit`, `miss`, or `bypass` if the cache was not used. A hit is as fresh as a miss.",
+  "Idempotency-Key":
+    "The key with which the request can be repeated. After a 200 (for a batch: without a 503 or 504 among its orders), a key that Bazaar issued expires within a second, sometimes at once. Your own key stays valid.",
+  "Idempotent-Replayed":
+    "`true`: this is the stored answer to an earlier attempt, of the client or of the front-end.",
+  "X-Request-Id": "The request's own, also with an error. With `--access-log`, a new one if it had none.",
+} as const;
+
+function headersOf({ changes, query, hasPosition }: Route<never>): readonly (keyof typeof headers)[] {
+  if (changes) return ["Server-Timing", "Bazaar-Position", "Idempotency-Key", "Idempotent-Replayed"];
+  if (query) return ["Server-Timing", "Bazaar-Position", "X-Cache"];
+  return hasPosition ? ["Server-Timing", "Bazaar-Position"] : ["Server-Timing"];
+}
+
+const keyParameter = {
+  name: "Idempotency-Key",
+  in: "header",
+  description: "Makes a retry safe. The reply returns it, or a new key if the request had none.",
+  schema: { type: "string", minLength: 1, maxLength: requestLimits.keyCharacters },
+};
+
+const idParameter = {
+  name: "X-Request-Id",
+  in: "header",
+  description: `Names the request in its reply and in the access log. It is ignored unless it matches \`${requestIdPattern.source}\`.`,
+  schema: { type: "string" },
+};
+
+const capitalised = (name: string): string =>
+  (name.match(/[a-z]+/gi) ?? []).map((word) => word.charAt(0).toUpperCase() + word.slice(1)).join("");
+
+const content = (types: Readonly<Record<string, Reader>>): Fields =>
+  Object.fromEntries(Object.entries(types).map(([type, schema]) => [type, { schema }]));
+
+/** A union that generated clients narrow by this property. */
+const union = (property: string, members: readonly Reader[]): Reader =>
+  described({ oneOf: members, description: `\`${property}\` tells which. Later versions may add more.` });
+
+function errorReply(kinds: readonly ErrorKind[]): Reader {
+  const members = kinds.map(({ reason, meaning, facts }) =>
+    named(
+      `${capitalised(reason)}Error`,
+      describe(meaning, reply({ code: integer, reason: words(reason), message: string, ...facts })),
+    ),
+  );
+  return reply({ error: union("reason", members) });
+}
+
+const withToken: readonly Reason[] = [
+  "unauthorized",
+  "invalid-token",
+  "forbidden",
+  "too-many-requests",
+  "unavailable",
+];
+const withBody: readonly Reason[] = ["too-large", "unsupported-media-type", "too-many-requests"];
+const withKey: readonly Reason[] = ["idempotency-key-reused", "idempotency-key-expired", "outcome-unknown"];
+
+/** Every change has these, even if it has no such error: generated clients of earlier versions may name them. */
+const changeStatuses = [404, 409];
+
+function reasonsOf(route: Route<never>): readonly string[] {
+  const { allow, body, unreadBody, query, changes, errors = [], refusalsOf = [] } = route;
+  const submitted: readonly string[] = [...(changes?.commands ?? []), ...refusalsOf];
+  const commands = schema.commands.filter(({ name }) => submitted.includes(name));
+  return [
+    "malformed",
+    ...(allow.strangers === "private" ? [] : withToken),
+    ...((body ?? unreadBody) ? withBody : []),
+
+    ...(query?.atLeast ? ["position-lost"] : []),
+    ...(changes ? withKey : []),
+    ...commands.flatMap(({ refusals }) => refusals.map(({ name }) => name)),
+    ...errors.map((error) => (typeof error === "object" ? error.reason : error)),
+  ];
+}
+
+function errorResponses(route: Route<never>, kinds: ReadonlyMap<string, ErrorKind>): Fields {
+  const errors = reasonsOf(route);
+  const possible = [...kinds.values()].filter(({ reason }) => errors.includes(reason));
+  const statuses = [...possible.map(({ status }) => status), ...(route.changes ? changeStatuses : [])];
+  const responses = statuses.map((status) => {
+    const own = possible.filter((kind) => kind.status === status);
+    const description = own.map(({ reason }) => reason).join(", ") || "Not sent by this version.";
+    return [
+      status,
+      { description, content: content(mediaTypes(own.length === 0 ? anyError : errorReply(own))) },
+    ];
+  });
+  return Object.fromEntries(responses);
+}
+
+function parameters({ path, parameter, query = {}, changes, body }: Route<never>): readonly object[] {
+  const inQuery = Object.entries(query).map(([name, entry]) => {
+    const { description, ...schema } = jsonSchema(entry);
+    return { name, in: "query", description, schema };
+  });
+  const inPath = parameter && {
+    name: /:(\w+)/.exec(path)?.[1],
+    in: "path",
+    required: true,
+    schema: parameter.schema,
+  };
+  return [...inQuery, ...(inPath ? [inPath] : []), ...((changes ?? body) ? [keyParameter] : []), idParameter];
+}
+
+const strangersMay = {
+  shop: "Strangers may call it, unless the market is private.",
+  open: "Strangers may call it if the market is open.",
+  tokenless: "Strangers may call it if the market is open and has no token.",
+  never: "Strangers may not call it.",
+} as const;
+
+function describeAllow({ keys, buyers, strangers }: Allow): string {
+  if (strangers === "private") return "Everybody may call it.";
+  const scopes =
+    keys === "any"
+      ? "any key"
+      : `a key with the scope ${[...keys, "admin"].map((scope) => `\`${scope}\``).join(" or ")}`;
+  return `For ${scopes}${buyers ? ", and for buyers" : ""}. ${strangersMay[strangers]}`;
+}
+
+function operation(route: Route<never>, path: string, errors: Fields): Fields {
+  const body = route.body ? mediaTypes(route.body) : route.unreadBody;
+  const sent = [...headersOf(route), "X-Request-Id"].map((name) => [
+    name,
+    { $ref: `#/components/headers/${name}` },
+  ]);
+  return {
+    // `getOrdersByNumber` for `GET /orders/:number`.
+    operationId: route.method.toLowerCase() + capitalised(path.replace("/:", "/by-")),
+    summary: route.summary,
+    parameters: parameters(route),
+    ...(body && { requestBody: { required: !route.isBodyOptional, content: content(body) } }),
+    description: describeAllow(route.allow),
+    security:
+      route.allow.strangers === "private"
+        ? []
+        : [...(["shop", "open"].includes(route.allow.strangers) ? [{}] : []), { token: [] }],
+    responses: {
+      200: {
+        description: "Done.",
+        headers: Object.fromEntries(sent),
+        content: content(mediaTypes(route.reply)),
+      },
+      ...errors,
+    },
+  };
+}
+
+function changeSchema(apis: readonly FeatureApi[]): Reader {
+  const stock = array(
+    named(
+      "StockMovement",
+      reply(
+        {
+          id: describe("The item's.", integer),
+          quantity: describe("The change of the units that can be bought.", integer),
+        },
+        {
+          held: describe("The change of the units that holds reserve.", integer),
+          location: describe("Absent: `default`.", string),
+          aside: describe("The change of the units at a location that does not sell.", integer),
+        },
+      ),
+    ),
+  );
+  const by = named(
+    "Actor",
+    reply(
+      { key: describe("The key's name, `BAZAAR_TOKEN`, or `local` for a verb.", string) },
+      { keyId: integer, buyer: string },
+    ),
+  );
+  const kinds = apis.flatMap(({ changes = {} }) => Object.entries<Entries>(changes));
+  const members = kinds.map(([kind, details]) =>
+    named(
+      capitalised(kind),
+      reply(
+        { id: string, position: integer, at: timestamp, kind: words(kind), stock, ...details },
+        { by, note: string },
+      ),
+    ),
+  );
+  return union("kind", members);
+}
+
+const introduction =
+  "Orders and stock of one market. Begin with `POST /orders`, which places an order: all of its lines or none.";
+
+function describeDialects(dialect: Dialect | undefined): string {
+  const all = `A market that is started with \`--dialect NAME\` (${dialectNames.join(", ")}) also answers the clients of a published system, at the paths that they use. The whole API is then under \`/api\`.`;
+  if (dialect === undefined) return all;
+  const claimed = Object.keys(dialect.answers).map((request) => `\`${request}\``);
+  return `${all} This market does: outside \`/api\` it answers as that system did to ${claimed.join(", ")}.`;
+}
+
+export function describeApi(apis: readonly FeatureApi[], { resource, dialect }: DescribedMarket): Fields {
+  const kinds = errorKinds(apis);
+  const paths: Record<string, Fields> = {};
+  const routes = [...byTopic(apis.flatMap(({ routes }) => routes))].flatMap(([topic, ofTopic]) =>
+    ofTopic.map((route) => ({ topic, route })),
+  );
+  for (const { topic, route } of routes) {
+    const path = route.path.replace("{items}", resource);
+    // The market's items have this word: see server/router.ts.
+    const isTaken = path === route.path && path.split("/")[1] === resource;
+    const key = (isTaken ? "/-" : "") + path.replace(/:(\w+)/, "{$1}");
+    const made = operation(route, isTaken ? `/own${path}` : path, errorResponses(route, kinds));
+    // With `tags`, generators would move the operation to a class of another name.
+    paths[key] = { ...paths[key], [route.method.toLowerCase()]: { ...made, "x-topic": topic } };
+  }
+  const schemas: NamedSchemas = {};
+  jsonSchema([named("Error", errorReply([...kinds.values()])), named("Change", changeSchema(apis))], schemas);
+  const describedHeaders = Object.entries(headers).map(([name, description]) => {
+    return [name, { description, schema: { type: "string" } }];
+  });
+  return {
+    openapi: "3.1.0",
+    info: { title: "Bazaar", version: "1", description: `${introduction}\n\n${describeDialects(dialect)}` },
+    "x-items-path": `/${resource}`,
+    servers: dialect === undefined ? [{ url: "/" }, { url: "/api" }] : [{ url: "/api" }],
+    ...jsonSchema({ paths, webhooks: Object.assign({}, ...apis.map(({ sends }) => sends)) }, schemas),
+    components: {
+      schemas,
+      headers: Object.fromEntries(describedHeaders),
+      securitySchemes: { token: { type: "http", scheme: "bearer" } },
+    },
+  };
+}

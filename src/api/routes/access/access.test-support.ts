@@ -1,0 +1,52 @@
+/** Keys and buyers' tokens for tests. */
+import assert from "node:assert/strict";
+import { SignJWT } from "jose";
+import type { World } from "../../../processes/frontend/testing/fake-world.test-support.ts";
+
+/** What the fake world gives its front-end as the token of local subcommands. */
+export const local = bearer("local-token");
+
+export interface Key {
+  readonly id: number;
+  readonly secret: string;
+}
+
+export function bearer(secret: string): Record<string, string> {
+  return { authorization: `Bearer ${secret}` };
+}
+
+export async function addKey(world: Pick<World, "post">, name: string, ...scopes: string[]): Promise<Key> {
+  const { status, body } = await world.post(
+    "/api/-/keys",
+    { name, scopes: scopes.length > 0 ? scopes : [name] },
+    local,
+  );
+  assert.equal(status, 200, body.error?.message);
+  return body.data as unknown as Key;
+}
+
+export async function buyerOf(
+  { id, secret }: Key,
+  sub: unknown,
+  claims: object = {},
+): Promise<Record<string, string>> {
+  const payload = { sub, exp: Math.floor(Date.now() / 1_000) + 600, ...claims } as Record<string, unknown>;
+  return bearer(
+    await new SignJWT(payload)
+      .setProtectedHeader({ alg: "HS256", kid: String(id) })
+      .sign(Buffer.from(secret)),
+  );
+}
+
+/** A request with a JSON body, or without one. */
+export function sending(method: string, headers: Record<string, string>, body?: object): RequestInit {
+  return {
+    method,
+    headers: { ...headers, "content-type": "application/json" },
+    ...(body && { body: JSON.stringify(body) }),
+  };
+}
+
+export async function setAccess(world: Pick<World, "get">, changes: object): Promise<void> {
+  assert.equal((await world.get("/access", sending("PATCH", local, changes))).status, 200);
+}

@@ -1,0 +1,223 @@
+/** Keys and the kind of access over HTTP. */
+
+import { randomFillSync } from "node:crypto";
+import { accessState } from "../../../features/access/feature.ts";
+import { renderAccess, renderKey } from "../../../features/access/replies.ts";
+import { accessKinds, accessSince, keysMax, limitMax, scopes } from "../../../features/access/tables.ts";
+import type { Position } from "../../../lib/units.ts";
+import { position } from "../../../lib/units.ts";
+import { readCurrent } from "../../../processes/frontend/reads/read-services.ts";
+import type { Allow } from "../../http/exchange/caller.ts";
+import type { ChangeCounter } from "../../http/exchange/metrics.ts";
+import { commonKinds, describeValue, malformed } from "../../http/exchange/problem.ts";
+import { featureApi } from "../../http/feature-api.ts";
+import type { Call } from "../../http/route.ts";
+import { noBody, route, submit } from "../../http/route.ts";
+import { integerIn, newText, word } from "../../http/schemas/fields.ts";
+import { annotate, convert, describe, invalid, list, object, optional } from "../../http/schemas/reader.ts";
+import { array, data, integer, named, reply, string, timestamp, words } from "../../http/schemas/replies.ts";
+import type { PathParameter } from "../../http/schemas/url.ts";
+import { parseDigits } from "../../http/schemas/url.ts";
+import { keysOutdatedMs } from "./access-copy.ts";
+import { keySecret } from "./credentials.ts";
+import { Gatekeeper } from "./gatekeeper.ts";
+import { officeRoutes } from "./office.ts";
+import { quotaHeaders } from "./rate-limit.ts";
+
+const admins: Allow = { keys: [], strangers: "never" };
+
+const keyFields = {
+  id: integer,
+  name: string,
+  scopes: array(words(...scopes)),
+  status: describe(
+    "`suspended`: restored from a backup, and not accepted until it is resumed.",
+    words("active", "revoked", "suspended"),
+  ),
+  addedAt: timestamp,
+};
+const shownKey = named("Key", reply(keyFields));
+
+const limit = (description: string) => describe(`${description} 0: no limit.`, integerIn(0, limitMax));
+
+const accessFields = {
+  kind: word(...accessKinds),
+  requestsPerBuyer: limit("Requests a second that a front-end takes from one buyer."),
+  requestsPerAddress: limit("The same for the strangers at one address."),
+  unitsPerBuyer: limit("Units that a buyer can hold at once."),
+  secondsPerItem: limit("For how long a buyer can keep an item by holding it anew."),
+};
+const shownAccess = named("Access", reply(accessFields));
+
+const accessChange = named(
+  "AccessChange",
+  object("the access", {
+    kind: optional(accessFields.kind),
+    requestsPerBuyer: optional(accessFields.requestsPerBuyer),
+    requestsPerAddress: optional(accessFields.requestsPerAddress),
+    unitsPerBuyer: optional(accessFields.unitsPerBuyer),
+    secondsPerItem: optional(accessFields.secondsPerItem),
+  }),
+);
+
+const keyName = convert(annotate(newText, { examples: ["web"] }), (name) =>
+  ["BAZAAR_TOKEN", "local"].includes(name)
+    ? invalid("is how the feed names the operator; choose another one")
+    : name,
+);
+const newKey = named(
+  "NewKey",
+  object("a key", { name: keyName, scopes: list("scopes", word(...scopes), scopes.length) }),
+);
+
+const keyInPath: PathParameter<Position> = {
+  schema: string,
+  read(given) {
+    const id = parseDigits(given);
+    return id === undefined
+      ? malformed(`a key's id is a whole number; got ${describeValue(given)}`)
+      : { value: position(id) };
+  },
+};
+
+const counter: ChangeCounter = {
+  name: "bazaar_access_changes_total",
+  help: "Answered requests to change keys or the access, by outcome.",
+};
+
+const managing = { allow: admins, since: accessSince } as const;
+
+const changingKey = (status: "revoked" | "active", summary: string) =>
+  ({
+    summary,
+    ...managing,
+    parameter: keyInPath,
+    body: noBody,
+    reply: data(shownKey),
+    changes: { commands: ["change-key"], counter },
+    handle: (call: Call<Position>) =>
+      submit(call, { kind: "change-key", key: call.parameter, status }, { delayMs: keysOutdatedMs }),
+  }) as const;
+
+const reading = { ...managing, query: {} } as const;
+
+export const api = featureApi({
+  start: (context) => new Gatekeeper(context),
+  routes: [
+    route("GET /access", {
+      ...reading,
+      summary: "The kind of access, and the limits of buyers and strangers.",
+      reply: data(shownAccess),
+      handle: ({ context, exchange }) =>
+        readCurrent(context, exchange, { kind: "access" }, accessState, (rows) =>
+          rows.map(({ access }) => renderAccess(access)).join(),
+        ),
+    }),
+    route("PATCH /access", {
+      summary:
+        "Change the kind of access, or limits. The reply takes a second, in which front-ends learn of it.",
+      ...managing,
+      body: accessChange,
+      reply: data(shownAccess),
+      changes: { commands: ["set-access"], counter },
+      handle: (call) => submit(call, { kind: "set-access", changes: call.body }, { delayMs: keysOutdatedMs }),
+    }),
+    route("GET /keys", {
+      ...reading,
+      summary: "All keys, without their secrets.",
+      reply: data(array(shownKey)),
+      handle: ({ context, exchange }) =>
+        readCurrent(
+          context,
+          exchange,
+          { kind: "access" },
+          accessState,
+          ([state]) => `[${state?.keys.map((key) => renderKey(key)).join() ?? ""}]`,
+        ),
+    }),
+    route("POST /keys", {
+      summary:
+        "Add a key. Only this reply contains its secret, which is sent as `Authorization: Bearer`, or signs buyers' tokens.",
+      ...managing,
+      body: newKey,
+      reply: data(reply({ ...keyFields, secret: string })),
+      changes: { commands: ["add-key"], counter },
+      handle(call) {
+        const [a = 0, b = 0, c = 0, d = 0] = randomFillSync(new Uint32Array(4));
+        const given = scopes.filter((scope) => call.body.scopes.includes(scope));
+        submit(call, { kind: "add-key", name: call.body.name, scopes: given, nonce: [a, b, c, d] });
+      },
+    }),
+    route(
+      "DELETE /keys/:id",
+      changingKey(
+        "revoked",
+        "Revoke a key, and the tokens that it has signed. The reply takes a second; after it, no front-end accepts them.",
+      ),
+    ),
+    route(
+      "POST /keys/:id/resume",
+      changingKey("active", "Accept a key again that was restored from a backup."),
+    ),
+    ...officeRoutes,
+  ],
+  replies: {
+    "key-added": { show: ({ key }, { idempotencyKeys }) => renderKey(key, keySecret(idempotencyKeys, key)) },
+    "key-changed": { show: ({ key }) => renderKey(key) },
+    access: { show: ({ access }) => renderAccess(access) },
+  },
+  refusals: {
+    unauthorized: {
+      ...commonKinds.unauthorized,
+      message:
+        "The key was revoked, or the market was closed to strangers, while this request was under way. Nothing happened.",
+    },
+    "key-not-found": {
+      status: 404,
+      meaning: "There is no such key.",
+      message: "There is no such key. `GET /keys` and `bazaar key list` show them.",
+    },
+    "key-revoked": {
+      status: 409,
+      meaning: "A revoked key cannot be resumed.",
+      isFinal: true,
+      message: "This key was revoked, and cannot be resumed. Add a new one.",
+    },
+    "too-many-keys": {
+      status: 409,
+      meaning: "A market has at most 200 keys.",
+      message: `The market has ${keysMax} keys, as many as it can have. Revoke one first.`,
+    },
+    "buyer-limit": {
+      status: 429,
+      meaning: "The buyer holds as many units, or has held the item for as long, as is allowed.",
+      facts: { limit: words("units", "seconds", "items"), allowed: integer, available: integer },
+      message: ({ limit, allowed, available, ticks }) =>
+        ({
+          units:
+            available === allowed
+              ? `A buyer can hold at most ${allowed} units at once. Ask for fewer.`
+              : `A buyer can hold ${allowed} units at once, and this one ${available} more. Ask for fewer, or release a hold.`,
+          seconds: `A buyer can keep an item in holds for ${allowed} seconds, and this one has. Try again in ${ticks} seconds.`,
+          items: `A buyer can have held ${allowed} different items lately, and this one ${available} more. Try again in ${ticks} seconds.`,
+        })[limit],
+      headers: ({ limit, allowed, available, ticks: seconds }) =>
+        quotaHeaders({ policy: `held-${limit}`, allowed, available, seconds }),
+    },
+  },
+  changes: {
+    "key-added": { key: shownKey },
+    "key-changed": { key: shownKey },
+    "access-changed": { access: shownAccess },
+  },
+  metrics: {
+    bazaar_access: {
+      type: "gauge",
+      help: "1 for the kind of access that the front-end enforces, 0 for the others.",
+    },
+    bazaar_access_refusals_total: {
+      type: "counter",
+      help: "Requests with wrong credentials, beyond a limit, or of callers whose keys could not be checked (`unknown`).",
+    },
+  },
+});

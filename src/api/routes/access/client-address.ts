@@ -1,0 +1,54 @@
+/** Where a request comes from. Anybody can write `X-Forwarded-For`, so it is read from the right, as far as trusted proxies reach. */
+import ipaddr from "ipaddr.js";
+import type { Arrival, Peer } from "../../http/exchange/caller.ts";
+import { header } from "../../http/exchange/http-exchange.ts";
+import { RecentMap } from "./recent-map.ts";
+
+type Address = ipaddr.IPv4 | ipaddr.IPv6;
+
+/** Some proxies add the port. IPv4 addresses in IPv6 count as IPv4. */
+function parse(text: string): Address | undefined {
+  const bare = text.trim().replace(/^\[(.*)\](?::\d+)?$|^([\d.]+):\d+$/, "$1$2");
+  return ipaddr.isValid(bare) ? ipaddr.process(bare) : undefined;
+}
+
+function parseRange(text: string): readonly [Address, number] {
+  if (text.includes("/")) return ipaddr.parseCIDR(text);
+  const address = ipaddr.process(text);
+  return [address, address.kind() === "ipv4" ? 32 : 128];
+}
+
+interface Hop {
+  /** One subscriber has a whole /64 of IPv6. */
+  readonly client: string;
+  readonly isTrusted: boolean;
+}
+
+/** `trusted`: addresses, or ranges such as `10.0.0.0/8`. The function returns a text that names the client. */
+export function clientAddresses(trusted: readonly string[]): (request: Arrival, peer: Peer) => string {
+  const ranges = trusted.map(parseRange);
+  // Parsing an address takes longer than answering a cached read.
+  const known = new RecentMap<Hop>(20_000);
+  const hopAt = (text: string): Hop | undefined => {
+    const remembered = known.get(text);
+    const address = remembered === undefined && text.length <= 64 ? parse(text) : undefined;
+    if (address === undefined) return remembered;
+    const client =
+      address instanceof ipaddr.IPv6
+        ? `${new ipaddr.IPv6([...address.parts.slice(0, 4), 0, 0, 0, 0])}/64`
+        : `${address}`;
+    const isTrusted = ranges.some(
+      ([range, bits]) => range.kind() === address.kind() && address.match(range, bits),
+    );
+    // A copy, because a part of a header keeps all of it in memory.
+    known.set(Buffer.from(text).toString(), { client, isTrusted });
+    return { client, isTrusted };
+  };
+  return (request, { remoteAddress = "" }) => {
+    let hop = hopAt(remoteAddress) ?? { client: "an unknown address", isTrusted: false };
+    const forwarded = hop.isTrusted ? (header(request, "x-forwarded-for")?.split(",") ?? []) : [];
+    while (hop.isTrusted && forwarded.length > 0)
+      hop = hopAt(forwarded.pop() ?? "") ?? { ...hop, isTrusted: false };
+    return hop.client;
+  };
+}

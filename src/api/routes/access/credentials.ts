@@ -1,0 +1,136 @@
+/**
+ * Tells who an `Authorization` header names: the operator, a key, or a buyer. Whether that key is still valid is for the
+ * caller to check. What was verified is remembered by the header's text, so a repeated one costs a look-up.
+ */
+import { hash, timingSafeEqual } from "node:crypto";
+import type { KeyRow } from "../../../features/access/tables.ts";
+import { formatHash } from "../../../lib/hash128.ts";
+import type { Actor } from "../../../market/changes/actor.ts";
+import type { RouteContext } from "../../http/route-context.ts";
+import { text } from "../../http/schemas/fields.ts";
+import { readValue } from "../../http/schemas/reader.ts";
+import { parseDigits } from "../../http/schemas/url.ts";
+import { readPlainToken, readTokenPart } from "./plain-token.ts";
+import { RecentMap } from "./recent-map.ts";
+
+/** A day, and a minute for clocks that differ. */
+const tokenLifeMsMax = (24 * 60 + 1) * 60_000;
+const tokenCharactersMax = 4_096;
+const rememberedMax = 50_000;
+
+/** `actor.key.id` is 0 for the operator, who may do everything. */
+export interface Identity {
+  readonly actor: Actor & Required<Pick<Actor, "key">>;
+  /** Unix milliseconds. */
+  readonly expiresMs: number;
+}
+
+/** A header that names one of the market's keys, and is still to be verified. */
+export interface Claim {
+  readonly keyId: number;
+  readonly text: string;
+  readonly isBuyer: boolean;
+}
+
+/** It follows from the market's secret and the key's nonce, and is stored nowhere. */
+export function keySecret(
+  keys: Pick<RouteContext["idempotencyKeys"], "secretFor">,
+  { id, nonce }: KeyRow,
+): string {
+  return `bzk_${id}_${keys.secretFor(`key:${id}:${formatHash(nonce)}`).toString("base64url")}`;
+}
+
+const actorOf = ({ id, name }: KeyRow): Identity["actor"] => ({ key: { id, name } });
+
+const digest = (secret: string): Buffer => hash("sha256", secret, "buffer");
+
+/** The `kid` of what looks like a JWT, which libraries write as a text or as a number. */
+function keyIdOfToken(token: string): number | undefined {
+  const [, encoded] = /^([\w-]+)\.[\w-]*\.[\w-]*$/.exec(token) ?? [];
+  const kid = readTokenPart(encoded ?? "")?.kid;
+  return typeof kid === "string" || typeof kid === "number" ? parseDigits(String(kid)) : undefined;
+}
+
+export class Credentials {
+  readonly #keys: RouteContext["idempotencyKeys"];
+  /** Tokens are compared by their hashes and in constant time, which reveals nothing about either. */
+  readonly #operators: readonly (readonly [digest: Buffer, name: string])[];
+  readonly #verified = new RecentMap<Identity>(rememberedMax);
+
+  constructor({
+    config: { token, earlierTokenHash, localToken },
+    idempotencyKeys,
+  }: Pick<RouteContext, "config" | "idempotencyKeys">) {
+    this.#keys = idempotencyKeys;
+    const all = [
+      [token && digest(token), "BAZAAR_TOKEN"],
+      [earlierTokenHash && Buffer.from(earlierTokenHash, "hex"), "BAZAAR_TOKEN"],
+      [localToken && digest(localToken), "local"],
+    ] as const;
+    this.#operators = all.flatMap(([hashed, name]) => (hashed ? [[hashed, name] as const] : []));
+  }
+
+  /** `none`: the header is not a bearer's. `foreign`: it is none of this market's. */
+  read(authorization: string): Identity | Claim | "none" | "foreign" {
+    const known = this.#verified.get(authorization);
+    if (known !== undefined && (known.actor.buyer === undefined || Date.now() < known.expiresMs))
+      return known;
+    const [, text] = /^Bearer +(\S+)$/i.exec(authorization) ?? [];
+    if (text === undefined) return "none";
+    const given = digest(text);
+    const [, name] = this.#operators.find(([expected]) => timingSafeEqual(given, expected)) ?? [];
+    if (name !== undefined) return this.#remember(authorization, { key: { id: 0, name } });
+    const [, digits] = /^bzk_(\d+)_/.exec(text) ?? [];
+    const keyId =
+      digits !== undefined
+        ? parseDigits(digits)
+        : text.length <= tokenCharactersMax
+          ? keyIdOfToken(text)
+          : undefined;
+    return keyId === undefined ? "foreign" : { keyId, text, isBuyer: digits === undefined };
+  }
+
+  /** The buyer of a valid token of the usual form. `verify` decides about any other claim. */
+  verifyAtOnce(authorization: string, claim: Claim, key: KeyRow): Identity | undefined {
+    const claims = claim.isBuyer && readPlainToken(claim.text, keySecret(this.#keys, key), Date.now());
+    const identity = claims && this.#buyerOf(authorization, claims, key);
+    return typeof identity === "object" ? identity : undefined;
+  }
+
+  /** `key`: the one that the claim names. A text says what is wrong, as a sentence. */
+  async verify(authorization: string, claim: Claim, key: KeyRow): Promise<Identity | string> {
+    const secret = keySecret(this.#keys, key);
+    if (!claim.isBuyer)
+      return timingSafeEqual(digest(claim.text), digest(secret))
+        ? this.#remember(authorization, actorOf(key))
+        : unknownKey;
+    const { verifyToken } = await import("./verify-token.ts");
+    const claims = await verifyToken(claim.text, secret, Date.now());
+    if (typeof claims === "string") return `The buyer's token ${claims}. Get a new one from the shop.`;
+    return this.#buyerOf(authorization, claims, key);
+  }
+
+  #buyerOf(authorization: string, claims: Readonly<Record<string, unknown>>, key: KeyRow): Identity | string {
+    if (!key.scopes.includes("checkout") && !key.scopes.includes("admin"))
+      return "A buyer's token must be signed with a key that has the scope checkout.";
+    const expiresMs = Number(claims.exp) * 1_000;
+    if (expiresMs > Date.now() + tokenLifeMsMax)
+      return "A buyer's token must expire within a day; exp is in Unix seconds.";
+    const buyer = readValue(text, claims.sub, "The sub of a buyer's token");
+    if ("status" in buyer) return `${buyer.message}.`;
+    // Customers are stored in NFC, so another form would name somebody else's orders.
+    if (buyer.value !== claims.sub) return "The sub of a buyer's token must be in Unicode's normal form C.";
+    return this.#remember(authorization, { ...actorOf(key), buyer: buyer.value }, expiresMs);
+  }
+
+  #remember(authorization: string, actor: Identity["actor"], expiresMs = Number.POSITIVE_INFINITY): Identity {
+    const identity = { actor, expiresMs };
+    // Blanks before the token would let one credential fill the memory.
+    if (!authorization.includes("  "))
+      this.#verified.set(Buffer.from(authorization, "latin1").toString("latin1"), identity);
+    return identity;
+  }
+}
+
+/** The same for a key that does not exist and for a wrong secret. */
+export const unknownKey = "The key is not one of this market's. `bazaar key list` shows them.";

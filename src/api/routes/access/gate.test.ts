@@ -1,0 +1,256 @@
+import assert from "node:assert/strict";
+import { describe, type TestContext, test } from "node:test";
+import { UnsecuredJWT } from "jose";
+import { present } from "../../../lib/assert.ts";
+import {
+  type Answer,
+  fateOf,
+  under,
+  until,
+  type WorldOptions,
+  worldFor,
+} from "../../../processes/frontend/testing/fake-world.test-support.ts";
+import { addKey, bearer, buyerOf, local, sending, setAccess } from "./access.test-support.ts";
+
+const fish = { name: "FishCo", quantity: 1 };
+const ok = [200, undefined];
+
+/** A market that `up --access shop` has started. */
+async function shopFor(t: TestContext, { config, ...options }: WorldOptions = {}) {
+  const world = await worldFor(t, { ...options, config: { access: "shop", run: 1, ...config } });
+  const key = await addKey(world, "web", "checkout");
+  return { world, key, web: bearer(key.secret) };
+}
+
+const statuses = (answers: readonly Answer[]): number[] => answers.map(({ status }) => status).sort();
+
+describe("the gate", { concurrency: true }, () => {
+  test("refuses a token that is expired, unsigned, foreign or odd, and says why", async (t) => {
+    const { world, key } = await shopFor(t);
+    const reader = await addKey(world, "read");
+    const nowS = Math.floor(Date.now() / 1_000);
+    const head = Buffer.from(JSON.stringify({ alg: "none", kid: String(key.id) })).toString("base64url");
+    const unsigned = new UnsecuredJWT({ sub: "ann", exp: nowS + 60 }).encode().replace(/^[^.]*/, head);
+    const cases = [
+      [await buyerOf(key, "ann", { exp: nowS - 1 }), /has expired/],
+      [await buyerOf(key, "ann", { exp: undefined }), /claim exp/],
+      [await buyerOf(key, "ann", { exp: Date.now() }), /within a day; exp is in Unix seconds/],
+      [bearer(unsigned), /not signed with HS256/],
+      [await buyerOf({ ...key, secret: reader.secret }, "ann"), /not signed with the secret/],
+      [await buyerOf({ ...key, id: 999 }, "ann"), /not this cluster's/],
+      [await buyerOf(reader, "ann"), /scope checkout/],
+      [await buyerOf(key, "x".repeat(129)), /sub .* is longer than 128/],
+      [await buyerOf(key, "Zoe\u0308"), /normal form C/],
+      [bearer(`${key.secret}x`), /not one of this market's/],
+    ] as const;
+    await Promise.all(
+      cases.map(async ([headers, message]) => {
+        const answer = await world.post("/holds", fish, headers);
+        assert.deepEqual(fateOf(answer), [401, "invalid-token"], String(message));
+        assert.match(answer.body.error?.message ?? "", message);
+      }),
+    );
+    await until("the log's line", () => world.events.some(({ kind }) => kind === "wrong-credentials"));
+  });
+
+  test("refuses a remembered token once it has expired", async (t) => {
+    const { world, key } = await shopFor(t);
+    const exp = Math.floor(Date.now() / 1_000) + 3;
+    const headers = await buyerOf(key, "ann", { exp });
+    assert.deepEqual(fateOf(await world.get("/stocks/1", { headers })), ok);
+    await new Promise((resolve) => setTimeout(resolve, exp * 1_000 - Date.now() + 5));
+    assert.deepEqual(fateOf(await world.get("/stocks/1", { headers })), [401, "invalid-token"]);
+  });
+
+  test("shows a buyer only their own holds and orders, and gives each their own idempotency keys", async (t) => {
+    const { world, key, web } = await shopFor(t);
+    await setAccess(world, { requestsPerBuyer: 0 });
+    const [ann, similar] = [await buyerOf(key, "ann@example.org"), await buyerOf(key, "Ann@example.org")];
+    const held = await world.post("/holds", fish, { ...ann, ...under("basket") });
+    const second = await world.post("/holds", fish, { ...similar, ...under("basket") });
+    assert.deepEqual(
+      [held.body.data.customer, second.body.data.customer],
+      ["ann@example.org", "Ann@example.org"],
+    );
+    assert.deepEqual(fateOf(await world.post("/holds", { ...fish, customer: "ben" }, ann)), [
+      403,
+      "forbidden",
+    ]);
+    assert.deepEqual(fateOf(await world.post("/holds", { ...fish, customer: "ann@example.org" }, ann)), ok);
+    assert.deepEqual(fateOf(await world.post("/holds", { ...fish, expiresIn: 901 }, ann)), [
+      409,
+      "hold-too-long",
+    ]);
+    assert.deepEqual(fateOf(await world.post("/holds", `"${"x".repeat(70_000)}"`, ann)), [413, "too-large"]);
+    const hold = `/holds/${held.body.data.id}`;
+    const { number } = (await world.post(`${hold}/confirm`, {}, web)).body.data;
+    for (const path of [hold, `/orders/${number}`]) {
+      assert.equal((await world.get(path, { headers: ann })).body.data.customer, "ann@example.org");
+      assert.equal((await world.get(path, { headers: similar })).status, 404);
+    }
+    assert.equal((await world.get("/orders", { headers: ann })).body.list.length, 1);
+    assert.deepEqual((await world.get("/orders", { headers: similar })).body.list, []);
+    assert.equal((await world.get("/orders?customer=ann@example.org", { headers: similar })).status, 403);
+  });
+
+  test("repeats an answer for a rotated key, and not for the revoked one or its buyers", async (t) => {
+    const { world, key, web } = await shopFor(t);
+    const ann = await buyerOf(key, "ann");
+    assert.deepEqual(fateOf(await world.get("/stocks", { headers: ann })), ok);
+    const first = await world.post("/orders", fish, { ...web, ...under("basket") });
+    const next = await addKey(world, "web", "checkout");
+    assert.equal((await world.get(`/keys/${key.id}`, sending("DELETE", local))).body.data.status, "revoked");
+    assert.deepEqual(fateOf(await world.post("/orders", fish, { ...web, ...under("basket") })), [
+      401,
+      "invalid-token",
+    ]);
+    assert.deepEqual(fateOf(await world.get("/stocks", { headers: ann })), [401, "invalid-token"]);
+    assert.deepEqual(
+      (await world.post("/orders", fish, { ...bearer(next.secret), ...under("basket") })).body,
+      first.body,
+    );
+    assert.doesNotMatch(JSON.stringify((await world.get("/keys", { headers: local })).body), /bzk_|nonce/);
+  });
+
+  test("answers keys with 503 while no leader confirms them, and still serves the token and strangers", async (t) => {
+    const { world, web } = await shopFor(t, { token: "sesame" });
+    const stale = (headers: Record<string, string>) => world.get("/stocks/1?consistency=stale", { headers });
+    assert.deepEqual(fateOf(await stale(web)), ok);
+    present(world.replicas[0], "the leader").lead(2, undefined, false);
+    let answer = await stale(web);
+    while (answer.status === 200) answer = await stale(web);
+    assert.deepEqual(fateOf(answer), [503, "unavailable"]);
+    assert.deepEqual(statuses([await stale(bearer("sesame")), await stale({})]), [200, 200]);
+    present(world.replicas[0], "the leader").lead(3, 1, true);
+    assert.deepEqual(fateOf(await stale(web)), ok);
+  });
+
+  test("gives a long poll no changes after its key was revoked", async (t) => {
+    const { world, web } = await shopFor(t);
+    const reader = await addKey(world, "read");
+    const headers = bearer(reader.secret);
+    const { next } = (await world.get("/changes", { headers })).body;
+    const leader = present(world.replicas[0], "the leader");
+    const asked = leader.questions;
+    const poll = world.get(`/changes?after=${next}&wait=30&name=FishCo`, { headers });
+    await until("the poll", () => leader.questions >= asked + 2);
+    await world.get(`/keys/${reader.id}`, sending("DELETE", local));
+    await world.post("/orders", fish, web);
+    assert.deepEqual(fateOf(await poll), [401, "invalid-token"]);
+  });
+
+  test("keeps `--guard-sells` when a market without a token is opened", async (t) => {
+    const { world, web } = await shopFor(t, { guardsSells: true });
+    const both = bearer((await addKey(world, "depot", "checkout", "stock")).secret);
+    await setAccess(world, { kind: "open" });
+    const sell = async (headers = {}) =>
+      (await world.post("/orders", { ...fish, type: "sell" }, headers)).status;
+    assert.deepEqual([await sell(), await sell(web), await sell(both)], [401, 403, 200]);
+  });
+
+  test("limits each buyer and each address, and wrong credentials lock nobody out", async (t) => {
+    const { world, key, web } = await shopFor(t, { config: { trustedProxies: ["127.0.0.0/8"] } });
+    await setAccess(world, { requestsPerBuyer: 1, requestsPerAddress: 1 });
+    const read = (headers: Record<string, string>) => world.get("/stocks/1", { headers });
+    const limited = async (headers: (i: number) => Record<string, string>): Promise<Answer> => {
+      for (let i = 0; i < 2_000; i += 20) {
+        const answers = await Promise.all(Array.from({ length: 20 }, (_, j) => read(headers(i + j))));
+        const refused = answers.find(({ status }) => status === 429);
+        if (refused !== undefined) return refused;
+      }
+      return assert.fail("no limit");
+    };
+    const ann = await buyerOf(key, "ann");
+    const { headers } = await limited(() => ann);
+    assert.deepEqual(
+      ["retry-after", "ratelimit-policy", "ratelimit"].map((name) => headers.get(name)),
+      ["1", '"buyer";q=1;w=1', '"buyer";r=0;t=1'],
+    );
+    await limited((i) => ({ "x-forwarded-for": `10.0.0.${i % 250}, 192.0.2.1` }));
+    await limited((i) => bearer(`wrong-${i}`));
+    const others = [await buyerOf(key, "ben"), { "x-forwarded-for": "192.0.2.2" }, {}, web, web, web];
+    assert.deepEqual(statuses(await Promise.all(others.map(read))), Array(6).fill(200));
+    assert.deepEqual(fateOf(await world.get("/livez", { headers: bearer("wrong") })), ok);
+  });
+
+  test("tells a buyer who hoards when to try again", async (t) => {
+    const { world, key } = await shopFor(t);
+    const answer = await world.post("/holds", { ...fish, quantity: 11 }, await buyerOf(key, "ann"));
+    assert.deepEqual(fateOf(answer), [429, "buyer-limit"]);
+    assert.equal(answer.headers.get("ratelimit"), '"held-units";r=10;t=1');
+  });
+
+  test("ignores a gateway's own credentials in an open market, and warns of the proxy", async (t) => {
+    const world = await worldFor(t);
+    const foreign = await buyerOf({ id: 3, secret: "another system's" }, "ann");
+    for (const headers of [foreign, bearer("opaque"), { authorization: "Basic YTpi" }])
+      assert.deepEqual(fateOf(await world.post("/orders", fish, headers)), ok);
+    while (!world.events.some((event) => event.kind === "warning" && /open.*proxy/.test(event.message)))
+      await world.get("/stocks/1", { headers: { "x-forwarded-for": "192.0.2.1" } });
+  });
+
+  test("enforces `--access` while the market's rules are too old to store it, and says so", async (t) => {
+    const world = await worldFor(t, { rules: 5, token: "sesame", config: { access: "shop", run: 1 } });
+    assert.deepEqual(fateOf(await world.post("/orders", fish)), [401, "unauthorized"]);
+    assert.deepEqual(fateOf(await world.post("/orders", fish, bearer("sesame"))), ok);
+    assert.deepEqual(fateOf(await world.post("/keys", { name: "web", scopes: ["read"] }, local)), [
+      503,
+      "unavailable",
+    ]);
+    assert.match(world.frontend.status().warnings?.join() ?? "", /holds only on this host/);
+  });
+
+  test("names who did it in the feed and the export, and an erasure removes buyers and their notes", async (t) => {
+    const { world, key, web } = await shopFor(t, { catalogs: 1 });
+    const { id } = (await world.post("/holds", { ...fish, quantity: 2 }, await buyerOf(key, "ann"))).body
+      .data;
+    const { number } = (await world.post(`/holds/${id}/confirm`, {}, web)).body.data;
+    await world.post(
+      `/orders/${number}/return`,
+      { lines: [{ line: 0, quantity: 1 }], note: "ann's size" },
+      web,
+    );
+    await world.post(`/orders/${number}/cancel`, { note: "ann moved" }, web);
+    await world.get("/stocks/FishCo", sending("PATCH", local, { delta: -1, note: "=broken" }));
+    const file = {
+      method: "POST",
+      headers: { ...local, "content-type": "text/csv" },
+      body: "name,price,quantity\nTea,2,9\n",
+    };
+    assert.deepEqual(fateOf(await world.get("/stocks/import?note=spring", file)), ok);
+    const feed = async (query = "") => {
+      const changes = (await world.get(`/changes?${query}`, { headers: local })).body
+        .list as unknown as Record<string, unknown>[];
+      return changes.map(({ kind, by, note }) => [kind, by, note]);
+    };
+    const [shop, subcommand] = [{ key: "web", keyId: key.id }, { key: "local" }];
+    const ofFish = (buyer: object, notes: readonly string[]) => [
+      ["hold-made", { ...shop, ...buyer }, undefined],
+      ["hold-ended", shop, undefined],
+      ["order-placed", shop, undefined],
+      ["units-returned", shop, notes[0]],
+      ["order-cancelled", shop, notes[1]],
+      ["item-changed", subcommand, "=broken"],
+    ];
+    const before = ofFish({ buyer: "ann" }, ["ann's size", "ann moved"]);
+    assert.deepEqual(await feed("after=0"), [
+      ["access-changed", undefined, undefined],
+      ["key-added", subcommand, undefined],
+      ...before,
+      ["item-added", subcommand, "spring"],
+    ]);
+    assert.deepEqual(await feed("name=FishCo"), before);
+    const exported = async () =>
+      await (await fetch(`${world.url}/changes?format=csv`, { headers: local })).text();
+    assert.match(await exported(), /,key,key_id,buyer,note\r\n.*hold-made.*,web,\d+,ann,\r\n/);
+    assert.match(await exported(), /,local,,,'=broken\r\n/);
+    for (let after: string | undefined = "0"; after !== undefined; )
+      after = (
+        (await world.post("/customers/forget", { customer: "ann", after }, local)).body.data as {
+          next?: string;
+        }
+      ).next;
+    assert.deepEqual(await feed("name=FishCo"), ofFish({}, []));
+    assert.doesNotMatch(await exported(), /ann/);
+  });
+});

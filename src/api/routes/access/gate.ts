@@ -1,0 +1,196 @@
+/** Decides about every request: who sends it, whether they may, and whether they send too many. */
+
+import { accessSettings } from "../../../features/access/operation.ts";
+import { settingsOf } from "../../../lib/command-line/setting.ts";
+import type { Allow, Arrival, Caller, Gate, Peer } from "../../http/exchange/caller.ts";
+import { header } from "../../http/exchange/http-exchange.ts";
+import { type Problem, problem } from "../../http/exchange/problem.ts";
+import type { RouteContext } from "../../http/route-context.ts";
+import type { AccessCopy } from "./access-copy.ts";
+import { clientAddresses } from "./client-address.ts";
+import { type Claim, Credentials, type Identity, unknownKey } from "./credentials.ts";
+import { keyLacks, strangerLacks, tokenWrong } from "./permissions.ts";
+import { RateLimit, tooFast } from "./rate-limit.ts";
+
+/** Wrong credentials are answered after this, and beyond so many a second from one address with a 429. */
+const wrongDelayMs = 250;
+const wrongPerSecond = 10;
+const reportEveryMs = 10_000;
+
+const accessUnknown = problem(
+  "unavailable",
+  "This front-end cannot reach a leader, so it cannot know who may make this call. Nothing happened; try again shortly.",
+);
+
+type Verdict = Caller | Problem;
+
+export class AccessGate implements Gate {
+  readonly counts = { "wrong-credentials": 0, "too-many-requests": 0, unknown: 0 };
+  /** Whether a request has come through a proxy, and through one that is not trusted. */
+  readonly seen = { proxy: false, untrustedProxy: false };
+  readonly #context: RouteContext;
+  readonly #copy: AccessCopy;
+  readonly #credentials: Credentials;
+  readonly #addressOf: (request: Arrival, peer: Peer) => string;
+  readonly #rates = { buyers: new RateLimit(), strangers: new RateLimit(), wrong: new RateLimit() };
+  readonly #stranger: Caller;
+  /** A stranger whose token is none of ours. In an open market that matters only where one is needed. */
+  readonly #pretender: Caller;
+  /** One whose JWT was taken for a gateway's without a look at the keys. If the market closes meanwhile, it may be a buyer. */
+  readonly #presumed: Caller;
+  readonly #callers = new WeakMap<Identity, Caller>();
+  /** One request in each tick is examined for a proxy's headers. */
+  #looksForProxy = true;
+  #unreported = { count: 0, address: "" };
+  #reportAtMs = 0;
+
+  constructor(context: RouteContext, copy: AccessCopy) {
+    this.#context = context;
+    this.#copy = copy;
+    this.#credentials = new Credentials(context);
+    this.#addressOf = clientAddresses(settingsOf(accessSettings, context.config).trustedProxies);
+    const lacks = (allow: Allow): Problem | undefined => strangerLacks(allow, copy.kind, context.hasToken);
+    this.#stranger = { actor: undefined, lacks };
+    this.#pretender = { actor: undefined, lacks: (allow) => lacks(allow) && tokenWrong };
+    this.#presumed = { actor: undefined, lacks: (allow) => lacks(allow) && accessUnknown };
+  }
+
+  get isOpen(): boolean {
+    return this.#copy.isKnown && this.#copy.kind === "open";
+  }
+
+  pass(request: Arrival, peer: Peer, allow: Allow): Caller | undefined {
+    if (allow.strangers === "private") return this.#stranger;
+    if (this.#looksForProxy) this.#lookForProxy(request);
+    const caller = this.#identify(request, allow);
+    if (caller === undefined || caller.lacks(allow) !== undefined) return undefined;
+    return this.#exceeds(caller, request, peer) === undefined ? caller : undefined;
+  }
+
+  decide(request: Arrival, peer: Peer, allow: Allow, then: (verdict: Verdict) => void): void {
+    const passed = this.pass(request, peer, allow);
+    if (passed !== undefined) return then(passed);
+    const copy = this.#copy;
+    const sinceMs = this.#context.now();
+    const authorization = header(request, "authorization") ?? "";
+    const read = this.#credentials.read(authorization);
+    const keyId = typeof read === "string" ? 0 : "keyId" in read ? read.keyId : read.actor.key.id;
+    const isForeign = (): boolean =>
+      typeof read === "object" && "keyId" in read && this.#isForeign(read, allow);
+    const isReady = (): boolean =>
+      typeof read === "string" || isForeign() ? copy.isKnown : keyId === 0 || copy.knowsKey(keyId, sinceMs);
+    const conclude = (caller: Caller): void => {
+      const lacking = caller.lacks(allow);
+      if (lacking?.reason === "invalid-token" || (caller === this.#pretender && !this.isOpen))
+        return this.#refuseWrong(request, peer, lacking ?? tokenWrong, then);
+      const exceeded = this.#exceeds(caller, request, peer);
+      if (exceeded !== undefined) this.counts["too-many-requests"]++;
+      return then(exceeded ?? lacking ?? caller);
+    };
+    const proceed = (isMet: boolean): void => {
+      if (!isMet) {
+        this.counts.unknown++;
+        return then(accessUnknown);
+      }
+      if (typeof read === "string") return conclude(read === "none" ? this.#stranger : this.#pretender);
+      if (!("keyId" in read)) return conclude(this.#callerOf(read));
+      const key = copy.key(keyId);
+      if (key === undefined && read.isBuyer) return conclude(isForeign() ? this.#presumed : this.#pretender);
+      const verified =
+        key === undefined ? Promise.resolve(unknownKey) : this.#credentials.verify(authorization, read, key);
+      return void verified.then((identity) => {
+        if (typeof identity === "string")
+          this.#refuseWrong(request, peer, problem("invalid-token", identity), then);
+        else conclude(this.#callerOf(identity));
+      });
+    };
+    return isReady() ? proceed(true) : copy.when(isReady, proceed);
+  }
+
+  tick(nowMs: number): void {
+    this.#looksForProxy = !this.seen.untrustedProxy;
+    if (this.#unreported.count === 0 || nowMs < this.#reportAtMs) return;
+    this.#context.emit({ kind: "wrong-credentials", ...this.#unreported });
+    this.#unreported = { count: 0, address: "" };
+    this.#reportAtMs = nowMs + reportEveryMs;
+  }
+
+  /**
+   * A gateway's own JWT, in an open market that has no keys. A front-end may not have heard of the keys yet, so it assumes
+   * this only for reads that are the same for buyers and strangers.
+   */
+  #isForeign({ isBuyer }: Claim, { strangers }: Allow): boolean {
+    return isBuyer && strangers === "shop" && this.isOpen && !this.#copy.mayHaveKeys;
+  }
+
+  /** Undefined: it cannot be told without waiting. */
+  #identify(request: Arrival, allow: Allow): Caller | undefined {
+    const authorization = header(request, "authorization");
+    const read = authorization === undefined ? "none" : this.#credentials.read(authorization);
+    if (read === "none") return this.#copy.isKnown ? this.#stranger : undefined;
+    if (read === "foreign") return this.isOpen ? this.#pretender : undefined;
+    if ("keyId" in read)
+      return this.#isForeign(read, allow) ? this.#presumed : this.#verifyAtOnce(authorization ?? "", read);
+    const { id } = read.actor.key;
+    return id === 0 || this.#copy.knowsKey(id, 0) ? this.#callerOf(read) : undefined;
+  }
+
+  #verifyAtOnce(authorization: string, claim: Claim): Caller | undefined {
+    const key = this.#copy.key(claim.keyId);
+    if (key === undefined || !this.#copy.knowsKey(key.id, this.#context.now())) return undefined;
+    const identity = this.#credentials.verifyAtOnce(authorization, claim, key);
+    return identity && this.#callerOf(identity);
+  }
+
+  #callerOf(identity: Identity): Caller {
+    const known = this.#callers.get(identity);
+    if (known !== undefined) return known;
+    const { actor } = identity;
+    const { id } = actor.key;
+    const copy = this.#copy;
+    const lacks = (allow: Allow): Problem | undefined =>
+      id === 0 ? undefined : keyLacks(allow, actor, copy.key(id));
+    const stillLacks = async (allow: Allow): Promise<Problem | undefined> => {
+      const isKnown = (): boolean => id === 0 || copy.knowsKey(id, 0);
+      const isCurrent = isKnown() || (await new Promise((resolve) => copy.when(isKnown, resolve)));
+      return isCurrent ? lacks(allow) : accessUnknown;
+    };
+    const caller: Caller = { actor, expiresMs: identity.expiresMs, lacks, stillLacks };
+    this.#callers.set(identity, caller);
+    return caller;
+  }
+
+  /** Counts the request, or returns the limit that it exceeds. Keys have none. */
+  #exceeds({ actor }: Caller, request: Arrival, peer: Peer): Problem | undefined {
+    const { kind, access } = this.#copy;
+    if (kind === "open" || (actor !== undefined && actor.buyer === undefined)) return undefined;
+    const nowMs = this.#context.now();
+    const { requestsPerBuyer: perBuyer, requestsPerAddress: perAddress } = access;
+    if (actor?.buyer !== undefined)
+      return this.#rates.buyers.take(actor.buyer, perBuyer, nowMs)
+        ? undefined
+        : tooFast("buyer", perBuyer, "of this buyer");
+    if (perAddress === 0 || this.#rates.strangers.take(this.#addressOf(request, peer), perAddress, nowMs))
+      return undefined;
+    return tooFast("address", perAddress, "from this address");
+  }
+
+  /** They have an allowance of their own, so they lock nobody out who is at the same address. */
+  #refuseWrong(request: Arrival, peer: Peer, why: Problem, then: (verdict: Verdict) => void): void {
+    const address = this.#addressOf(request, peer);
+    this.counts["wrong-credentials"]++;
+    this.#unreported = { count: this.#unreported.count + 1, address };
+    if (this.isOpen) return then(why);
+    const isAllowed = this.#rates.wrong.take(address, wrongPerSecond, this.#context.now());
+    const refusal = isAllowed ? why : tooFast("wrong-credentials", wrongPerSecond, "with wrong credentials");
+    return void setTimeout(() => then(refusal), wrongDelayMs);
+  }
+
+  #lookForProxy(request: Arrival): void {
+    this.#looksForProxy = false;
+    if (["x-forwarded-for", "forwarded", "x-real-ip"].every((name) => header(request, name) === undefined))
+      return;
+    this.seen.proxy = true;
+    this.seen.untrustedProxy ||= settingsOf(accessSettings, this.#context.config).trustedProxies.length === 0;
+  }
+}

@@ -1,0 +1,147 @@
+/** What access does in a front-end between requests: it applies `up --access`, remembers the kind, and warns. */
+
+import { accessSettings } from "../../../features/access/operation.ts";
+import type { AccessKind } from "../../../features/access/tables.ts";
+import { accessKinds, accessSince } from "../../../features/access/tables.ts";
+import { settingsOf } from "../../../lib/command-line/setting.ts";
+import { systemCode } from "../../../lib/failure.ts";
+import { submitCommand } from "../../../processes/frontend/writes/submit-command.ts";
+import type { Background, FeatureSample } from "../../http/feature-api.ts";
+import type { RouteContext } from "../../http/route-context.ts";
+import { AccessCopy } from "./access-copy.ts";
+import { AccessGate } from "./gate.ts";
+
+const openAdvice =
+  "Anybody can order without paying. For a real sale use `bazaar access shop` (docs/access.md).";
+
+export class Gatekeeper implements Background {
+  readonly gate: AccessGate;
+  readonly copy: AccessCopy;
+  readonly #context: RouteContext;
+  /** In the data directory: the kind that this host last saw. */
+  readonly #file: string | undefined;
+  readonly #isUnencrypted: boolean;
+  #isApplying = false;
+  #isWriting = false;
+  #reported: readonly string[] = [];
+
+  constructor(context: RouteContext) {
+    const { directory, run, isPublic, tls } = context.config;
+    const { access, trustedProxies } = settingsOf(accessSettings, context.config);
+    this.#context = context;
+    this.#isUnencrypted = isPublic === true && tls === undefined && trustedProxies.length === 0;
+    this.copy = new AccessCopy(context);
+    this.gate = new AccessGate(context, this.copy);
+    if (access !== undefined) this.copy.requested = { level: accessKinds.indexOf(access), run: run ?? 0 };
+    this.#file = directory && `${directory}/access`;
+    if (this.#file === undefined) this.copy.remembered = 0;
+    else void this.#recall(this.#file);
+  }
+
+  /** `up --access` has taken effect, or cannot yet. */
+  isReady(): boolean {
+    return this.copy.requested === undefined || this.#lacksRules;
+  }
+
+  get #lacksRules(): boolean {
+    return (this.#context.replicas.rules?.version ?? accessSince) < accessSince;
+  }
+
+  tick(nowMs: number): void {
+    const { copy } = this;
+    copy.tick(nowMs);
+    this.gate.tick(nowMs);
+    if (this.#context.replicas.rules === undefined) return;
+    if (!this.isReady() && !this.#isApplying) void this.#apply();
+    if (copy.remembered !== undefined && copy.remembered !== copy.level && !this.#isWriting)
+      void this.#remember(copy.level);
+    const warnings = this.status().warnings;
+    for (const message of warnings)
+      if (!this.#reported.includes(message)) this.#context.emit({ kind: "warning", message, isShared: true });
+    this.#reported = warnings;
+  }
+
+  status(): {
+    readonly access: string;
+    readonly isUnencrypted: boolean;
+    readonly warnings: readonly string[];
+  } {
+    const { kind, requested } = this.copy;
+    const { seen } = this.gate;
+    const isOpen = kind === "open" && this.copy.isKnown;
+    const warnings = [
+      isOpen &&
+        this.#context.config.isPublic === true &&
+        `The market is open, and other machines can reach it. ${openAdvice}`,
+      isOpen && seen.proxy && `The market is open, and requests come through a proxy. ${openAdvice}`,
+      kind !== "open" &&
+        seen.untrustedProxy &&
+        "Requests come through a proxy, so all strangers share one limit. Name it with --trust-proxy.",
+      kind !== "open" &&
+        requested !== undefined &&
+        this.#lacksRules &&
+        `--access ${kind} holds only on this host: processes of an older version still serve the market openly. Upgrade them.`,
+      this.copy.hasSuspendedKeys &&
+        "Keys are suspended since a restore, so their programs are refused. See `bazaar key list`, and resume or revoke each.",
+    ];
+    return {
+      access: kind,
+      isUnencrypted: this.#isUnencrypted,
+      warnings: warnings.filter((warning) => warning !== false),
+    };
+  }
+
+  samples(): readonly FeatureSample[] {
+    const refusals = Object.entries(this.gate.counts).map(([reason, value]) => {
+      return { name: "bazaar_access_refusals_total", labels: { reason }, value };
+    });
+    const kinds = accessKinds.map((kind) => ({
+      name: "bazaar_access",
+      labels: { kind },
+      value: Number(kind === this.copy.kind),
+    }));
+    return [...refusals, ...kinds];
+  }
+
+  /** The market ignores a run that it has seen. The copy then finds the run in it. */
+  async #apply(): Promise<void> {
+    const { requested } = this.copy;
+    const access = requested && accessKinds[requested.level];
+    if (requested === undefined || access === undefined || this.#context.replicas.leader === undefined)
+      return;
+    this.#isApplying = true;
+    await submitCommand(this.#context, { kind: "start-access", access, run: requested.run });
+    this.copy.when(
+      () => this.copy.requested === undefined,
+      () => {
+        this.#isApplying = false;
+      },
+    );
+  }
+
+  /** A file that cannot be understood counts as the strictest kind. */
+  async #recall(file: string): Promise<void> {
+    const { readFile } = await import("node:fs/promises");
+    const text = await readFile(file, "utf8").catch((error: unknown) =>
+      systemCode(error) === "ENOENT" ? "open" : "",
+    );
+    const level = accessKinds.indexOf(text.trim() as AccessKind);
+    this.copy.remembered = level === -1 ? accessKinds.length - 1 : level;
+  }
+
+  async #remember(level: number): Promise<void> {
+    const file = this.#file;
+    this.copy.remembered = level;
+    if (file === undefined) return;
+    this.#isWriting = true;
+    const { rename, writeFile } = await import("node:fs/promises");
+    const own = `${file}.${this.#context.config.id}.tmp`;
+    try {
+      await writeFile(own, `${accessKinds[level] ?? "private"}\n`, { mode: 0o600, flush: true });
+      await rename(own, file);
+    } catch (error) {
+      this.#context.emit({ kind: "warning", message: `cannot write ${file}: ${String(error)}` });
+    }
+    this.#isWriting = false;
+  }
+}

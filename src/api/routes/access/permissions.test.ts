@@ -1,0 +1,89 @@
+/** Every route, as every kind of caller, in every kind of access. The expected results are the table in docs/access.md. */
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { describe, test } from "node:test";
+import { byDepth } from "../../../lib/depth.test-support.ts";
+import { operationRoutes } from "../../../processes/frontend/server/operations.ts";
+import { worldFor } from "../../../processes/frontend/testing/fake-world.test-support.ts";
+import { featureApis } from "../index.ts";
+import { addKey, bearer, buyerOf, local, sending, setAccess } from "./access.test-support.ts";
+
+const page = readFileSync(new URL("../../../../docs/access.md", import.meta.url), "utf8");
+const rows = Array.from(
+  page.matchAll(/^\| `([A-Z]+) (\/\S*)` \|(.*)\|$/gm),
+  ([, method = "", path = "", cells = ""]) => {
+    const [strangers = "", buyer, read, checkout, stock] = cells.split("|").map((cell) => cell.trim());
+    return {
+      method,
+      path,
+      strangers,
+      may: { buyer, read, checkout, stock, admin: "yes", local: "yes", token: "yes" },
+    };
+  },
+);
+
+test("the table in docs/access.md has every route", () => {
+  const routes = [...featureApis.flatMap(({ routes }) => routes), ...operationRoutes];
+  assert.deepEqual(
+    [...new Set(rows.map(({ method, path }) => `${method} ${path.replace(/\?.*/, "")}`))].sort(),
+    routes.map(({ method, path }) => `${method} ${path.replace("{items}", "items")}`).sort(),
+  );
+});
+
+const markets = [
+  { kind: "open", hasToken: false, strangers: ["private", "shop", "open", "no token"] },
+  { kind: "open", hasToken: true, strangers: ["private", "shop", "open"] },
+  { kind: "shop", hasToken: false, strangers: ["private", "shop"] },
+  { kind: "shop", hasToken: true, strangers: ["private", "shop"] },
+  { kind: "private", hasToken: true, strangers: ["private"] },
+];
+
+describe("each caller may do exactly what the table says", { concurrency: true }, () => {
+  for (const { kind, hasToken, strangers } of byDepth(markets.slice(3, 4), markets)) {
+    test(`in a market that is ${kind}, ${hasToken ? "with" : "without"} a token`, async (t) => {
+      const world = await worldFor(t, {
+        ...(hasToken && { token: "sesame" }),
+        cache: 64,
+        prepare: ({ leases }) => {
+          leases.remainingMs = 2_000;
+        },
+      });
+      const checkout = await addKey(world, "checkout");
+      const callers = {
+        stranger: {},
+        buyer: await buyerOf(checkout, "ann"),
+        read: bearer((await addKey(world, "read")).secret),
+        checkout: bearer(checkout.secret),
+        stock: bearer((await addKey(world, "stock")).secret),
+        admin: bearer((await addKey(world, "admin")).secret),
+        local,
+        ...(hasToken && { token: bearer("sesame") }),
+      };
+      await setAccess(world, { kind, requestsPerBuyer: 0, requestsPerAddress: 0 });
+      const wrong: string[] = [];
+      for (const [i, row] of rows.entries()) {
+        // A malformed body or id is refused only after the permission was checked, and changes nothing.
+        const path = row.path.replace(":name", "FishCo").replace(/:\w+/, "x");
+        const spellings = [
+          path.replace("/items", "/stocks"),
+          `/api${path.replace("/items", "/stocks")}`,
+          `/api/-${path}`,
+        ];
+        for (const [j, [name, headers]] of Object.entries(callers).entries()) {
+          const body = row.method === "GET" ? undefined : { unknown: 1 };
+          // Twice, so that the second one may be cached, and answered directly.
+          for (const url of [spellings[0], spellings[(i + j) % spellings.length]].slice(byDepth(1, 0))) {
+            const response = await fetch(world.url + url, sending(row.method, headers, body));
+            await response.arrayBuffer();
+            const may =
+              name === "stranger" ? strangers.includes(row.strangers) : Reflect.get(row.may, name) !== "";
+            const found = [401, 403, 429, 503].includes(response.status) ? response.status : "allowed";
+            if (found !== (may ? "allowed" : name === "stranger" ? 401 : 403))
+              wrong.push(`${name}: ${row.method} ${url}: ${found}`);
+          }
+        }
+      }
+      assert.deepEqual(wrong, []);
+    });
+  }
+});

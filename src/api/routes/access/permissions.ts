@@ -1,0 +1,66 @@
+/** Which callers may make which calls. docs/access.md has the resulting table. */
+
+import type { AccessKind, KeyRow } from "../../../features/access/tables.ts";
+import type { Actor } from "../../../market/changes/actor.ts";
+import type { Allow } from "../../http/exchange/caller.ts";
+import { type Problem, problem } from "../../http/exchange/problem.ts";
+
+const tokenMissing = problem(
+  "unauthorized",
+  "This call needs the cluster's token. Send it as Authorization: Bearer <token>.",
+);
+const keyMissing = problem(
+  "unauthorized",
+  "This call needs a key, or a buyer's token where buyers may make it. Send it as Authorization: Bearer <secret>.",
+);
+const adminMissing = problem(
+  "unauthorized",
+  "This call needs a key with the scope admin, or BAZAAR_TOKEN. On the market's machine, use `bazaar key` or `bazaar access`.",
+);
+export const tokenWrong = problem(
+  "invalid-token",
+  "The token is not this cluster's. Send a key's secret, a buyer's token with the key's id as kid, or what BAZAAR_TOKEN was set to.",
+);
+const signerInvalid = problem(
+  "invalid-token",
+  "The key that has signed this token was revoked, or is suspended. Get a new token from the shop.",
+);
+const notForBuyers = problem(
+  "forbidden",
+  "A buyer may not make this call. The shop's server makes it, with its key.",
+);
+
+export function strangerLacks(
+  { strangers, keys }: Allow,
+  kind: AccessKind,
+  hasToken: boolean,
+): Problem | undefined {
+  if (strangers === "private" || (strangers === "shop" && kind !== "private")) return undefined;
+  if (strangers === "never") return keys === "any" ? keyMissing : adminMissing;
+  if (kind !== "open") return keyMissing;
+  return strangers === "tokenless" && hasToken ? tokenMissing : undefined;
+}
+
+/** Why the key is not accepted, if so. */
+function statusProblem(key: KeyRow | undefined): Problem | undefined {
+  if (key?.status === "active") return undefined;
+  const why =
+    key?.status === "suspended"
+      ? `was restored from a backup, and may have been revoked since. If not, the operator accepts it again with \`bazaar key resume ${key.id}\`.`
+      : "was revoked. Use another one.";
+  return problem("invalid-token", `The key ${why}`);
+}
+
+/** For a key, or a buyer whose token it has signed. Their rights are the same in every kind of access. */
+export function keyLacks(allow: Allow, { buyer }: Actor, key: KeyRow | undefined): Problem | undefined {
+  if (key?.status !== "active") return buyer === undefined ? statusProblem(key) : signerInvalid;
+  if (buyer !== undefined) return allow.buyers ? undefined : notForBuyers;
+  const { keys: needed } = allow;
+  if (needed === "any" || key.scopes.some((scope) => scope === "admin" || needed.includes(scope)))
+    return undefined;
+  const scopes = needed.length === 0 ? "admin" : needed.join(" or ");
+  return problem(
+    "forbidden",
+    `This call needs a key with the scope ${scopes}; this one has ${key.scopes.join(", ")}.`,
+  );
+}

@@ -1,0 +1,60 @@
+/** Limits the requests a second of each client, which may send a whole second's requests at once (GCRA, ITU-T I.371). */
+import { type Problem, problem } from "../../http/exchange/problem.ts";
+import { RecentMap } from "./recent-map.ts";
+
+const windowMs = 1_000;
+/** Beyond twice as many in one second, some clients are forgotten, and begin anew. */
+const clientsMax = 100_000;
+
+export class RateLimit {
+  /** When each client's allowance is whole again: at most `windowMs` after its last request. */
+  readonly #wholeAtMs = new RecentMap<number>(clientsMax);
+  #ageAtMs = 0;
+
+  /** Counts a request, unless it is beyond the limit. `perSecond` 0: there is no limit. */
+  take(client: string, perSecond: number, nowMs: number): boolean {
+    if (perSecond === 0) return true;
+    if (nowMs >= this.#ageAtMs) {
+      this.#wholeAtMs.age();
+      this.#ageAtMs = nowMs + windowMs;
+    }
+    const spentMs = Math.max(0, (this.#wholeAtMs.get(client) ?? 0) - nowMs) + windowMs / perSecond;
+    // The sum of the shares of one window may be rounded up.
+    if (spentMs > windowMs + 1e-6) return false;
+    this.#wholeAtMs.set(client, nowMs + spentMs);
+    return true;
+  }
+}
+
+export interface Quota {
+  readonly policy: string;
+  readonly allowed: number;
+  readonly available: number;
+  /** When more is available. */
+  readonly seconds: number;
+  /** If it is a quota for a period, its length. */
+  readonly windowSeconds?: number;
+}
+
+/** As the IETF's draft "RateLimit header fields for HTTP" defines them. */
+export function quotaHeaders({
+  policy,
+  allowed,
+  available,
+  seconds,
+  windowSeconds,
+}: Quota): readonly string[] {
+  const window = windowSeconds === undefined ? "" : `;w=${windowSeconds}`;
+  return [
+    ...["retry-after", String(seconds)],
+    ...["ratelimit-policy", `"${policy}";q=${allowed}${window}`],
+    ...["ratelimit", `"${policy}";r=${available};t=${seconds}`],
+  ];
+}
+
+/** `whose` completes "Too many requests". */
+export function tooFast(policy: string, perSecond: number, whose: string): Problem {
+  const message = `Too many requests ${whose}: ${perSecond} a second at most. Nothing happened; try again in a second.`;
+  const headers = quotaHeaders({ policy, allowed: perSecond, available: 0, seconds: 1, windowSeconds: 1 });
+  return { ...problem("too-many-requests", message), headers };
+}

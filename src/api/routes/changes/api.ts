@@ -1,0 +1,38 @@
+/** The feed of changes over HTTP. */
+
+import { operators } from "../../http/exchange/caller.ts";
+import { period, withExport } from "../../http/exported.ts";
+import { featureApi } from "../../http/feature-api.ts";
+import { route } from "../../http/route.ts";
+import { anyChange, array, data, reply, string } from "../../http/schemas/replies.ts";
+import { orderInPath } from "../orders/schemas.ts";
+import { ChangeReads, changeFilters } from "./change-reads.ts";
+import { exportMovements } from "./export-movements.ts";
+import { readOrderHistory } from "./order-history.ts";
+
+const list = route("GET /changes", {
+  summary:
+    "Everything that changed the market, oldest first, each change once. The feed has no end: to continue, send `next` as `after`.",
+  allow: operators("read"),
+  since: 4,
+  query: changeFilters,
+  reply: reply({ data: array(anyChange), next: string }),
+  errors: ["item-not-found", "position-lost"],
+  handle: (call, reads: ChangeReads) => reads.list(call),
+});
+
+const history = route("GET /orders/:number/history", {
+  summary:
+    "The changes of the feed that concern one order, oldest first: its placing, its returns and its cancellation.",
+  allow: operators("read", "checkout"),
+  parameter: orderInPath,
+  query: {},
+  reply: data(array(anyChange)),
+  errors: ["order-not-found"],
+  handle: readOrderHistory,
+});
+
+export const api = featureApi({
+  start: (context) => new ChangeReads(context, context.lease, context.pages),
+  routes: [withExport(list, period, exportMovements), history],
+});

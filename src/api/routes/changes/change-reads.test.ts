@@ -1,0 +1,118 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { fateOf, shareWorld, worldFor } from "../../../processes/frontend/testing/fake-world.test-support.ts";
+
+interface Change {
+  readonly id: string;
+  readonly kind: string;
+  readonly stock: readonly { readonly id: number; readonly quantity: number; readonly held?: number }[];
+}
+
+const world = shareWorld({ replicas: 3 });
+const fish = { name: "FishCo", quantity: 2 };
+
+async function changes(query: string): Promise<{ readonly found: readonly Change[]; readonly next: string }> {
+  const response = await fetch(`${world.url}/changes?${query}`);
+  const body = (await response.json()) as { data: readonly Change[]; next: string };
+  assert.equal(response.status, 200, JSON.stringify(body));
+  return { found: body.data, next: body.next };
+}
+
+/** Everything after a position, page by page. */
+async function all(query: string, after = "0"): Promise<readonly Change[]> {
+  const found: Change[] = [];
+  for (let next = after; ; ) {
+    const page = await changes(`${query}&after=${next}`);
+    found.push(...page.found);
+    if (page.found.length === 0) return found;
+    next = page.next;
+  }
+}
+
+test("every change is listed once and in order, and an item's movements add up to its stock", async () => {
+  await world.post("/orders", fish);
+  await world.post("/orders", { ...fish, type: "sell", quantity: 7 });
+  await world.post("/orders/0/cancel", {});
+  await world.post("/stocks", { name: "New", priceMinor: 5, quantity: 9 });
+  await fetch(`${world.url}/stocks/FishCo`, { method: "PATCH", body: '{"delta":-3}', headers: json });
+  const found = await all("limit=2");
+  assert.deepEqual(
+    found.map(({ kind }) => kind),
+    ["order-placed", "order-placed", "order-cancelled", "item-added", "item-changed"],
+  );
+  assert.equal(new Set(found.map(({ id }) => id)).size, found.length);
+  const moved = (await all("name=fishco")).flatMap(({ stock }) => stock.map(({ quantity }) => quantity));
+  assert.deepEqual(moved, [-2, 7, 2, -3]);
+  assert.deepEqual(await all("name=MenhirCo"), []);
+  world.market.looksAt = 1;
+  assert.deepEqual(
+    await all("name=New"),
+    found.slice(3, 4),
+    "the front-end continues a search that was cut short",
+  );
+  world.market.looksAt = Number.POSITIVE_INFINITY;
+});
+
+test("a name that no item has is an error, because the item may have been renamed", async () => {
+  assert.deepEqual(fateOf(await world.get("/changes?name=Nothing")), [404, "item-not-found"]);
+  assert.deepEqual(fateOf(await world.get(`/changes?after=${Number.MAX_SAFE_INTEGER}&wait=1`)), [
+    400,
+    "malformed",
+  ]);
+});
+
+const json = { "Content-Type": "application/json" };
+
+test("a reader that waits gets the next change, or an empty page in the end", async () => {
+  const { next } = await changes("after=999999&limit=1");
+  assert.equal(next, "999999", "a position that is not reached yet is kept");
+  const last = (await changes("")).next;
+  const waiting = changes(`after=${last}&wait=30`);
+  const { number } = (await world.post("/orders", fish)).body.data;
+  const { found } = await waiting;
+  assert.deepEqual(
+    found.map(({ id }) => id.split("-").slice(1).join("-")),
+    [`order-placed-${number}`],
+  );
+  const end = await changes(`after=${(await changes("")).next}&wait=1`);
+  assert.deepEqual(end.found, []);
+});
+
+test("malformed queries are refused, and a position from after the backup is reported as lost", async (t) => {
+  for (const query of ["after=-1", "wait=31", "limit=0", "since=1", "name="]) {
+    const answer = await world.get(`/changes?${query}`);
+    assert.deepEqual(fateOf(answer), [400, "malformed"], query);
+  }
+  const restoration = { backupPosition: 20, backupOrders: 2, resumedAfter: 1_000_000 };
+  const restored = await worldFor(t, { restorations: [restoration], token: "secret" });
+  assert.deepEqual(fateOf(await restored.get("/changes")), [401, "unauthorized"]);
+  const authorized = { headers: { Authorization: "Bearer secret" } };
+  assert.deepEqual(fateOf(await restored.get("/changes?after=21", authorized)), [410, "position-lost"]);
+});
+
+test("the refusal of a lost position names the one to continue from", async (t) => {
+  const { get } = await worldFor(t, {
+    restorations: [
+      { backupPosition: 1, backupOrders: 0, resumedAfter: 1_000 },
+      // This backup was made before the restored market had a command of its own.
+      { backupPosition: 1_000, backupOrders: 0, resumedAfter: 2_000 },
+      { backupPosition: 2_050, backupOrders: 0, resumedAfter: 3_000 },
+    ],
+  });
+  for (const [after, next] of [
+    [2, "1"],
+    [1_500, "1"],
+    [2_051, "2050"],
+    [3_000, "2050"],
+  ] as const) {
+    const { error } = (await get(`/changes?after=${after}`)).body;
+    assert.deepEqual({ ...error, message: "" }, { code: 410, reason: "position-lost", message: "", next });
+    assert.ok(error?.message.endsWith(`Continue with after=${next}.`), error?.message);
+    assert.equal((await get(`/changes?after=${next}`)).status, 200);
+  }
+});
+
+test("a market with older rules says that it does not record its changes yet", async (t) => {
+  const older = await worldFor(t, { rules: 3 });
+  assert.deepEqual(fateOf(await older.get("/changes")), [503, "unavailable"]);
+});

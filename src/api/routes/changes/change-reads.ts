@@ -1,0 +1,187 @@
+/**
+ * `GET /changes`: everything that changed the market, in the log's order. A reader continues after the `next` of its
+ * last page, and gets each change once, however long it was away. With `wait`, the reply to a reader that has seen
+ * everything is delayed until there is something new.
+ *
+ * Pages are read from followers, like lists of orders. They are complete up to `next`, whichever replica answers.
+ */
+
+import { type Position, position } from "../../../lib/units.ts";
+import { requestLimits } from "../../../market/values/request-limits.ts";
+import type { ListQuery, ReadResult } from "../../../processes/frontend/backends/read-dispatcher.ts";
+import type { PageRenderer } from "../../../processes/frontend/pages/page-renderer.ts";
+import { linearizable } from "../../../processes/frontend/reads/consistency.ts";
+import {
+  failRead,
+  freshnessAt,
+  type HeldLease,
+  type ReadServices,
+  uncachedHeaders,
+  whenCurrent,
+} from "../../../processes/frontend/reads/read-services.ts";
+import type { Freshness } from "../../../protocol/reads/read-request.ts";
+import { orderTimes } from "../../../protocol/request-deadlines.ts";
+import { isLostPosition, type Restoration } from "../../../protocol/restoration.ts";
+import { lacksByNow, operators } from "../../http/exchange/caller.ts";
+import {
+  type HttpExchange,
+  reject,
+  respond,
+  respondProblem,
+  withPosition,
+} from "../../http/exchange/http-exchange.ts";
+import { changeLimits } from "../../http/exchange/limits.ts";
+import { changesLost, itemNotFound, tooManyLists } from "../../http/exchange/problem.ts";
+import { isDisconnected } from "../../http/exchange/unread-replies.ts";
+import type { Call } from "../../http/route.ts";
+import { text } from "../../http/schemas/fields.ts";
+import type { ValuesOf } from "../../http/schemas/reader.ts";
+import { digits, parameter } from "../../http/schemas/url.ts";
+
+export const changeFilters = {
+  after: parameter(
+    "Only changes after this position: the `next` of the previous page.",
+    digits(0, Number.MAX_SAFE_INTEGER - 1),
+  ),
+  limit: parameter(
+    `The page ends once it has this many changes, by default ${requestLimits.pageDefault}; a single command may bring more.`,
+    digits(1, requestLimits.pageMax),
+  ),
+  name: parameter(
+    "Only changes of this item's stock; `stock` still has an order's other lines. 404 if no item has the name now.",
+    text,
+  ),
+  wait: parameter(
+    "Seconds to wait for the next change if there is none.",
+    digits(0, changeLimits.waitSeconds),
+  ),
+};
+
+type ChangesQuery = Extract<ListQuery, { kind: "changes" }>;
+
+interface ChangesRead {
+  readonly exchange: HttpExchange;
+  readonly query: ChangesQuery;
+  /** An empty reply is not sent before this time. */
+  readonly waitUntilMs: number;
+}
+
+export class ChangeReads {
+  readonly #services: ReadServices;
+  readonly #lease: HeldLease;
+  readonly #pages: PageRenderer;
+  #reading = 0;
+  #stopping = false;
+  #isDraining = false;
+
+  constructor(services: ReadServices, lease: HeldLease, pages: PageRenderer) {
+    this.#services = services;
+    this.#lease = lease;
+    this.#pages = pages;
+  }
+
+  /** Readers that wait get their empty replies soon. */
+  stop(): void {
+    this.#stopping = true;
+  }
+
+  setDraining(isDraining: boolean): void {
+    this.#isDraining = isDraining;
+  }
+
+  list({ exchange, query }: Call<undefined, ValuesOf<typeof changeFilters>>): void {
+    const { after = 0, limit = requestLimits.pageDefault, name: item, wait = 0 } = query;
+    const { restorations } = this.#services;
+    if (isLostPosition(restorations, after))
+      return reject(exchange, changesLost(after, lastKept(restorations, after)));
+    if (this.#reading >= changeLimits.concurrent) return respondProblem(exchange, tooManyLists);
+    this.#reading++;
+    exchange.onAnswered = () => this.#reading--;
+    return this.#readFirst({
+      exchange,
+      query: { kind: "changes", after, limit, withinMs: 0, ...(item !== undefined && { item }) },
+      waitUntilMs: exchange.startedMs + wait * 1_000,
+    });
+  }
+
+  /** The first page includes every change that was acknowledged before the request. */
+  #readFirst(read: ChangesRead): void {
+    whenCurrent(this.#services, this.#lease, (freshness) => {
+      if (freshness === undefined) failRead(read.exchange, linearizable);
+      else this.#ask(read, freshness);
+    });
+  }
+
+  #ask(read: ChangesRead, freshness: Freshness): void {
+    const { replicas, now } = this.#services;
+    const deadlineMs = now() + orderTimes.readDeadlineMs;
+    const query = { ...read.query, withinMs: orderTimes.readDeadlineMs };
+    replicas.askList(query, freshness, deadlineMs, (found) => this.#answer(read, freshness, found));
+  }
+
+  #answer(read: ChangesRead, freshness: Freshness, found: ReadResult): void {
+    const { exchange, query } = read;
+    const waitUntilMs = this.#waitUntilMs(read);
+    if (found.kind === "failed") return failRead(exchange, linearizable);
+    if (found.next === undefined) {
+      if (query.item === undefined) return failRead(exchange, linearizable);
+      // It may have been renamed. Its reader must not believe that nothing has happened.
+      return respondProblem(exchange, itemNotFound(query.item), withPosition([], found.position));
+    }
+    const next = position(found.next);
+    const isEmpty = found.rows[0] === 0;
+    const nowMs = this.#services.now();
+    const mayWait = !this.#stopping && !isDisconnected(exchange);
+    if (isEmpty && mayWait) {
+      const rest = { ...read, query: { ...query, after: next } };
+      // The replica stopped searching before it came to the end.
+      if (
+        next < found.position &&
+        nowMs < Math.max(waitUntilMs, exchange.startedMs + changeLimits.continueMs)
+      )
+        return this.#ask(rest, freshness);
+      if (nowMs < waitUntilMs) return this.#awaitNext(rest, next);
+    }
+    return this.#show(exchange, found.rows, next);
+  }
+
+  #waitUntilMs({ exchange, waitUntilMs }: ChangesRead): number {
+    return this.#isDraining
+      ? Math.min(waitUntilMs, exchange.startedMs + changeLimits.drainingWaitMs)
+      : waitUntilMs;
+  }
+
+  /** The log advances every second, so that nobody waits for long to find that nothing has changed. */
+  #awaitNext(read: ChangesRead, seen: Position): void {
+    const { replicas, now } = this.#services;
+    const freshness = freshnessAt(position(seen + 1));
+    const deadlineMs = Math.min(this.#waitUntilMs(read), now() + orderTimes.readDeadlineMs);
+    replicas.ask({ kind: "position" }, freshness, "replica", deadlineMs, ({ kind }) => {
+      if (kind === "rows") this.#ask(read, freshness);
+      else if (now() < this.#waitUntilMs(read) && !this.#stopping) this.#awaitNext(read, seen);
+      else this.#show(read.exchange, nothing, seen);
+    });
+  }
+
+  #show(exchange: HttpExchange, rows: Uint8Array, next: Position): void {
+    void this.#pages.render({ rows, next }).then(async (page) => {
+      if (page === undefined) return failRead(exchange, linearizable);
+      const lacking = await lacksByNow(exchange.caller, operators("read"));
+      if (lacking !== undefined) return respondProblem(exchange, lacking);
+      return respond(
+        exchange,
+        200,
+        page,
+        withPosition(uncachedHeaders(this.#services, exchange, false), next),
+      );
+    });
+  }
+}
+
+/** The last position up to this one that is not lost. The restorations are the oldest first. */
+function lastKept(restorations: readonly Restoration[], after: number): number {
+  return restorations.reduceRight((at, one) => (isLostPosition([one], at) ? one.backupPosition : at), after);
+}
+
+/** No rows. */
+const nothing = new Uint8Array([0]);

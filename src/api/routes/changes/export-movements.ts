@@ -1,0 +1,99 @@
+/** The export of all movements of stock. */
+
+import type { JournalChange } from "../../../app/schema.ts";
+import { schema } from "../../../app/schema.ts";
+import type { ChangeRow } from "../../../market/changes/change.ts";
+import { personalRow } from "../../../market/changes/erased-rows.ts";
+import { returnedMovements } from "../../../market/changes/order-changes.ts";
+import type { StockMovement } from "../../../market/items/item-stock.ts";
+import { csvLine } from "../../../processes/frontend/exports/csv-table.ts";
+import type { ExportTable } from "../../../processes/frontend/exports/exports.ts";
+import type { Period } from "../../../processes/frontend/exports/table-reads.ts";
+import { attributionOf } from "../../../processes/frontend/pages/render-change-page.ts";
+
+const movementFields = [
+  ...["position", "at", "kind", "item_id", "item", "sku", "quantity", "held"],
+  ...["order_number", "reference", "customer", "returned", "key", "key_id", "buyer", "note"],
+] as const;
+
+/**
+ * One row for each item whose stock a change has moved, or of which units were returned. An item's stock is what it
+ * had when the market was created, plus its quantities here.
+ */
+export async function* exportMovements(
+  ...[reads, , { format, ...period }]: Parameters<ExportTable<Period>>
+): AsyncGenerator<string, void> {
+  const hasPlaces = format === "jsonl" || (await reads.hasLocations());
+  const fields = [...movementFields, ...(hasPlaces ? ["location", "aside"] : [])];
+  if (format === "csv") yield csvLine(fields);
+  for await (const rows of reads.changes(period)) {
+    const moved = rows.flatMap(movementsOf);
+    const items = await reads.itemsWithIds(new Set(moved.map(({ id }) => id)));
+    const texts = moved.map(
+      ({ id, position, at, kind, quantity, held, returned, about, by, note, location, aside }) => {
+        const item = items.get(id);
+        const { number, reference, customer } = about;
+        const cells = [position, new Date(at).toISOString(), kind, id, item?.name, item?.sku, quantity, held];
+        const all = [
+          ...cells,
+          number,
+          reference,
+          customer,
+          returned,
+          by?.key,
+          by?.keyId,
+          by?.buyer,
+          note,
+          location,
+          aside,
+        ];
+        if (format === "csv") return csvLine(all.slice(0, fields.length));
+        return `${JSON.stringify(Object.fromEntries(fields.map((field, i) => [field, all[i]])))}\n`;
+      },
+    );
+    yield texts.join("");
+  }
+}
+
+function movementsOf(row: ChangeRow<JournalChange>) {
+  const { position, at, changes } = row;
+  return changes.flatMap((change) => {
+    const about = subjectOf(change);
+    return movedUnits(change).map((movement) => ({
+      ...movement,
+      position,
+      at,
+      kind: change.kind,
+      about,
+      ...attributionOf(row, change),
+    }));
+  });
+}
+
+/** Returned units that are written off move no stock, and yet a shop's books need them with their date. */
+function movedUnits(change: JournalChange): readonly (StockMovement & { readonly returned: number })[] {
+  if (change.kind !== "units-returned")
+    return schema.movements(change).map((movement) => ({ ...movement, returned: 0 }));
+  return change.lines.flatMap((line) => {
+    // The first is of the line's own item.
+    const [first = { id: line.id, quantity: 0, held: 0 }, ...others] = returnedMovements(
+      line,
+      change.restocked,
+    );
+    return [
+      { ...first, returned: line.quantity },
+      ...others.map((movement) => ({ ...movement, returned: 0 })),
+    ];
+  });
+}
+
+interface Subject {
+  readonly number?: number;
+  readonly reference?: string;
+  readonly customer?: string;
+}
+
+function subjectOf(change: JournalChange): Subject {
+  if (change.kind === "units-returned") return { number: change.order };
+  return personalRow(schema, change) ?? {};
+}

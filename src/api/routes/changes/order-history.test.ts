@@ -1,0 +1,37 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { fateOf, shareWorld } from "../../../processes/frontend/testing/fake-world.test-support.ts";
+
+const world = shareWorld();
+
+interface Change {
+  readonly kind: string;
+  readonly note?: string;
+  readonly order?: { readonly number: number };
+  readonly returned?: { readonly number: number };
+}
+
+const read = async (path: string) => (await world.get(path)).body.data as unknown as readonly Change[];
+
+test("an order's history has its changes as the feed shows them, however many pages they take", async () => {
+  const fish = { name: "FishCo", quantity: 5 };
+  const one = { lines: [{ line: 0, quantity: 1 }] };
+  await world.post("/orders", fish);
+  const hold = (await world.post("/holds", fish)).body.data?.id;
+  await world.post(`/holds/${hold}/confirm`, {});
+  await world.post("/orders/1/return", { ...one, note: "too small" });
+  await world.post("/orders/0/return", one);
+  await world.post("/orders/1/return", { ...one, restock: false });
+  await world.post("/orders/1/cancel", { note: "by telephone" });
+  const expected = (await read("/changes")).filter(
+    ({ order, returned }) => (order ?? returned)?.number === 1,
+  );
+  assert.deepEqual(
+    expected.map(({ kind, note }) => note ?? kind),
+    ["order-placed", "too small", "units-returned", "by telephone"],
+  );
+  assert.deepEqual(await read("/orders/1/history"), expected);
+  world.market.looksAt = 1;
+  assert.deepEqual(await read("/orders/1/history"), expected);
+  assert.deepEqual(fateOf(await world.get("/orders/2/history")), [404, "order-not-found"]);
+});

@@ -1,0 +1,56 @@
+/** `GET /orders/<number>/history`: the changes of the feed that concern one order. */
+import { DecodeError } from "../../../lib/bytes.ts";
+import type { OrderNumber } from "../../../lib/units.ts";
+import { orderCancelled, orderPlaced, unitsReturned } from "../../../market/changes/order-changes.ts";
+import type { Renderer } from "../../../market/changes/renderer.ts";
+import { requestLimits } from "../../../market/values/request-limits.ts";
+import { renderChanges } from "../../../processes/frontend/pages/render-change-page.ts";
+import { failWith, uncachedHeaders, whenCurrent } from "../../../processes/frontend/reads/read-services.ts";
+import type { Freshness } from "../../../protocol/reads/read-request.ts";
+import { orderTimes } from "../../../protocol/request-deadlines.ts";
+import { protocolSince } from "../../../protocol/service.ts";
+import { reject, respondData, respondProblem, withPosition } from "../../http/exchange/http-exchange.ts";
+import { olderReplicas, orderNotFound, problem } from "../../http/exchange/problem.ts";
+import type { Call } from "../../http/route.ts";
+
+/** The same commands may also end a hold, or offer units to a waiting list. */
+const shownKinds: ReadonlySet<string> = new Set([orderPlaced.name, unitsReturned.name, orderCancelled.name]);
+
+const noHistory = problem("unavailable", "No replica could answer in time. Try again shortly.");
+
+export function readOrderHistory({ context, exchange, parameter: order }: Call<OrderNumber>): void {
+  if (!context.replicas.understand(protocolSince.reports)) return reject(exchange, olderReplicas);
+  const shown: string[] = [];
+  const readPage = (freshness: Freshness, after: number, deadlineMs: number): void => {
+    const withinMs = orderTimes.readDeadlineMs;
+    const query = { kind: "changes", order, after, limit: requestLimits.pageMax, withinMs } as const;
+    context.replicas.askList(query, freshness, deadlineMs, (found) => {
+      const page = found.kind === "rows" ? renderPage(context.renderer, found.rows) : undefined;
+      if (found.kind === "failed" || page === undefined) return failWith(exchange, noHistory);
+      shown.push(...page);
+      const { next, position } = found;
+      if (next !== undefined && next < position) return readPage(freshness, next, deadlineMs);
+      const headers = withPosition(uncachedHeaders(context, exchange, false), position);
+      return next === undefined
+        ? respondProblem(exchange, orderNotFound(order), headers)
+        : respondData(exchange, `[${shown.join()}]`, headers);
+    });
+  };
+  return whenCurrent(context, context.lease, (freshness) =>
+    freshness === undefined
+      ? failWith(exchange, noHistory)
+      : readPage(freshness, 0, context.now() + orderTimes.readDeadlineMs),
+  );
+}
+
+/** Undefined if the rows are damaged, which counts as no answer. */
+function renderPage(renderer: Renderer, rows: Uint8Array): readonly string[] | undefined {
+  try {
+    return [...renderChanges(renderer, rows)].flatMap(({ change, json }) =>
+      shownKinds.has(change.kind) ? json : [],
+    );
+  } catch (error) {
+    if (error instanceof DecodeError) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,142 @@
+/**
+ * `POST /customers/forget`: erases a customer. Each request searches a part of what has happened, erases what it finds,
+ * and says where to continue. The last one finds nothing.
+ */
+
+import { setTimeout as sleep } from "node:timers/promises";
+import { latestRules, rulesOf, schema } from "../../../app/schema.ts";
+import { customerRules } from "../../../features/customers/purchases.ts";
+import type { OrderNumber, Position } from "../../../lib/units.ts";
+import type { PersonalRow } from "../../../market/changes/change.ts";
+import { personalRow } from "../../../market/changes/erased-rows.ts";
+import { requestLimits } from "../../../market/values/request-limits.ts";
+import { TableReads, TableUnavailable } from "../../../processes/frontend/exports/table-reads.ts";
+import type { ReadServices } from "../../../processes/frontend/reads/read-services.ts";
+import { submitCommand } from "../../../processes/frontend/writes/submit-command.ts";
+import { operators } from "../../http/exchange/caller.ts";
+import {
+  type HttpExchange,
+  respondData,
+  respondProblem,
+  withPosition,
+} from "../../http/exchange/http-exchange.ts";
+import { changeLimits, listLimits } from "../../http/exchange/limits.ts";
+import { outcomeUnknown, problem, readTimedOut } from "../../http/exchange/problem.ts";
+import { featureApi } from "../../http/feature-api.ts";
+import { actorOf, route } from "../../http/route.ts";
+import type { RouteContext } from "../../http/route-context.ts";
+import { text } from "../../http/schemas/fields.ts";
+import { annotate, describe, field, mustBe, object, optional } from "../../http/schemas/reader.ts";
+import { array, data, integer, reply, string } from "../../http/schemas/replies.ts";
+import { allDigits } from "../../http/schemas/url.ts";
+
+interface Request {
+  readonly customer: string;
+  readonly after: number;
+}
+
+interface Found {
+  readonly orders: ReadonlySet<OrderNumber>;
+  /** Positions of the other changes that name the customer. */
+  readonly changes: ReadonlySet<Position>;
+  /** Where the search continues; undefined: it is complete. */
+  readonly next: number | undefined;
+  /** Of the state that was searched. */
+  readonly position: Position;
+}
+
+const cursor = field({ type: "string", pattern: allDigits.source }, (value) =>
+  typeof value === "string" && allDigits.test(value) && Number.isSafeInteger(Number(value))
+    ? Number(value)
+    : mustBe("the next of an earlier reply", value),
+);
+
+const notAdmitted = problem(
+  "unauthorized",
+  "The caller has lost the right to this call while it was under way. Nothing happened.",
+);
+
+const request = object("this request", { customer: text, after: optional(cursor) });
+
+export const api = featureApi({
+  routes: [
+    route("POST /customers/forget", {
+      summary:
+        "Erase a customer's name and references from everything that has them. While the reply has `next`, send the request again with it as `after`.",
+      allow: operators(),
+      since: 4,
+      body: annotate(request, { examples: [{ customer: "c-1093" }] }),
+      reply: data(reply({ orders: integer }, { next: string })),
+      hasPosition: true,
+      errors: ["outcome-unknown"],
+      handle: ({ context, exchange, body: { customer, after = 0 } }) =>
+        void forget(context, exchange, { customer, after }),
+    }),
+  ],
+  changes: {
+    "customer-erased": {
+      orders: describe("The numbers of the orders that no longer name their customer.", array(integer)),
+      changes: describe("The positions of the changes of holds that no longer do.", array(integer)),
+    },
+  },
+});
+
+async function forget(
+  context: RouteContext,
+  exchange: HttpExchange,
+  { customer, after }: Request,
+): Promise<void> {
+  const version = context.replicas.rules?.version ?? 1;
+  // Under older rules the market erases only the exact text.
+  const isErased = (row: PersonalRow): boolean =>
+    version >= latestRules ||
+    customerRules.of({ rules: rulesOf(version) }).comparesCustomerKeys ||
+    row.customer === customer;
+  const found = await search(context, { customer, after }, isErased).catch((error: unknown) => {
+    if (error instanceof TableUnavailable) return undefined;
+    throw error;
+  });
+  if (found === undefined) return respondProblem(exchange, readTimedOut);
+  const { orders, changes, next } = found;
+  let { position } = found;
+  // A table may name the customer although no change does, so the first request always erases.
+  if (orders.size + changes.size > 0 || after === 0) {
+    const by = actorOf(context, exchange);
+    const command = { customer, orders: [...orders], changes: [...changes], ...(by && { by }) };
+    const done = await submitCommand(context, { kind: "forget-customer", ...command });
+    if (done?.kind === "refused") return respondProblem(exchange, notAdmitted);
+    if (done?.kind !== "done") return respondProblem(exchange, outcomeUnknown);
+    position = done.position;
+    if (context.replicas.hasWork) await sleep(changeLimits.freshMs);
+  }
+  const rest = next === undefined ? "" : `,"next":"${next}"`;
+  return respondData(exchange, `{"orders":${orders.size}${rest}}`, withPosition([], position));
+}
+
+async function search(
+  services: ReadServices,
+  { customer, after }: Request,
+  isErased: (row: PersonalRow) => boolean,
+): Promise<Found> {
+  const reads = await TableReads.open(services);
+  const orders = new Set<OrderNumber>();
+  const changes = new Set<Position>();
+  const untilMs = services.now() + listLimits.continueMs;
+  let next: number | undefined = after;
+  while (next !== undefined && orders.size + changes.size === 0 && services.now() < untilMs) {
+    const page = await reads.changesOf(customer, next, requestLimits.erasedRows);
+    next = page.next;
+    for (const row of page.rows) {
+      for (const change of row.changes) {
+        const personal = personalRow(schema, change);
+        if (personal === undefined || !isErased(personal)) continue;
+        if (change.kind === "order-placed" || change.kind === "order-cancelled")
+          orders.add(change.order.number);
+        else changes.add(row.position);
+      }
+    }
+  }
+  // A change that happens during the erasure may still name the customer.
+  const { position } = reads;
+  return { orders, changes, next: next ?? (orders.size + changes.size > 0 ? position : undefined), position };
+}

@@ -1,0 +1,51 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { fateOf, shareWorld } from "../../../processes/frontend/testing/fake-world.test-support.ts";
+
+const world = shareWorld();
+
+interface Part {
+  readonly orders: number;
+  readonly next?: string;
+}
+
+async function forget(customer: string): Promise<readonly Part[]> {
+  const parts: Part[] = [];
+  for (let after: string | undefined = "0"; after !== undefined; after = parts.at(-1)?.next) {
+    const { status, body } = await world.post("/customers/forget", { customer, after });
+    assert.equal(status, 200);
+    parts.push((body as unknown as { readonly data: Part }).data);
+  }
+  return parts;
+}
+
+test("a customer is erased part by part, until nothing names them", async () => {
+  const names = ["Ann", "Bob", "Ann"];
+  for (const customer of names)
+    await world.post("/orders", { name: "FishCo", quantity: 1, customer, reference: `for ${customer}` });
+  await world.post("/orders/0/cancel", {});
+  world.market.looksAt = 2;
+  const parts = await forget("Ann");
+  world.market.looksAt = Number.POSITIVE_INFINITY;
+  assert.ok(parts.length > 2, "the market searched a little at a time");
+  assert.equal(
+    parts.reduce((sum, { orders }) => sum + orders, 0),
+    2,
+  );
+  assert.equal(parts.at(-1)?.orders, 0);
+  const shown = JSON.stringify([(await world.get("/orders")).body, (await world.get("/changes")).body]);
+  assert.doesNotMatch(shown, /Ann/);
+  assert.match(shown, /for Bob/);
+  assert.deepEqual(await forget("Ann"), [{ orders: 0 }]);
+});
+
+test("a malformed request says what is wrong", async () => {
+  for (const [body, message] of [
+    [{}, /customer must be a text/],
+    [{ customer: "Ann", after: 5 }, /after must be the next of an earlier reply; got 5/],
+  ] as const) {
+    const answer = await world.post("/customers/forget", body);
+    assert.deepEqual(fateOf(answer), [400, "malformed"]);
+    assert.match(answer.body.error?.message ?? "", message);
+  }
+});

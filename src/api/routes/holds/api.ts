@@ -1,0 +1,297 @@
+/** Holds over HTTP. The id is the hold's secret: whoever has it may see, extend, release and confirm the hold. */
+
+import { renderHold } from "../../../features/holds/replies.ts";
+import { type HoldRow, holdRow } from "../../../features/holds/tables.ts";
+import { salesSince } from "../../../features/waiting-room/admission.ts";
+import type { Hash128 } from "../../../lib/hash128.ts";
+import { stockSince } from "../../../market/items/item-links.ts";
+import { requestLimits } from "../../../market/values/request-limits.ts";
+import { readRows } from "../../../processes/frontend/backends/decoding.ts";
+import {
+  failRead,
+  listBody,
+  readCurrent,
+  uncachedHeaders,
+} from "../../../processes/frontend/reads/read-services.ts";
+import { explainRefusal } from "../../../processes/frontend/writes/change-result.ts";
+import { openly, operators } from "../../http/exchange/caller.ts";
+import {
+  reject,
+  respond,
+  respondData,
+  respondProblem,
+  withPosition,
+} from "../../http/exchange/http-exchange.ts";
+import type { ChangeCounter } from "../../http/exchange/metrics.ts";
+import { featureApi } from "../../http/feature-api.ts";
+import type { Call, Route } from "../../http/route.ts";
+import { route, submit } from "../../http/route.ts";
+import { object, type ValuesOf } from "../../http/schemas/reader.ts";
+import { data, integer, named, page, reply } from "../../http/schemas/replies.ts";
+import { freshness } from "../../http/schemas/url.ts";
+import { ofUnits } from "../items/refusals.ts";
+import { orderCounter } from "../orders/api.ts";
+import { isOwn, otherCustomer } from "../orders/order-privacy.ts";
+import { placedOrder } from "../orders/schemas.ts";
+import { invalidTicket, withAdmission } from "../waiting-room/ticket.ts";
+import { holdLimits, type Limits, longestHold, randomId, secondsWithoutToken } from "./limits.ts";
+import { findRecordedHold } from "./recorded-hold.ts";
+import { withTexts } from "./replayed-hold.ts";
+import {
+  bulkRelease,
+  confirmation,
+  holdChange,
+  holdFilters,
+  holdInPath,
+  newHold,
+  shownHold,
+} from "./schemas.ts";
+import { settleHold } from "./settle-hold.ts";
+
+const secondsByDefault = 600;
+
+function lookUpHold({ context, exchange, parameter: hold, consistency }: Call<Hash128>): void {
+  context.lookups.run({
+    exchange,
+    query: { kind: "hold", hold },
+    consistency,
+    decode: (rows) => readRows(rows, holdRow)[0],
+    // Any moment may end an active hold, and its buyer must not rely on it.
+    inOldState: ({ end }) => (end === undefined ? "unusable" : "final"),
+    answer({ row, position, aged }) {
+      const show = (found: HoldRow | undefined): void => {
+        const headers = withPosition(uncachedHeaders(context, exchange, aged), position);
+        if (found === undefined || !isOwn(exchange, found))
+          respondProblem(exchange, explainRefusal(context, { reason: "hold-not-found" }), headers);
+        else respondData(exchange, renderHold(found, context.renderer), headers);
+      };
+      // Only the shop may have the disk searched.
+      const isSearched =
+        row === undefined &&
+        (context.replicas.rules?.version ?? 1) >= salesSince &&
+        exchange.caller.lacks(operators("read", "checkout")) === undefined;
+      if (!isSearched) return show(row);
+      return findRecordedHold(context, exchange, hold, position, (found) =>
+        found ? show(found.hold) : failRead(exchange, consistency),
+      );
+    },
+  });
+}
+
+function listHolds({ context, exchange, query }: Call<undefined, ValuesOf<typeof holdFilters>>): void {
+  const foreign = otherCustomer(exchange, query.customer);
+  if (foreign !== undefined) return reject(exchange, foreign);
+  const { limit = requestLimits.pageDefault, after = 0, ...filter } = query;
+  const { buyer } = exchange.caller.actor ?? {};
+  const show = (rows: readonly HoldRow[], more: boolean): string =>
+    listBody(
+      rows,
+      more,
+      limit,
+      (hold) => renderHold(hold, context.renderer),
+      ({ position }) => position,
+    );
+  const holds = {
+    kind: "holds",
+    ...filter,
+    ...(buyer !== undefined && { buyer }),
+    after,
+    limit: limit + 1,
+  } as const;
+  return readCurrent(context, exchange, holds, holdRow, show, (to, body, headers) =>
+    respond(to, 200, body, headers),
+  );
+}
+
+const counter: ChangeCounter = {
+  name: "bazaar_holds_total",
+  help: "Answered requests to make, change, extend or release holds, by outcome. A confirmation counts as an order.",
+};
+
+const routes: readonly Route<Limits>[] = [
+  route("POST /holds", {
+    summary: `Hold units for a buyer: nobody else can buy them until the hold is confirmed, released or expires. It takes the lines of an order to buy, and \`expiresIn\` seconds, by default ${secondsByDefault}. Without the market's token a hold lasts ${secondsWithoutToken} seconds at most, extensions included.`,
+    allow: { ...openly("checkout"), buyers: true },
+    isDirect: true,
+    body: newHold,
+    reply: data(shownHold),
+    errors: [invalidTicket],
+    changes: { commands: ["hold"], counter },
+    handle(call, limits: Limits) {
+      const ticksMax = longestHold(call, limits, call.body.seconds);
+      if (typeof ticksMax !== "number") return reject(call.exchange, ticksMax);
+      const foreign = otherCustomer(call.exchange, call.body.order.customer);
+      if (foreign !== undefined) return reject(call.exchange, foreign);
+      const order = withAdmission(call.context, call.body.order);
+      if ("status" in order) return reject(call.exchange, order);
+      const { seconds: ticks = Math.min(secondsByDefault, ticksMax) } = call.body;
+      return submit(call, {
+        kind: "hold",
+        ...order,
+        ticks,
+        hold: randomId(),
+        ticksMax,
+        unitsMax: limits.unitsMax,
+      });
+    },
+  }),
+  route("GET /holds", {
+    summary: "List active holds, oldest first. A buyer gets their own.",
+    allow: { ...operators("read", "checkout"), buyers: true },
+    since: stockSince,
+    query: holdFilters,
+    reply: page(shownHold),
+    handle: listHolds,
+  }),
+  route("POST /holds/release", {
+    summary:
+      "Release the active holds that match all given conditions, oldest first, up to 2,000 lines at once. If some remain, send the request again, with a new key.",
+    allow: operators("checkout"),
+    since: stockSince,
+    body: bulkRelease,
+    reply: data(named("ReleasedHolds", reply({ released: integer, remaining: integer }))),
+    changes: { commands: ["release-holds"], counter },
+    handle(call) {
+      const { note, ...filter } = call.body;
+      submit(call, { kind: "release-holds", ...filter }, { note });
+    },
+  }),
+  route("GET /holds/:id", {
+    summary: "Look a hold up. Its id is its secret: whoever has it may see, extend, confirm and release it.",
+    allow: { ...openly("read", "checkout"), buyers: true },
+    since: 4,
+    parameter: holdInPath,
+    query: freshness,
+    reply: data(shownHold),
+    errors: ["hold-not-found"],
+    handle: lookUpHold,
+  }),
+  route("PATCH /holds/:id", {
+    summary:
+      "Extend a hold, so that it lasts for at least `expiresIn` seconds from now; it is never shortened. Or replace its `lines` in one step: units that stay keep their price, and a refusal leaves the hold as it was.",
+    allow: { ...openly("checkout"), buyers: true },
+    parameter: holdInPath,
+    body: holdChange,
+    reply: data(shownHold),
+    errors: [invalidTicket],
+    changes: { commands: ["extend-hold", "change-hold"], counter },
+    handle(call, limits: Limits) {
+      const { body, parameter: hold } = call;
+      if ("lines" in body) {
+        const change = withAdmission(call.context, body);
+        if ("status" in change) return reject(call.exchange, change);
+        return submit(call, { kind: "change-hold", hold, ...change, unitsMax: limits.unitsMax });
+      }
+      const ticksMax = longestHold(call, limits, body.seconds);
+      if (typeof ticksMax !== "number") return reject(call.exchange, ticksMax);
+      return submit(call, {
+        kind: "extend-hold",
+        hold,
+        ticks: body.seconds,
+        ticksMax,
+      });
+    },
+  }),
+  route("DELETE /holds/:id", {
+    summary: "Release a hold, which returns its units to the stock.",
+    allow: { ...openly("checkout"), buyers: true },
+    parameter: holdInPath,
+    body: object("a release", {}),
+    reply: data(shownHold),
+    changes: { commands: ["release-hold"], counter },
+    handle: (call) => submit(call, { kind: "release-hold", hold: call.parameter }),
+  }),
+  route("POST /holds/:id/confirm", {
+    summary:
+      "Turn a hold into an order, at the prices of the hold. `reference` replaces that of the hold, for example by the number of a payment. Once its lines have been changed, `version` is required. For a payment's callback, use `ifExpired`.",
+    allow: openly("checkout"),
+    parameter: holdInPath,
+    isDirect: true,
+    body: confirmation,
+    reply: data(placedOrder),
+    changes: { commands: ["confirm-hold", "settle-hold"], counter: orderCounter },
+    handle(call) {
+      const { ifExpired, version, ...others } = call.body;
+      // No version means the first, and is understood under older rules too.
+      const request = {
+        hold: call.parameter,
+        ...others,
+        ...(version !== undefined && version > 1 && { version }),
+      };
+      if (ifExpired === undefined) submit(call, { kind: "confirm-hold", ...request });
+      else settleHold(call, request);
+    },
+  }),
+];
+
+const ended = { status: 409, isFinal: true } as const;
+
+export const api = featureApi({
+  start: holdLimits,
+  routes,
+  replies: {
+    hold: { show: ({ hold }, { renderer }) => renderHold(hold, renderer), complete: withTexts },
+    "holds-released": { show: ({ released, remaining }) => JSON.stringify({ released, remaining }) },
+  },
+  refusals: {
+    "hold-not-found": {
+      status: 404,
+      meaning: "There is no such hold, or it ended too long ago to be remembered: after up to a day.",
+      message: "There is no such hold. It never existed, or it ended a while ago.",
+    },
+    "hold-expired": {
+      ...ended,
+      meaning: "The hold has expired, and nothing was ordered.",
+      message:
+        "This hold has expired: its units are back in stock, and nothing was ordered. Make a new hold.",
+    },
+    "hold-released": {
+      ...ended,
+      meaning: "The hold was released, and nothing was ordered.",
+      message: "This hold was released: its units are back in stock, and nothing was ordered.",
+    },
+    "hold-confirmed": {
+      ...ended,
+      meaning: "The hold has already become this `order`.",
+      facts: { order: integer },
+      message: ({ order }) => `This hold was confirmed before, as order ${order}. Nothing was ordered again.`,
+    },
+    "hold-changed": {
+      status: 409,
+      meaning: "The hold has another `version` or `totalMinor` than the request expects.",
+      facts: { version: integer, totalMinor: integer },
+      message: ({ version, totalMinor }) =>
+        `This hold has version ${version} and totalMinor ${totalMinor}. The request expects another, or lacks version although the lines were changed. Nothing happened. Look at the hold, and name its version only if it is what was agreed and paid.`,
+    },
+    "hold-too-long": {
+      status: 409,
+      meaning: "The units cannot be held for so long. `secondsLeft` says for how long they can.",
+      facts: { secondsLeft: integer },
+      values: ({ ticks }) => ({ secondsLeft: ticks }),
+      message({ ticks }, { hasToken }) {
+        const why = hasToken
+          ? ` Without the market's token, holds last ${secondsWithoutToken} seconds at most.`
+          : "";
+        return `These units can be held for ${ticks} seconds from now at most.${why}`;
+      },
+    },
+    "hold-too-large": {
+      status: 409,
+      meaning: "A hold cannot have so many units.",
+      facts: ofUnits,
+      message: ({ requested, available }) =>
+        `A hold can have ${available} units at most in this market, not ${requested}.`,
+    },
+    "too-many-holds": {
+      status: 409,
+      meaning: "The market's active holds have reached their limit of 100,000 parts (docs/stock.md#limits).",
+      message: "There are too many holds at present. Try again later, or order without a hold.",
+    },
+  },
+  changes: {
+    "hold-made": { hold: shownHold },
+    "hold-changed": { hold: shownHold },
+    "hold-extended": { hold: shownHold },
+    "hold-ended": { hold: shownHold },
+  },
+});

@@ -1,0 +1,153 @@
+import assert from "node:assert/strict";
+import { describe, test } from "node:test";
+import { linesOf, shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
+
+import { addKey, buyerOf, local, setAccess } from "../access/access.test-support.ts";
+
+const priced = ({ lines }: { lines: Record<string, unknown>[] }): string[] =>
+  lines.map(({ name, quantity, priceMinor }) => `${quantity} ${name} at ${priceMinor}`);
+
+describe("a basket", { concurrency: true }, () => {
+  test("keeps the prices of what stays, and stays as it was after a refusal", async (t) => {
+    const { ok, refused, add, quantities } = await shopFor(t);
+    await add("Tea", { quantity: 5 });
+    const { id } = await ok("POST /holds", { name: "Tea", quantity: 2 });
+    assert.deepEqual(priced(await ok(`PATCH /holds/${id}`, linesOf({ Tea: 3 }))), ["3 Tea at 100"]);
+    await ok("PATCH /stocks/Tea", { priceMinor: 150 });
+    const more = await ok(`PATCH /holds/${id}`, linesOf({ Tea: 4 }));
+    assert.deepEqual(
+      [priced(more), more.totalMinor, more.version, more.name],
+      [["3 Tea at 100", "1 Tea at 150"], 450, 3, undefined],
+    );
+    const short = await refused(
+      "insufficient-stock",
+      `PATCH /holds/${id}`,
+      linesOf({ Tea: 1, FishCo: 1_000_000 }),
+    );
+    assert.deepEqual([short.line, await ok(`GET /holds/${id}`)], [1, more]);
+    const { requested, available, held } = await refused(
+      "insufficient-stock",
+      `PATCH /holds/${id}`,
+      linesOf({ Tea: 6 }),
+    );
+    assert.deepEqual([requested, available, held], [6, 5, undefined]);
+    assert.equal((await ok(`PATCH /holds/${id}`, linesOf({ Tea: 4 }))).version, 3);
+    await ok("PATCH /stocks/Tea", { retired: true });
+    await refused("item-retired", `PATCH /holds/${id}`, linesOf({ Tea: 5 }));
+    assert.deepEqual(priced(await ok(`PATCH /holds/${id}`, linesOf({ Tea: 1 }))), ["1 Tea at 100"]);
+    assert.deepEqual(await quantities("Tea"), [4]);
+  });
+
+  test("is not told that its own units are held for others", async (t) => {
+    const { ok, refused, add } = await shopFor(t);
+    await add("Tea", { quantity: 3 });
+    await ok("POST /holds", { name: "Tea", quantity: 1 });
+    const { id } = await ok("POST /holds", { name: "Tea", quantity: 2 });
+    assert.equal((await refused("insufficient-stock", `PATCH /holds/${id}`, linesOf({ Tea: 3 }))).held, 1);
+  });
+
+  test("swaps a variant although the quota is sold out and the customer is at the limit", async (t) => {
+    const { ok, refused, add } = await shopFor(t);
+    await add("Hall", { quantity: 1 });
+    for (const name of ["Adult", "Child"]) await add(name, { product: "Ticket", uses: [{ name: "Hall" }] });
+    await ok("PATCH /product-groups/Ticket", { maxPerCustomer: 1 });
+    const { id } = await ok("POST /holds", { ...linesOf({ Adult: 1 }), customer: "ann" });
+    await ok(`PATCH /holds/${id}`, linesOf({ Child: 1 }));
+    await ok("PATCH /stocks/Hall", { delta: 5 });
+    await refused("customer-limit", `PATCH /holds/${id}`, linesOf({ Child: 1, Adult: 1 }));
+    await ok(`DELETE /holds/${id}`);
+    await ok("POST /orders", { ...linesOf({ Adult: 1 }), customer: "ann" });
+  });
+
+  test("cannot grow beyond a limit that is newer than it", async (t) => {
+    const { ok, refused } = await shopFor(t);
+    const { id } = await ok("POST /holds", { ...linesOf({ FishCo: 1 }), customer: "ann" });
+    await ok("PATCH /stocks/FishCo", { maxPerCustomer: 3 });
+    await refused("customer-limit", `PATCH /holds/${id}`, linesOf({ FishCo: 4 }));
+    await ok(`PATCH /holds/${id}`, linesOf({ FishCo: 2 }));
+    await ok(`POST /holds/${id}/confirm`, { version: 2 });
+    assert.equal(
+      (await refused("customer-limit", "POST /orders", { ...linesOf({ FishCo: 2 }), customer: "ann" }))
+        .available,
+      1,
+    );
+  });
+
+  test("that must not be split grows only where its units are", async (t) => {
+    const { ok, refused } = await shopFor(t);
+    await ok("POST /locations", { name: "north" });
+    await ok("PATCH /stocks/FishCo", { delta: 2, location: "north" });
+    const { id } = await ok("POST /holds", {
+      ...linesOf({ FishCo: 1 }),
+      from: ["north", "default"],
+      split: false,
+    });
+    await refused("insufficient-stock", `PATCH /holds/${id}`, linesOf({ FishCo: 3 }));
+    assert.deepEqual((await ok(`PATCH /holds/${id}`, linesOf({ FishCo: 2 }))).lines[0].from, [
+      { location: "north", quantity: 2 },
+    ]);
+  });
+
+  test("is confirmed only as it was paid for, and the feed's order names it", async (t) => {
+    const { ok, refused, world } = await shopFor(t);
+    const { id, totalMinor } = await ok("POST /holds", linesOf({ FishCo: 1 }));
+    await refused("hold-changed", `POST /holds/${id}/confirm`, { totalMinor: totalMinor - 1 });
+    await ok(`PATCH /holds/${id}`, { ...linesOf({ FishCo: 10 }), version: 1 });
+    await refused("hold-changed", `PATCH /holds/${id}`, { ...linesOf({ FishCo: 5 }), version: 1 });
+    for (const body of [{}, { version: 1 }, { totalMinor: 10 * totalMinor }, { version: 2, totalMinor }])
+      assert.equal((await refused("hold-changed", `POST /holds/${id}/confirm`, body)).version, 2);
+    await ok(`POST /holds/${id}/confirm`, { version: 2, totalMinor: 10 * totalMinor });
+    const changes = await ok(`GET /changes?after=${world.market.position - 1}`);
+    assert.equal(changes.find(({ kind }: { kind: string }) => kind === "order-placed").order.hold, id);
+  });
+
+  test("is listed and released with others of its customer or item", async (t) => {
+    const { ok, send, refused } = await shopFor(t);
+    const ids: string[] = [];
+    for (const [customer, id] of [
+      ["ann@x.org", 1],
+      ["bob", 1],
+      ["Ann@x.org", 2],
+    ])
+      ids.push((await ok("POST /holds", { lines: [{ id, quantity: 1 }], customer })).id);
+    const listed = async (query: string) =>
+      (await ok(`GET /holds?${query}`)).map(({ id }: { id: string }) => ids.indexOf(id));
+    assert.deepEqual(
+      [await listed("customer=ANN@x.org"), await listed("name=fishco"), await listed("name=None")],
+      [[0, 2], [0, 1], []],
+    );
+    assert.deepEqual(await listed(`after=${(await send("GET /holds?limit=2")).next}`), [2]);
+    await refused("malformed", "POST /holds/release", {});
+    await refused("item-not-found", "POST /holds/release", { name: "None" });
+    assert.deepEqual(await ok("POST /holds/release", { customer: "ann@x.org", note: "ann phoned" }), {
+      released: 2,
+      remaining: 0,
+    });
+    assert.deepEqual(await listed("limit=9"), [1]);
+    const isNamed = async () => /ann/i.test(JSON.stringify(await ok("GET /changes")));
+    assert.ok(await isNamed());
+    await ok("POST /customers/forget", { customer: "ann@x.org" });
+    assert.ok(!(await isNamed()), "an erasure also removes the note");
+  });
+
+  test("of a buyer is theirs alone, and stays within their limits", async (t) => {
+    const { ok, refused, world } = await shopFor(t, { config: { access: "shop", run: 1 } });
+    const key = await addKey(world, "web", "checkout");
+    const [ann, bob] = [await buyerOf(key, "ann"), await buyerOf(key, "bob")];
+    await setAccess(world, { unitsPerBuyer: 3, secondsPerItem: 100 });
+    const { id } = await ok("POST /holds", { lines: [{ id: 2, quantity: 2 }], expiresIn: 100 }, ann);
+    await refused("hold-not-found", `PATCH /holds/${id}`, linesOf({ FishCo: 1 }), bob);
+    assert.deepEqual(
+      [(await ok("GET /holds", undefined, ann)).length, await ok("GET /holds", undefined, bob)],
+      [1, []],
+    );
+    await refused("buyer-limit", `PATCH /holds/${id}`, linesOf({ FishCo: 4 }), ann);
+    await ok(`PATCH /holds/${id}`, linesOf({ FishCo: 3 }), ann);
+    await ok(`POST /holds/release`, { ids: [id] }, local);
+    const again = await ok("POST /holds", { lines: [{ id: 2, quantity: 1 }], expiresIn: 100 }, ann);
+    assert.ok(
+      Date.parse(again.expiresAt) - Date.parse(again.at) > 90_000,
+      "the dropped item's time was given back",
+    );
+  });
+});

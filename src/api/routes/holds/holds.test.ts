@@ -1,0 +1,255 @@
+/** Holds over HTTP: units that are reserved until they are confirmed, released or expire. */
+import assert from "node:assert/strict";
+import { describe, test } from "node:test";
+import { encodeCommand } from "../../../app/schema.ts";
+import { present } from "../../../lib/assert.ts";
+import {
+  type Answer,
+  fateOf,
+  shareWorld,
+  under,
+  until,
+  type World,
+  worldFor,
+} from "../../../processes/frontend/testing/fake-world.test-support.ts";
+
+const fish = { name: "FishCo", quantity: 1 };
+
+function send(world: World, method: string, path: string, body?: unknown, headers = {}): Promise<Answer> {
+  const json = { "content-type": "application/json" };
+  return world.get(path, {
+    method,
+    headers: { ...headers, ...(body !== undefined && json) },
+    ...(body !== undefined && { body: JSON.stringify(body) }),
+  });
+}
+
+/** Lets this many seconds of the market pass. */
+function pass(world: World, seconds: number): void {
+  world.market.submit(Array.from({ length: seconds }, () => encodeCommand({ kind: "tick" })));
+}
+
+async function stockOf(world: World, name: string): Promise<readonly number[]> {
+  const { quantity, held, volume } = (await world.get(`/stocks/${name}`)).body.data;
+  return [quantity, held, volume];
+}
+
+describe("a hold", () => {
+  const world = shareWorld();
+
+  test("takes its units out of the stock, and becomes an order at its price", async () => {
+    const [quantity = 0] = await stockOf(world, "BoarCo");
+    const basket = { name: "boarco", quantity: 3, customer: "Ada", reference: "basket" };
+    const held = await world.post("/holds", { ...basket, expiresIn: 60 });
+    const { id, status, expiresAt, at, ...facts } = held.body.data;
+    assert.deepEqual([held.status, status, facts.name, facts.total], [200, "active", "BoarCo", 85.77]);
+    assert.match(id, /^[0-9a-f]{32}$/);
+    assert.equal(Date.parse(expiresAt) - Date.parse(at), 60_000);
+    assert.deepEqual(await stockOf(world, "BoarCo"), [quantity - 3, 3, 0]);
+    assert.deepEqual((await world.get(`/holds/${id}`)).body.data, held.body.data);
+    await send(world, "PATCH", "/stocks/BoarCo", { priceMinor: 1 });
+    const confirmed = await world.post(`/holds/${id}/confirm`, { reference: "payment" });
+    const { order_number, reference, customer, total } = confirmed.body.data;
+    assert.deepEqual([reference, customer, total], ["payment", "Ada", 85.77]);
+    assert.deepEqual(await stockOf(world, "BoarCo"), [quantity - 3, 0, 3]);
+    assert.equal((await world.get(`/orders/${order_number}`)).body.data.total, 85.77);
+    const { status: ended, order } = (await world.get(`/holds/${id}`)).body.data;
+    assert.deepEqual([ended, order], ["confirmed", order_number]);
+    const again = await send(world, "POST", `/holds/${id}/confirm`);
+    assert.deepEqual(fateOf(again), [409, "hold-confirmed"]);
+    assert.equal((again.body.error as { order?: number }).order, order_number);
+  });
+
+  test("is made, changed and confirmed once, however often the requests are repeated", async () => {
+    const before = await stockOf(world, "FishCo");
+    const twice = async (method: string, path: string, body?: unknown): Promise<Answer> => {
+      const key = under(`${method} ${path}`.replaceAll(" ", "-"));
+      const first = await send(world, method, path, body, key);
+      const again = await send(world, method, path, body, key);
+      assert.deepEqual([first.status, again.body], [200, first.body], `${method} ${path}`);
+      assert.equal(again.headers.get("idempotent-replayed"), "true");
+      return first;
+    };
+    const { id } = (await twice("POST", "/holds", fish)).body.data;
+    await twice("PATCH", `/holds/${id}`, { expiresIn: 700 });
+    await twice("POST", `/holds/${id}/confirm`);
+    const other = (await world.post("/holds", fish)).body.data;
+    assert.notEqual(other.id, id);
+    assert.equal((await twice("DELETE", `/holds/${other.id}`)).body.data.status, "released");
+    const [quantity = 0, held, volume = 0] = before;
+    assert.deepEqual(await stockOf(world, "FishCo"), [quantity - 1, held, volume + 1]);
+  });
+
+  test("expires, which no longer gives it to its buyer", async () => {
+    const before = await stockOf(world, "GameStart");
+    const { id, expiresAt } = (await world.post("/holds", { name: "GameStart", quantity: 2, expiresIn: 5 }))
+      .body.data;
+    const extended = await send(world, "PATCH", `/holds/${id}`, { expiresIn: 8 });
+    assert.equal(Date.parse(extended.body.data.expiresAt) - Date.parse(expiresAt), 3_000);
+    pass(world, 8);
+    assert.equal((await world.get(`/holds/${id}`)).body.data.status, "active");
+    pass(world, 1);
+    assert.equal((await world.get(`/holds/${id}`)).body.data.status, "expired");
+    assert.deepEqual(await stockOf(world, "GameStart"), before);
+    for (const [method, path, body] of [
+      ["POST", "/confirm"],
+      ["DELETE", ""],
+      ["PATCH", "", { expiresIn: 9 }],
+    ] as const)
+      assert.deepEqual(fateOf(await send(world, method, `/holds/${id}${path}`, body)), [409, "hold-expired"]);
+  });
+
+  test("is refused like an order, and if it is for selling or for no time", async () => {
+    const { length } = world.market.orders;
+    const refused = [
+      [{ ...fish, type: "sell" }, 400, /reserves units for a buyer/],
+      [{ ...fish, expiresIn: 0 }, 400, /expiresIn must be a whole number from 1 to 1,209,600/],
+      [{ ...fish, expires: 9 }, 400, /not a field of a hold.*expiresIn/],
+      [{ name: "FishCo", quantity: 1_000_000 }, 409, /in stock/],
+      [{ name: "NoSuchCo", quantity: 1 }, 404, /no item/],
+      [{ ...fish, maxPriceMinor: 1 }, 409, /costs 17.99 USD/],
+    ] as const;
+    for (const [body, status, message] of refused) {
+      const answer = await world.post("/holds", body);
+      assert.equal(answer.status, status);
+      assert.match(answer.body.error?.message ?? "", message);
+    }
+    assert.equal(world.market.orders.length, length);
+  });
+
+  test("is found only by its whole id, and changed only as the API says", async () => {
+    const missing = "0".repeat(32);
+    assert.deepEqual(fateOf(await world.get(`/holds/${missing}`)), [404, "hold-not-found"]);
+    assert.deepEqual(fateOf(await send(world, "DELETE", `/holds/${missing}`)), [404, "hold-not-found"]);
+    const { id } = (await world.post("/holds", fish)).body.data;
+    for (const path of [id.slice(1), id.toUpperCase(), "7"].map((wrong) => `/holds/${wrong}`)) {
+      assert.deepEqual(fateOf(await world.get(path)), [400, "malformed"]);
+      assert.deepEqual(fateOf(await send(world, "DELETE", path)), [400, "malformed"]);
+    }
+    for (const body of [undefined, {}, { expiresIn: "9" }, { expiresIn: 9, more: 1 }])
+      assert.ok([400, 415].includes((await send(world, "PATCH", `/holds/${id}`, body)).status));
+    assert.equal((await send(world, "POST", `/holds/${id}/confirm`, { price: 1 })).status, 400);
+    assert.equal((await send(world, "DELETE", `/holds/${id}`, { reference: "x" })).status, 400);
+    const post = await send(world, "POST", `/holds/${id}`);
+    assert.deepEqual([post.status, post.headers.get("allow")], [405, "DELETE, GET, HEAD, PATCH"]);
+    assert.equal((await world.get(`/holds/${id}`)).body.data.status, "active");
+  });
+});
+
+describe("in a market with a token and limits, a hold", () => {
+  const world = shareWorld({ token: "sesame", longestHold: 1_800, unitsPerHold: 5 });
+  const bearer = { authorization: "Bearer sesame" };
+  const secondsLeft = ({ body }: Answer): unknown => (body.error as { secondsLeft?: number }).secondsLeft;
+
+  test("lasts 15 minutes without the token, extensions included, and with it as long as the market allows", async () => {
+    const long = { ...fish, expiresIn: 901 };
+    const refused = await world.post("/holds", long);
+    assert.deepEqual([...fateOf(refused), secondsLeft(refused)], [409, "hold-too-long", 900]);
+    assert.match(refused.body.error?.message ?? "", /Without the market's token, holds last 900 seconds/);
+    assert.equal((await world.post("/holds", long, bearer)).status, 200);
+    const { id } = (await world.post("/holds", fish)).body.data;
+    pass(world, 100);
+    const tooLong = await send(world, "PATCH", `/holds/${id}`, { expiresIn: 801 });
+    assert.deepEqual([...fateOf(tooLong), secondsLeft(tooLong)], [409, "hold-too-long", 800]);
+    assert.equal((await send(world, "PATCH", `/holds/${id}`, { expiresIn: 1_700 }, bearer)).status, 200);
+    const longest = await send(world, "PATCH", `/holds/${id}`, { expiresIn: 1_701 }, bearer);
+    assert.deepEqual([...fateOf(longest), secondsLeft(longest)], [409, "hold-too-long", 1_700]);
+  });
+
+  test("has at most the units that the market allows", async () => {
+    const lines = [fish, { name: "BoarCo", quantity: 5 }];
+    const refused = await world.post("/holds", { lines }, bearer);
+    assert.deepEqual(fateOf(refused), [409, "hold-too-large"]);
+    assert.match(refused.body.error?.message ?? "", /5 units at most in this market, not 6/);
+  });
+
+  test("gives its order to whoever has its id, with the order's secret", async () => {
+    const { id } = (await world.post("/holds", { ...fish, customer: "Ada" })).body.data;
+    assert.equal((await world.get(`/holds/${id}`)).body.data.customer, "Ada");
+    const { number, secret } = (await send(world, "POST", `/holds/${id}/confirm`)).body.data;
+    const order = await world.get(`/orders/${number}?secret=${secret}`);
+    assert.equal(order.body.data.customer, "Ada");
+  });
+});
+
+test("a hold lasts no longer than the market allows if the buyer does not say how long", async (t) => {
+  const world = await worldFor(t, { longestHold: 60 });
+  const { at, expiresAt } = (await world.post("/holds", fish)).body.data;
+  assert.equal(Date.parse(expiresAt) - Date.parse(at), 60_000);
+});
+
+test("holds are refused while the market's rules are older, and nothing happens", async (t) => {
+  const world = await worldFor(t, { rules: 3 });
+  const path = `/holds/${"0".repeat(32)}`;
+  const answers = [
+    await world.post("/holds", fish),
+    await world.get(path),
+    await send(world, "DELETE", path),
+    await send(world, "POST", `${path}/confirm`),
+  ];
+  for (const answer of answers) {
+    assert.deepEqual(fateOf(answer), [503, "unavailable"]);
+    assert.match(answer.body.error?.message ?? "", /does not support this request yet/);
+  }
+  world.market.adopt();
+  world.replicas[0]?.lead(2, 1, true);
+  await until(
+    "the rules are known",
+    () => world.events.filter(({ kind }) => kind === "leader-seen").length > 1,
+  );
+  assert.equal((await world.post("/holds", fish)).status, 200);
+});
+
+test("without a majority an ended hold is shown, but none is shown as active or missing unless the reader asks for stale data", async (t) => {
+  const world = await worldFor(t, { replicas: 3 });
+  const leader = present(world.replicas[2], "the leader");
+  const [first, second] = [await world.post("/holds", fish), await world.post("/holds", fish)];
+  const [released, active] = [first, second].map(({ body }) => `/holds/${body.data.id}`) as [string, string];
+  const { position } = world.market;
+  await send(world, "DELETE", released);
+  for (const replica of world.replicas.slice(0, 2)) replica.standsAt = position;
+  for (let i = 0; i < 4; i++) assert.equal((await world.get(released)).body.data.status, "released");
+  for (const replica of world.replicas) replica.standsAt = undefined;
+  leader.lead(1, undefined, false);
+  await until("nobody leads", () =>
+    world.events.some((event) => event.kind === "leader-seen" && event.leader === null),
+  );
+  const shown = await world.get(released);
+  assert.deepEqual([shown.body.data.status, shown.headers.get("age")], ["released", null]);
+  assert.equal((await world.get(active)).status, 503);
+  assert.equal((await world.get(`/holds/${"0".repeat(32)}`)).status, 503);
+  const stale = await world.get(`${active}?consistency=stale`);
+  assert.equal(stale.body.data.status, "active");
+  assert.match(stale.headers.get("age") ?? "", /^[0-9]+$/);
+  const refused = await world.post("/holds", fish);
+  assert.deepEqual([...fateOf(refused), refused.headers.get("retry-after")], [503, "unavailable", "1"]);
+  leader.lead(2, 3, true);
+});
+
+test("a repeated request gets the hold with its customer, also when the market has forgotten the hold, until the customer is erased", async (t) => {
+  const world = await worldFor(t);
+  const basket = { ...fish, customer: "Ada", reference: "basket" };
+  const make = () => world.post("/holds", basket, under("make"));
+  const path = `/holds/${(await make()).body.data.id}`;
+  const requests = [
+    make,
+    () => send(world, "PATCH", path, { expiresIn: 700 }, under("extend")),
+    () => send(world, "DELETE", path, undefined, under("release")),
+  ];
+  const answers = async () => {
+    const all = [];
+    for (const request of requests) all.push((await request()).body.data);
+    return all;
+  };
+  const first = await answers();
+  for (const { customer, reference } of first) assert.deepEqual([customer, reference], ["Ada", "basket"]);
+  assert.deepEqual(await answers(), first);
+  pass(world, 24 * 60 * 60 + 1);
+  assert.equal((await send(world, "DELETE", path)).status, 404);
+  assert.deepEqual(await answers(), first);
+  await world.post("/customers/forget", { customer: "Ada" });
+  assert.deepEqual(
+    await answers(),
+    first.map(({ customer: _, reference: __, ...rest }) => rest),
+  );
+});

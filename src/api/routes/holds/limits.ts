@@ -1,0 +1,46 @@
+/** What a front-end decides about a new hold: its id, and how long it may last. */
+import { randomBytes } from "node:crypto";
+import { holdRequestLimits } from "../../../features/holds/requests.ts";
+import { holdSettings } from "../../../features/holds/settings.ts";
+import { salesSince } from "../../../features/waiting-room/admission.ts";
+import { settingsOf } from "../../../lib/command-line/setting.ts";
+import type { Hash128 } from "../../../lib/hash128.ts";
+import { operators } from "../../http/exchange/caller.ts";
+import { malformed, type Problem } from "../../http/exchange/problem.ts";
+import type { AnyCall } from "../../http/route.ts";
+import type { RouteContext } from "../../http/route-context.ts";
+
+/** For buyers, and for strangers if the market has a token. Extensions are included. */
+export const secondsWithoutToken = 900;
+
+/** What the operator allows to a hold. */
+export interface Limits {
+  readonly ticksMax: number;
+  readonly unitsMax: number;
+}
+
+const { ticksByDefault } = holdRequestLimits;
+
+export function holdLimits({ config }: RouteContext): Limits {
+  const { longestHold = ticksByDefault, unitsPerHold } = settingsOf(holdSettings, config);
+  return { ticksMax: longestHold, unitsMax: unitsPerHold ?? holdRequestLimits.unitsMax };
+}
+
+const beyondADay = malformed(
+  `expiresIn must be a whole number from 1 to ${ticksByDefault.toLocaleString("en-US")}; the operator can allow up to 14 days with --longest-hold`,
+);
+
+/** The longest hold that this client may have, in seconds. A wrong token is not taken for none. */
+export function longestHold({ context, exchange }: AnyCall, limits: Limits, requested = 0): number | Problem {
+  if (requested > ticksByDefault && limits.ticksMax <= ticksByDefault) return beyondADay;
+  const knowsLong = requested > ticksByDefault || (context.replicas.rules?.version ?? 1) >= salesSince;
+  const ticksMax = knowsLong ? limits.ticksMax : Math.min(limits.ticksMax, ticksByDefault);
+  const refused = exchange.caller.lacks(operators("checkout"));
+  if (refused === undefined) return ticksMax;
+  return refused.reason === "invalid-token" ? refused : Math.min(ticksMax, secondsWithoutToken);
+}
+
+export function randomId(): Hash128 {
+  const bytes = randomBytes(16);
+  return [bytes.readUInt32LE(0), bytes.readUInt32LE(4), bytes.readUInt32LE(8), bytes.readUInt32LE(12)];
+}

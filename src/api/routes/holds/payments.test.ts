@@ -1,0 +1,106 @@
+import assert from "node:assert/strict";
+import { describe, type TestContext, test } from "node:test";
+import type { WorldOptions } from "../../../processes/frontend/testing/fake-world.test-support.ts";
+import { linesOf, shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
+
+async function withHold(t: TestContext, options?: WorldOptions) {
+  const shop = await shopFor(t, options);
+  await shop.add("Rare", { quantity: 1 });
+  const { id } = await shop.ok("POST /holds", { name: "Rare", quantity: 1, customer: "ann", expiresIn: 1 });
+  const pay = (more: object = {}, headers = {}) =>
+    [`POST /holds/${id}/confirm`, { ifExpired: "retake", reference: "pay-1", ...more }, headers] as const;
+  const kinds = async (): Promise<string[]> =>
+    (await shop.ok("GET /changes?after=0")).map(({ kind }: { kind: string }) => kind);
+  /** Makes the market forget the hold, by ending another. */
+  const forget = async (): Promise<void> => {
+    shop.world.market.overrideRules({ endedHoldLinesMax: 1 });
+    await shop.ok(`DELETE /holds/${(await shop.ok("POST /holds", { name: "FishCo", quantity: 1 })).id}`);
+    await shop.refused("hold-not-found", `POST /holds/${id}/confirm`);
+  };
+  return { ...shop, id, pay, kinds, forget };
+}
+
+describe("a payment", { concurrency: true }, () => {
+  test("that is in time becomes one order, however often it comes and under whatever key", async (t) => {
+    const { ok, pay, id } = await withHold(t);
+    const key = { "idempotency-key": "second" };
+    const [first, ...others] = await Promise.all([ok(...pay()), ok(...pay()), ok(...pay({}, key))]);
+    others.push(await ok(...pay({}, key)), await ok(...pay({ reference: "pay-2" })));
+    assert.deepEqual(others, [first, first, first, first]);
+    assert.deepEqual([(await ok("GET /orders")).length, (await ok(`GET /holds/${id}`)).settled], [1, true]);
+  });
+
+  test("that is late takes the units again at the held price, without a ticket", async (t) => {
+    const { ok, pay, id, kinds, quantities, world } = await withHold(t);
+    world.market.tick(2);
+    await ok("PATCH /stocks/Rare", { priceMinor: 900 });
+    await ok("POST /sales", { name: "drop", items: ["Rare"] });
+    const { totalMinor, customer, reference, number } = await ok(...pay({ totalMinor: 100 }));
+    assert.deepEqual([totalMinor, customer, reference, await quantities("Rare")], [100, "ann", "pay-1", [0]]);
+    assert.deepEqual((await kinds()).slice(-2), ["hold-retaken", "order-placed"]);
+    assert.deepEqual([(await ok(`GET /holds/${id}`)).order, (await ok(...pay())).number], [number, number]);
+  });
+
+  test("that finds nothing is refused for good, with one change, also when units come back", async (t) => {
+    const { ok, refused, pay, id, kinds, forget } = await withHold(t);
+    await ok(`DELETE /holds/${id}`);
+    const { number } = await ok("POST /orders", { name: "Rare", quantity: 1 });
+    assert.equal((await refused("refund-due", ...pay())).cause, "insufficient-stock");
+    await ok(`POST /orders/${number}/cancel`);
+    await refused("refund-due", ...pay());
+    await forget();
+    await refused("refund-due", ...pay());
+    assert.equal((await kinds()).filter((kind) => kind === "refund-due").length, 1);
+    const { status, refundDue, reference } = await ok(`GET /holds/${id}`);
+    assert.deepEqual([status, refundDue, reference], ["released", true, "pay-1"]);
+  });
+
+  test("passes over neither a limit nor the waiting list", async (t) => {
+    const limited = await withHold(t);
+    limited.world.market.tick(2);
+    await limited.ok("PATCH /stocks/Rare", { maxPerCustomer: 1, delta: 1 });
+    await limited.ok("POST /orders", { name: "Rare", quantity: 1, customer: "ann" });
+    assert.equal((await limited.refused("refund-due", ...limited.pay())).cause, "customer-limit");
+
+    const { ok, refused, pay, quantities, world } = await withHold(t);
+    await ok("POST /waiting-list", { name: "Rare", customer: "bob" });
+    await ok("POST /sales", { name: "drop", items: ["Rare"], opensAt: "2030-01-01T00:00:00Z" });
+    world.market.tick(2);
+    assert.deepEqual(await quantities("Rare"), [1]);
+    await refused("refund-due", ...pay());
+  });
+
+  test("for a hold that only the journal has becomes one order", async (t) => {
+    const { ok, refused, pay, forget, world } = await withHold(t);
+    await ok("PATCH /stocks/Rare", { delta: 5 });
+    world.market.tick(2);
+    await forget();
+    world.market.looksAt = 1;
+    const [first, second] = await Promise.all([ok(...pay()), ok(...pay())]);
+    await forget();
+    assert.deepEqual([second, await ok(...pay()), (await ok("GET /orders")).length], [first, first, 1]);
+    await refused("hold-not-found", `POST /holds/${"0".repeat(32)}/confirm`, { ifExpired: "retake" });
+  });
+
+  test("of other lines or another amount is never the order, before or after it", async (t) => {
+    const { ok, refused, pay, id } = await withHold(t);
+    await ok(`PATCH /holds/${id}`, linesOf({ FishCo: 1 }));
+    await refused("hold-changed", ...pay());
+    await ok(...pay({ version: 2, reference: "pay-2" }));
+    await refused("hold-changed", ...pay());
+    await refused("hold-changed", ...pay({ version: 2, totalMinor: 1 }));
+  });
+
+  test("by bank transfer gets a hold of 14 days only if the operator allows it", async (t) => {
+    const long = { name: "FishCo", quantity: 1, expiresIn: 14 * 86_400 };
+    assert.match(
+      (await (await shopFor(t)).refused("malformed", "POST /holds", long)).message,
+      /--longest-hold/,
+    );
+    const { ok } = await shopFor(t, { longestHold: long.expiresIn });
+    assert.equal((await ok("POST /holds", long)).expiresAt, "2026-01-15T00:00:00.000Z");
+    const older = await shopFor(t, { longestHold: long.expiresIn, rules: 7 });
+    await older.ok("POST /holds", { ...long, expiresIn: 60 });
+    assert.equal((await older.send("POST /holds", long)).error.code, 503);
+  });
+});

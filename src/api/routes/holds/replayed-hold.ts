@@ -1,0 +1,44 @@
+/**
+ * Completes the repeated answer about a hold. A remembered answer has no customer and no reference, so that erasing a
+ * customer need not find it. The hold itself has them, unless they were erased.
+ */
+
+import { readChangeRow, schema } from "../../../app/schema.ts";
+import type { HoldRow } from "../../../features/holds/tables.ts";
+import { holdRow } from "../../../features/holds/tables.ts";
+import { setOrderTexts } from "../../../features/orders/place-order.ts";
+import type { PersonalRow } from "../../../market/changes/change.ts";
+import { personalRow } from "../../../market/changes/erased-rows.ts";
+import { tryReadRows } from "../../../processes/frontend/backends/decoding.ts";
+import type { ChangeContext } from "../../../processes/frontend/writes/change-context.ts";
+import type { Freshness } from "../../../protocol/reads/read-request.ts";
+import { orderTimes } from "../../../protocol/request-deadlines.ts";
+
+/** `freshness` must include the repeated request. Calls `then` exactly once; with `undefined` if no replica answers. */
+export function withTexts<Reply extends { readonly hold: HoldRow }>(
+  reply: Reply,
+  { replicas, now }: ChangeContext,
+  freshness: Freshness,
+  then: (reply: Reply | undefined) => void,
+): void {
+  const answered = reply.hold;
+  const withinMs = orderTimes.readDeadlineMs;
+  const deadlineMs = now() + withinMs;
+  const complete = (stored: PersonalRow | undefined): void => {
+    const hold = { ...answered };
+    if (stored !== undefined) setOrderTexts(hold, stored);
+    then(stored && { ...reply, hold });
+  };
+  replicas.ask({ kind: "hold", hold: answered.hold }, freshness, "replica", deadlineMs, (found) => {
+    if (found.kind !== "rows") return complete(undefined);
+    const remembered = tryReadRows(found.rows, holdRow)?.[0];
+    if (remembered !== undefined) return complete(remembered);
+    // Answers are kept longer than ended holds. The journal has the hold as it was made, or the entry that it was offered for.
+    const query = { kind: "changes", after: answered.position - 1, limit: 1, withinMs } as const;
+    return replicas.askList(query, freshness, deadlineMs, (page) => {
+      const [made] =
+        (page.kind === "rows" && tryReadRows(page.rows, { read: readChangeRow })?.[0]?.changes) || [];
+      complete(made && personalRow(schema, made));
+    });
+  });
+}

@@ -1,0 +1,164 @@
+/** How holds appear in paths, bodies and replies. */
+
+import { holdRequestLimits } from "../../../features/holds/requests.ts";
+import type { Hash128 } from "../../../lib/hash128.ts";
+import { parseHash } from "../../../lib/hash128.ts";
+import { requestLimits } from "../../../market/values/request-limits.ts";
+import { describeValue, malformed } from "../../http/exchange/problem.ts";
+import { noteField } from "../../http/route.ts";
+import { integerIn, text, word } from "../../http/schemas/fields.ts";
+import {
+  annotate,
+  convert,
+  describe,
+  field,
+  Invalid,
+  invalid,
+  list,
+  missing,
+  mustBe,
+  object,
+  optional,
+  publishAs,
+} from "../../http/schemas/reader.ts";
+import { boolean, integer, named, reply, timestamp, words } from "../../http/schemas/replies.ts";
+import { digits, limit, type PathParameter, parameter } from "../../http/schemas/url.ts";
+import { lineForms, lineList, orderFields, orderForms, readLines, readOrder } from "../orders/order-body.ts";
+import { purchaseDetails, purchaseFacts, secret } from "../orders/schemas.ts";
+import { ticketField } from "../waiting-room/ticket.ts";
+
+export const holdInPath: PathParameter<Hash128> = {
+  schema: secret,
+  read(given) {
+    const value = parseHash(given);
+    if (value !== undefined) return { value };
+    return malformed(
+      `a hold's id is 32 digits from 0 to f, as they came with the hold; got ${describeValue(given)}`,
+    );
+  },
+};
+
+export const expiresIn = describe(
+  "For how many seconds the units are held.",
+  integerIn(1, holdRequestLimits.ticksMax),
+);
+const duration = { expiresIn: optional(expiresIn) };
+
+/** An order to buy, and for how long its units are held. */
+export const newHold = publishAs(
+  convert(object("a hold", { ...orderFields, ...duration }), (body) => {
+    const read = readOrder(body);
+    if (read instanceof Invalid) return read;
+    const { side, ...order } = read;
+    if (side === "sell") return invalid("a hold reserves units for a buyer: its type cannot be sell");
+    return { order, seconds: body.expiresIn };
+  }),
+  { title: "NewHold", oneOf: orderForms("buy", duration) },
+);
+
+const version = optional(
+  describe("The hold's `version` as you know it. If it has another, nothing happens.", integerIn(1)),
+);
+
+/** An extension, or new lines. */
+export const holdChange = publishAs(
+  convert(
+    object("a change of a hold", { ...duration, lines: optional(lineList), version, ...ticketField }),
+    ({ expiresIn: seconds, ...body }) => {
+      if (body.lines === undefined) {
+        if (seconds === undefined) return missing("expiresIn", expiresIn);
+        const extra = (["version", "ticket"] as const).find((name) => body[name] !== undefined);
+        return extra === undefined ? { seconds } : invalid(`${extra} goes with lines; leave it out`);
+      }
+      if (seconds !== undefined)
+        return invalid("a change has either lines or expiresIn, not both; send two requests");
+      const lines = readLines({}, body.lines, "buy");
+      return lines instanceof Invalid ? lines : { ...body, lines };
+    },
+  ),
+  {
+    title: "HoldChange",
+    oneOf: [
+      object("an extension", { expiresIn }),
+      object("new lines", { lines: lineForms("buy"), version, ...ticketField }),
+    ],
+    examples: [{ expiresIn: 1 }],
+  },
+);
+
+export const confirmation = named(
+  "Confirmation",
+  object("a confirmation", {
+    reference: optional(text),
+    version,
+    totalMinor: optional(
+      describe("What was paid. If the hold has another total, nothing happens.", integerIn(0)),
+    ),
+    ifExpired: optional(
+      describe(
+        "`retake`: an expired or released hold takes free units again, or else a refund is due. A confirmed one returns its order.",
+        word("retake"),
+      ),
+    ),
+  }),
+);
+
+const customer = parameter("Only the holds of this customer.", text);
+const name = parameter("Only holds with units of this item, also through `uses`.", text);
+
+export const holdFilters = {
+  customer,
+  name,
+  limit,
+  after: parameter("The `next` of the previous page.", digits(0)),
+};
+
+const holdId = field(
+  { extends: secret },
+  (value) => (typeof value === "string" && parseHash(value)) || mustBe("a hold's id", value),
+);
+
+export const bulkRelease = annotate(
+  convert(
+    object("a release", {
+      customer,
+      name,
+      ids: optional(list("ids", holdId, requestLimits.pageMax)),
+      ...noteField,
+    }),
+    (body) =>
+      (body.customer ?? body.name ?? body.ids) === undefined
+        ? invalid("say which holds: give customer, name or ids")
+        : body,
+  ),
+  {
+    title: "HoldRelease",
+    minProperties: 1,
+    not: { required: ["note"], maxProperties: 1 },
+    examples: [{ customer: "ann@example.com" }],
+  },
+);
+
+export const shownHold = named(
+  "Hold",
+  reply(
+    {
+      id: describe(
+        "Also the hold's secret: whoever has it can see, extend, confirm and release the hold.",
+        secret,
+      ),
+      status: words("active", "confirmed", "released", "expired"),
+      version: describe("1 at first. It rises with each change of the lines.", integer),
+      ...purchaseFacts,
+      expiresAt: describe("Until when it can be confirmed.", timestamp),
+    },
+    {
+      ...purchaseDetails,
+      endedAt: timestamp,
+      offer: describe("The market has made it for an entry of the waiting list.", boolean),
+      settled: describe("It was confirmed with `ifExpired` and a `reference`, which its order has.", boolean),
+      refundDue: describe("It was paid for after its end, and could not be taken again.", boolean),
+      order: describe("The number of the order that a confirmed hold became.", integer),
+    },
+  ),
+);

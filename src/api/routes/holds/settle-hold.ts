@@ -1,0 +1,47 @@
+/** Submits the settlement of a payment. If the market has forgotten the hold, it first finds the hold in the journal. */
+
+import type { Settlement } from "../../../features/holds/payments.ts";
+import { holdRow } from "../../../features/holds/tables.ts";
+import { salesSince } from "../../../features/waiting-room/admission.ts";
+import { position } from "../../../lib/units.ts";
+import { tryReadRows } from "../../../processes/frontend/backends/decoding.ts";
+import { readDeadlineMs, reject, respondProblem, runStep } from "../../http/exchange/http-exchange.ts";
+import { problem, unsupported } from "../../http/exchange/problem.ts";
+import { type AnyCall, submit } from "../../http/route.ts";
+import { findRecordedHold } from "./recorded-hold.ts";
+
+const notSearched = problem(
+  "unavailable",
+  "No replica could look the hold up in time. This request has changed nothing; send it again.",
+);
+
+export function settleHold(call: AnyCall, request: Omit<Settlement, "searched" | "recorded">): void {
+  const { context, exchange } = call;
+  const { replicas } = context;
+  const early = unsupported(replicas.rules, salesSince, "ifExpired");
+  if (early !== undefined) return reject(exchange, early);
+  const deadlineMs = readDeadlineMs(exchange);
+  const send = (searched: number, recorded: number): void =>
+    runStep(exchange, () =>
+      submit(call, {
+        kind: "settle-hold",
+        ...request,
+        searched: position(searched),
+        recorded: position(recorded),
+      }),
+    );
+  return replicas.ask(
+    { kind: "hold", hold: request.hold },
+    { kind: "latest" },
+    "leader",
+    deadlineMs,
+    (found) => {
+      const rows = found.kind === "rows" ? tryReadRows(found.rows, holdRow) : undefined;
+      if (found.kind !== "rows" || rows === undefined) return respondProblem(exchange, notSearched);
+      if (rows.length > 0) return send(0, 0);
+      return findRecordedHold(context, exchange, request.hold, found.position, (search) =>
+        search === undefined ? respondProblem(exchange, notSearched) : send(search.searched, search.recorded),
+      );
+    },
+  );
+}

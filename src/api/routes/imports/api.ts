@@ -1,0 +1,102 @@
+/** Imports over HTTP. */
+
+import { operators } from "../../http/exchange/caller.ts";
+import { featureApi } from "../../http/feature-api.ts";
+import { route } from "../../http/route.ts";
+import { annotate, describe } from "../../http/schemas/reader.ts";
+import {
+  array,
+  boolean,
+  data,
+  described,
+  integer,
+  named,
+  reply,
+  string,
+  words,
+} from "../../http/schemas/replies.ts";
+import { shopNames } from "../../spreadsheets/shops/shop-header.ts";
+import { fileRefused, ItemImports, importOptions, lineProblem } from "./import-items.ts";
+import { importLimits } from "./limits.ts";
+
+const summary = named(
+  "Imported",
+  reply(
+    {
+      dryRun: boolean,
+      added: integer,
+      changed: integer,
+      unchanged: integer,
+      keptStocks: describe("Rows whose quantity was ignored. `setStock=true` uses them.", integer),
+      problemCount: integer,
+      skipped: describe(
+        "Rows that are no items, such as those with only a picture. Warnings say why.",
+        integer,
+      ),
+      addedLocations: array(reply({ name: string, sells: boolean })),
+      problems: describe("Of a dry run; otherwise a file with problems is refused.", array(lineProblem)),
+      changes: array(
+        reply({
+          line: integer,
+          name: string,
+          kind: words("added", "changed"),
+          values: described({ type: "object", additionalProperties: true }),
+        }),
+      ),
+      warningCount: integer,
+      warnings: describe(
+        `What is skipped, shortened, or perhaps not imported as you meant it, such as new items without stock. At most ${importLimits.listed}.`,
+        array(named("FileWarning", reply({ warning: string }, { line: integer }))),
+      ),
+      format: describe(
+        `Whose file it is: ${shopNames.map((name) => `\`${name}\``).join(", ")}, \`bazaar\` for an export, or \`table\` for any other.`,
+        string,
+      ),
+      encoding: string,
+      columns: described({
+        description: "Which heading was read as which column.",
+        type: "object",
+        additionalProperties: string,
+      }),
+      ignoredColumns: describe("Headings of the columns that were not read.", array(string)),
+    },
+    { example: string, sheet: describe("The sheet of a workbook that was read.", string) },
+  ),
+);
+
+export const api = featureApi({
+  start: (context) => new ItemImports(context),
+  routes: [
+    route("POST /{items}/import", {
+      summary:
+        "Add and update items from a file, as a spreadsheet or a shop system saves it: all rows or none. The body is the file: text, or an .xlsx workbook.",
+      allow: operators("stock"),
+      since: 4,
+      query: importOptions,
+      unreadBody: {
+        "text/csv": annotate(string, { examples: ["name,price,quantity\nSomething else,17.99,10\n"] }),
+        "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet": described({
+          type: "string",
+          format: "binary",
+        }),
+      },
+      reply: data(summary),
+      errors: [fileRefused, "outcome-unknown", "internal"],
+      refusalsOf: ["stage-import", "commit-import"],
+      handle: (call, imports: ItemImports) => imports.import(call),
+    }),
+  ],
+  refusals: {
+    "import-in-progress": {
+      status: 409,
+      meaning: "Items are being imported. Try again in a few seconds.",
+      message:
+        "An import of items is in progress, and nobody else can edit items until it ends. Nothing happened; try again in a few seconds.",
+    },
+    "import-dropped": {
+      status: 409,
+      meaning: "The import took too long, and nothing was imported.",
+      message: "The import took too long and was dropped. Nothing was imported; try again.",
+    },
+  },
+});

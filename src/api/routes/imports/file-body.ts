@@ -1,0 +1,64 @@
+/** Receives a file as a request's body. Any content type will do: what a file is, its bytes tell. */
+
+import {
+  type HttpExchange,
+  header,
+  isLastReplySent,
+  respondProblem,
+} from "../../http/exchange/http-exchange.ts";
+import { appendBytes, isCrossOrigin } from "../../http/exchange/json-body.ts";
+import { malformed, type Problem, problem } from "../../http/exchange/problem.ts";
+import { importLimits } from "./limits.ts";
+
+const tooLarge = problem(
+  "too-large",
+  `The file is larger than ${importLimits.fileBytes / 1024 / 1024} MiB. Split it into smaller ones, each with the column names.`,
+);
+
+/** What browsers send as forms, which need no preflight. */
+const formTypes = /^(?:text\/plain|multipart\/form-data|application\/x-www-form-urlencoded)\b/i;
+
+function headProblem(exchange: HttpExchange): Problem | undefined {
+  const { request } = exchange;
+  const type = header(request, "content-type");
+  if (type !== undefined && /^multipart\//i.test(type))
+    return problem("unsupported-media-type", "Send the file itself as the body, not as a form.");
+  if ((type === undefined || formTypes.test(type)) && isCrossOrigin(exchange))
+    return problem("unsupported-media-type", "Send Content-Type: text/csv.");
+  const encoding = header(request, "content-encoding");
+  if (encoding !== undefined && encoding.toLowerCase() !== "identity")
+    return problem("unsupported-media-type", "Send the file without Content-Encoding.");
+  return Number(header(request, "content-length")) > importLimits.fileBytes ? tooLarge : undefined;
+}
+
+/** Resolves with the file. Answers the request itself, and resolves with `undefined`, if it cannot be used. */
+export function receiveFile(exchange: HttpExchange): Promise<Uint8Array | undefined> {
+  const { request } = exchange;
+  const { promise, resolve } = Promise.withResolvers<Uint8Array | undefined>();
+  let wrong = headProblem(exchange);
+  let bytes: Buffer = Buffer.alloc(0);
+  let length = 0;
+  request.on("data", (chunk: Buffer) => {
+    const before = length;
+    length += chunk.length;
+    if (length > importLimits.fileBytes) wrong ??= tooLarge;
+    if (wrong === undefined) {
+      bytes = appendBytes(bytes, before, chunk);
+      return;
+    }
+    bytes = Buffer.alloc(0);
+    // Clients read a refusal only after they have sent the body.
+    if (length <= importLimits.drainBytes) return;
+    respondProblem(exchange, wrong, ["connection", "close"]);
+    request.destroy();
+  });
+  request.on("end", () => {
+    if (isLastReplySent(exchange)) return;
+    if (length === 0) wrong ??= malformed("The body is empty; send the file as the body.");
+    if (wrong !== undefined) respondProblem(exchange, wrong);
+    resolve(wrong === undefined ? bytes.subarray(0, length) : undefined);
+  });
+  // The last event in any case. After the file has arrived, it changes nothing.
+  request.on("close", () => resolve(undefined));
+  return promise;
+}

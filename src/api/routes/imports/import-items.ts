@@ -1,0 +1,244 @@
+/**
+ * `POST /<resource>/import`: adds and updates items from a file, all rows or none. With `dryRun=true` it only says what
+ * would happen.
+ */
+
+import { setImmediate } from "node:timers/promises";
+import { latestRules, rulesOf } from "../../../app/schema.ts";
+import type { Position } from "../../../lib/units.ts";
+import { actorsSince } from "../../../market/changes/actor.ts";
+import { stockSince } from "../../../market/items/item-links.ts";
+import { locationRow } from "../../../market/stock/locations.ts";
+import type { ItemRow } from "../../../market/tables/rows.ts";
+import { itemsTable } from "../../../market/tables/rows.ts";
+import { tryReadRows } from "../../../processes/frontend/backends/decoding.ts";
+import type { ReadResult } from "../../../processes/frontend/backends/read-dispatcher.ts";
+import { freshnessAt } from "../../../processes/frontend/reads/read-services.ts";
+import { orderTimes } from "../../../protocol/request-deadlines.ts";
+import {
+  type HttpExchange,
+  isLastReplySent,
+  respondData,
+  respondProblem,
+  withPosition,
+} from "../../http/exchange/http-exchange.ts";
+import type { ErrorKind } from "../../http/exchange/problem.ts";
+import { type Problem, problem, readTimedOut, unsupported } from "../../http/exchange/problem.ts";
+import type { Call } from "../../http/route.ts";
+import { actorOf } from "../../http/route.ts";
+import type { RouteContext } from "../../http/route-context.ts";
+import { anyText, text, word } from "../../http/schemas/fields.ts";
+import type { ValuesOf } from "../../http/schemas/reader.ts";
+import { describe, field, Invalid } from "../../http/schemas/reader.ts";
+import { array, integer, named, reply, string } from "../../http/schemas/replies.ts";
+import { parameter, repeated, toggle } from "../../http/schemas/url.ts";
+import type { FileProblem } from "../../spreadsheets/cells/file-problem.ts";
+import { readNamedColumns } from "../../spreadsheets/columns/named-columns.ts";
+import { openItemFile } from "../../spreadsheets/item-file.ts";
+import { receiveFile } from "./file-body.ts";
+import { ImportLocations } from "./import-locations.ts";
+import { ImportPlan, type ItemNames } from "./import-plan.ts";
+import { submitImport } from "./import-submission.ts";
+import { importSummary } from "./import-summary.ts";
+import { importLimits } from "./limits.ts";
+import { setStockProblem } from "./stock-warnings.ts";
+
+export const importOptions = {
+  dryRun: parameter("Only say what would happen, and list every problem.", toggle),
+  setStock: parameter("Quantities replace the stock of existing items.", toggle),
+  decimal: parameter(
+    "What separates the decimals of numbers, if the file does not tell.",
+    word("comma", "point"),
+  ),
+  column: repeated(
+    "`NAME=HEADING`, such as `price=Regular price`: which column of the file is the name, sku, price, quantity and so on. `NAME=` says that the file has none. Repeat it for each column.",
+    field({ type: "array", items: { type: "string", pattern: "=" } }, (values) => {
+      const columns = readNamedColumns(values as string[]);
+      return typeof columns === "string" ? new Invalid(() => columns) : columns;
+    }),
+  ),
+  location: parameter("Where the units are of rows that do not say it. Default: `default`.", text),
+  sheet: parameter("Which sheet of a workbook has the items, if several may.", anyText),
+  note: parameter("Why the stock changes. The feed shows it.", text),
+  encoding: parameter("The file's encoding, such as `windows-1250`, if it cannot be recognised.", anyText),
+};
+
+type ImportOptions = ValuesOf<typeof importOptions>;
+
+export const lineProblem = named("FileProblem", reply({ problem: string }, { line: integer }));
+
+const headings = describe(
+  "The file's headings, if another choice of columns may mend the problem.",
+  array(string),
+);
+
+export const fileRefused: ErrorKind = {
+  reason: "file-refused",
+  status: 422,
+  meaning: "The file cannot be imported. `problems` says why.",
+  facts: { problemCount: integer, problems: array(reply({ problem: string }, { line: integer, headings })) },
+};
+
+const busy = problem(
+  { reason: "import-in-progress", status: 409 },
+  "Another import is in progress at this front-end. Nothing happened; try again in a few seconds.",
+);
+
+const failed = problem(
+  "internal",
+  "The import failed because of an error in Bazaar, which its log describes. Import the file again with dryRun=true to see what is still to be changed.",
+);
+
+export class ItemImports {
+  readonly #context: RouteContext;
+  #isBusy = false;
+
+  constructor(context: RouteContext) {
+    this.#context = context;
+  }
+
+  import({ exchange, query: options }: Call<undefined, ImportOptions>): void {
+    const early =
+      options.note === undefined
+        ? undefined
+        : unsupported(this.#context.replicas.rules, actorsSince, "notes");
+    if (early !== undefined) return respondProblem(exchange, early);
+    if (this.#isBusy) return respondProblem(exchange, busy);
+    this.#isBusy = true;
+    exchange.request.socket.setTimeout(importLimits.replyMs);
+    void this.#import(exchange, options)
+      .catch((error: unknown) => this.#fail(exchange, error))
+      .finally(() => {
+        this.#isBusy = false;
+      });
+    return undefined;
+  }
+
+  /** Files have surprises that nobody has thought of. One must not end the process, which serves others. */
+  #fail(exchange: HttpExchange, error: unknown): void {
+    const message = `an import failed: ${error instanceof Error ? error.stack : String(error)}`;
+    this.#context.emit({ kind: "warning", message });
+    if (!isLastReplySent(exchange)) respondProblem(exchange, failed);
+  }
+
+  async #import(exchange: HttpExchange, options: ImportOptions): Promise<void> {
+    const bytes = await receiveFile(exchange);
+    if (bytes === undefined) return;
+    const { currency, digits: decimals } = this.#context.renderer;
+    const {
+      dryRun = false,
+      setStock = false,
+      decimal,
+      note,
+      column: namedColumns = new Map(),
+      ...others
+    } = options;
+    const mark = decimal && ({ decimalMark: decimal === "comma" ? "," : "." } as const);
+    const at = await this.#currentPosition();
+    const locations = at === undefined ? undefined : await this.#locations(at);
+    if (at === undefined || locations === undefined) return respondProblem(exchange, readTimedOut);
+    if (options.location !== undefined && locations.find(options.location) === undefined)
+      return respondProblem(exchange, refusedFile([{ problem: locations.missing(options.location) }], 1));
+    const reading = {
+      currency,
+      decimals,
+      namedColumns,
+      hasLocations: locations.hasOthers,
+      ...mark,
+      ...others,
+    };
+    const file = await openItemFile(bytes, reading, () => setImmediate());
+    if ("problem" in file) return respondProblem(exchange, refusedFile([file], 1));
+    const wrong = setStock ? setStockProblem(file) : undefined;
+    if (wrong !== undefined) return respondProblem(exchange, refusedFile([wrong], 1));
+    const comparison = {
+      setStock,
+      market: this.#context.config.cluster,
+      maxStock: this.#context.maxQuantity,
+      decimals,
+    };
+    const plan = new ImportPlan(file, comparison, rulesOf(latestRules).itemsMax, locations);
+    if (!(await plan.compare((names) => this.#find(names, at))))
+      return respondProblem(exchange, readTimedOut);
+    const early = plan.hasLinks
+      ? unsupported(this.#context.replicas.rules, stockSince, "products, uses and locations")
+      : undefined;
+    if (early !== undefined) return respondProblem(exchange, early);
+    let position: Position | undefined;
+    if (!dryRun) {
+      if (plan.problemCount > 0)
+        return respondProblem(exchange, refusedFile(plan.problems, plan.problemCount));
+      const submitted =
+        plan.parts.length === 0
+          ? undefined
+          : await submitImport(this.#context, plan.parts, actorOf(this.#context, exchange, note));
+      if (typeof submitted === "object") return respondProblem(exchange, submitted);
+      position = submitted;
+    }
+    const summary = { dryRun, ...importSummary(file, plan, setStock), addedLocations: locations.added };
+    return respondData(
+      exchange,
+      JSON.stringify(summary),
+      position === undefined ? [] : withPosition([], position),
+    );
+  }
+
+  /** The state at this position includes every change that was acknowledged before. */
+  #currentPosition(): Promise<Position | undefined> {
+    const { barriers, now } = this.#context;
+    return new Promise((resolve) => barriers.getPosition(now() + orderTimes.readDeadlineMs, resolve));
+  }
+
+  #locations(at: Position): Promise<ImportLocations | undefined> {
+    const { replicas, now } = this.#context;
+    if ((replicas.rules?.version ?? 1) < stockSince) return Promise.resolve(new ImportLocations());
+    return new Promise((resolve) => {
+      replicas.ask(
+        { kind: "locations" },
+        freshnessAt(at),
+        "replica",
+        now() + orderTimes.readDeadlineMs,
+        (found) => {
+          const rows = found.kind === "rows" ? tryReadRows(found.rows, locationRow) : undefined;
+          resolve(rows && new ImportLocations(rows));
+        },
+      );
+    });
+  }
+
+  /** The items in that state or a newer one. If they change once more, the market notices it. */
+  async #find(names: ItemNames, at: Position): Promise<readonly ItemRow[] | undefined> {
+    const { replicas, now } = this.#context;
+    const deadlineMs = now() + orderTimes.readDeadlineMs;
+    const found = await new Promise<ReadResult>((resolve) => {
+      replicas.ask({ kind: "matching", ...names }, freshnessAt(at), "catalog", deadlineMs, resolve);
+    });
+    if (found.kind !== "rows") return undefined;
+    if (!found.more) return tryReadRows(found.rows, itemsTable.row);
+    // Items at many locations are large, and one reply has no room for all of them.
+    const [first, second] = await Promise.all(halvesOf(names).map((half) => this.#find(half, at)));
+    return first && second && [...first, ...second];
+  }
+}
+
+function halvesOf({ ids, names, skus }: ItemNames): readonly ItemNames[] {
+  return [0, 1].map((half) => ({
+    ids: ids.filter((_, i) => i % 2 === half),
+    names: names.filter((_, i) => (ids.length + i) % 2 === half),
+    skus: skus.filter((_, i) => (ids.length + names.length + i) % 2 === half),
+  }));
+}
+
+function refusedFile(problems: readonly FileProblem[], problemCount: number): Problem {
+  const [first] = problems;
+  const where = first?.line === undefined ? "" : `Line ${first.line}: `;
+  const more = problemCount > 1 ? ` There are ${problemCount - 1} more problems.` : "";
+  const flag = /--(sheet|location)\b/.exec(first?.problem ?? "")?.[1];
+  const byHttp = first?.problem.includes("--column")
+    ? " By HTTP, each --column is a parameter column=NAME=HEADING."
+    : flag === undefined
+      ? ""
+      : ` By HTTP, --${flag} is the parameter ${flag}.`;
+  const message = `Nothing was imported. ${where}${first?.problem ?? ""}${byHttp}${more}`;
+  return problem(fileRefused, message, { problemCount, problems });
+}

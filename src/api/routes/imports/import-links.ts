@@ -1,0 +1,90 @@
+/** Checks the products and uses of an import's rows against each other, and finds the items that are used. */
+
+import type { ItemId } from "../../../lib/units.ts";
+import type { ProductRequest, UsesRequest } from "../../../market/items/item-links.ts";
+import type { ItemRow } from "../../../market/tables/rows.ts";
+import { foldName } from "../../../market/values/names.ts";
+import { requestLimits } from "../../../market/values/request-limits.ts";
+import { nameKey } from "../../spreadsheets/columns/exported-item.ts";
+import type { NamedUse } from "./link-comparison.ts";
+import { quoted } from "./quoted.ts";
+
+/** An item that may be used. One that the import adds has no id yet. */
+interface Pool {
+  readonly id?: ItemId;
+  readonly name: string;
+  readonly hasUses: boolean;
+}
+
+export class ImportLinks {
+  /** By their names. `undefined`: the market has no such item. */
+  readonly #stored = new Map<string, Pool | undefined>();
+  /** The names that the file gives to items, new or renamed. */
+  readonly #given = new Map<string, Pool>();
+  /** The existing items to which the file gives uses, and those that it makes others use. */
+  readonly #users = new Set<ItemId>();
+  readonly #used = new Set<ItemId>();
+  readonly #products = new Map<string, { variants: number; readonly first: ProductRequest }>();
+
+  /** Those of the names for which the market has not been asked. */
+  unknown(names: readonly string[]): readonly string[] {
+    const open = names.filter((name) => !this.#stored.has(nameKey(name)) && !this.#given.has(nameKey(name)));
+    return [...new Set(open)];
+  }
+
+  /** `items`: what the market has under these names. */
+  learn(names: readonly string[], items: readonly ItemRow[]): void {
+    for (const name of names) this.#stored.set(nameKey(name), undefined);
+    for (const { id, name, links } of items)
+      this.#stored.set(nameKey(name), { id, name, hasUses: links?.uses !== undefined });
+  }
+
+  /** The file adds this item, or gives it this name. */
+  name(pool: Pool): void {
+    this.#given.set(nameKey(pool.name), pool);
+  }
+
+  /** Whether all of the used items are known by now. */
+  knows(uses: readonly NamedUse[]): boolean {
+    return uses.every(({ name }) => this.#pool(name) !== undefined);
+  }
+
+  /** Finds the used items, or says what is wrong. `user`: the id of the item that uses them, absent for a new one. */
+  resolve(uses: readonly NamedUse[], user: ItemId | undefined): UsesRequest | string {
+    if (user !== undefined && uses.length > 0) this.#users.add(user);
+    const resolved: UsesRequest[number][] = [];
+    for (const { name, units } of uses) {
+      const pool = this.#pool(name);
+      if (pool === undefined)
+        return `The row uses ${quoted(name)}, but neither the market nor the file has such an item. Correct the name, or add a row for it.`;
+      const { id } = pool;
+      if (pool.hasUses || (id !== undefined && this.#users.has(id)))
+        return `${quoted(pool.name)} cannot be used, because it uses items itself. Use those instead.`;
+      if (user !== undefined && this.#used.has(user))
+        return "The item cannot use others, because an earlier row uses it. Let that row use them instead.";
+      if (id !== undefined) this.#used.add(id);
+      resolved.push({
+        item: id === undefined ? { kind: "name", name: pool.name } : { kind: "id", id },
+        units,
+      });
+    }
+    return resolved;
+  }
+
+  /** Gives a variant the terms of its product's first row, because the market may get it first. Or says what is wrong. */
+  join(request: ProductRequest): ProductRequest | string {
+    const key = foldName(request.name);
+    const product = this.#products.get(key) ?? { variants: 0, first: request };
+    this.#products.set(key, product);
+    if (++product.variants === requestLimits.variantsPerProduct + 1)
+      return `The product ${quoted(request.name)} has more than ${requestLimits.variantsPerProduct} variants. Split it.`;
+    const { terms } = product.first;
+    if (request.terms !== undefined && JSON.stringify(request.terms) !== JSON.stringify(terms))
+      return `The product ${quoted(request.name)} has other terms in its first row. Give them there, or alike in all rows.`;
+    return terms === undefined ? request : { ...request, terms };
+  }
+
+  #pool(name: string): Pool | undefined {
+    return this.#given.get(nameKey(name)) ?? this.#stored.get(nameKey(name));
+  }
+}

@@ -1,0 +1,56 @@
+/** The market's locations, and those that an import adds. */
+
+import type { LocationDefinition } from "../../../market/definition/definition.ts";
+import { defaultLocation } from "../../../market/items/item-stock.ts";
+import { newTextProblem, textProblem } from "../../../market/values/names.ts";
+import { requestLimits } from "../../../market/values/request-limits.ts";
+import { listHeadings } from "../../spreadsheets/columns/column-choice.ts";
+import { comparableText, nameKey } from "../../spreadsheets/columns/exported-item.ts";
+import type { FileLocation } from "../../spreadsheets/columns/store-columns.ts";
+import { quoted } from "./quoted.ts";
+
+export class ImportLocations {
+  readonly added: LocationDefinition[] = [];
+  /** The names of those that do not sell. */
+  readonly aside = new Set<string>();
+  readonly #all = new Map<string, LocationDefinition>();
+
+  constructor(existing: readonly LocationDefinition[] = []) {
+    for (const location of [{ name: defaultLocation, sells: true }, ...existing]) this.#keep(location);
+  }
+
+  get hasOthers(): boolean {
+    return this.#all.size > 1;
+  }
+
+  find(name: string): LocationDefinition | undefined {
+    return this.#all.get(nameKey(name));
+  }
+
+  /** Sentences for a name that `find` does not know. */
+  missing(name: string): string {
+    const names = Array.from(this.#all.values(), (location) => location.name);
+    return `There is no location ${quoted(name)}. Choose one of ${listHeadings(names)}, or add it with POST /locations.`;
+  }
+
+  /** Returns the location, or what is wrong, as sentences. */
+  findOrAdd({ name: given, sells = true }: FileLocation): LocationDefinition | string {
+    const known = this.find(given);
+    if (known?.sells && !sells)
+      return `The location ${quoted(known.name)} sells, but the file says that its units are not for sale. Rename the column.`;
+    if (known !== undefined) return known;
+    const name = comparableText(given);
+    const wrong = textProblem(name) ?? newTextProblem(name);
+    if (wrong !== undefined) return `The location ${quoted(name)} ${wrong}.`;
+    if (this.#all.size === requestLimits.locationsMax)
+      return `The location ${quoted(name)} cannot be added, because a market has at most ${requestLimits.locationsMax}.`;
+    this.added.push({ name, sells });
+    return this.#keep({ name, sells });
+  }
+
+  #keep(location: LocationDefinition): LocationDefinition {
+    this.#all.set(nameKey(location.name), location);
+    if (!location.sells) this.aside.add(location.name);
+    return location;
+  }
+}

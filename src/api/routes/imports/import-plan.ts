@@ -1,0 +1,261 @@
+/** What the import of a file would do, found out by comparing it with the market's items. */
+
+import { setImmediate } from "node:timers/promises";
+import type { ImportRow } from "../../../features/imports/import-rows.ts";
+import { importRow } from "../../../features/imports/import-rows.ts";
+import { ByteWriter } from "../../../lib/bytes.ts";
+import type { ItemId } from "../../../lib/units.ts";
+import { stockAt } from "../../../market/items/item-stock.ts";
+import type { ItemRow } from "../../../market/tables/rows.ts";
+import { foldName } from "../../../market/values/names.ts";
+import type { FileWarning } from "../../spreadsheets/cells/file-notes.ts";
+import type { FileProblem } from "../../spreadsheets/cells/file-problem.ts";
+import type { FileStock, ItemFileRow } from "../../spreadsheets/columns/item-row.ts";
+import { columnFlag } from "../../spreadsheets/columns/named-columns.ts";
+import { endOfTurn } from "../../spreadsheets/data-records.ts";
+import type { ItemFile } from "../../spreadsheets/item-file.ts";
+import { ImportLinks } from "./import-links.ts";
+import { ImportLocations } from "./import-locations.ts";
+import { type ComparisonOptions, compareRow, FoundItems, type ItemDifference } from "./item-comparison.ts";
+import { importLimits } from "./limits.ts";
+import { type ListedChange, listedChange } from "./listed-change.ts";
+import { quoted } from "./quoted.ts";
+import { quantitiesOf } from "./stock-comparison.ts";
+
+/** Which items a part of the file may be about. */
+export interface ItemNames {
+  readonly ids: readonly number[];
+  readonly names: readonly string[];
+  readonly skus: readonly string[];
+}
+
+/** Resolves with `undefined` if nobody answered in time. */
+export type FindItems = (names: ItemNames) => Promise<readonly ItemRow[] | undefined>;
+
+type PlanOptions = Pick<ComparisonOptions, "setStock" | "market" | "maxStock" | "decimals">;
+
+export class ImportPlan {
+  added = 0;
+  changed = 0;
+  unchanged = 0;
+  /** Rows that are no items. */
+  skipped = 0;
+  /** Rows whose quantity was ignored, because it does not say what it means. */
+  keptStocks = 0;
+  addedWithoutQuantity = 0;
+  /** Whether any row has a quantity. */
+  hasQuantities = false;
+  /** Whether a row was exported from another market, so that it does not tell what was edited. */
+  hasForeignRows = false;
+  /** Whether it has products, uses or locations, which older rules lack. */
+  hasLinks = false;
+  problemCount = 0;
+  warningCount = 0;
+  readonly warnings: FileWarning[] = [];
+  readonly changes: ListedChange[] = [];
+  readonly problems: FileProblem[] = [];
+  /** The encoded rows of each part of the import. */
+  readonly parts: Uint8Array[] = [];
+  readonly #writer = new ByteWriter(importLimits.partBytes + 1_024);
+  readonly #file: ItemFile;
+  readonly #options: ComparisonOptions;
+  readonly #itemsMax: number;
+  readonly #locations: ImportLocations;
+  #locationsWritten = 0;
+  readonly #links = new ImportLinks();
+  /** Rows that use an item which a later row may add. */
+  readonly #waiting: { readonly line: number; readonly change: ItemDifference }[] = [];
+  /** The line of each item that the file is about. */
+  readonly #lines = new Map<ItemId | string, number>();
+
+  /** `itemsMax`: the most items that the market can have. */
+  constructor(file: ItemFile, options: PlanOptions, itemsMax: number, locations = new ImportLocations()) {
+    const { shop, columns, hasMereIds, mayHaveTotals } = file;
+    this.#file = file;
+    this.#options = {
+      ...{ ...options, columns: new Set(columns.keys()), hasMereIds, mayHaveTotals, aside: locations.aside },
+      ...(shop && {
+        shopFile: shop.isInventory ? "inventory" : "catalog",
+        listsAllStores: shop.listsAllStores === true,
+      }),
+    };
+    this.#itemsMax = itemsMax;
+    this.#locations = locations;
+  }
+
+  /** Returns false if the market's items could not be read. */
+  async compare(find: FindItems): Promise<boolean> {
+    for (const store of this.#file.stores) {
+      const problem = this.#locations.findOrAdd(store);
+      if (typeof problem === "string") this.#report({ problem });
+    }
+    if (this.problemCount > 0) return true;
+    let rows: ItemFileRow[] = [];
+    let read = 0;
+    for (const row of this.#file.rows()) {
+      // A file may have nothing but problems.
+      if (++read % importLimits.rowsPerComparison === 0 || row === endOfTurn) await setImmediate();
+      if (row === endOfTurn) continue;
+      if ("problem" in row) this.#report(row);
+      else if ("isSkipped" in row) this.skipped++;
+      else rows.push(row);
+      if (rows.length < importLimits.rowsPerComparison) continue;
+      if (!(await this.#compareRows(rows, find))) return false;
+      rows = [];
+      if (this.added <= this.#itemsMax) continue;
+      const problem = `The file adds more than ${this.#itemsMax} items, and a market cannot have as many. The rest was not read.`;
+      this.#report({ problem });
+      return true;
+    }
+    if (!(await this.#compareRows(rows, find))) return false;
+    for (const { line, change } of this.#waiting) {
+      if (++read % importLimits.rowsPerComparison === 0) await setImmediate();
+      this.#writeChange(line, change);
+    }
+    if (this.#writer.length > 0) this.parts.push(this.#writer.finish());
+    return true;
+  }
+
+  async #compareRows(given: readonly ItemFileRow[], find: FindItems): Promise<boolean> {
+    const rows = given.flatMap((row) => this.#located(row) ?? []);
+    for (const location of this.#locations.added.slice(this.#locationsWritten)) {
+      this.#write({ kind: "add-location", ...location });
+      this.#locationsWritten++;
+      this.hasLinks = true;
+    }
+    if (rows.length === 0) return true;
+    const items = await find({
+      ids: rows.flatMap(({ exported }) => exported?.id ?? []),
+      names: rows.flatMap(({ name, coded }) => [name ?? [], coded?.name ?? []].flat()),
+      skus: rows.flatMap(({ sku }) => sku ?? []),
+    });
+    if (items === undefined) return false;
+    const found = new FoundItems(items);
+    const changes = rows.flatMap((row) => this.#compareRow(row, found) ?? []);
+    const used = this.#links.unknown(
+      changes.flatMap(({ change }) => change.links.uses?.map(({ name }) => name) ?? []),
+    );
+    for (let start = 0; start < used.length; start += importLimits.rowsPerComparison) {
+      const names = used.slice(start, start + importLimits.rowsPerComparison);
+      const pools = await find({ ids: [], names, skus: [] });
+      if (pools === undefined) return false;
+      this.#links.learn(names, pools);
+    }
+    for (const { line, change } of changes) {
+      const { uses = [] } = change.links;
+      if (this.#links.knows(uses)) this.#writeChange(line, change);
+      else this.#waiting.push({ line, change });
+      if (change.kind === "added") this.#links.name({ name: change.item.name, hasUses: uses.length > 0 });
+      else if (change.edit.texts?.name !== undefined)
+        this.#links.name({
+          id: change.item.id,
+          name: change.edit.texts.name,
+          hasUses: change.item.links?.uses !== undefined,
+        });
+    }
+    return true;
+  }
+
+  /** The row with its locations as the market spells them. */
+  #located(row: ItemFileRow): ItemFileRow | undefined {
+    if (row.stocks === undefined) return row;
+    const { addsLocations, columns } = this.#file;
+    const stocks: FileStock[] = [];
+    for (const { location: name, quantity } of row.stocks) {
+      const location = addsLocations
+        ? this.#locations.findOrAdd({ name })
+        : (this.#locations.find(name) ??
+          `${this.#locations.missing(name)} To add all that the file names, say ${columnFlag("location", columns.get("location"))}. If they are shelves, leave them out with ${columnFlag("location", "")}.`);
+      if (typeof location === "string") return void this.#report({ line: row.line, problem: location });
+      stocks.push({ location: location.name, quantity });
+    }
+    return { ...row, stocks };
+  }
+
+  /** Counts and lists the row. Returns it if it changes something. */
+  #compareRow(
+    row: ItemFileRow,
+    found: FoundItems,
+  ): { readonly line: number; readonly change: ItemDifference } | undefined {
+    const { line } = row;
+    const hasQuantity = quantitiesOf(row).length > 0;
+    this.hasQuantities ||= hasQuantity;
+    const isOwn = row.exported?.isFrom(this.#options.market);
+    this.hasForeignRows ||= isOwn === false;
+    const [added] = this.#locations.added;
+    if (
+      isOwn &&
+      added !== undefined &&
+      row.exported?.hadUnitsBesides(quantitiesOf(row).map(({ location }) => location))
+    ) {
+      const problem = `The file adds the location ${quoted(added.name)}, and lacks a quantity that was exported, so units may count twice. Locations cannot be renamed: restore the heading, and move units by editing both columns.`;
+      return void this.#report({ line, problem });
+    }
+    const isCoded = row.coded !== undefined && found.named(row.coded.name) !== undefined;
+    const compared = compareRow(isCoded ? { ...row, ...row.coded } : row, found, this.#options);
+    if (compared.kind === "impossible") return void this.#report({ line, problem: compared.problem });
+    if ("note" in compared) this.#file.notes.add(line, compared.note);
+    if (compared.kind === "skipped") return void this.skipped++;
+    const earlier = this.#lineBefore(line, compared);
+    if (earlier !== undefined) {
+      const problem = `Line ${earlier} is about the same item. Delete one of them, or give them different names and skus.`;
+      return void this.#report({ line, problem });
+    }
+    this[compared.kind]++;
+    if (compared.kind === "added") {
+      if (!hasQuantity && !compared.item.hasNoStock) this.addedWithoutQuantity++;
+    } else {
+      const { keptStock, warning } = compared;
+      if (warning !== undefined && ++this.warningCount <= importLimits.listed)
+        this.warnings.push({ line, warning });
+      if (keptStock) this.keptStocks++;
+    }
+    if (compared.kind === "unchanged") return undefined;
+    if (this.changes.length < importLimits.listed) this.changes.push(listedChange(line, compared));
+    const product = compared.links.product && this.#links.join(compared.links.product);
+    if (typeof product === "string") return void this.#report({ line, problem: product });
+    return { line, change: product ? { ...compared, links: { ...compared.links, product } } : compared };
+  }
+
+  /** New names and skus must be unique as well, whether an item is added or edited. */
+  #lineBefore(line: number, change: ItemDifference): number | undefined {
+    const keys: (ItemId | string)[] = [];
+    if (change.kind !== "added") keys.push(change.item.id);
+    const { name, sku } = change.kind === "added" ? change.item : (change.edit.texts ?? {});
+    if (name !== undefined) keys.push(`name ${foldName(name)}`);
+    if (sku !== undefined) keys.push(`sku ${sku}`);
+    const earlier = keys.map((key) => this.#lines.get(key)).find((found) => found !== undefined);
+    for (const key of keys) this.#lines.set(key, line);
+    return earlier;
+  }
+
+  #writeChange(line: number, change: ItemDifference): void {
+    const { product, uses: named } = change.links;
+    const uses = named && this.#links.resolve(named, change.kind === "added" ? undefined : change.item.id);
+    if (typeof uses === "string") return this.#report({ line, problem: uses });
+    const { stocks } = change.kind === "added" ? change.item : change.edit;
+    this.hasLinks ||= product !== undefined || uses !== undefined || stocks !== undefined;
+    if (change.kind === "added")
+      return this.#write({
+        kind: "add-item",
+        item: { ...change.item, ...(product && { product }), ...(uses?.length && { uses }) },
+      });
+    const { item, edit } = change;
+    return this.#write({
+      ...{ kind: "edit-item", item: { kind: "id", id: item.id }, ...edit },
+      ...(edit.delta !== undefined && { supplied: stockAt(item).supplied }),
+      ...(product !== undefined && { product }),
+      ...(uses !== undefined && { uses }),
+    });
+  }
+
+  #write(row: ImportRow): void {
+    importRow.write(this.#writer, row);
+    if (this.#writer.length >= importLimits.partBytes) this.parts.push(this.#writer.finish());
+  }
+
+  #report(found: FileProblem): void {
+    this.problemCount++;
+    if (this.problems.length < importLimits.listed) this.problems.push(found);
+  }
+}

@@ -1,0 +1,222 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import {
+  call,
+  fateOf,
+  type World,
+  worldFor,
+} from "../../../processes/frontend/testing/fake-world.test-support.ts";
+import { readRecords } from "../../spreadsheets/cells/table-records.ts";
+
+interface Outcome {
+  readonly added: number;
+  readonly changed: number;
+  readonly skipped: number;
+  readonly keptStocks: number;
+  readonly format: string;
+  readonly addedLocations: readonly object[];
+  readonly warnings: readonly { readonly warning: string }[];
+}
+
+const send = (world: World, body: string, query = "") =>
+  call(`${world.url}/stocks/import${query}`, { method: "POST", body });
+
+async function imported(world: World, file: string, query = ""): Promise<Outcome> {
+  const { body } = await send(world, file, query);
+  assert.equal(body.error?.message, undefined);
+  return body.data as unknown as Outcome;
+}
+
+const refusal = async (world: World, file: string, query = ""): Promise<string> =>
+  (await send(world, file, query)).body.error?.message ?? "none";
+
+const exportOf = async (world: World): Promise<string> =>
+  (await fetch(`${world.url}/stocks?format=csv`)).text();
+
+/** The cells of each item that are not empty, but for `as exported`. */
+async function itemsOf(world: World): Promise<Readonly<Record<string, Readonly<Record<string, string>>>>> {
+  const [headings = [], ...rows] = Array.from(
+    readRecords([await exportOf(world)], ","),
+    ({ cells }) => cells,
+  );
+  const cellsOf = (row: readonly string[]) =>
+    Object.fromEntries(
+      row.slice(0, -1).flatMap((cell, i) => (i > 0 && cell ? [[headings[i] ?? "", cell]] : [])),
+    );
+  return Object.fromEntries(rows.map((row) => [row[0] ?? "", cellsOf(row)]));
+}
+
+const shop = [
+  "name,price,product,options,product terms,uses,quantity,quantity @ north,not for sale @ damaged,quantity @ empty",
+  "Family,60,,,,Hall=4; Pen\\; blue=1,,,,",
+  "Early,10,,,,Hall=1,20,,,",
+  "Hall,0,,,,,100,,,",
+  "Pen; blue,1,,,,,,9,,",
+  ",99,Air,size=42; fit=a\\=b,max per customer=1,,3,5,1,",
+  ",99,Air,size=43,,,0,2,,",
+].join("\n");
+
+test("an export creates the same products, uses and locations in another market", async (t) => {
+  const [first, second] = await Promise.all([worldFor(t), worldFor(t)]);
+  const plain = await exportOf(first);
+  assert.match(plain, /^name,sku,title,topic,price,quantity,retired,[a-z ,]*,unit,as exported\r\n.*,v1:/);
+  const outcome = await imported(first, shop);
+  assert.deepEqual(outcome.addedLocations, [
+    { name: "north", sells: true },
+    { name: "damaged", sells: false },
+    { name: "empty", sells: true },
+  ]);
+  const items = await itemsOf(first);
+  assert.deepEqual(items.Family, { price: "60", uses: "Hall=4; Pen\\; blue=1" });
+  assert.deepEqual(items.Early, { price: "10", "quantity @ default": "20", uses: "Hall=1" });
+  assert.deepEqual(items["Air - 43"], {
+    ...{ price: "99", "quantity @ default": "0", "quantity @ north": "2" },
+    ...{ product: "Air", options: "size=43", "product terms": "max per customer=1" },
+  });
+  assert.equal((await first.get("/stocks/Family")).body.data.quantity, 9);
+  const file = await exportOf(first);
+  const again = await imported(first, file);
+  assert.deepEqual([again.format, again.added, again.changed], ["bazaar", 0, 0]);
+  assert.equal((await imported(first, plain)).changed, 0, "an export from before the locations");
+  assert.deepEqual((await imported(second, file)).addedLocations, outcome.addedLocations);
+  assert.deepEqual(await itemsOf(second), items);
+});
+
+test("edits of an export change only what was edited, also after a sale, and only once", async (t) => {
+  const world = await worldFor(t);
+  await imported(world, shop);
+  const before = await itemsOf(world);
+  const file = await exportOf(world);
+  const order = { lines: [{ name: "Air - 42 / a=b", quantity: 1 }], from: ["north"], customer: "c" };
+  assert.equal((await world.post("/orders", order)).body.error, undefined);
+  const edited = file
+    .replace(",99,3,5,1,", ",99,3,8,0,6")
+    .replace(",Air,size=43,", ",,,")
+    .replace(/^Hall,/m, "Arena,")
+    .replace(",Hall=1,", ",Arena=2,");
+  assert.equal((await imported(world, edited)).changed, 4);
+  const after = await itemsOf(world);
+  const quantities = { "quantity @ north": "7", "not for sale @ damaged": "0", "quantity @ empty": "6" };
+  assert.deepEqual(after["Air - 42 / a=b"], { ...before["Air - 42 / a=b"], ...quantities });
+  assert.deepEqual(after["Air - 43"], { price: "99", "quantity @ default": "0", "quantity @ north": "2" });
+  assert.deepEqual([after.Early?.uses, after.Family?.uses], ["Arena=2", "Arena=4; Pen\\; blue=1"]);
+  assert.equal((await imported(world, edited)).changed, 0);
+  assert.match(await refusal(world, edited.replace(",3,8,0,", ",3,6,0,")), /"north" was changed since/);
+  assert.match(await refusal(world, edited.replace("customer=1", "customer=2")), /PATCH \/product-groups/);
+  assert.match(await refusal(world, edited.replace(",60,,", ",60,5,")), /"Family" has no stock of its own/);
+  assert.match(await refusal(world, file, "?location=north"), /each location has its own column/);
+});
+
+test("a row says where its units are, or else the option does", async (t) => {
+  const world = await worldFor(t);
+  const file = "name,price,location,quantity\nA,1,NORTH,2\nB,1,,3\n";
+  assert.match((await imported(world, file, "?dryRun=true")).warnings[0]?.warning ?? "", /has no locations/);
+  assert.match(await refusal(world, file, "?location=south"), /no location "south"/);
+  await world.post("/locations", { name: "south" });
+  assert.match(
+    await refusal(world, file),
+    /Line 2: There is no location "NORTH".* --column location="location"/,
+  );
+  await imported(world, file, "?column=location=location&location=South");
+  const count = "name,location,quantity\nA,north,5\nB,north,1\nA,south,4\n";
+  assert.equal((await imported(world, count)).keptStocks, 2);
+  await imported(world, count, "?setStock=true");
+  const { A, B } = await itemsOf(world);
+  const stock = (south: string, north: string): object => ({
+    ...{ price: "1", "quantity @ default": "0" },
+    ...{ "quantity @ south": south, "quantity @ NORTH": north },
+  });
+  assert.deepEqual([A, B], [stock("4", "5"), stock("3", "1")]);
+});
+
+test("a shop's inventory replaces the stock from its file of products, and counts no unit twice", async (t) => {
+  const world = await worldFor(t);
+  const products =
+    "Handle,Title,Option1 Name,Option1 Value,Variant Inventory Qty,Variant Price\nt,Tee,Size,S,5,9\nt,,,M,1,\n";
+  const inventory =
+    "Handle,Title,Option1 Name,Option1 Value,SKU,HS Code,COO,Dock,Mall\nt,Tee,Size,S,,,,4,1\n";
+  assert.match(await refusal(world, inventory), /no item "Tee - S".* products first/);
+  const { format, added, skipped } = await imported(world, products);
+  assert.deepEqual([format, added, skipped], ["shopify-products", 1, 1]);
+  const square = "Token,Item Name,Variation Name,Price,Archived\n1,Bun,,2,Y\n2,Pie,,3,N\n";
+  await imported(world, square);
+  const { Bun, Pie } = await itemsOf(world);
+  assert.deepEqual([Bun?.retired, Pie?.retired], ["yes", undefined]);
+  const { warnings } = await imported(world, inventory, "?setStock=true");
+  assert.match(warnings[0]?.warning ?? "", /replace the units .* at "default"/);
+  assert.deepEqual((await itemsOf(world))["Tee - S"], {
+    ...{ price: "9", "quantity @ default": "0", "quantity @ Dock": "4", "quantity @ Mall": "1" },
+    ...{ product: "Tee", options: "Size=S" },
+  });
+});
+
+test("no order of a shop's files counts a unit twice", async (t) => {
+  const world = await worldFor(t);
+  const products = "Handle,Title,Variant Inventory Qty,Variant Price\nt,Tee,10,9\n";
+  const inventory = "Handle,Title,Option1 Value,SKU,HS Code,COO,Dock,Mall\nt,Tee,Default Title,,,,6,4\n";
+  const count = "?setStock=true";
+  const total = async (): Promise<unknown> => (await world.get("/stocks/Tee")).body.data.quantity;
+  await imported(world, products);
+  assert.equal((await imported(world, inventory)).keptStocks, 1);
+  await world.post("/transfers", { from: "default", to: "Dock", lines: [{ name: "Tee", quantity: 1 }] });
+  await imported(world, inventory, count);
+  assert.equal(await total(), 10, "after a transfer");
+  assert.match(await refusal(world, products, count), /10 units at other locations.* --location default/);
+  await imported(world, products, `${count}&location=default`);
+  assert.equal(await total(), 20, "as the user said");
+  const oneStore = "name,location,quantity\nTee,Dock,6\n";
+  assert.match(
+    (await imported(world, oneStore, count)).warnings[0]?.warning ?? "",
+    /keeps its units at "default"/,
+  );
+  await imported(world, "Token,Item Name,Variation Name,Current Quantity Dock\n1,Tee,,6\n", count);
+  assert.equal(await total(), 10, "from Square");
+  await imported(world, products, `${count}&location=default`);
+  await world.post("/holds", { name: "Tee", quantity: 10 });
+  assert.match(await refusal(world, inventory, count), /10 units are held at "default"/);
+});
+
+test("wrong links are refused with their line", async (t) => {
+  const world = await worldFor(t);
+  const cases: readonly (readonly [rows: string, cause: RegExp])[] = [
+    ["A,1,,,,Nothing=1", /Line 2: The row uses "Nothing", but neither/],
+    ["A,1,,,,B=1\nB,1,,,,FishCo=1", /Line 2: "B" cannot be used/],
+    ["A,1,,,,FishCo=1\nFishCo,,,,,B=1\nB,1,,,,", /Line 3: The item cannot use others/],
+    ["FishCo,,,,,fishco=1", /Line 2: "FishCo" cannot be used/],
+    ["A,1,,,,FishCo=0", /Line 2: The use of "FishCo" needs/],
+    ["A,1,,,,FishCo=1; fishco=2", /Line 2: The row uses an item twice/],
+    ["A,1,,size=1,,", /Line 2: .* but no product/],
+    ["A,1,P,size=1; Size=2,,", /Line 2: The row has an option twice/],
+    ["A,1,P,size=1; red,,", /Line 2: The option "red" needs a name and a value/],
+    ["A,1,P,,max per order=1.5,", /Line 2: .* is no term of a product/],
+    ["A,1,P,,,\nB,1,P,,retired=yes,", /Line 3: The product "P" has other terms/],
+  ];
+  for (const [rows, cause] of cases)
+    assert.match(await refusal(world, `name,price,product,options,product terms,uses\n${rows}\n`), cause);
+});
+
+test("under older rules plain files are imported, and others wait", async (t) => {
+  const world = await worldFor(t, { rules: 6 });
+  assert.equal((await imported(world, "name,price\nA,1\n")).added, 1);
+  assert.deepEqual(fateOf(await send(world, shop)), [503, "unavailable"]);
+  assert.match(await exportOf(world), /\r\nA,,,,1,0,/);
+});
+
+test("items are compared even if one reply has no room for them all", async (t) => {
+  const world = await worldFor(t);
+  await imported(world, "name,sku,price\nA,a,1\nB,b,1\nC,c,1\n");
+  world.market.rowsMax = 1;
+  assert.equal((await imported(world, "name,sku,price\nA,a,2\nB,,2\n,c,2\n", "?dryRun=true")).changed, 3);
+});
+
+test("of two products with the same name, the second is also found in a file without the first", async (t) => {
+  const world = await worldFor(t);
+  const headings = "Handle,Title,Option1 Name,Option1 Value,Variant Price\n";
+  const second = (price: number): string => `mug-2,Mug,,,${price}\ntee-2,Tee,Size,S,${price}\n`;
+  await imported(world, `${headings}mug,Mug,,,1\ntee,Tee,Size,S,1\n${second(2)}`);
+  await imported(world, headings + second(3));
+  const items = await itemsOf(world);
+  const prices = ["Mug", "Tee - S", "Mug (mug-2)", "Tee (tee-2) - S"].map((name) => items[name]?.price);
+  assert.deepEqual(prices, ["1", "1", "3", "3"]);
+  assert.equal(items["Tee (tee-2) - S"]?.product, "Tee (tee-2)");
+});

@@ -1,0 +1,97 @@
+/**
+ * Submits an import: its parts, then the decision, then the commands that carry it out. Until the decision nothing has
+ * happened, whatever fails. After it, the leader carries the import out even if this process dies.
+ */
+
+import { randomFillSync } from "node:crypto";
+import type { Command, Refusal, Reply } from "../../../app/schema.ts";
+import type { Hash128 } from "../../../lib/hash128.ts";
+import type { Position } from "../../../lib/units.ts";
+import type { Actor } from "../../../market/changes/actor.ts";
+import type { RequestId } from "../../../market/values/request-id.ts";
+import type { ChangeContext } from "../../../processes/frontend/writes/change-context.ts";
+import { explainRefusal } from "../../../processes/frontend/writes/change-result.ts";
+import { sessionRequestId } from "../../../processes/frontend/writes/idempotency-keys.ts";
+import { submitCommand } from "../../../processes/frontend/writes/submit-command.ts";
+import { noLeader, type Problem, problem, starting } from "../../http/exchange/problem.ts";
+import { importLimits } from "./limits.ts";
+
+const notImported = problem(
+  "unavailable",
+  "The order service did not answer in time. Nothing was imported; try again shortly.",
+);
+const unknownOutcome = problem(
+  "outcome-unknown",
+  "No answer came in time, so the file may have been imported. Import it again: what is there already is not changed.",
+);
+
+/** The file was right when it was compared with the items. So either it is too much at once, or something has changed. */
+function refused(context: ChangeContext, refusal: Refusal): Problem {
+  const found = explainRefusal(context, refusal);
+  if (refusal.reason === "stock-changed") {
+    const message = `Nothing was imported. Somebody else has just changed the stock of ${JSON.stringify(refusal.name)}. Import the file again.`;
+    return { ...found, message };
+  }
+  if (found.status === 401) return found;
+  const why = refusal.reason === "out-of-range" ? "" : "The market has just changed: ";
+  return { ...found, message: `Nothing was imported. ${why}${found.message}` };
+}
+
+/** The market's reply to a command with an id. A repeated answer counts like the first. */
+async function submitIdentified(
+  context: ChangeContext,
+  create: (id: RequestId) => Command,
+): Promise<Reply | undefined> {
+  const { session } = context.sessionKeeper;
+  if (session === undefined) return undefined;
+  const sequence = session.allocate();
+  const reply = await submitCommand(context, create(sessionRequestId(session.id, sequence)));
+  session.markDelivered(sequence);
+  return reply?.kind === "replayed" && reply.answer.outcome.kind === "reply"
+    ? reply.answer.outcome.reply
+    : reply;
+}
+
+function newId(): Hash128 {
+  const [a = 0, b = 0, c = 0, d = 0] = randomFillSync(new Uint32Array(4));
+  return [a, b, c, d];
+}
+
+/** `parts`: encoded rows. Resolves with the position at which everything is carried out, or with the problem. */
+export async function submitImport(
+  context: ChangeContext,
+  parts: readonly Uint8Array[],
+  by: Actor | undefined,
+): Promise<Position | Problem> {
+  if (context.replicas.admission(context.now(), 1) !== "open") return noLeader.withoutKey;
+  if (context.sessionKeeper.session === undefined) return starting;
+  const about = { import: newId(), ...(by && { by }) };
+  for (const [part, rows] of parts.entries()) {
+    const reply = await submitIdentified(context, (id) => ({
+      kind: "stage-import",
+      id,
+      ...about,
+      part,
+      rows,
+    }));
+    if (reply?.kind === "refused") return refused(context, reply.refusal);
+    if (reply?.kind !== "import") return notImported;
+  }
+  const reply = await submitIdentified(context, (id) => {
+    return { kind: "commit-import", id, ...about, parts: parts.length };
+  });
+  if (reply?.kind === "refused") return refused(context, reply.refusal);
+  return reply?.kind === "import" ? carryOut(context) : unknownOutcome;
+}
+
+async function carryOut(context: ChangeContext): Promise<Position | Problem> {
+  for (const deadlineMs = context.now() + importLimits.carryOutMs; context.now() < deadlineMs; ) {
+    const replies = await Promise.all(
+      Array.from({ length: importLimits.partsInFlight }, () =>
+        submitCommand(context, { kind: "apply-import" }),
+      ),
+    );
+    for (const reply of replies) if (reply?.kind === "import" && reply.parts === 0) return reply.position;
+  }
+  return unknownOutcome;
+}

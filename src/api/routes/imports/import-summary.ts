@@ -1,0 +1,27 @@
+/** What the reply to an import says about the file, and about what it changes. */
+
+import { columnKey } from "../../spreadsheets/columns/named-columns.ts";
+import type { ItemFile } from "../../spreadsheets/item-file.ts";
+import type { ImportPlan } from "./import-plan.ts";
+import { importLimits } from "./limits.ts";
+import { stockWarnings } from "./stock-warnings.ts";
+
+export function importSummary(file: ItemFile, plan: ImportPlan, setStock: boolean): object {
+  const { added, changed, unchanged, skipped, keptStocks, changes, problemCount, problems } = plan;
+  const { encoding, example, sheet } = file;
+  const columns = Object.fromEntries([
+    ...Array.from(file.columns, ([column, heading]) => [columnKey(column), heading] as const),
+    ...file.stores.map(({ name, heading }) => [`quantity @ ${name}`, heading] as const),
+  ]);
+  const general = [
+    ...stockWarnings(file, plan, setStock).map((warning) => ({ warning })),
+    ...file.notes.warnings(),
+  ];
+  const warnings = [...general, ...plan.warnings].slice(0, importLimits.listed);
+  return {
+    ...{ added, changed, unchanged, skipped, keptStocks, problemCount, problems, changes },
+    ...{ warningCount: general.length + plan.warningCount, warnings },
+    format: file.shop?.name ?? (file.columns.has("exported") ? "bazaar" : "table"),
+    ...{ sheet, encoding, example, columns, ignoredColumns: file.ignoredColumns() },
+  };
+}

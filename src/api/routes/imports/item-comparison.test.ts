@@ -1,0 +1,196 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { itemId, position } from "../../../lib/units.ts";
+import type { ItemRow } from "../../../market/tables/rows.ts";
+import { describeExported, parseExported } from "../../spreadsheets/columns/exported-item.ts";
+import type { ItemFileRow } from "../../spreadsheets/columns/item-row.ts";
+import { type Comparison, compareRow, FoundItems } from "./item-comparison.ts";
+
+const cheese: ItemRow = {
+  ...{ id: itemId(7), name: "Käse", sku: "00423", title: "007", priceMinor: 350 },
+  ...{ quantity: 10, volume: 2, supplied: 12, changed: position(9) },
+};
+const bread: ItemRow = { ...cheese, id: itemId(8), name: "Brot", sku: "B" };
+
+/** The row of an exported file, with edits. */
+function exportedRow(edits: Partial<ItemFileRow> = {}): ItemFileRow {
+  const { name, sku = "", title = "", priceMinor, quantity } = cheese;
+  const exported = parseExported(describeExported(cheese, "here"));
+  assert.ok(exported);
+  return { line: 2, name, sku, title, priceMinor, quantity, exported, ...edits };
+}
+
+function compare(
+  row: ItemFileRow,
+  now: Partial<ItemRow> = {},
+  market = "here",
+  setStock = false,
+): Comparison {
+  const columns = new Set(["name", "sku", "title"]);
+  return compareRow(row, new FoundItems([{ ...cheese, ...now }, bread]), {
+    setStock,
+    market,
+    maxStock: 100,
+    decimals: 2,
+    columns,
+  });
+}
+
+const editOf = (compared: Comparison): unknown =>
+  compared.kind === "impossible" ? compared.problem : "edit" in compared ? compared.edit : compared.kind;
+
+test("of an exported row, only what was edited changes, whatever has happened since", () => {
+  const since = { priceMinor: 999, quantity: 4, volume: 8, title: "New title" };
+  assert.deepEqual(editOf(compare(exportedRow(), since)), {});
+  assert.deepEqual(editOf(compare(exportedRow({ priceMinor: 400 }), since)), { priceMinor: 400 });
+  assert.deepEqual(editOf(compare(exportedRow({ quantity: 15 }), since)), { delta: 5 });
+  assert.deepEqual(editOf(compare(exportedRow({ name: "Bergkäse" }))), { texts: { name: "Bergkäse" } });
+});
+
+test("terms are edited like other fields, and removed by emptying their cells", () => {
+  const terms = {
+    retired: true,
+    maxPerOrder: 5,
+    availableFrom: Date.parse("2027-03-01T09:00Z"),
+    unit: "kg",
+  } as const;
+  const item = { ...cheese, terms };
+  const exported = parseExported(describeExported(item, "here"));
+  assert.ok(exported);
+  const { name, priceMinor, quantity } = item;
+  const sent = { retired: "yes", maxPerOrder: "5", availableFrom: "2027-03-01T09:00:00.000Z", unit: "kg" };
+  const edited = (changes: object): unknown => {
+    const row = { line: 2, name, priceMinor, quantity, exported, terms: { ...sent, ...changes } };
+    const columns = new Set(["name", ...Object.keys(sent)]);
+    return editOf(
+      compareRow(row, new FoundItems([item]), {
+        setStock: false,
+        market: "here",
+        maxStock: 100,
+        decimals: 2,
+        columns,
+      }),
+    );
+  };
+  assert.deepEqual(edited({}), {});
+  assert.deepEqual(edited({ retired: "FALSCH", maxPerOrder: "6", unit: undefined }), {
+    terms: { retired: null, maxPerOrder: 6, unit: null },
+  });
+  assert.match(String(edited({ availableFrom: "01.03.2027" })), /must be a time/);
+});
+
+test("a sale that would end before it begins is refused, unless the item has or had these dates", () => {
+  const terms = { availableFrom: "2027-03-02T09:00:00.000Z", availableUntil: "2027-03-01T09:00:00.000Z" };
+  const stored = {
+    terms: {
+      availableFrom: Date.parse(terms.availableFrom),
+      availableUntil: Date.parse(terms.availableUntil),
+    },
+  };
+  const refusal = /^availableFrom \(2027-03-0\dT.*\) is after availableUntil .* swap or correct them\.$/;
+  assert.match(String(editOf(compare({ line: 2, name: "New", priceMinor: 1, terms }))), refusal);
+  assert.match(String(editOf(compare({ line: 2, name: "Käse", terms }))), refusal);
+  assert.deepEqual(editOf(compare({ line: 2, name: "Käse", terms }, stored)), {});
+  const exported = parseExported(describeExported({ ...cheese, ...stored }, "here"));
+  assert.ok(exported);
+  assert.deepEqual(editOf(compare(exportedRow({ exported, terms }), stored)), {});
+  const moved = exportedRow({ exported, terms, name: "Quark", sku: "Q" });
+  assert.equal(compare(moved, {}, "elsewhere").kind, "added");
+  const later = { ...terms, availableFrom: "2027-03-03 09:00z" };
+  assert.match(String(editOf(compare(exportedRow({ exported, terms: later }), stored))), refusal);
+});
+
+test("a row whose edits were imported before changes nothing", () => {
+  const row = exportedRow({ name: "Bergkäse", sku: "B-7", priceMinor: 400, quantity: 15 });
+  const now = { name: "Bergkäse", sku: "B-7", priceMinor: 400, quantity: 15, supplied: 17 };
+  assert.deepEqual(editOf(compare(row, now)), {});
+});
+
+test("a difference in stock is added once, and asked about if the stock was changed otherwise", () => {
+  const row = exportedRow({ quantity: 15 });
+  assert.deepEqual(editOf(compare(row, { quantity: 13, supplied: 17 })), {});
+  assert.match(String(editOf(compare(row, { quantity: 30, supplied: 32 }))), /changed since .*Export again/);
+});
+
+test("a counted stock includes held units, and replaces no stock that was exported and not edited", () => {
+  const counted = (quantity: number): unknown =>
+    editOf(compare({ line: 2, name: "Käse", quantity }, { quantity: 9, held: 3 }, "here", true));
+  assert.deepEqual(counted(10), { delta: -2 });
+  assert.deepEqual(counted(12), {});
+  assert.match(String(counted(2)), /3 units are held/);
+  assert.deepEqual(editOf(compare(exportedRow(), { quantity: 4, volume: 8 }, "here", true)), {});
+});
+
+test("a spreadsheet's own changes are not edits", () => {
+  assert.deepEqual(editOf(compare(exportedRow({ sku: "423", title: "7" }))), {});
+});
+
+test("a price that is exactly 100 times as high or low is asked about", () => {
+  assert.match(String(editOf(compare(exportedRow({ priceMinor: 35_000 })))), /exactly 100 times .* cents/);
+  assert.match(
+    String(editOf(compare(exportedRow({ priceMinor: 4 }), { priceMinor: 400 }))),
+    /exactly 1\/100 of/,
+  );
+  assert.deepEqual(editOf(compare(exportedRow({ priceMinor: 35_001 }))), { priceMinor: 35_001 });
+});
+
+const changedBySpreadsheets: readonly (readonly [
+  field: "name" | "sku" | "title",
+  was: string,
+  is: string,
+])[] = [
+  ["title", "3.10", "3.1"],
+  ["title", "3.10", "3,1"],
+  ["name", "true", "TRUE"],
+  ["sku", "340123450000000018", "340123450000000000"],
+  ["sku", "340123450000000018", "3.40123E+17"],
+];
+
+test("what a spreadsheet makes of numbers and truth values is no edit, and its dates are refused", () => {
+  const edit = (field: string, was: string, is: string): unknown => {
+    const item = { ...cheese, [field]: was };
+    const exported = parseExported(describeExported(item, "here"));
+    assert.ok(exported);
+    return editOf(compare(exportedRow({ exported, [field]: is }), item));
+  };
+  for (const [field, was, is] of changedBySpreadsheets) assert.deepEqual(edit(field, was, is), {}, is);
+  for (const date of ["12. Okt", "12-Oct", "Oct 12", "12. Mrz", "12.10.2026"])
+    assert.match(String(edit("sku", "10-12", date)), /took it for a date/);
+  assert.match(String(edit("title", "1/2", "02. Jan")), /took it for a date/);
+  assert.deepEqual(edit("sku", "10-12", "10-13"), { texts: { sku: "10-13" } });
+  assert.deepEqual(edit("title", "3.10", "3.2"), { texts: { title: "3.2" } });
+});
+
+test("a file that is not an export does not replace skus", () => {
+  assert.match(
+    String(editOf(compare({ line: 2, name: "Brot", sku: "SUP-77" }))),
+    /has the sku "B", not "SUP-77"/,
+  );
+  const { sku: _, ...without } = bread;
+  const found = new FoundItems([without]);
+  const options = { setStock: false, market: "here", maxStock: 100, decimals: 2, columns: new Set<string>() };
+  assert.deepEqual(editOf(compareRow({ line: 2, name: "Brot", sku: "SUP-77" }, found, options)), {
+    texts: { sku: "SUP-77" },
+  });
+});
+
+test("a row that may be about two items is refused", () => {
+  assert.match(String(editOf(compare(exportedRow({ name: "Brot" })))), /another item "Brot"/);
+  assert.match(String(editOf(compare(exportedRow({ sku: "B" })))), /belongs to "Brot"/);
+  assert.match(String(editOf(compare(exportedRow({ title: undefined } as never)))), /cannot be removed/);
+});
+
+test("a stock that the market cannot have is refused", () => {
+  assert.match(String(editOf(compare(exportedRow({ quantity: 101 })))), /100 at most/);
+  assert.match(
+    String(editOf(compare(exportedRow({ quantity: 1 }), { quantity: 3, volume: 9 }))),
+    /only 3 units/,
+  );
+});
+
+test("in another market, an exported row is like any other", () => {
+  assert.deepEqual(editOf(compare(exportedRow({ quantity: 15, priceMinor: 1 }), {}, "elsewhere")), {
+    priceMinor: 1,
+  });
+  assert.equal(compare(exportedRow({ name: "Quark", sku: "Q" }), {}, "elsewhere").kind, "added");
+});

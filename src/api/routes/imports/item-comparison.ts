@@ -1,0 +1,278 @@
+/**
+ * Compares a row of a file with the market's items: it adds an item, changes one, changes nothing, or cannot be carried
+ * out. Where a row may mean two things, it is refused with the question.
+ */
+
+import type { ImportRow } from "../../../features/imports/import-rows.ts";
+import type { ItemDefinition } from "../../../market/definition/definition.ts";
+import type { ItemTerms } from "../../../market/items/item-terms.ts";
+import type { ItemRow } from "../../../market/tables/rows.ts";
+import {
+  foldName,
+  nameProblem,
+  newNameProblem,
+  newTextProblem,
+  skuProblem,
+  textProblem,
+} from "../../../market/values/names.ts";
+import { requestLimits } from "../../../market/values/request-limits.ts";
+import { isDateFrom, isSpoiledCode, mayComeFrom } from "../../spreadsheets/cells/spoiled-codes.ts";
+import { comparableText, type TextField } from "../../spreadsheets/columns/exported-item.ts";
+import type { ItemFileRow } from "../../spreadsheets/columns/item-row.ts";
+import { columnFlag } from "../../spreadsheets/columns/named-columns.ts";
+import { changedTerms, datesProblem } from "./item-terms.ts";
+import { changedLinks, type LinksChange } from "./link-comparison.ts";
+import { quoted } from "./quoted.ts";
+import { compareStocks, newStockProblem, quantitiesOf, type StockOptions } from "./stock-comparison.ts";
+
+export interface ComparisonOptions extends StockOptions {
+  /** What identifies the market in exported files. */
+  readonly market: string;
+  /** Of the market's prices. */
+  readonly decimals: number;
+  /** The columns that the file has. */
+  readonly columns: ReadonlySet<string>;
+  /** The file's skus are ids, which another system may have given to other items. */
+  readonly hasMereIds?: boolean;
+  /** Of a shop's file: whether it describes items, or has only their stocks. */
+  readonly shopFile?: "catalog" | "inventory";
+}
+
+type Edit = Omit<Extract<ImportRow, { kind: "edit-item" }>, "kind" | "item" | "supplied" | keyof LinksChange>;
+
+export type Comparison =
+  | { readonly kind: "added"; readonly item: ItemDefinition; readonly links: LinksChange }
+  | {
+      readonly kind: "changed" | "unchanged";
+      readonly item: ItemRow;
+      readonly edit: Edit;
+      readonly links: LinksChange;
+      /** The file's quantity is another, but may be that of an earlier day. It was ignored. */
+      readonly keptStock: boolean;
+      /** A complete sentence. */
+      readonly warning?: string;
+      /** A sentence that is the same for all rows with its cause. */
+      readonly note?: string;
+    }
+  | { readonly kind: "skipped"; readonly note: string }
+  /** A complete sentence. */
+  | { readonly kind: "impossible"; readonly problem: string };
+
+/** Of a row that is about an item. */
+export type ItemDifference = Extract<Comparison, { readonly links: LinksChange }>;
+
+const impossible = (problem: string): Comparison => ({ kind: "impossible", problem });
+
+/** The items that rows may be about, by everything that identifies them. */
+export class FoundItems {
+  readonly #ids = new Map<number, ItemRow>();
+  readonly #names = new Map<string, ItemRow>();
+  readonly #skus = new Map<string, ItemRow>();
+
+  constructor(items: readonly ItemRow[]) {
+    for (const item of items) {
+      this.#ids.set(item.id, item);
+      this.#names.set(foldName(item.name), item);
+      if (item.sku !== undefined) this.#skus.set(item.sku, item);
+    }
+  }
+
+  withId(id: number): ItemRow | undefined {
+    return this.#ids.get(id);
+  }
+
+  /** As the market finds an item by its name. */
+  named(name: string): ItemRow | undefined {
+    return this.#names.get(foldName(name)) ?? this.#names.get(foldName(comparableText(name)));
+  }
+
+  withSku(sku: string): ItemRow | undefined {
+    return this.#skus.get(sku);
+  }
+}
+
+export function compareRow(row: ItemFileRow, found: FoundItems, options: ComparisonOptions): Comparison {
+  const { name, sku } = row;
+  const { exported, ...foreign } = row;
+  const bySku = sku === undefined || isSpoiledCode(sku) ? undefined : found.withSku(sku);
+  const byName = name === undefined ? undefined : found.named(name);
+  const before = exported?.isFrom(options.market) === true ? found.withId(exported.id) : undefined;
+  const wrong = datesProblem(row, (before ?? bySku ?? byName)?.terms);
+  if (wrong !== undefined) return impossible(wrong);
+  if (exported !== undefined && before !== undefined) {
+    const isSame =
+      byName === before ||
+      exported.had("name", before.name) ||
+      (before.sku !== undefined && exported.had("sku", before.sku));
+    if (!isSame)
+      return impossible(
+        `${quoted(name ?? sku ?? "")} was renamed since this file was exported. Export again.`,
+      );
+    if (bySku !== undefined && bySku !== before) return impossible(skuOfOther(bySku));
+    if (name !== undefined && !exported.had("name", name) && byName !== undefined && byName !== before)
+      return impossible(`There is another item ${quoted(byName.name)} already. Choose another name.`);
+    return compareItem(row, before, options);
+  }
+  if (bySku !== undefined && byName !== undefined && bySku !== byName) return impossible(skuOfOther(bySku));
+  const item = bySku ?? byName;
+  if (item === undefined) return newItem(foreign, options);
+  const compared = compareItem(foreign, item, options);
+  if (
+    name === undefined ||
+    item === byName ||
+    !isEdited("name", name.toUpperCase(), item.name.toUpperCase(), foreign)
+  )
+    return compared;
+  const difference = `${quoted(sku ?? "")} belongs to ${quoted(item.name)}, but the row calls it ${quoted(name)}.`;
+  if (options.hasMereIds)
+    return impossible(
+      `The id ${difference} If the ids are your skus, say ${columnFlag("sku")} with their heading; if not, ${columnFlag("sku", "")} finds items by their names.`,
+    );
+  return "edit" in compared
+    ? { ...compared, warning: `The sku ${difference} The row is applied to that item, which keeps its name.` }
+    : compared;
+}
+
+const skuOfOther = ({ sku = "", name }: ItemRow): string =>
+  `The sku ${quoted(sku)} belongs to ${quoted(name)}, but the row is about another item. Correct one of them.`;
+
+function newItem(row: ItemFileRow, options: ComparisonOptions): Comparison {
+  const { columns, shopFile } = options;
+  const { name, sku, title, topic, priceMinor, quantity = 0, stocks } = row;
+  if (sku !== undefined && isSpoiledCode(sku)) return impossible(spoiledSku(sku));
+  if (shopFile === "inventory")
+    return impossible(
+      `There is no item ${name === undefined ? `with the sku ${quoted(sku ?? "")}` : quoted(name)}, and this file has only stocks. Import the shop's products first, or delete the row.`,
+    );
+  if (shopFile === "catalog" && priceMinor === undefined && columns.has("price"))
+    return { kind: "skipped", note: "The row is skipped, because it has no price." };
+  const needs = (column: "name" | "price", isFound: boolean): string =>
+    `a new item needs a ${column}.${isFound ? "" : ` If a column has it, say ${columnFlag(column)}.`}`;
+  if (name === undefined)
+    return impossible(
+      `There is no item with the sku ${quoted(sku ?? "")}, and ${needs("name", columns.has("name"))}`,
+    );
+  if (priceMinor === undefined)
+    return impossible(
+      `There is no item ${quoted(name)}, and ${needs("price", columns.has("price") || columns.has("priceMinor"))}`,
+    );
+  const wrong =
+    fieldProblem("name", name) ??
+    (title && fieldProblem("title", title)) ??
+    (topic && fieldProblem("topic", topic)) ??
+    (sku && fieldProblem("sku", sku)) ??
+    priceProblem(row) ??
+    newStockProblem(row, options);
+  if (wrong) return impossible(wrong);
+  const links = changedLinks(row, undefined, columns);
+  if (typeof links === "string") return impossible(links);
+  const change = changedTerms(row, undefined, new Set());
+  if (typeof change === "string") return impossible(change);
+  // There is nothing to remove from a new item.
+  const terms = change as ItemTerms;
+  const item = {
+    name: comparableText(name),
+    ...(title !== undefined && { title: comparableText(title) }),
+    ...(topic !== undefined && { topic: comparableText(topic) }),
+    ...(sku !== undefined && { sku }),
+    priceMinor,
+    quantity,
+    ...(Object.keys(terms).length > 0 && { terms }),
+    ...(stocks !== undefined && { stocks }),
+    ...(links.uses?.length && quantitiesOf(row).length === 0 && ({ hasNoStock: true } as const)),
+  };
+  return { kind: "added", item, links };
+}
+
+const spoiledSku = (sku: string): string => spoiledText("sku", sku, "number");
+
+const spoiledText = (field: TextField, text: string, as: "number" | "date"): string =>
+  `The ${field} ${quoted(text)} was ${as === "date" ? "changed" : "shortened"} by a spreadsheet, which took it for a ${as}. Format the column as text, and enter the ${field === "sku" ? "codes" : "texts"} again.`;
+
+/** A supplier's codes are not the shop's. */
+const otherSku = ({ name, sku = "" }: ItemRow, text: string): string =>
+  `${quoted(name)} has the sku ${quoted(sku)}, not ${quoted(text)}. If the skus are not yours, leave their column out with ${columnFlag("sku", "")}. To replace a sku, export the items and edit it there.`;
+
+/** Prices in cents that were taken for whole amounts, or the other way round. */
+const mistakenUnit = ({ name }: ItemRow, isHigher: boolean, factor: number): string =>
+  `The price of ${quoted(name)} would be exactly ${isHigher ? `${factor} times` : `1/${factor} of`} what it was. If the column is in ${isHigher ? "cents" : "whole amounts, not cents"}, say ${columnFlag(isHigher ? "priceMinor" : "price")}. If the price is right, change it by itself with PATCH, and leave it out here.`;
+
+/** What is wrong with a new text, as a sentence. */
+function fieldProblem(field: TextField, text: string): string | undefined {
+  const value = field === "sku" ? text : comparableText(text);
+  const wrong =
+    field === "sku"
+      ? skuProblem(value)
+      : field === "name"
+        ? (nameProblem(value) ?? newNameProblem(value))
+        : (textProblem(value) ?? newTextProblem(value));
+  const advice =
+    field === "title" || field === "topic"
+      ? ` Correct it, or leave the column out with ${columnFlag(field, "")}.`
+      : "";
+  return wrong && `The ${field} ${quoted(value)} ${wrong}.${advice}`;
+}
+
+const priceProblem = ({ priceMinor = 0 }: ItemFileRow): string | undefined =>
+  priceMinor > requestLimits.priceMinorMax ? "The price is too high." : undefined;
+
+type Mutable<T> = { -readonly [Name in keyof T]: T[Name] };
+
+function compareItem(row: ItemFileRow, item: ItemRow, options: ComparisonOptions): Comparison {
+  const edit: Mutable<Edit> = {};
+  const texts: Partial<Record<TextField, string>> = {};
+  for (const field of ["name", "title", "topic", "sku"] as const) {
+    const text = row[field];
+    const current = item[field];
+    // Only the file of an export says that a name was edited. Others may spell it in their own way.
+    if (field === "name" && row.exported === undefined) continue;
+    if (text === undefined) {
+      if (options.columns.has(field) && current !== undefined && row.exported?.had(field, current) === true)
+        return impossible(`The ${field} of ${quoted(item.name)} cannot be removed, only replaced.`);
+      continue;
+    }
+    if (!isEdited(field, text, current, row)) continue;
+    if (field === "sku" && isSpoiledCode(text)) return impossible(spoiledSku(text));
+    if (current !== undefined && isDateFrom(text, current))
+      return impossible(spoiledText(field, text, "date"));
+    if (field === "sku" && current !== undefined && row.exported === undefined)
+      return impossible(otherSku(item, text));
+    const wrong = fieldProblem(field, text);
+    if (wrong !== undefined) return impossible(wrong);
+    texts[field] = field === "sku" ? text : comparableText(text);
+  }
+  if (Object.keys(texts).length > 0) edit.texts = texts;
+  const terms = changedTerms(row, item.terms, options.columns);
+  if (typeof terms === "string") return impossible(terms);
+  if (Object.keys(terms).length > 0) edit.terms = terms;
+  const links = changedLinks(row, item.links, options.columns);
+  if (typeof links === "string") return impossible(links);
+  const { priceMinor, exported } = row;
+  const wrong = priceProblem(row);
+  if (wrong !== undefined) return impossible(wrong);
+  if (priceMinor !== undefined && priceMinor !== item.priceMinor && priceMinor !== exported?.priceMinor) {
+    const factor = 10 ** options.decimals;
+    for (const known of [item.priceMinor, exported?.priceMinor ?? 0])
+      if (known > 0 && (priceMinor === known * factor || priceMinor * factor === known))
+        return impossible(mistakenUnit(item, priceMinor > known, factor));
+    edit.priceMinor = priceMinor;
+  }
+  const stocks = compareStocks(row, item, options);
+  if (typeof stocks === "string") return impossible(stocks);
+  const { change, ...kept } = stocks;
+  const kind = Object.keys({ ...edit, ...change, ...links }).length === 0 ? "unchanged" : "changed";
+  return { kind, item, edit: { ...edit, ...change }, links, ...kept };
+}
+
+/** A text that a spreadsheet took for a number, such as `007`, is not an edit. */
+function isEdited(
+  field: TextField,
+  text: string,
+  current: string | undefined,
+  { exported }: ItemFileRow,
+): boolean {
+  if (exported?.had(field, text) === true) return false;
+  return (
+    current === undefined || (comparableText(text) !== comparableText(current) && !mayComeFrom(text, current))
+  );
+}

@@ -1,0 +1,85 @@
+/** Reads the terms of a row, and finds out which of them were edited. */
+
+import { parseIsoTime } from "../../../lib/iso-time.ts";
+import type { ItemTerms, TermsChange } from "../../../market/items/item-terms.ts";
+import { newTextProblem, textProblem } from "../../../market/values/names.ts";
+import { requestLimits } from "../../../market/values/request-limits.ts";
+import { time } from "../../http/schemas/fields.ts";
+import { readValue } from "../../http/schemas/reader.ts";
+import { comparableText } from "../../spreadsheets/columns/exported-item.ts";
+import type { ItemFileRow } from "../../spreadsheets/columns/item-row.ts";
+import { type TermColumn, termCell, termColumns } from "../../spreadsheets/columns/term-columns.ts";
+import { periodProblem } from "../items/item-body.ts";
+
+const yes = /^(?:yes|y|true|1|x|ja|j|wahr|oui|vrai|sí|si|verdadero|vero)$/i;
+const no = /^(?:no|n|false|0|nein|falsch|non|faux|falso)$/i;
+
+/** The value of a cell; `null` for a term that does not apply. Otherwise what is wrong, as a sentence. */
+function readTerm(
+  column: TermColumn,
+  cell: string,
+): { readonly value: number | string | true | null } | string {
+  switch (column) {
+    case "retired":
+      if (yes.test(cell)) return { value: true };
+      return no.test(cell) ? { value: null } : `"retired" must be yes or no, not ${JSON.stringify(cell)}.`;
+    case "maxPerOrder":
+    case "maxPerCustomer": {
+      const limit = Number(cell);
+      return limit >= 1 && limit <= requestLimits.stockMax
+        ? { value: limit }
+        : `${cell} is no limit on units.`;
+    }
+    case "availableFrom":
+    case "availableUntil": {
+      const read = readValue(time, cell, "The time");
+      return "status" in read ? `${read.message}.` : read;
+    }
+    case "unit": {
+      const unit = comparableText(cell);
+      const wrong = textProblem(unit) ?? newTextProblem(unit);
+      return wrong === undefined ? { value: unit } : `The unit ${JSON.stringify(unit)} ${wrong}.`;
+    }
+  }
+}
+
+/** What the row changes about `current`, or a sentence. `columns`: those that the file has. */
+export function changedTerms(
+  { exported, terms = {} }: ItemFileRow,
+  current: ItemTerms | undefined,
+  columns: ReadonlySet<string>,
+): TermsChange | string {
+  const changes: Partial<Record<TermColumn, number | string | true | null>> = {};
+  for (const column of termColumns) {
+    const cell = terms[column];
+    const before = termCell(column, current);
+    if (cell === undefined) {
+      // Only in an exported row, an empty cell says that a term was removed.
+      const isRemoved = columns.has(column) && exported?.had(column, undefined) === false;
+      if (isRemoved && before !== undefined) changes[column] = null;
+      continue;
+    }
+    if (exported?.had(column, cell)) continue;
+    const read = readTerm(column, cell);
+    if (typeof read === "string") return read;
+    if (read.value !== (current?.[column] ?? null)) changes[column] = read.value;
+  }
+  return changes as TermsChange;
+}
+
+/**
+ * What is wrong with the row's two dates together, as a sentence. Stored items may have any dates, so those that the
+ * item has, or was exported with from any market, are accepted.
+ */
+export function datesProblem(
+  { exported, terms = {} }: ItemFileRow,
+  current: ItemTerms | undefined,
+): string | undefined {
+  const columns = ["availableFrom", "availableUntil"] as const;
+  const times = columns.map((column) => parseIsoTime(terms[column] ?? ""));
+  const [availableFrom = null, availableUntil = null] = times;
+  const wrong = periodProblem({ availableFrom, availableUntil });
+  if (wrong === undefined || columns.every((column) => exported?.had(column, terms[column])))
+    return undefined;
+  return columns.every((column, i) => times[i] === current?.[column]) ? undefined : `${wrong}.`;
+}

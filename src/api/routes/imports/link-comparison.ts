@@ -1,0 +1,125 @@
+/** Reads the product of a row and the items that it uses, and finds out which of them were edited. */
+
+import { hasRepeatedName, type ItemLinks, type ProductRequest } from "../../../market/items/item-links.ts";
+import type { ItemTerms } from "../../../market/items/item-terms.ts";
+import { newNameProblem, newTextProblem, textProblem } from "../../../market/values/names.ts";
+import { requestLimits } from "../../../market/values/request-limits.ts";
+import type { Pair } from "../../spreadsheets/cells/pair-list.ts";
+import { mayComeFrom } from "../../spreadsheets/cells/spoiled-codes.ts";
+import { comparableText, nameKey } from "../../spreadsheets/columns/exported-item.ts";
+import { columnCalled } from "../../spreadsheets/columns/heading-meaning.ts";
+import type { ItemFileRow } from "../../spreadsheets/columns/item-row.ts";
+import { type LinkColumn, linkCell, pairsCell } from "../../spreadsheets/columns/link-columns.ts";
+import { type TermColumn, termColumns } from "../../spreadsheets/columns/term-columns.ts";
+import { changedTerms, datesProblem } from "./item-terms.ts";
+import { quoted } from "./quoted.ts";
+
+export interface NamedUse {
+  readonly name: string;
+  readonly units: number;
+}
+
+export interface LinksChange {
+  /** `null`: the item leaves its product. */
+  readonly product?: ProductRequest | null;
+  /** Empty: it uses nothing any more. */
+  readonly uses?: readonly NamedUse[];
+}
+
+const { optionsPerItem, usesPerItem, quantityMax } = requestLimits;
+
+/** What the row changes about `current`, or a sentence. `columns`: those that the file has. */
+export function changedLinks(
+  row: ItemFileRow,
+  current: ItemLinks | undefined,
+  columns: ReadonlySet<string>,
+): LinksChange | string {
+  const { exported } = row;
+  const isEdited = (column: LinkColumn, cell: string | undefined): boolean => {
+    // Only in an exported row, an empty cell says that something was removed.
+    if (cell === undefined && (exported === undefined || !columns.has(column))) return false;
+    if (exported?.had(column, cell)) return false;
+    const before = linkCell(column, current);
+    if (cell === undefined || before === undefined) return cell !== before;
+    const form = column === "options" ? comparableText : nameKey;
+    return form(cell) !== form(before) && !mayComeFrom(cell, before);
+  };
+  const uses = isEdited("uses", pairsCell(row.uses)) ? readUses(row.uses ?? []) : undefined;
+  if (typeof uses === "string") return uses;
+  const product = changedProduct(row, current, isEdited);
+  if (typeof product === "string") return product;
+  return { ...(product !== undefined && { product }), ...(uses !== undefined && { uses }) };
+}
+
+function changedProduct(
+  row: ItemFileRow,
+  current: ItemLinks | undefined,
+  isEdited: (column: LinkColumn, cell: string | undefined) => boolean,
+): ProductRequest | null | undefined | string {
+  const joins = isEdited("product", row.product);
+  if (joins && row.product === undefined) return null;
+  const name = joins ? comparableText(row.product ?? "") : current?.product?.name;
+  const hasOptions = isEdited("options", pairsCell(row.options));
+  const hasTerms = isEdited("productTerms", pairsCell(row.productTerms));
+  if (name === undefined)
+    return hasOptions || hasTerms
+      ? "The row has options or terms of a product, but no product. Name one."
+      : undefined;
+  if (!joins && hasTerms)
+    return `An import cannot change the terms of the product ${quoted(name)}. Change them with PATCH /product-groups, and undo the edit here, or delete the column "product terms".`;
+  if (!joins && !hasOptions) return undefined;
+  const wrong = joins ? (textProblem(name) ?? newNameProblem(name)) : undefined;
+  if (wrong !== undefined) return `The product ${quoted(name)} ${wrong}.`;
+  const options = hasOptions ? readOptions(row.options ?? []) : undefined;
+  if (typeof options === "string") return options;
+  const terms = joins && row.productTerms !== undefined ? readProductTerms(row.productTerms) : undefined;
+  if (typeof terms === "string") return terms;
+  return { name, ...(options && { options }), ...(terms && { terms }) };
+}
+
+function readOptions(pairs: readonly Pair[]): readonly Pair[] | string {
+  if (pairs.length > optionsPerItem) return `An item can have at most ${optionsPerItem} options.`;
+  const options = pairs.map(({ name, value }) => ({
+    name: comparableText(name),
+    value: comparableText(value),
+  }));
+  for (const { name, value } of options) {
+    if (name === "" || value === "")
+      return `The option ${quoted(name + value)} needs a name and a value, as in "size=42; color=red".`;
+    const wrong = textProblem(name) ?? newTextProblem(name) ?? textProblem(value) ?? newTextProblem(value);
+    if (wrong !== undefined) return `The option ${quoted(`${name}=${value}`)} ${wrong}.`;
+  }
+  return hasRepeatedName(options.map(({ name }) => name))
+    ? "The row has an option twice. Delete one."
+    : options;
+}
+
+function readProductTerms(pairs: readonly Pair[]): ItemTerms | undefined | string {
+  const terms: Partial<Record<TermColumn, string>> = {};
+  for (const { name, value } of pairs) {
+    const column = termColumns.find((one) => one === columnCalled(name));
+    if (column === undefined || column === "unit" || (column.startsWith("max") && !/^\d+$/.test(value)))
+      return `${quoted(`${name}=${value}`)} is no term of a product. Write them as in "max per customer=1; retired=no".`;
+    terms[column] = value;
+  }
+  const row = { line: 0, terms };
+  const change = datesProblem(row, undefined) ?? changedTerms(row, undefined, new Set());
+  // There is nothing to remove from a new product.
+  return typeof change === "string" || Object.keys(change).length > 0
+    ? (change as ItemTerms | string)
+    : undefined;
+}
+
+function readUses(pairs: readonly Pair[]): readonly NamedUse[] | string {
+  if (pairs.length > usesPerItem) return `An item can use at most ${usesPerItem} others.`;
+  const uses = pairs.map(({ name, value }) => ({
+    name,
+    units: /^\d*$/.test(value) ? Number(value || 1) : 0,
+  }));
+  const wrong = uses.find(({ name, units }) => name === "" || units < 1 || units > quantityMax);
+  if (wrong !== undefined)
+    return `The use of ${quoted(wrong.name)} needs an item's name and from 1 to ${quantityMax} units. Separate uses by semicolons, as in "Hall=4; Ribbon=1".`;
+  return hasRepeatedName(uses.map(({ name }) => comparableText(name)))
+    ? "The row uses an item twice. Add up the units."
+    : uses;
+}

@@ -1,0 +1,33 @@
+/** Describes a row that changes something, for people. */
+
+import { linkCell, pairsCell } from "../../spreadsheets/columns/link-columns.ts";
+import type { ItemDifference } from "./item-comparison.ts";
+
+export interface ListedChange {
+  readonly line: number;
+  readonly name: string;
+  readonly kind: "added" | "changed";
+  /** The new values, links as their cells. For the stock of an existing item, the units that are added. */
+  readonly values: object;
+}
+
+export function listedChange(line: number, change: ItemDifference): ListedChange {
+  const { product, uses } = change.links;
+  const links = {
+    ...(product !== undefined && { product: product?.name ?? null }),
+    ...(product?.options && { options: pairsCell(product.options) ?? null }),
+    ...(product?.terms && {
+      productTerms: linkCell("productTerms", { product: { options: [], ...product } }),
+    }),
+    ...(uses && { uses: pairsCell(uses.map(({ name, units }) => ({ name, value: String(units) }))) ?? null }),
+  };
+  const { name } = change.item;
+  if (change.kind === "added") {
+    const { stocks = [], ...item } = change.item;
+    const quantities = stocks.map(({ location, quantity }) => [`quantity @ ${location}`, quantity] as const);
+    return { line, name, kind: "added", values: { ...item, ...Object.fromEntries(quantities), ...links } };
+  }
+  const { texts, terms, stocks = [], ...edit } = change.edit;
+  const deltas = Object.fromEntries(stocks.map(({ location, delta }) => [`delta @ ${location}`, delta]));
+  return { line, name, kind: "changed", values: { ...texts, ...terms, ...edit, ...deltas, ...links } };
+}

@@ -1,0 +1,162 @@
+/** Compares the quantities of a row with an item's stock at each location. */
+
+import { defaultLocation, ownQuantity, type Place, stockAt } from "../../../market/items/item-stock.ts";
+import type { ItemRow } from "../../../market/tables/rows.ts";
+import { requestLimits } from "../../../market/values/request-limits.ts";
+import type { FileStock, ItemFileRow } from "../../spreadsheets/columns/item-row.ts";
+import { columnFlag } from "../../spreadsheets/columns/named-columns.ts";
+import { quoted } from "./quoted.ts";
+
+export interface StockOptions {
+  /** Whether a quantity without the column `as exported` replaces the stock of an existing item. */
+  readonly setStock: boolean;
+  /** The most units that the market allows of one item. */
+  readonly maxStock: number;
+  /** The file's stores have all units of the shop, also those that another file has put at `default`. */
+  readonly listsAllStores?: boolean;
+  /** The file's quantities may be sums over all locations. */
+  readonly mayHaveTotals?: boolean;
+  /** The locations that do not sell. */
+  readonly aside?: ReadonlySet<string>;
+}
+
+export interface StockChange {
+  /** The units to add at `default`. */
+  readonly delta?: number;
+  readonly stocks?: readonly {
+    readonly location: string;
+    readonly delta: number;
+    readonly supplied: number;
+  }[];
+}
+
+export interface StockComparison {
+  readonly change: StockChange;
+  /** A quantity of the file is another, but may be that of an earlier day. It was ignored. */
+  readonly keptStock: boolean;
+  /** A sentence that is the same for all rows with its cause. */
+  readonly note?: string;
+}
+
+/** The row's quantities, with that at `default`. */
+export function quantitiesOf({ quantity, stocks = [] }: ItemFileRow): readonly FileStock[] {
+  return quantity === undefined ? stocks : [{ location: defaultLocation, quantity }, ...stocks];
+}
+
+const tooMany = (quantity: number, maxStock: number): string =>
+  `A stock of ${quantity} is more than this market allows: ${maxStock} at most.`;
+
+const tooLarge = "The quantity is too large.";
+const isTooLarge = ({ quantity }: FileStock): boolean => quantity > requestLimits.stockMax;
+
+/** What is wrong with the quantities of a new item, as a sentence. */
+export function newStockProblem(row: ItemFileRow, { maxStock, aside }: StockOptions): string | undefined {
+  const stocks = quantitiesOf(row);
+  if (stocks.some(isTooLarge)) return tooLarge;
+  const sum = stocks.reduce((sum, { location, quantity }) => sum + (aside?.has(location) ? 0 : quantity), 0);
+  return sum > maxStock ? tooMany(sum, maxStock) : undefined;
+}
+
+/** Returns the changes, or what is wrong, as sentences. The row's locations must be spelt as in the market. */
+export function compareStocks(
+  row: ItemFileRow,
+  item: ItemRow,
+  options: StockOptions,
+): StockComparison | string {
+  const { setStock, maxStock, aside } = options;
+  const given = quantitiesOf(row);
+  if (given.some(isTooLarge)) return tooLarge;
+  const isCount = setStock && row.exported === undefined && given.length > 0;
+  const count = isCount ? countedStocks(row, item, options) : { stocks: given };
+  if (typeof count === "string") return count;
+  const { stocks, ...note } = count;
+  const changes: { location: string; delta: number; supplied: number }[] = [];
+  let keptStock = false;
+  let added = 0;
+  for (const { location, quantity } of stocks) {
+    const place = stockAt(item, location);
+    const about =
+      quoted(item.name) + (location === defaultLocation && !item.places ? "" : ` at ${quoted(location)}`);
+    const delta = stockChange(row, quantity, place, about, setStock);
+    if (typeof delta === "string") return delta;
+    keptStock ||= delta === undefined;
+    if (!delta) continue;
+    if (item.links?.hasNoStock)
+      return `${quoted(item.name)} has no stock of its own. Empty its quantity, and change that of the items that it uses.`;
+    if (place.quantity + delta < 0)
+      return `Of ${about} there are only ${place.quantity} units, of which ${-delta} cannot be removed.`;
+    changes.push({ location, delta, supplied: place.supplied });
+    if (!aside?.has(location)) added += delta;
+  }
+  const stock = ownQuantity(item) + added;
+  if (added > 0 && stock + (item.held ?? 0) > maxStock) return tooMany(stock, maxStock);
+  const delta = changes.find(({ location }) => location === defaultLocation)?.delta;
+  const others = changes.filter(({ location }) => location !== defaultLocation);
+  return {
+    change: { ...(delta !== undefined && { delta }), ...(others.length > 0 && { stocks: others }) },
+    keptStock,
+    ...note,
+  };
+}
+
+/**
+ * The stocks that a row replaces. A shop's file of products puts its units at `default`, and its inventory lists the same
+ * units by store, so together they must not count them twice. Otherwise returns the question, as sentences.
+ */
+function countedStocks(
+  row: ItemFileRow,
+  item: ItemRow,
+  { listsAllStores, mayHaveTotals }: StockOptions,
+): { readonly stocks: readonly FileStock[]; readonly note?: string } | string {
+  const stocks = quantitiesOf(row);
+  const { quantity, held } = stockAt(item);
+  const atDefault = quantity + held;
+  const elsewhere = ownQuantity(item) + (item.held ?? 0) - atDefault;
+  if (row.stocks === undefined && elsewhere > 0) {
+    if (mayHaveTotals && row.quantity !== atDefault)
+      return `${quoted(item.name)} has ${elsewhere} units at other locations than "default", and the file's quantity may include them. Say where its units are, as in --location default, or leave them out with ${columnFlag("quantity", "")}.`;
+    const note =
+      'The quantity replaces only the stock at "default". The item keeps its units at other locations.';
+    return { stocks, note };
+  }
+  if (row.quantity !== undefined || atDefault === 0) return { stocks };
+  if (!listsAllStores)
+    return {
+      stocks,
+      note: 'The item also keeps its units at "default", for which the file has no quantity.',
+    };
+  if (held > 0)
+    return `Of ${quoted(item.name)}, ${held} units are held at "default", and the stores' quantities would count them again. Import the file when these holds have ended, or release them first.`;
+  return {
+    stocks: [{ location: defaultLocation, quantity: 0 }, ...stocks],
+    note: `The stores' quantities replace the units that the item had at "default".`,
+  };
+}
+
+/**
+ * The units to add. A quantity that was edited in an exported file means the difference, so that sales since the export
+ * are kept. If the same difference is in the item's supply already, the file was imported before. Any other quantity
+ * that replaces the stock was counted, and held units are still on the shelf. Returns `undefined` if the quantity is
+ * ignored, and a sentence if it is unclear.
+ */
+function stockChange(
+  { exported }: ItemFileRow,
+  quantity: number,
+  place: Place,
+  about: string,
+  setStock: boolean,
+): number | undefined | string {
+  if (exported === undefined) {
+    if (!setStock) return quantity === place.quantity ? 0 : undefined;
+    const { held } = place;
+    if (quantity < held)
+      return `Of ${about}, ${held} units are held for customers, so there cannot be only ${quantity}. Count again, or release holds first.`;
+    return quantity - held - place.quantity;
+  }
+  const before = exported.stockAt(place.location);
+  const difference = quantity - before.quantity;
+  const since = place.supplied - before.supplied;
+  if (difference === 0 || since === difference) return 0;
+  if (since === 0) return difference;
+  return `The stock of ${about} was changed since this file was exported, besides by orders (by ${since}). Export again, and repeat the edit.`;
+}

@@ -1,0 +1,43 @@
+/** Where an import does less to stocks than its user may think, it is refused or says so. */
+
+import type { FileProblem } from "../../spreadsheets/cells/file-problem.ts";
+import { listHeadings } from "../../spreadsheets/columns/column-choice.ts";
+import { columnFlag } from "../../spreadsheets/columns/named-columns.ts";
+import type { ItemFile } from "../../spreadsheets/item-file.ts";
+import type { ImportPlan } from "./import-plan.ts";
+
+function yesNoDoubt({ columns }: ItemFile): string {
+  const heading = columns.get("quantity");
+  return `The column ${JSON.stringify(heading)} has only 0 and 1, which may mean no and yes. If it counts units, say ${columnFlag("quantity", heading)}; if not, ${columnFlag("quantity", "")} leaves it out.`;
+}
+
+/** Why the file cannot replace stocks. */
+export function setStockProblem(file: ItemFile): FileProblem | undefined {
+  const { columns, stores, mayBeYesNo } = file;
+  const ignoredColumns = file.ignoredColumns();
+  if (mayBeYesNo) return { problem: yesNoDoubt(file) };
+  if (columns.has("quantity") || stores.length > 0 || ignoredColumns.length === 0) return undefined;
+  return {
+    problem: `Stocks are to be replaced, but no column was recognised as the quantity. These were ignored: ${listHeadings(ignoredColumns)}. If one counts units, and does not just say yes or no, name it with ${columnFlag("quantity")}. Otherwise import without --set-stock.`,
+  };
+}
+
+/** Sentences about the whole file. */
+export function stockWarnings(file: ItemFile, plan: ImportPlan, setStock: boolean): readonly string[] {
+  const warnings = [...file.doubts, ...(file.mayBeYesNo ? [yesNoDoubt(file)] : [])];
+  if (setStock && !plan.hasQuantities) warnings.push("No stock is replaced, because no row has a quantity.");
+  if (plan.hasForeignRows && plan.changed > 0)
+    warnings.push(
+      "The file was exported from another market, or from this one before a restore. So it does not tell what you edited: all of its values replace those of the items with the same sku or name.",
+    );
+  const count = plan.addedWithoutQuantity;
+  if (count === 0) return warnings;
+  const items = count === 1 ? "1 new item starts" : `${count} new items start`;
+  const advice =
+    file.ignoredColumns().length === 0 ? "" : ` If it has one, name it with ${columnFlag("quantity")}.`;
+  const why =
+    file.columns.has("quantity") || file.stores.length > 0
+      ? "the quantity is empty."
+      : `no column of quantities was found in the file.${advice}`;
+  return [...warnings, `${items} with a stock of 0, because ${why}`];
+}

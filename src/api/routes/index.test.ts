@@ -1,0 +1,54 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { Refusal } from "../../app/schema.ts";
+import { itemId } from "../../lib/units.ts";
+import { createRenderer } from "../../market/changes/renderer.ts";
+import { explainRefusal } from "../../processes/frontend/writes/change-result.ts";
+import { IdempotencyKeys } from "../../processes/frontend/writes/idempotency-keys.ts";
+import { views } from "./index.ts";
+
+const context = {
+  views,
+  renderer: createRenderer("USD"),
+  hasToken: false,
+  idempotencyKeys: new IdempotencyKeys("ab".repeat(32)),
+};
+const refusal = (refused: Refusal) => explainRefusal(context, refused);
+
+test("every refusal has its status, reason and details", () => {
+  const of = { line: 1, id: itemId(3), name: "fox" };
+  const shortage = { requested: 9, available: 4 };
+  const prices = { priceMinor: 999, limitMinor: 998 };
+  const cases = [
+    [{ reason: "item-not-found", line: 0, item: "nix" }, 404, { item: "nix", line: 0 }],
+    [{ reason: "insufficient-stock", ...of, ...shortage }, 409, { name: "fox", line: 1, ...shortage }],
+    [{ reason: "max-quantity-exceeded", ...of, ...shortage }, 409, { name: "fox", line: 1, ...shortage }],
+    [{ reason: "price-changed", ...of, ...prices }, 409, { name: "fox", line: 1, ...prices }],
+    [{ reason: "side-not-allowed", side: "sell" }, 422, { type: "sell" }],
+    [{ reason: "out-of-range", what: "total" }, 422, undefined],
+    [{ reason: "name-taken", name: "fox" }, 409, { name: "fox" }],
+  ] as const;
+  for (const [refused, status, facts] of cases) {
+    const shown = refusal(refused);
+    assert.deepEqual([shown.status, shown.reason, shown.facts], [status, refused.reason, facts]);
+  }
+});
+
+test("a refusal by a limit names the limit and the way out", () => {
+  assert.match(
+    refusal({ reason: "out-of-range", what: "the number of customers" }).message,
+    /at most 1,000,000 .* retire the items of past sales/,
+  );
+  const stocktake = {
+    reason: "insufficient-stock",
+    id: itemId(1),
+    name: "fox",
+    requested: 9,
+    available: 4,
+  } as const;
+  assert.match(
+    refusal(stocktake).message,
+    /cannot fall by 9: only 4 units are free\. .* holds, release these/,
+  );
+  assert.match(refusal({ ...stocktake, line: 0 }).message, /Ask for fewer/);
+});

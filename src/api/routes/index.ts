@@ -1,0 +1,79 @@
+/** The HTTP side of all listed features. Only front-ends load it, so the list itself cannot import it. */
+
+import { schema } from "../../app/schema.ts";
+import { assert } from "../../lib/assert.ts";
+import type { Family } from "../../lib/metric.ts";
+import type { Views } from "../../processes/frontend/writes/change-context.ts";
+import type { FeatureApi } from "../http/feature-api.ts";
+import { api as access } from "./access/api.ts";
+import { api as changes } from "./changes/api.ts";
+import { api as customers } from "./customers/api.ts";
+import { api as holds } from "./holds/api.ts";
+import { api as payments } from "./holds/payments-api.ts";
+import { api as imports } from "./imports/api.ts";
+import { api as items } from "./items/api.ts";
+import { api as locations } from "./items/locations-api.ts";
+import { api as products } from "./items/products-api.ts";
+import { api as live } from "./live/api.ts";
+import { api as orders } from "./orders/api.ts";
+import { api as returns } from "./orders/returns-api.ts";
+import { api as reports } from "./reports/api.ts";
+import { api as waitingLists } from "./waiting-lists/api.ts";
+import { api as waitingRoom } from "./waiting-room/api.ts";
+import { api as webhooks } from "./webhooks/api.ts";
+
+export const featureApis: readonly FeatureApi[] = [
+  items,
+  orders,
+  returns,
+  holds,
+  customers,
+  imports,
+  changes,
+  webhooks,
+  access,
+  locations,
+  products,
+  waitingRoom,
+  waitingLists,
+  payments,
+  live,
+  reports,
+];
+
+export const views: Views = {
+  replies: Object.assign({}, ...featureApis.map(({ replies }) => replies)),
+  refusals: Object.assign({}, ...featureApis.map(({ refusals }) => refusals)),
+};
+
+export const changeCounters = featureApis.flatMap(({ routes }) =>
+  routes.flatMap(({ changes }) => changes?.counter ?? []),
+);
+
+/** The metrics that features have in front-ends. */
+export const featureMetrics: Readonly<Record<string, Family>> = Object.assign(
+  Object.fromEntries(changeCounters.map(({ name, help }) => [name, { type: "counter", help }])),
+  ...featureApis.map(({ metrics }) => metrics),
+);
+
+const feedKinds = featureApis.flatMap(({ changes = {} }) => Object.keys(changes));
+const submitted = featureApis.flatMap(({ routes }) =>
+  routes.flatMap(({ changes }) => changes?.commands ?? []),
+);
+
+for (const { name, refusals, replies, changes } of schema.commands) {
+  const check = (
+    what: string,
+    kinds: readonly { readonly name: string }[],
+    described: readonly string[],
+  ): void => {
+    for (const kind of kinds)
+      assert(
+        described.includes(kind.name),
+        `no api/api.ts has "${kind.name}" in its ${what}; ${name} needs it`,
+      );
+  };
+  check("refusals", refusals, Object.keys(views.refusals));
+  check("changes", changes, feedKinds);
+  if (submitted.some((kind) => kind === name)) check("replies", replies, Object.keys(views.replies));
+}

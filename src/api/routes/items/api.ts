@@ -1,0 +1,116 @@
+/** Items over HTTP. */
+
+import { itemId } from "../../../lib/units.ts";
+import type { ItemReference } from "../../../market/items/item-reference.ts";
+import { referenceText } from "../../../market/items/item-reference.ts";
+import { requestLimits } from "../../../market/values/request-limits.ts";
+import { operators, visitors } from "../../http/exchange/caller.ts";
+import { respondData, respondProblem, withPosition } from "../../http/exchange/http-exchange.ts";
+import { itemNotFound } from "../../http/exchange/problem.ts";
+import { withExport } from "../../http/exported.ts";
+import { featureApi } from "../../http/feature-api.ts";
+import type { Call } from "../../http/route.ts";
+import { mediaTypes, route } from "../../http/route.ts";
+import { text, word } from "../../http/schemas/fields.ts";
+import { readValue } from "../../http/schemas/reader.ts";
+import { data, page, string } from "../../http/schemas/replies.ts";
+import type { PathParameter } from "../../http/schemas/url.ts";
+import { allDigits, freshness, parameter, parseDigits } from "../../http/schemas/url.ts";
+import { exportItems } from "./export-items.ts";
+import { changeBody, itemBody } from "./item-body.ts";
+import { addItem, changeItem } from "./item-changes.ts";
+import { itemFilters, listItems } from "./item-lists.ts";
+import { itemRefusals } from "./refusals.ts";
+import { itemReply } from "./schemas.ts";
+
+/** By its id if it is all digits. An id that no item can have is reported as not found. */
+const itemInPath: PathParameter<Exclude<ItemReference, { kind: "sku" }>> = {
+  schema: string,
+  read(given) {
+    if (!allDigits.test(given)) {
+      const name = readValue(text, given, "the item's name");
+      return "status" in name ? name : { value: { kind: "name", name: name.value } };
+    }
+    const id = parseDigits(given) ?? 0;
+    return id >= 1 && id <= requestLimits.itemsMax
+      ? { value: { kind: "id", id: itemId(id) } }
+      : itemNotFound(given);
+  },
+};
+
+function lookUpItem({
+  context,
+  exchange,
+  parameter: item,
+  consistency,
+}: Call<Exclude<ItemReference, { kind: "sku" }>>): void {
+  context.items.read({
+    exchange,
+    query: { kind: "item", item: item.kind === "id" ? item.id : item.name },
+    limit: 1,
+    cacheable: item,
+    consistency,
+    show({ position, rows: [row] }, headers) {
+      if (row === undefined)
+        respondProblem(exchange, itemNotFound(referenceText(item)), withPosition(headers, position));
+      else respondData(exchange, context.renderer.item(row), withPosition(headers, row.changed));
+    },
+  });
+}
+
+const counter = {
+  name: "bazaar_item_changes_total",
+  help: "Answered additions and changes of items by outcome.",
+} as const;
+
+const list = route("GET /{items}", {
+  summary: "List items, ascending by id.",
+  allow: visitors,
+  query: { ...itemFilters, ...freshness },
+  reply: page(itemReply),
+  handle: listItems,
+});
+
+const decimalMark = parameter(
+  "For an export: what separates the decimals of prices.",
+  word("comma", "point"),
+);
+
+export const api = featureApi({
+  routes: [
+    withExport(list, { decimal: decimalMark }, exportItems, operators("read", "stock")),
+    route("POST /{items}", {
+      summary: "Add an item.",
+      allow: operators("stock"),
+      unreadBody: mediaTypes(itemBody),
+      reply: data(itemReply),
+      changes: { commands: ["add-item"], counter },
+      handle: addItem,
+    }),
+    route("GET /{items}/:name", {
+      summary: "Look an item up by its name, or by its id if it is all digits.",
+      allow: visitors,
+      parameter: itemInPath,
+      query: freshness,
+      reply: data(itemReply),
+      errors: ["item-not-found"],
+      handle: lookUpItem,
+    }),
+    route("PATCH /{items}/:name", {
+      summary:
+        "Change an item: its price, texts, terms, product or uses, or its stock at a location by so many units more or, if negative, fewer.",
+      allow: operators("stock"),
+      parameter: itemInPath,
+      unreadBody: mediaTypes(changeBody),
+      reply: data(itemReply),
+      changes: { commands: ["change-item", "edit-item"], counter },
+      handle: changeItem,
+    }),
+  ],
+  replies: {
+    "item-added": { show: ({ item }, { renderer }) => renderer.item(item) },
+    "item-changed": { show: ({ item }, { renderer }) => renderer.item(item) },
+  },
+  refusals: itemRefusals,
+  changes: { "item-added": { item: itemReply }, "item-changed": { item: itemReply }, "item-restocked": {} },
+});

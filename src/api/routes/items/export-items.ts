@@ -1,0 +1,65 @@
+/** The export of all items, which can be edited and imported again. */
+
+import { boolean } from "../../../lib/codec.ts";
+import { stockSince } from "../../../market/items/item-links.ts";
+import { defaultLocation, stockAt } from "../../../market/items/item-stock.ts";
+import { locationRow } from "../../../market/stock/locations.ts";
+import type { ItemRow } from "../../../market/tables/rows.ts";
+import { decimal } from "../../../market/values/money.ts";
+import { type Cell, csvLine } from "../../../processes/frontend/exports/csv-table.ts";
+import type { ExportTable } from "../../../processes/frontend/exports/exports.ts";
+import { describeExported } from "../../spreadsheets/columns/exported-item.ts";
+import { type ItemColumn, itemColumns } from "../../spreadsheets/columns/item-columns.ts";
+import { linkCell, linkColumns } from "../../spreadsheets/columns/link-columns.ts";
+import { storeHeading } from "../../spreadsheets/columns/store-columns.ts";
+import { termCell, termColumns } from "../../spreadsheets/columns/term-columns.ts";
+
+const headingsOf = (columns: readonly ItemColumn[]): readonly string[] =>
+  columns.map((column) => itemColumns[column][0]);
+
+/** Empty where the item never was, and everywhere if it has no stock of its own. */
+function quantityCell(item: ItemRow, location: string): Cell {
+  if (location === defaultLocation) return item.links?.hasNoStock ? undefined : stockAt(item).quantity;
+  return item.places?.find((place) => place.location === location)?.quantity;
+}
+
+/** A byte order mark, by which spreadsheets recognise UTF-8: this table is made to be edited in one. */
+const byteOrderMark = "\ufeff";
+
+export async function* exportItems(
+  ...[reads, renderer, { format, decimal: mark }, market]: Parameters<
+    ExportTable<{ readonly decimal?: "comma" | "point" }>
+  >
+): AsyncGenerator<string, void> {
+  if (format === "jsonl") {
+    for await (const items of reads.items()) yield items.map((item) => `${renderer.item(item)}\n`).join("");
+    return;
+  }
+  const [all, [hasLinks]] = await Promise.all([
+    reads.rows({ kind: "locations" }, locationRow, stockSince),
+    reads.rows({ kind: "has-links" }, boolean, stockSince),
+  ]);
+  const locations = all.length > 1 ? all.map(({ name }) => name) : [defaultLocation];
+  const links = hasLinks ? linkColumns : [];
+  const decimalComma = mark === "comma";
+  const separator = decimalComma ? ";" : ",";
+  const line = (item: ItemRow): string => {
+    const { name, sku, title, topic, priceMinor, terms } = item;
+    const amount = decimal(priceMinor, renderer.digits);
+    const cells = [
+      ...[name, sku, title, topic, decimalComma ? amount.replace(".", ",") : amount],
+      ...locations.map((location) => quantityCell(item, location)),
+      ...termColumns.map((column) => termCell(column, terms)),
+      ...links.map((column) => linkCell(column, item.links)),
+      describeExported(item, market),
+    ];
+    return csvLine(cells, separator);
+  };
+  const headings = [
+    ...headingsOf(["name", "sku", "title", "topic", "price"]),
+    ...(all.length > 1 ? all.map(storeHeading) : headingsOf(["quantity"])),
+    ...headingsOf([...termColumns, ...links, "exported"]),
+  ];
+  yield byteOrderMark + csvLine(headings, separator);
+  for await (const items of reads.items()) yield items.map(line).join("");
+}

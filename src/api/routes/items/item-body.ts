@@ -1,0 +1,250 @@
+/** The bodies of `POST /<resource>` (a new item) and of `PATCH` (changes to an item). */
+
+import type { CommandOf } from "../../../app/schema.ts";
+import type { ItemDefinition } from "../../../market/definition/definition.ts";
+import type { ItemTerms, TermsChange } from "../../../market/items/item-terms.ts";
+import { requestLimits } from "../../../market/values/request-limits.ts";
+import { noteField } from "../../http/route.ts";
+import { flag, integerIn, newName, newText, price, sku, text, time } from "../../http/schemas/fields.ts";
+import type { Reader, ValuesOf } from "../../http/schemas/reader.ts";
+import {
+  annotate,
+  convert,
+  describe,
+  Invalid,
+  invalid,
+  missing,
+  object,
+  optional,
+} from "../../http/schemas/reader.ts";
+import { nullable } from "../../http/schemas/replies.ts";
+import { options, readLinks, readStocks, stocks, uses } from "./link-fields.ts";
+
+const { stockMax } = requestLimits;
+const stock = integerIn(0, stockMax);
+const removable = <T>(meaning: string, schema: Reader<T>) =>
+  optional(describe(`${meaning} \`null\` removes it.`, nullable(schema)));
+
+/** `null` removes a term, and so does `retired: false`. */
+export const saleTermFields = {
+  retired: removable(
+    "`true`: it cannot be ordered, and is missing from lists. Its orders and holds stay.",
+    flag,
+  ),
+  maxPerOrder: removable("Units that one order may have.", integerIn(1, stockMax)),
+  maxPerCustomer: removable(
+    "Units that one `customer` may buy or hold, over all orders that are not cancelled. Orders must then name their customer. Orders from before the limit was first set do not count.",
+    integerIn(1, stockMax),
+  ),
+  availableFrom: removable("From when it can be bought.", time),
+  availableUntil: removable("Until when it can be bought; not before `availableFrom`.", time),
+};
+const termFields = {
+  ...saleTermFields,
+  unit: removable(
+    "What one unit is, such as `g`. Quantities are whole numbers: sell 300 g, not 0.3 kg.",
+    newText,
+  ),
+};
+
+/** What is wrong with the two dates of one request or row, as a sentence without its full stop. */
+export function periodProblem({
+  availableFrom: from,
+  availableUntil: until,
+}: TermsChange): string | undefined {
+  if (typeof from !== "number" || typeof until !== "number" || from <= until) return undefined;
+  const [start, end] = [from, until].map((ms) => new Date(ms).toISOString());
+  return `availableFrom (${start}) is after availableUntil (${end}), so the item could never be bought; swap or correct them`;
+}
+
+/** Separates the terms from the other fields. */
+export function splitTerms<Body extends ValuesOf<typeof termFields>>(
+  body: Body,
+): { readonly terms: TermsChange; readonly others: Omit<Body, keyof typeof termFields> } | Invalid {
+  const terms: Record<string, unknown> = {};
+  const others: Record<string, unknown> = {};
+  for (const [name, value] of Object.entries(body)) {
+    if (name in termFields) terms[name] = value === false ? null : value;
+    else others[name] = value;
+  }
+  const wrong = periodProblem(terms);
+  return wrong === undefined ? { terms, others: others as Body } : invalid(wrong);
+}
+
+const isEmpty = (fields: object): boolean => Object.keys(fields).length === 0;
+
+type Noted = ValuesOf<typeof noteField>;
+
+interface TextSchemas {
+  readonly name: Reader<string>;
+  readonly other: Reader<string>;
+}
+
+const nameMeaning = "Unique, and not all digits. Orders keep the name that they were placed under.";
+const itemPrice = describe("In the currency's smallest unit, such as cents.", price);
+
+const labels = (other: Reader<string>) => ({
+  title: optional(describe("A longer name.", other)),
+  topic: optional(describe("A group, by which items can be listed.", other)),
+  sku: optional(describe("Your own unique code, such as a barcode.", sku)),
+});
+
+function newItem({ name, other }: TextSchemas): Reader<ItemDefinition & Noted> {
+  const body = object("an item", {
+    name: describe(nameMeaning, name),
+    ...labels(other),
+    priceMinor: itemPrice,
+    quantity: optional(
+      describe(
+        "The units at first. It may be absent with `uses`: then the item has no stock of its own.",
+        stock,
+      ),
+    ),
+    location: optional(describe("Where `quantity` is. By default at `default`.", text)),
+    locations: optional(stocks),
+    product: optional(newText),
+    options: optional(options),
+    uses: optional(uses),
+    ...termFields,
+    ...noteField,
+  });
+  return convert(body, (fields) => {
+    const split = splitTerms(fields);
+    if (split instanceof Invalid) return split;
+    // A new item has none to remove.
+    const terms: ItemTerms = Object.fromEntries(
+      Object.entries(split.terms).filter(([, term]) => term !== null),
+    );
+    const { name, title, topic, sku, priceMinor, note } = fields;
+    const texts = {
+      name,
+      priceMinor,
+      ...(title && { title }),
+      ...(topic && { topic }),
+      ...(sku && { sku }),
+      ...(note && { note }),
+    };
+    const links = readLinks(fields);
+    const units = readStocks(fields);
+    if (links instanceof Invalid) return links;
+    if (units instanceof Invalid) return units;
+    const { product, uses: used } = links;
+    return {
+      ...texts,
+      ...units,
+      ...(!isEmpty(terms) && { terms }),
+      ...(product && { product }),
+      ...(used && { uses: used }),
+    };
+  });
+}
+
+/** A command that changes an item, without the item. */
+export type ItemChange =
+  | Omit<CommandOf<"change-item">, "id" | "item">
+  | Omit<CommandOf<"edit-item">, "id" | "item">;
+
+function itemChange({ other }: TextSchemas): Reader<ItemChange & Noted> {
+  const fields = {
+    priceMinor: optional(itemPrice),
+    delta: optional(
+      describe("Units to add to the stock, or to remove if negative.", integerIn(-stockMax, stockMax)),
+    ),
+    ...labels(other),
+    name: optional(describe(nameMeaning, newName)),
+    onHand: optional(
+      describe("Of a stocktake: the units that were counted, held ones included.", integerIn(0, stockMax)),
+    ),
+    expected: optional(
+      describe(
+        "Of a stocktake: what the market had at the location when you began: `quantity` + `held`, or with `uses`, `ownQuantity` + `held`. If that has changed since, the count is refused.",
+        integerIn(0),
+      ),
+    ),
+    location: optional(describe("Of `delta` or of a stocktake. By default `default`.", text)),
+    product: removable("The product of which it is a variant (docs/stock.md).", newText),
+    options: optional(options),
+    uses: removable("Each unit that is sold also takes these units of other items.", uses),
+    ...termFields,
+  };
+  const read = (body: ValuesOf<typeof fields>): ItemChange | Invalid => {
+    if (isEmpty(body))
+      return invalid(`nothing is to change; give at least one of ${Object.keys(fields).join(", ")}`);
+    const split = splitTerms(body);
+    if (split instanceof Invalid) return split;
+    const {
+      onHand,
+      expected,
+      priceMinor,
+      delta,
+      location,
+      product: _,
+      options: __,
+      uses: ___,
+      ...texts
+    } = split.others;
+    const links = readLinks(body);
+    if (links instanceof Invalid) return links;
+    if (location !== undefined && (delta ?? onHand ?? expected) === undefined)
+      return invalid("location says where the stock changes; add delta, or onHand and expected");
+    const later = { ...links, ...(location !== undefined && { location }) };
+    const amounts = {
+      ...(priceMinor !== undefined && { priceMinor }),
+      ...(delta !== undefined && { delta }),
+    };
+    const terms = isEmpty(split.terms) ? undefined : split.terms;
+    const edit = {
+      kind: "edit-item",
+      ...amounts,
+      ...later,
+      ...(terms && { terms }),
+      ...(!isEmpty(texts) && { texts }),
+    } as const;
+    if (onHand === undefined && expected === undefined)
+      // Fields that every market knows are sent in a form that every market knows.
+      return (terms ?? texts.name) === undefined && isEmpty(later)
+        ? { kind: "change-item", ...amounts, ...texts }
+        : edit;
+    if (delta !== undefined)
+      return invalid("a change has either delta or onHand, not both; leave one of them out");
+    if (onHand === undefined) return missing("onHand", fields.onHand);
+    return expected === undefined
+      ? missing("expected", fields.expected)
+      : { ...edit, count: { onHand, expected } };
+  };
+  return convert(object("a change", { ...fields, ...noteField }), ({ note, ...body }) => {
+    const change = read(body);
+    return note === undefined || change instanceof Invalid ? change : { ...change, note };
+  });
+}
+
+const cleaned: TextSchemas = { name: newName, other: newText };
+
+export const itemBody = annotate(newItem(cleaned), {
+  title: "NewItem",
+  dependentRequired: { options: ["product"], location: ["quantity"] },
+  not: {
+    oneOf: [
+      { required: ["quantity", "locations"] },
+      { properties: { quantity: false, locations: false, uses: false } },
+    ],
+  },
+  examples: [{ name: "Something new", priceMinor: 100, quantity: 10 }],
+});
+
+export const changeBody = annotate(itemChange(cleaned), {
+  title: "ItemChange",
+  minProperties: 1,
+  dependentRequired: { onHand: ["expected"], expected: ["onHand"], options: ["product"] },
+  dependentSchemas: {
+    location: { anyOf: [{ required: ["delta"] }, { required: ["onHand"] }] },
+    options: { properties: { product: { type: "string" } } },
+  },
+  not: { oneOf: [{ required: ["delta", "onHand"] }, { required: ["note"], maxProperties: 1 }] },
+  examples: [{ delta: 1 }],
+});
+
+/** Under the first rules texts were not cleaned. Requests from that time are recognised by their original texts. */
+const original: TextSchemas = { name: text, other: text };
+export const originalItemBody = newItem(original);
+export const originalChangeBody = itemChange(original);

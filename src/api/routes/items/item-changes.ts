@@ -1,0 +1,78 @@
+/** `POST` and `PATCH` of items. */
+
+import type { ItemReference } from "../../../market/items/item-reference.ts";
+import { tryReadReply } from "../../../processes/frontend/backends/decoding.ts";
+import { countResult, determineResult, encode } from "../../../processes/frontend/writes/change-result.ts";
+import {
+  firstRulesIdentity,
+  type RequestIdentity,
+} from "../../../processes/frontend/writes/request-identity.ts";
+import { answerChange, readChangeBody } from "../../../processes/frontend/writes/submit-change.ts";
+import { reject } from "../../http/exchange/http-exchange.ts";
+import { unsupported } from "../../http/exchange/problem.ts";
+import type { Call, NewCommand } from "../../http/route.ts";
+import { actorOf, outcomesOf, submit } from "../../http/route.ts";
+import type { Reader } from "../../http/schemas/reader.ts";
+import { readValue } from "../../http/schemas/reader.ts";
+import { changeBody, itemBody, originalChangeBody, originalItemBody } from "./item-body.ts";
+
+export function addItem(call: Call): void {
+  submitItem(call, itemBody, originalItemBody, (item) => ({ kind: "add-item", item }));
+}
+
+export function changeItem(call: Call<ItemReference>): void {
+  submitItem(call, changeBody, originalChangeBody, (change) => ({ ...change, item: call.parameter }));
+}
+
+/** `original`: reads the body as the first rules did. */
+function submitItem<Body extends { readonly note?: string }>(
+  call: Call,
+  schema: Reader<Body>,
+  original: Reader<Body>,
+  commandFor: (body: Omit<Body, "note">) => NewCommand,
+): void {
+  const { context, exchange } = call;
+  readChangeBody(context, exchange, (given) => {
+    const submitCleaned = (): void => {
+      const body = readValue(schema, given);
+      if ("status" in body) return reject(exchange, body);
+      const early = "sku" in body.value ? unsupported(context.replicas.rules, 2, "skus") : undefined;
+      const { note, ...fields } = body.value;
+      return early === undefined ? submit(call, commandFor(fields), { note }) : reject(exchange, early);
+    };
+    const identity = firstRulesIdentity(context, exchange);
+    const uncleaned = identity && readValue(original, given);
+    if (identity === undefined || uncleaned === undefined || "status" in uncleaned) return submitCleaned();
+    return answerFromFirstRules(call, identity, commandFor(uncleaned.value), submitCleaned);
+  });
+}
+
+/**
+ * Under the first rules, a change of an item was recognised by its texts as they were sent; today texts are
+ * cleaned first. As long as answers from that time are remembered, the change is first submitted in the old
+ * form. This repeats an existing answer and executes nothing. `otherwise` is called if there is none.
+ */
+function answerFromFirstRules(
+  call: Call,
+  identity: RequestIdentity,
+  command: NewCommand,
+  otherwise: () => void,
+): void {
+  const { context, exchange } = call;
+  const by = actorOf(context, exchange);
+  const nowMs = context.now();
+  if (context.replicas.admission(nowMs, 1) !== "open") return otherwise();
+  return context.replicas.submit(
+    nowMs,
+    encode({ ...command, id: identity.id(0), ...(by && { by }) }),
+    (settlement, settledMs) => {
+      const { outcome } = settlement;
+      const reply = outcome.kind === "reply" ? tryReadReply(outcome.reply) : undefined;
+      if (reply?.kind !== "replayed") return otherwise();
+      return determineResult(context, settlement, identity, (result) => {
+        countResult(outcomesOf(call), result);
+        answerChange(context, exchange, identity, result, settledMs - nowMs);
+      });
+    },
+  );
+}

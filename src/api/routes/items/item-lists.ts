@@ -1,0 +1,146 @@
+/** `GET /<resource>`: lists of items by id, name, stock or sales, of those that run low, and of retired ones. */
+
+import { itemId } from "../../../lib/units.ts";
+import { stockSince } from "../../../market/items/item-links.ts";
+import type { ItemOrder, ItemRank } from "../../../market/items/item-ranking.ts";
+import { rankOf } from "../../../market/items/item-ranking.ts";
+import type { ItemRow } from "../../../market/tables/rows.ts";
+import { requestLimits } from "../../../market/values/request-limits.ts";
+import { renderPage, writeCursor } from "../../../processes/frontend/reads/cached-replies.ts";
+import type { ItemRead } from "../../../processes/frontend/reads/item-reads.ts";
+import { reject, respond, withPosition } from "../../http/exchange/http-exchange.ts";
+import type { Problem } from "../../http/exchange/problem.ts";
+import { describeValue, malformed, unsupported } from "../../http/exchange/problem.ts";
+import type { Call } from "../../http/route.ts";
+import type { RouteContext } from "../../http/route-context.ts";
+import { anyText, sku, text, word } from "../../http/schemas/fields.ts";
+import type { ValuesOf } from "../../http/schemas/reader.ts";
+import { digits, limit, parameter } from "../../http/schemas/url.ts";
+
+export const itemFilters = {
+  topic: parameter("Only items of this topic.", text),
+  product: parameter("Only the variants of this product.", text),
+  sku: parameter("The one item that has this sku, or none. Cannot be combined with other filters.", sku),
+  q: parameter("Only items with this text in their name or title. Upper and lower case are the same.", text),
+  sort: parameter(
+    "By default `id`. `stock`: the lowest first; `sales`: the most traded first.",
+    word("id", "name", "stock", "sales"),
+  ),
+  maxQuantity: parameter(
+    "Only items that run low: at most so many units can be bought.",
+    digits(0, requestLimits.stockMax),
+  ),
+  retired: parameter("`true`: list the retired items instead of the others.", word("true", "false")),
+  limit,
+  after: parameter("The `next` of the previous page.", anyText),
+};
+
+type Filters = ValuesOf<typeof itemFilters>;
+type ItemsQuery = Pick<ItemRead, "query" | "limit" | "cacheable">;
+
+export function listItems({
+  context,
+  exchange,
+  query: filters,
+  consistency,
+}: Call<undefined, Filters>): void {
+  const list = readList(filters, context);
+  if ("status" in list) return reject(exchange, list);
+  const nextOf = list.query.kind === "ranked-items" ? rankCursor(list.query.sort) : undefined;
+  return context.items.read({
+    exchange,
+    ...list,
+    consistency,
+    show: (content, headers) =>
+      respond(
+        exchange,
+        200,
+        renderPage(context.renderer, content, nextOf),
+        withPosition(headers, content.position),
+      ),
+  });
+}
+
+function readList(filters: Filters, { replicas: { rules } }: RouteContext): ItemsQuery | Problem {
+  const { sku, sort, maxQuantity, retired } = filters;
+  if (sku !== undefined) {
+    const other = Object.keys(itemFilters).find((name) => name !== "sku" && name in filters);
+    if (other !== undefined) return malformed(`sku names one item; leave ${other} out`);
+    return unsupported(rules, 2, "skus") ?? { query: { kind: "sku", sku }, limit: 1, cacheable: undefined };
+  }
+  const early = filters.product === undefined ? undefined : unsupported(rules, stockSince, "products");
+  if (early !== undefined) return early;
+  if ((sort ?? maxQuantity ?? retired) === undefined) return listById(filters);
+  return unsupported(rules, 4, "this filter") ?? rankedList(filters);
+}
+
+const textsOf = ({ topic, q, product }: Filters) => ({
+  ...(product !== undefined && { product }),
+  ...(topic !== undefined && { topic }),
+  ...(q !== undefined && { q }),
+});
+
+function listById(filters: Filters): ItemsQuery | Problem {
+  const { limit = requestLimits.pageDefault, after: cursor, topic, q, product } = filters;
+  const after = cursor === undefined ? 0 : readCursor(cursor);
+  if (typeof after !== "number") return after;
+  const isCached =
+    after === 0 &&
+    q === undefined &&
+    (topic === undefined || product === undefined) &&
+    limit === requestLimits.pageDefault;
+  return {
+    query: { kind: "items", ...textsOf(filters), after, limit: limit + 1 },
+    limit,
+    cacheable: isCached ? { kind: "page", topic, product } : undefined,
+  };
+}
+
+function rankedList(filters: Filters): ItemsQuery | Problem {
+  const { limit = requestLimits.pageDefault, sort = "id", after: cursor, maxQuantity, retired } = filters;
+  const after = cursor === undefined ? undefined : readRankCursor(cursor, sort);
+  if (after !== undefined && "status" in after) return after;
+  return {
+    query: {
+      kind: "ranked-items",
+      sort,
+      ...textsOf(filters),
+      ...(maxQuantity !== undefined && { maxQuantity }),
+      retired: retired === "true",
+      ...(after && { afterValue: String(after.value), afterId: after.id }),
+      limit: limit + 1,
+    },
+    limit,
+    cacheable: undefined,
+  };
+}
+
+const foreignCursor = (cursor: string): Problem =>
+  malformed(
+    `after must be the next of an earlier page of the same list, as it was given; got ${describeValue(cursor)}`,
+  );
+
+export function readCursor(cursor: string): number | Problem {
+  const [, id] = /^i([0-9]{1,9})$/.exec(Buffer.from(cursor, "base64url").toString("latin1")) ?? [];
+  return id !== undefined && writeCursor(Number(id)) === cursor ? Number(id) : foreignCursor(cursor);
+}
+
+/** The cursor after an item of a ranked list. Opaque to clients. */
+function rankCursor(sort: ItemOrder): (last: ItemRow) => string {
+  return (last) => {
+    const { value, id } = rankOf(sort, last);
+    return Buffer.from(JSON.stringify([sort, value, id])).toString("base64url");
+  };
+}
+
+function readRankCursor(cursor: string, sort: ItemOrder): ItemRank | Problem {
+  try {
+    const [by, value, id] = JSON.parse(Buffer.from(cursor, "base64url").toString()) as readonly unknown[];
+    const isValue = typeof value === (sort === "name" ? "string" : "number");
+    if (by === sort && isValue && Number.isSafeInteger(id) && (id as number) > 0)
+      return { value: value as string | number, id: itemId(id as number) };
+  } catch {
+    // It is none of ours.
+  }
+  return foreignCursor(cursor);
+}

@@ -1,0 +1,30 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { fateOf, shareWorld } from "../../../processes/frontend/testing/fake-world.test-support.ts";
+
+const world = shareWorld();
+const terms = ["maxPerOrder", "maxPerCustomer", "availableFrom", "availableUntil", "unit", "retired"];
+
+test("a new item may say that it has no terms", async () => {
+  const none = Object.fromEntries(terms.map((term) => [term, null]));
+  const { status, body } = await world.post("/stocks", {
+    name: "Plain",
+    priceMinor: 1,
+    quantity: 1,
+    ...none,
+  });
+  assert.equal(status, 200);
+  for (const term of terms) assert.ok(!(term in (body as unknown as { data: object }).data), term);
+});
+
+test("a sale cannot end after the year 9999, wherever the clock stands", async () => {
+  const item = { name: "Late", priceMinor: 1, quantity: 1, availableUntil: "9999-12-31T23:59:59-05:00" };
+  assert.deepEqual(fateOf(await world.post("/stocks", item)), [400, "malformed"]);
+});
+
+test("a new item's sale cannot end before it begins", async () => {
+  const item = { name: "Brief", priceMinor: 1, quantity: 1, availableFrom: "2027-03-01 09:00:00+0100" };
+  const add = (availableUntil: string) => world.post("/stocks", { ...item, availableUntil });
+  assert.deepEqual(fateOf(await add("2027-03-01t07:59z")), [400, "malformed"]);
+  assert.equal((await add("2027-03-01t08:01z")).status, 200);
+});

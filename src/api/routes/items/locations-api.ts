@@ -1,0 +1,128 @@
+/** Locations and transfers over HTTP. */
+
+import { renderLocation } from "../../../features/items/add-location.ts";
+import { renderTransfer } from "../../../features/items/locations.ts";
+import { hasRepeatedName, stockSince } from "../../../market/items/item-links.ts";
+import { locationRow } from "../../../market/stock/locations.ts";
+import { requestLimits } from "../../../market/values/request-limits.ts";
+import { readCurrent } from "../../../processes/frontend/reads/read-services.ts";
+import { operators, visitors } from "../../http/exchange/caller.ts";
+import { featureApi } from "../../http/feature-api.ts";
+import { noteField, route, submit } from "../../http/route.ts";
+import { flag, integerIn, newText, text } from "../../http/schemas/fields.ts";
+import { annotate, convert, describe, invalid, list, object, optional } from "../../http/schemas/reader.ts";
+import { array, boolean, data, integer, named, reply, string } from "../../http/schemas/replies.ts";
+import { namingItem } from "./link-fields.ts";
+import { quote } from "./refusals.ts";
+
+const shownLocation = named("Location", reply({ name: string, sells: boolean }));
+
+const shownTransfer = named(
+  "Transfer",
+  reply({ from: string, to: string, lines: array(reply({ id: integer, name: string, quantity: integer })) }),
+);
+
+const sells = optional(
+  describe("`false`: its units cannot be bought, as for damaged or incoming goods.", flag),
+);
+
+const line = namingItem("a line", { quantity: integerIn(1, requestLimits.stockMax) });
+
+const transferBody = annotate(
+  convert(
+    object("a transfer", {
+      from: text,
+      to: text,
+      lines: list("lines", line, requestLimits.linesPerOrder),
+      ...noteField,
+    }),
+    (body) =>
+      hasRepeatedName([body.from, body.to]) ? invalid("from and to are the same location; name two") : body,
+  ),
+  { title: "NewTransfer", examples: [{ from: "default", to: "north", lines: [{ id: 1, quantity: 1 }] }] },
+);
+
+const counter = {
+  name: "bazaar_location_changes_total",
+  help: "Answered additions of locations and transfers by outcome.",
+} as const;
+
+const ofLocation = { facts: { location: string } } as const;
+
+export const api = featureApi({
+  routes: [
+    route("GET /locations", {
+      summary:
+        "All locations, in the order of their creation. Orders without `from` take units in this order.",
+      allow: visitors,
+      since: stockSince,
+      query: {},
+      reply: data(array(shownLocation)),
+      handle: ({ context, exchange }) =>
+        readCurrent(
+          context,
+          exchange,
+          { kind: "locations" },
+          locationRow,
+          (rows) => `[${rows.map(renderLocation).join()}]`,
+        ),
+    }),
+    route("POST /locations", {
+      summary: "Add a location. It cannot be changed or removed later.",
+      allow: operators("stock"),
+      since: stockSince,
+      body: annotate(object("a location", { name: newText, sells }), {
+        title: "NewLocation",
+        examples: [{ name: "north" }],
+      }),
+      reply: data(shownLocation),
+      changes: { commands: ["add-location"], counter },
+      handle: (call) => submit(call, { kind: "add-location", sells: true, ...call.body }),
+    }),
+    route("POST /transfers", {
+      summary: "Move free units from one location to another: those of all lines, or none.",
+      allow: operators("stock"),
+      since: stockSince,
+      body: transferBody,
+      reply: data(shownTransfer),
+      changes: { commands: ["transfer"], counter },
+      handle(call) {
+        const { note, ...transfer } = call.body;
+        submit(call, { kind: "transfer", ...transfer }, { note });
+      },
+    }),
+  ],
+  replies: {
+    location: { show: ({ location }) => renderLocation(location) },
+    transferred: { show: ({ transfer }) => renderTransfer(transfer) },
+  },
+  refusals: {
+    "location-not-found": {
+      ...ofLocation,
+      status: 404,
+      meaning: "There is no such location.",
+      message: ({ location }) =>
+        `There is no location ${quote(location)}. Correct the name, or add it with POST /locations.`,
+    },
+    "location-not-selling": {
+      ...ofLocation,
+      status: 422,
+      meaning: "`from` names a location that does not sell.",
+      isFinal: true,
+      message: ({ location }) =>
+        `The location ${quote(location)} does not sell. Name another, or transfer its units to one that does.`,
+    },
+    "location-taken": {
+      ...ofLocation,
+      status: 409,
+      meaning: "A location has this name already.",
+      isFinal: true,
+      message: ({ location }) =>
+        `There is a location ${quote(location)} already. Use it, or choose another name.`,
+    },
+  },
+  changes: {
+    "location-added": { location: shownLocation },
+    "units-transferred": { transfer: shownTransfer },
+  },
+});

@@ -1,0 +1,146 @@
+import assert from "node:assert/strict";
+import { describe, test } from "node:test";
+import { linesOf, shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
+
+async function warehouses(t: Parameters<typeof shopFor>[0]) {
+  const shop = await shopFor(t);
+  for (const name of ["north", "south", "damaged"])
+    await shop.ok("POST /locations", { name, sells: name !== "damaged" });
+  await shop.add("Shoe", {
+    locations: [
+      { name: "south", quantity: 5 },
+      { name: "North", quantity: 3 },
+    ],
+  });
+  await shop.add("Sock", { quantity: 4, location: "south" });
+  const where = async (item = "Shoe"): Promise<string> => {
+    const { quantity, locations } = await shop.ok(`GET /stocks/${item}`);
+    return [
+      quantity,
+      ...locations.map((each: Record<string, unknown>) => `${each.name} ${each.quantity}+${each.held}`),
+    ].join(", ");
+  };
+  return { ...shop, where };
+}
+
+const sources = ({ lines }: { lines: { from: { location: string; quantity: number }[] }[] }): string[] =>
+  lines.map(({ from }) => from.map(({ location, quantity }) => `${location} ${quantity}`).join());
+
+describe("locations", { concurrency: true }, () => {
+  test("give everything from the first that has it, otherwise one after another", async (t) => {
+    const { ok, refused, where } = await warehouses(t);
+    assert.deepEqual(sources(await ok("POST /holds", linesOf({ Shoe: 1, Sock: 1 }))), ["south 1", "south 1"]);
+    assert.deepEqual(sources(await ok("POST /orders", linesOf({ Shoe: 1 }))), ["north 1"]);
+    const whole = await refused("insufficient-stock", "POST /orders", {
+      ...linesOf({ Shoe: 5 }),
+      split: false,
+    });
+    assert.deepEqual([whole.available, whole.held], [4, 1]);
+    assert.match(whole.message, /there are 4 at "south", not 5/);
+    assert.equal(
+      (await refused("insufficient-stock", "POST /orders", { ...linesOf({ Shoe: 3 }), from: ["north"] }))
+        .held,
+      undefined,
+    );
+    assert.equal(
+      (
+        await refused("insufficient-stock", "POST /orders", {
+          ...linesOf({ Shoe: 3 }),
+          from: ["north", "NORTH"],
+        })
+      ).available,
+      2,
+    );
+    const split = await ok("POST /orders", { ...linesOf({ Shoe: 5 }), from: ["south", "north"] });
+    assert.deepEqual([sources(split), await where()], [["south 4,north 1"], "1, north 1+0, south 0+1"]);
+    await refused("location-not-selling", "POST /orders", { ...linesOf({ Shoe: 1 }), from: ["damaged"] });
+    await refused("location-not-found", "POST /holds", { ...linesOf({ Shoe: 1 }), from: ["west"] });
+  });
+
+  test("get returned units back, the last taken first, unless the return names another", async (t) => {
+    const { ok, where } = await warehouses(t);
+    const { number } = await ok("POST /orders", linesOf({ Shoe: 7 }));
+    await ok(`POST /orders/${number}/return`, { lines: [{ line: 0, quantity: 1 }] });
+    assert.equal(await where(), "2, north 0+0, south 2+0");
+    const { returns } = await ok(`POST /orders/${number}/return`, {
+      lines: [{ line: 0, quantity: 4 }],
+      location: "Damaged",
+    });
+    assert.deepEqual(
+      [returns[1].location, await where()],
+      ["damaged", "2, north 0+0, south 2+0, damaged 4+0"],
+    );
+    await ok(`POST /orders/${number}/cancel`);
+    assert.equal(await where(), "4, north 2+0, south 2+0, damaged 4+0");
+  });
+
+  test("transfer all lines or none, and never held units", async (t) => {
+    const { ok, refused, where, world } = await warehouses(t);
+    await ok("POST /holds", linesOf({ Sock: 2 }));
+    const way = { from: "south", to: "damaged" };
+    await refused("insufficient-stock", "POST /transfers", { ...way, ...linesOf({ Shoe: 1, Sock: 3 }) });
+    await refused("insufficient-stock", "POST /transfers", {
+      ...way,
+      lines: [
+        { name: "Shoe", quantity: 3 },
+        { id: 11, quantity: 3 },
+      ],
+    });
+    await refused("malformed", "POST /transfers", { from: "south", to: "South", ...linesOf({ Shoe: 1 }) });
+    await ok("POST /transfers", { ...way, ...linesOf({ Shoe: 2 }) });
+    assert.equal(await where(), "6, north 3+0, south 3+0, damaged 2+0");
+    const [{ stock }] = await ok(`GET /changes?after=${world.market.position - 1}`);
+    assert.deepEqual(stock, [
+      { id: 11, quantity: -2, location: "south" },
+      { id: 11, quantity: 0, location: "damaged", aside: 2 },
+    ]);
+  });
+
+  test("are in the exports of orders and movements", async (t) => {
+    const { ok, world } = await warehouses(t);
+    await ok("POST /orders", linesOf({ Shoe: 6 }));
+    const exported = async (table: string) => (await fetch(`${world.url}/${table}?format=csv`)).text();
+    assert.match(await exported("orders"), /,from\r\n.*,"north: 3, south: 3"\r\n$/);
+    assert.match(
+      await exported("changes"),
+      /,location,aside\r\n.*order-placed,11,Shoe,,-3,[^\r]*,south,\r\n$/s,
+    );
+  });
+
+  test("are not renamed by a heading of an export, and an export of another market is not taken for an edit", async (t) => {
+    const [{ world }, other] = [await warehouses(t), await shopFor(t)];
+    const exported = await (await fetch(`${world.url}/stocks?format=csv`)).text();
+    const load = (body: string) =>
+      world.get("/stocks/import?dryRun=true", {
+        method: "POST",
+        headers: { "content-type": "text/csv" },
+        body,
+      });
+    assert.match(
+      JSON.stringify((await load(exported.replace("@ north", "@ nord"))).body),
+      /adds the location .{2}nord.*count twice/,
+    );
+    await other.ok("PATCH /stocks/FishCo", { priceMinor: 7 });
+    const foreign = (await (await fetch(`${other.world.url}/stocks?format=csv`)).text()).replaceAll(
+      /v1:\w+/g,
+      "v1:other",
+    );
+    assert.match(JSON.stringify((await load(foreign)).body), /exported from another market/);
+  });
+
+  test("are restocked and counted one by one, and a call without a location means default", async (t) => {
+    const { ok, refused, where } = await warehouses(t);
+    await refused("insufficient-stock", "PATCH /stocks/Shoe", { delta: -1 });
+    assert.equal(
+      (await refused("stock-changed", "PATCH /stocks/Shoe", { onHand: 1, expected: 8 })).location,
+      "default",
+    );
+    await ok("PATCH /stocks/Shoe", { onHand: 1, expected: 3, location: "north" });
+    const sale = await ok("POST /orders", { name: "Shoe", quantity: 2, type: "sell" });
+    assert.equal(await where(), "8, default 2+0, north 1+0, south 5+0");
+    await ok("POST /transfers", { from: "default", to: "north", ...linesOf({ Shoe: 1 }) });
+    await refused("insufficient-stock", `POST /orders/${sale.number}/cancel`);
+    await refused("location-taken", "POST /locations", { name: "Default" });
+    assert.deepEqual((await ok("GET /locations")).at(-1), { name: "damaged", sells: false });
+  });
+});

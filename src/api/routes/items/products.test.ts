@@ -1,0 +1,103 @@
+import assert from "node:assert/strict";
+import { describe, test } from "node:test";
+import { linesOf, shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
+
+async function sneakers(t: Parameters<typeof shopFor>[0]) {
+  const shop = await shopFor(t);
+  for (const size of ["42", "43"])
+    await shop.add(`Air${size}`, { quantity: 5, product: "Air", options: { size } });
+  await shop.ok("PATCH /product-groups/air", { maxPerCustomer: 1 });
+  const buy = (name: string) => ({ name, quantity: 1, customer: "ann" });
+  const names = async (query: string) =>
+    (await shop.ok(`GET /stocks?${query}`)).map(({ name }: { name: string }) => name);
+  return { ...shop, buy, names };
+}
+
+describe("a product", { concurrency: true }, () => {
+  test("limits a customer across its variants, in one order and over several, until they give the unit back", async (t) => {
+    const { ok, refused, buy } = await sneakers(t);
+    const both = await refused("customer-limit", "POST /orders", {
+      ...linesOf({ Air42: 1, Air43: 1 }),
+      customer: "ann",
+    });
+    assert.deepEqual([both.product, both.requested, both.available], ["Air", 2, 1]);
+    const { number } = await ok("POST /orders", buy("Air42"));
+    await refused("customer-limit", "POST /holds", buy("Air43"));
+    await ok(`POST /orders/${number}/cancel`);
+    await ok("POST /holds", buy("Air43"));
+    await refused("customer-limit", "POST /orders", buy("Air42"));
+    await ok("POST /customers/forget", { customer: "ann" });
+    await ok("POST /orders", buy("Air42"));
+  });
+
+  test("gives its terms to a later variant, whose earlier orders neither count nor are subtracted", async (t) => {
+    const { ok, refused, add, buy } = await sneakers(t);
+    await add("Air44", { quantity: 5, maxPerOrder: 3 });
+    const early = await ok("POST /orders", buy("Air44"));
+    const joined = await ok("PATCH /stocks/Air44", { product: "AIR", options: { size: "44" } });
+    const { product, options, maxPerOrder, maxPerCustomer, productTerms } = joined;
+    assert.deepEqual(
+      [product, options, maxPerOrder, maxPerCustomer, productTerms],
+      ["Air", { size: "44" }, 3, 1, { maxPerCustomer: 1 }],
+    );
+    await ok("POST /orders", buy("Air42"));
+    await ok(`POST /orders/${early.number}/cancel`);
+    await refused("customer-limit", "POST /orders", buy("Air44"));
+    assert.equal((await ok("PATCH /stocks/Air44", { product: null })).maxPerCustomer, undefined);
+    await ok("POST /orders", buy("Air44"));
+  });
+
+  test("lists its variants, and is retired and dated as a whole", async (t) => {
+    const { ok, refused, buy, names } = await sneakers(t);
+    await ok("POST /orders", buy("Air43"));
+    assert.deepEqual(await names("product=air"), ["Air42", "Air43"]);
+    assert.deepEqual(await names("product=Air&sort=stock"), ["Air43", "Air42"]);
+    assert.deepEqual(await names("product=Air&q=43"), ["Air43"]);
+    const terms = { maxPerCustomer: null, availableFrom: "2999-01-01T00:00:00.000Z" };
+    await ok("PATCH /product-groups/Air", terms);
+    assert.deepEqual(await ok("GET /product-groups/Air"), {
+      name: "Air",
+      variants: 2,
+      availableFrom: terms.availableFrom,
+    });
+    await refused("not-on-sale", "POST /orders", buy("Air42"));
+    await ok("PATCH /product-groups/Air", { retired: true });
+    assert.deepEqual([await names("q=Air"), await names("retired=true")], [[], ["Air42", "Air43"]]);
+    await refused("item-retired", "POST /orders", buy("Air42"));
+    await refused("product-not-found", "GET /product-groups/Boot");
+    await refused("product-not-found", "PATCH /product-groups/Boot", terms);
+  });
+
+  test("begins without counts after its last variant has left", async (t) => {
+    const { ok, buy } = await sneakers(t);
+    await ok("POST /orders", buy("Air42"));
+    for (const name of ["Air42", "Air43"]) await ok(`PATCH /stocks/${name}`, { product: null });
+    await ok("PATCH /stocks/Air43", { product: "Air" });
+    await ok("PATCH /product-groups/Air", { maxPerCustomer: 1 });
+    await ok("POST /orders", buy("Air43"));
+  });
+});
+
+test("nothing of products, uses, locations and baskets reaches the log of a market with older rules", async (t) => {
+  const { send } = await shopFor(t, { rules: 6 });
+  const item = { name: "New", priceMinor: 1, quantity: 1 };
+  const order = { name: "FishCo", quantity: 1, split: false };
+  const hold = `/holds/${"0".repeat(32)}`;
+  const calls = [
+    ["POST /stocks", { ...item, product: "Air" }],
+    ["POST /stocks", { ...item, location: "north" }],
+    ["PATCH /stocks/1", { uses: null }],
+    ["PATCH /stocks/1", { product: null }],
+    ["PATCH /stocks/1", { delta: 1, location: "default" }],
+    ["GET /stocks?product=Air"],
+    ["POST /orders", order],
+    ["POST /orders/batch", { orders: [order] }],
+    ["POST /holds", order],
+    [`PATCH ${hold}`, linesOf({ FishCo: 1 })],
+    [`POST ${hold}/confirm`, { totalMinor: 0 }],
+    ["POST /orders/0/return", { lines: [{ line: 0, quantity: 1 }], location: "default" }],
+    ["GET /holds"],
+    ["GET /locations"],
+  ] as const;
+  for (const [request, body] of calls) assert.equal((await send(request, body)).error?.code, 503, request);
+});

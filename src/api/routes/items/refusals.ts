@@ -1,0 +1,112 @@
+/** What clients are told of the refusals that concern an item's name or stock. */
+
+import type { Refusal } from "../../../app/schema.ts";
+import type { Views } from "../../../processes/frontend/writes/change-context.ts";
+import { commonKinds, itemNotFound } from "../../http/exchange/problem.ts";
+import { describe, optional } from "../../http/schemas/reader.ts";
+import { integer, string } from "../../http/schemas/replies.ts";
+import { rangeMessage } from "./range-refusals.ts";
+
+/** A change of an item has no `line`. */
+export const ofItem = { name: string, line: optional(integer) };
+export const ofUnits = { requested: integer, available: integer };
+
+export const ofProduct = {
+  product: optional(describe("If the limit is that of the item's product.", string)),
+};
+
+export const quote = (name: string): string => JSON.stringify(name);
+
+function shortageMessage(refusal: Extract<Refusal, { reason: "insufficient-stock" }>): string {
+  const { name, line, requested, available, held, usedBy, locations, isWhole } = refusal;
+  const where =
+    locations === undefined
+      ? ""
+      : ` at ${locations.slice(0, 5).map(quote).join(", ")}${locations.length > 5 ? ", …" : ""}`;
+  // Without a line, an operator is lowering the stock or has counted it.
+  if (line === undefined)
+    return `The stock of ${quote(name)}${where} cannot fall by ${requested}: only ${available} units are free. If the others are in holds, release these or let them expire first.${where && " If they are elsewhere, name their location."}`;
+  const item = usedBy === undefined ? quote(name) : `${quote(name)}, which ${quote(usedBy)} uses,`;
+  const holds =
+    held === undefined
+      ? ""
+      : ` ${held === 1 ? "1 unit is" : `${held} units are`} held for others, and may come back.`;
+  if (isWhole)
+    return `No single location has everything. The closest lacks ${item.replace(/,$/, "")}: there are ${available}${where}, not ${requested}. Ask for fewer, or allow a split.${holds}`;
+  if (available === 0) return `${item} is sold out${where}.${holds}`;
+  return `Only ${available} of ${item} are in stock${where}, not ${requested}. Ask for fewer, or wait for more.${holds}`;
+}
+
+export const itemRefusals: Views["refusals"] = {
+  "item-not-found": {
+    ...commonKinds["item-not-found"],
+    facts: { item: string, line: optional(integer) },
+    message: ({ item }) => itemNotFound(item).message,
+  },
+  "insufficient-stock": {
+    status: 409,
+    meaning:
+      "There are too few units of `name`. `available` says how many there are, `held` how many may come back, and `usedBy` which of the line's items uses it.",
+    facts: {
+      ...ofItem,
+      ...ofUnits,
+      held: optional(describe("Units that are held for others, and may come back.", integer)),
+      usedBy: optional(describe("The line's item, if `name` is one that it uses.", string)),
+    },
+    message: shortageMessage,
+  },
+  "no-own-stock": {
+    status: 409,
+    meaning: "The item has no stock besides that of the items that it uses.",
+    facts: ofItem,
+    message: ({ name }) =>
+      `${quote(name)} has no stock of its own. Change the stock of the items that it uses.`,
+  },
+  "uses-nested": {
+    status: 409,
+    meaning: "An item would both use others and be used.",
+    facts: { name: string },
+    message: ({ name }) =>
+      `${quote(name)} cannot both use other items and be used. Name the items that have the stock directly.`,
+  },
+  "uses-repeated": {
+    status: 422,
+    meaning: "`uses` names an item twice.",
+    facts: { name: string },
+    message: ({ name }) => `uses has ${quote(name)} twice. Add its units up in one entry.`,
+  },
+  "max-quantity-exceeded": {
+    status: 409,
+    meaning: "The item would have more units than the market's rules allow.",
+    facts: { ...ofItem, ...ofUnits, ...ofProduct },
+    message: ({ name, product = name, requested, available }) =>
+      `${requested} of ${quote(product)} are more than the market's rules allow at present: ${available} at most.`,
+  },
+  "stock-changed": {
+    status: 409,
+    meaning: "The stock is not what the stocktake expected. `onHand` says what it is.",
+    facts: { name: string, onHand: integer, location: optional(string) },
+    message: ({ name, onHand, location }) =>
+      location !== undefined
+        ? `The location ${quote(location)} has ${onHand} of ${quote(name)}, other than expected. A stocktake counts one location: name it with location. If this is the one, something was bought, sold or held since; count again.`
+        : `The market has ${onHand} of ${quote(name)} now, other than expected: something was bought, sold or held since. Count again, or correct your count by the difference.`,
+  },
+  "out-of-range": {
+    status: 422,
+    meaning: "A stock or a total would exceed its limit.",
+    message: ({ what }) => rangeMessage(what),
+  },
+  "name-taken": {
+    status: 409,
+    meaning: "Another item has this name.",
+    facts: { name: string },
+    message: ({ name }) => `There is an item ${quote(name)} already. Choose another name.`,
+  },
+  "sku-taken": {
+    status: 409,
+    meaning: "Another item has this sku.",
+    facts: { sku: string },
+    message: ({ sku }) =>
+      `Another item has the sku ${quote(sku)}. Choose another, or change that item's first.`,
+  },
+};

@@ -1,0 +1,68 @@
+/** How items appear in replies. */
+import { describe } from "../../http/schemas/reader.ts";
+import {
+  array,
+  boolean,
+  decimal,
+  described,
+  integer,
+  named,
+  reply,
+  string,
+  timestamp,
+} from "../../http/schemas/replies.ts";
+
+export const shownSaleTerms = {
+  retired: describe("A retired item cannot be ordered, and is missing from lists.", boolean),
+  maxPerOrder: integer,
+  maxPerCustomer: integer,
+  availableFrom: timestamp,
+  availableUntil: timestamp,
+};
+
+const shownStock = named(
+  "LocationStock",
+  reply(
+    { name: string, quantity: integer, held: integer },
+    { sells: describe("Only if it is false.", boolean) },
+  ),
+);
+
+export const itemReply = named(
+  "Item",
+  reply(
+    {
+      id: integer,
+      name: string,
+      price: decimal,
+      priceMinor: integer,
+      currency: string,
+      quantity: describe("Units that can be bought now.", integer),
+      held: describe("Units that holds reserve.", integer),
+      volume: describe("Units that all orders have traded.", integer),
+      unitsSold: describe(
+        "Units that customers have bought, also through `uses`, less cancellations, returns and units sold to the market.",
+        integer,
+      ),
+    },
+    {
+      title: string,
+      topic: string,
+      sku: describe("The seller's own identifier for the item, such as a barcode.", string),
+      ...shownSaleTerms,
+      unit: describe("What one unit is, such as `g`.", string),
+      product: string,
+      options: described({ type: "object", additionalProperties: string }),
+      productTerms: describe(
+        "Those that the product's variants share. The item's own fields show the stricter of both.",
+        reply({}, shownSaleTerms),
+      ),
+      uses: array(reply({ id: integer, name: string, units: integer })),
+      ownQuantity: describe(
+        "Of an item with `uses` that also has a stock of its own: its free units.",
+        integer,
+      ),
+      locations: describe("Absent if the item was never anywhere but at `default`.", array(shownStock)),
+    },
+  ),
+);

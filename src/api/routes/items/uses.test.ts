@@ -1,0 +1,80 @@
+import assert from "node:assert/strict";
+import { describe, test } from "node:test";
+import { linesOf, shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
+
+async function concert(t: Parameters<typeof shopFor>[0]) {
+  const shop = await shopFor(t);
+  await shop.add("Hall", { quantity: 10, retired: true });
+  await shop.add("Adult", { uses: [{ name: "Hall" }] });
+  await shop.add("Family", { quantity: 2, uses: [{ name: "Hall", units: 4 }] });
+  return { ...shop, left: () => shop.quantities("Hall", "Adult", "Family") };
+}
+
+describe("items that use another", { concurrency: true }, () => {
+  test("are limited by it and by their own stock, summed over all lines, and a refusal names what ran out", async (t) => {
+    const { ok, refused, left } = await concert(t);
+    assert.deepEqual(await left(), [10, 10, 2]);
+    const short = await refused("insufficient-stock", "POST /orders", linesOf({ Adult: 3, Family: 2 }));
+    assert.deepEqual([short.name, short.usedBy, short.requested, short.available], ["Hall", "Adult", 11, 10]);
+    await ok("POST /holds", linesOf({ Adult: 3 }));
+    const { lines } = await ok("POST /orders", linesOf({ Family: 1 }));
+    assert.deepEqual(lines[0].uses, [{ id: 11, name: "Hall", units: 4 }]);
+    assert.deepEqual(await left(), [3, 3, 0]);
+    const held = await refused("insufficient-stock", "POST /orders", linesOf({ Family: 1 }));
+    assert.equal(held.held, 3);
+    assert.match(held.message, /"Hall", which "Family" uses, .* 3 units are held/);
+    const low = await ok("GET /stocks?maxQuantity=3&sort=stock");
+    assert.deepEqual(
+      low.map(({ name, ownQuantity }: Record<string, unknown>) => [name, ownQuantity]),
+      [
+        ["Family", 1],
+        ["Adult", undefined],
+      ],
+    );
+  });
+
+  test("give back what they took, although their uses have changed since", async (t) => {
+    const { ok, add, left, quantities } = await concert(t);
+    const { number } = await ok("POST /orders", linesOf({ Family: 2, Adult: 1 }));
+    await add("Tent", { quantity: 50 });
+    await ok("PATCH /stocks/Family", { uses: [{ name: "Tent", units: 5 }] });
+    await ok(`POST /orders/${number}/return`, { lines: [{ line: 0, quantity: 1 }] });
+    const sold = () =>
+      Promise.all(
+        ["Hall", "Adult", "Family"].map(async (name) => (await ok(`GET /stocks/${name}`)).unitsSold),
+      );
+    assert.deepEqual(
+      [await left(), await sold()],
+      [
+        [5, 5, 1],
+        [5, 1, 1],
+      ],
+    );
+    await ok(`POST /orders/${number}/cancel`);
+    assert.deepEqual([await left(), await sold(), await quantities("Tent")], [[10, 10, 2], [0, 0, 0], [50]]);
+  });
+
+  test("cannot be nested, and without a stock of their own take no units", async (t) => {
+    const { ok, refused } = await concert(t);
+    await refused("uses-nested", "POST /stocks", { name: "Two", priceMinor: 1, uses: [{ name: "Adult" }] });
+    await refused("uses-nested", "PATCH /stocks/Hall", { uses: [{ name: "FishCo" }] });
+    await refused("uses-nested", "PATCH /stocks/FishCo", { uses: [{ id: 1 }] });
+    await refused("uses-repeated", "PATCH /stocks/Adult", { uses: [{ name: "Hall" }, { id: 11 }] });
+    await refused("no-own-stock", "PATCH /stocks/Adult", { delta: 1 });
+    await refused("no-own-stock", "POST /orders", { name: "Adult", quantity: 1, type: "sell" });
+    const hold = await ok("POST /holds", linesOf({ Adult: 2 }));
+    assert.equal((await ok("PATCH /stocks/Adult", { uses: null })).quantity, 0);
+    await ok(`DELETE /holds/${hold.id}`);
+    await refused("insufficient-stock", "POST /orders", linesOf({ Adult: 1 }));
+  });
+
+  test("do not change when another of them is sold", async (t) => {
+    const { ok, world } = await concert(t);
+    await ok("POST /orders", linesOf({ Adult: 1 }));
+    const [{ stock }] = await ok(`GET /changes?after=${world.market.position - 1}`);
+    assert.deepEqual(stock, [
+      { id: 12, quantity: 0 },
+      { id: 11, quantity: -1 },
+    ]);
+  });
+});

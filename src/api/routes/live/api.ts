@@ -1,0 +1,60 @@
+/** Live stock over HTTP, as server-sent events. */
+
+import { stockSince } from "../../../market/items/item-links.ts";
+import { visitors } from "../../http/exchange/caller.ts";
+import { reject } from "../../http/exchange/http-exchange.ts";
+import { malformed } from "../../http/exchange/problem.ts";
+import { featureApi } from "../../http/feature-api.ts";
+import { route } from "../../http/route.ts";
+import { text } from "../../http/schemas/fields.ts";
+import { describe } from "../../http/schemas/reader.ts";
+import { string } from "../../http/schemas/replies.ts";
+import { parameter } from "../../http/schemas/url.ts";
+import { LiveStreams } from "./live-streams.ts";
+import { eventStreamType } from "./open-pages.ts";
+
+const events = describe(
+  'Events whose data is `{"items":[{"name":…,"available":…,"held":…}]}`. Variants also have `options`. `"stale":true` is added while the figures cannot be confirmed.',
+  string,
+);
+
+const oneSubject = malformed("give either name or product, such as /live?name=Rare");
+
+export const api = featureApi<LiveStreams>({
+  start: (context) => new LiveStreams(context),
+  routes: [
+    route("GET /live", {
+      summary:
+        "Watch how many units of an item, or of each variant of a product, can be bought: now, and then up to four times a second when that changes.",
+      allow: visitors,
+      since: stockSince,
+      query: {
+        name: parameter("The item. Give this or `product`.", text),
+        product: parameter("All variants of this product, except retired ones.", text),
+      },
+      reply: { [eventStreamType]: events },
+      errors: ["item-not-found", "product-not-found"],
+      handle({ exchange, query: { name, product } }, streams: LiveStreams) {
+        if (name !== undefined && product === undefined) streams.watch(exchange, { kind: "item", name });
+        else if (product !== undefined && name === undefined)
+          streams.watch(exchange, { kind: "product", name: product });
+        else reject(exchange, oneSubject);
+      },
+    }),
+  ],
+  metrics: {
+    bazaar_live_pages: { type: "gauge", help: "Open connections that watch live stock." },
+    bazaar_live_pages_max: { type: "gauge", help: "The limit on connections that watch live stock." },
+    bazaar_live_streams: { type: "gauge", help: "Different items and products that are watched." },
+    bazaar_live_reads_total: { type: "counter", help: "Reads of watched items and products." },
+    bazaar_live_events_total: { type: "counter", help: "Events of live stock that were written to pages." },
+    bazaar_live_slow_pages_total: {
+      type: "counter",
+      help: "Pages that were closed for not reading their events.",
+    },
+    bazaar_live_refusals_total: {
+      type: "counter",
+      help: "Requests for live stock beyond a limit, by that limit.",
+    },
+  },
+});

@@ -1,0 +1,239 @@
+/**
+ * The streams of a front-end: one for each item or product that pages watch, however many they are.
+ *
+ * A *round* finds a position that includes every acknowledged change, and reads the streams that may be older. Under a
+ * lease the cache's invalidations tell which these are, so a stream that does not change costs no message. Without one,
+ * the leader gives one barrier for all streams. No read accepts a state older than the stream's last one.
+ */
+
+import { type Position, position } from "../../../lib/units.ts";
+import { foldName } from "../../../market/values/names.ts";
+import { uncachedHeaders } from "../../../processes/frontend/reads/read-services.ts";
+import { type HttpExchange, respondProblem, withPosition } from "../../http/exchange/http-exchange.ts";
+import { itemNotFound, type Problem, problem } from "../../http/exchange/problem.ts";
+import type { Background, FeatureSample } from "../../http/feature-api.ts";
+import type { RouteContext } from "../../http/route-context.ts";
+import { liveLimits } from "./limits.ts";
+import { eventOf, lastEvent, OpenPages, type Page } from "./open-pages.ts";
+import { readStock, type Stock, type Subject } from "./read-stock.ts";
+
+interface Stream {
+  readonly key: string;
+  readonly subject: Subject;
+  readonly pages: Set<Page>;
+  /** Those that wait for their first event, each with the number of the last round that began before it came. */
+  readonly joining: Map<Page, number>;
+  stock: Stock | undefined;
+  /** The newest state that was read for it. */
+  atLeast: Position;
+  isStale: boolean;
+  event: Uint8Array;
+}
+
+const retryLater = ["retry-after", "5"];
+const full = (what: string): Problem => ({
+  ...problem("unavailable", `${what}, which is its limit. Try again later, or read the item instead.`),
+  headers: retryLater,
+});
+const stopping = problem("unavailable", "The front-end is stopping. Try again shortly.");
+const unreadable = problem("unavailable", "No replica could tell the stock in time. Try again shortly.");
+
+function notFound({ kind, name }: Subject): Problem {
+  if (kind === "item") return itemNotFound(name);
+  const message = `No item has the product ${JSON.stringify(name)}, or all of its variants are retired.`;
+  return problem({ reason: "product-not-found", status: 404 }, message, { product: name });
+}
+
+/** The position of the command that bootstraps a market. */
+const anyState = position(1);
+
+export class LiveStreams implements Background {
+  readonly #context: RouteContext;
+  readonly #pages: OpenPages;
+  readonly #pagesMax: number;
+  readonly #streams = new Map<string, Stream>();
+  readonly #refusals = { pages: 0, streams: 0 };
+  #reads = 0;
+  #rounds = 0;
+  #isInRound = false;
+  #hasNewPages = false;
+  #updateAtMs = 0;
+  #isStopped = false;
+
+  constructor(context: RouteContext) {
+    this.#context = context;
+    this.#pages = new OpenPages(context.now);
+    this.#pagesMax = Math.floor(context.connectionsMax * liveLimits.connectionShare);
+  }
+
+  /** Answers the request with the subject's events, or with an error. */
+  watch(exchange: HttpExchange, subject: Subject): void {
+    // Also after a refusal: the page would otherwise keep the connection that it was denied.
+    exchange.response.setHeader("Connection", "close");
+    const key = `${subject.kind} ${foldName(subject.name)}`;
+    const refusal = this.#refusal(key);
+    if (refusal !== undefined) return respondProblem(exchange, refusal);
+    const stream = this.#streams.get(key) ?? this.#open(key, subject);
+    const page = this.#pages.add(exchange, stream, (closed) => this.#leave(stream, closed));
+    stream.pages.add(page);
+    stream.joining.set(page, this.#rounds);
+    this.#hasNewPages = true;
+    // Wakes a resting front-end's timer.
+    return this.#context.replicas.requestFlush();
+  }
+
+  tick(nowMs: number): void {
+    this.#pages.tick(nowMs);
+    const isUpdate = nowMs >= this.#updateAtMs;
+    if (this.#streams.size === 0 || this.#isInRound || !(isUpdate || this.#hasNewPages)) return;
+    void this.#round(isUpdate);
+  }
+
+  setDraining(isDraining: boolean): void {
+    this.#pages.endsStreams = isDraining;
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#pages.close(stopping);
+  }
+
+  samples(): readonly FeatureSample[] {
+    const { events, dropped } = this.#pages.counts;
+    return [
+      { name: "bazaar_live_pages", value: this.#pages.size },
+      { name: "bazaar_live_pages_max", value: this.#pagesMax },
+      { name: "bazaar_live_streams", value: this.#streams.size },
+      { name: "bazaar_live_reads_total", value: this.#reads },
+      { name: "bazaar_live_events_total", value: events },
+      { name: "bazaar_live_slow_pages_total", value: dropped },
+      ...Object.entries(this.#refusals).map(([limit, value]) => {
+        return { name: "bazaar_live_refusals_total", labels: { limit }, value };
+      }),
+    ];
+  }
+
+  #refusal(key: string): Problem | undefined {
+    if (this.#isStopped) return stopping;
+    if (this.#pages.size >= this.#pagesMax) {
+      this.#refusals.pages++;
+      return full(`This front-end sends live stock to ${this.#pagesMax} pages`);
+    }
+    if (this.#streams.size < liveLimits.streams || this.#streams.has(key)) return undefined;
+    this.#refusals.streams++;
+    return full(`This front-end sends the live stock of ${liveLimits.streams} different items and products`);
+  }
+
+  #open(key: string, subject: Subject): Stream {
+    const stream: Stream = {
+      ...{ key, subject, pages: new Set(), joining: new Map() },
+      ...{ stock: undefined, atLeast: anyState, isStale: false, event: lastEvent },
+    };
+    this.#streams.set(key, stream);
+    return stream;
+  }
+
+  #leave(stream: Stream, page: Page): void {
+    stream.pages.delete(page);
+    stream.joining.delete(page);
+    if (stream.pages.size === 0) this.#streams.delete(stream.key);
+  }
+
+  /** Unless `isUpdate`, it only serves new pages, and reads no stream again. */
+  async #round(isUpdate: boolean): Promise<void> {
+    const { lease, barriers, now } = this.#context;
+    this.#isInRound = true;
+    this.#hasNewPages = false;
+    this.#rounds++;
+    const startedMs = now();
+    const [at, outdated] = await new Promise<[Position | undefined, Stream[]]>((resolve) => {
+      const begin = (isLeased: boolean) => (current: Position | undefined) =>
+        resolve([current, this.#showUnchanged(current, isLeased, isUpdate)]);
+      lease.whenCurrent(startedMs, begin(true), () =>
+        barriers.getPosition(startedMs + liveLimits.staleAfterMs, begin(false)),
+      );
+    });
+    // If the time does not suffice for all, the next round begins with those that were left.
+    const queue = outdated.sort((a, b) => (a.stock?.oldest ?? 0) - (b.stock?.oldest ?? 0)).values();
+    const deadlineMs = now() + liveLimits.staleAfterMs;
+    const readQueued = async (): Promise<void> => {
+      for (const stream of queue) await this.#read(stream, at, deadlineMs);
+    };
+    await Promise.all(outdated.slice(0, liveLimits.concurrentReads).map(readQueued));
+    this.#isInRound = false;
+    if (!isUpdate) return;
+    const items = outdated.reduce((sum, { stock }) => sum + (stock?.dependencies.length ?? 0), 0);
+    this.#updateAtMs = startedMs + Math.max(liveLimits.updateMs, (items * 1_000) / liveLimits.itemsPerSecond);
+  }
+
+  /** Serves the streams that need not be read for a round at this position, and returns those to be read. */
+  #showUnchanged(at: Position | undefined, isLeased: boolean, isUpdate: boolean): Stream[] {
+    const { lease } = this.#context;
+    const outdated: Stream[] = [];
+    for (const stream of this.#streams.values()) {
+      const { stock, subject } = stream;
+      if (stock === undefined) outdated.push(stream);
+      else if (at === undefined) this.#show(stream, stock, true);
+      else if (
+        stock.oldest >= at ||
+        (isLeased && lease.cache.isUnchanged(stock.oldest, stock.dependencies, subject.kind === "product"))
+      )
+        this.#show(stream, stock, false);
+      else if (isUpdate) outdated.push(stream);
+    }
+    return outdated;
+  }
+
+  /** `at`: undefined if no leader answers. Then any state is shown, as stale. */
+  async #read(stream: Stream, at: Position | undefined, deadlineMs: number): Promise<void> {
+    const { replicas, now } = this.#context;
+    if (stream.pages.size === 0) return;
+    const atLeast = position(Math.max(at ?? anyState, stream.atLeast));
+    const isInTime = now() < deadlineMs;
+    if (isInTime) this.#reads++;
+    const stock = isInTime ? await readStock(replicas, stream.subject, atLeast, deadlineMs) : undefined;
+    stream.atLeast = stock?.newest ?? stream.atLeast;
+    if (stock?.items !== undefined) this.#show(stream, stock, at === undefined);
+    else if (stock !== undefined && at !== undefined) this.#finish(stream);
+    else if (stream.stock !== undefined) this.#show(stream, stream.stock, true);
+    else for (const page of this.#takeJoining(stream)) this.#pages.refuse(page, unreadable);
+  }
+
+  #show(stream: Stream, stock: Stock, isStale: boolean): void {
+    if (stock.items !== stream.stock?.items || isStale !== stream.isStale)
+      this.#publish(stream, eventOf(`{"items":${stock.items}${isStale ? ',"stale":true' : ""}}`));
+    stream.stock = stock;
+    stream.isStale = isStale;
+    for (const page of this.#takeJoining(stream))
+      this.#pages.begin(page, this.#headers(page, stock.oldest, isStale));
+  }
+
+  #headers({ exchange }: Page, at: Position, isStale: boolean): string[] {
+    return withPosition(uncachedHeaders(this.#context, exchange, isStale), at);
+  }
+
+  /** The subject does not exist, or not any more. */
+  #finish(stream: Stream): void {
+    for (const page of this.#takeJoining(stream))
+      this.#pages.refuse(page, notFound(stream.subject), this.#headers(page, stream.atLeast, false));
+    // Pages that came during the round remain: the subject may have been created before they came.
+    stream.stock = undefined;
+    this.#publish(stream, lastEvent);
+  }
+
+  #publish(stream: Stream, event: Uint8Array): void {
+    stream.event = event;
+    for (const page of stream.pages) this.#pages.update(page);
+  }
+
+  /** The pages that came before this round began. What it has found includes every change that they know of. */
+  #takeJoining({ joining }: Stream): readonly Page[] {
+    const pages: Page[] = [];
+    for (const [page, round] of joining) {
+      if (round === this.#rounds) break;
+      joining.delete(page);
+      pages.push(page);
+    }
+    return pages;
+  }
+}

@@ -1,0 +1,103 @@
+/** Reads what a stream shows. It uses only queries of items, so catalogs answer and the leader is left alone. */
+
+import { present } from "../../../lib/assert.ts";
+import type { ItemId, Position } from "../../../lib/units.ts";
+import { ownQuantity, stocksTaken } from "../../../market/items/item-stock.ts";
+import { isRetired } from "../../../market/items/item-table.ts";
+import { type ItemRow, itemsTable } from "../../../market/tables/rows.ts";
+import { requestLimits } from "../../../market/values/request-limits.ts";
+import { tryReadRows } from "../../../processes/frontend/backends/decoding.ts";
+import type { ReadResult } from "../../../processes/frontend/backends/read-dispatcher.ts";
+import type { Replicas } from "../../../processes/frontend/backends/replicas.ts";
+import type { ItemQuery } from "../../../protocol/reads/read-request.ts";
+
+/** What a page watches. */
+export interface Subject {
+  readonly kind: "item" | "product";
+  readonly name: string;
+}
+
+export interface Stock {
+  /** The JSON of the event's `items`. Undefined: there are none. */
+  readonly items: string | undefined;
+  /** The items whose changes outdate it. */
+  readonly dependencies: readonly ItemId[];
+  /** It may take several reads. These are the positions of the first and of the last. */
+  readonly oldest: Position;
+  readonly newest: Position;
+}
+
+/** Reads states that include `atLeast`. Undefined: no process answered by the deadline. */
+export async function readStock(
+  replicas: Pick<Replicas, "ask">,
+  { kind, name }: Subject,
+  atLeast: Position,
+  deadlineMs: number,
+): Promise<Stock | undefined> {
+  let oldest: Position | undefined;
+  let newest = atLeast;
+  /** `queryAfter` asks for the rows that the earlier answers had no room for. */
+  const readAll = async (queryAfter: (rows: readonly ItemRow[]) => ItemQuery) => {
+    const rows: ItemRow[] = [];
+    for (;;) {
+      const query = queryAfter(rows);
+      const recipient = query.kind === "items" ? "list" : "catalog";
+      const found = await new Promise<ReadResult>((resolve) =>
+        replicas.ask(query, { kind: "at-least", position: newest }, recipient, deadlineMs, resolve),
+      );
+      const page = found.kind === "rows" ? tryReadRows(found.rows, itemsTable.row) : undefined;
+      if (found.kind === "failed" || page === undefined) return undefined;
+      newest = found.position;
+      oldest ??= newest;
+      for (const row of page) rows.push(row);
+      if (!found.more) return rows;
+    }
+  };
+
+  const rows = await readAll((earlier) =>
+    kind === "item"
+      ? { kind, item: name }
+      : {
+          kind: "items",
+          product: name,
+          after: earlier.at(-1)?.id ?? 0,
+          limit: requestLimits.variantsPerProduct,
+        },
+  );
+  if (rows === undefined) return undefined;
+  const usedIds = [...new Set(rows.flatMap(({ links }) => links?.uses?.map(({ id }) => id) ?? []))];
+  const used =
+    usedIds.length === 0
+      ? []
+      : await readAll(({ length }) => ({
+          kind: "matching",
+          ids: usedIds.slice(length),
+          names: [],
+          skus: [],
+        }));
+  if (used === undefined) return undefined;
+  const usedById = new Map(used.map((row) => [row.id, row]));
+  return {
+    items: rows.length === 0 ? undefined : JSON.stringify(rows.map((row) => shownItem(row, usedById))),
+    dependencies: [...rows.map(({ id }) => id), ...usedIds],
+    oldest: oldest ?? newest,
+    newest,
+  };
+}
+
+/** `held` is how many more could be bought if all holds were released, including those of the items that it uses. */
+function shownItem(row: ItemRow, usedById: ReadonlyMap<ItemId, ItemRow>): object {
+  const product = row.links?.product;
+  const stocks = stocksTaken(row).map(({ id, units }) => {
+    return { item: id === row.id ? row : present(usedById.get(id), "a used item"), units };
+  });
+  const allowedBy = (count: (item: ItemRow) => number): number =>
+    isRetired(row) ? 0 : Math.min(...stocks.map(({ item, units }) => Math.floor(count(item) / units)));
+  const available = allowedBy(ownQuantity);
+  return {
+    name: row.name,
+    available,
+    held: allowedBy((item) => ownQuantity(item) + (item.held ?? 0)) - available,
+    options: product && Object.fromEntries(product.options.map(({ name, value }) => [name, value])),
+  };
+}

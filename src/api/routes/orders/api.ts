@@ -1,0 +1,131 @@
+/** Orders over HTTP. */
+
+import { openly, operators } from "../../http/exchange/caller.ts";
+import { reject } from "../../http/exchange/http-exchange.ts";
+import type { ChangeCounter } from "../../http/exchange/metrics.ts";
+import { countsOf } from "../../http/exchange/metrics.ts";
+import { period, withExport } from "../../http/exported.ts";
+import { featureApi } from "../../http/feature-api.ts";
+import { mediaTypes, noteField, route, submit } from "../../http/route.ts";
+import type { RouteContext } from "../../http/route-context.ts";
+import { object } from "../../http/schemas/reader.ts";
+import { anyError, array, data, described, page } from "../../http/schemas/replies.ts";
+import { freshness, parameter } from "../../http/schemas/url.ts";
+import { invalidTicket, withAdmission } from "../waiting-room/ticket.ts";
+import { exportOptions, exportOrders } from "./export-orders.ts";
+import { failedOrderEvents } from "./failed-order-events.ts";
+import { batchBody, orderBody } from "./order-body.ts";
+import { OrderLists, orderFilters } from "./order-lists.ts";
+import { lookUpOrder } from "./order-reads.ts";
+import { placeBatch } from "./place-batch.ts";
+import { ordersProblem, orderTraits } from "./place-order.ts";
+import { orderRefusals } from "./refusals.ts";
+import { orderInPath, orderReply, placedOrder, secret } from "./schemas.ts";
+
+export const orderCounter: ChangeCounter = {
+  name: "bazaar_orders_total",
+  help: "Answered orders by outcome. Each order of a batch counts, and so does the confirmation of a hold.",
+  done: "placed",
+};
+
+const sellNote = "An order of type `sell` may need the token: `--guard-sells`.";
+
+function start(context: RouteContext) {
+  const lists = new OrderLists(context, context.lease, context.pages);
+  const reportFailures = failedOrderEvents(countsOf(context.metrics, orderCounter), context.emit);
+  return {
+    lists,
+    tick(nowMs: number): void {
+      reportFailures(nowMs);
+      lists.tick(nowMs);
+    },
+  };
+}
+
+const list = route("GET /orders", {
+  summary:
+    "List orders, newest first. A page may have fewer than `limit`, or none, although there are more: the list ends with the page that has no `next`.",
+  allow: { ...operators("read", "checkout"), buyers: true },
+  query: orderFilters,
+  reply: page(orderReply),
+  handle: (call, { lists }: ReturnType<typeof start>) => lists.list(call),
+});
+
+export const api = featureApi({
+  start,
+  routes: [
+    route("POST /orders", {
+      summary: `Place an order: either all of its lines are executed or none. ${sellNote}`,
+      allow: openly("checkout"),
+      isDirect: true,
+      body: orderBody,
+      reply: data(placedOrder),
+      errors: [invalidTicket],
+      changes: { commands: ["place"], counter: orderCounter },
+      handle(call) {
+        const refused = ordersProblem(call.context, call.exchange, orderTraits(call.body));
+        const order = refused ?? withAdmission(call.context, call.body);
+        return "status" in order ? reject(call.exchange, order) : submit(call, { kind: "place", ...order });
+      },
+    }),
+    route("POST /orders/batch", {
+      summary: `Place many orders, each independently of the others. The reply has one element for each, in the same order. ${sellNote}`,
+      allow: openly("checkout"),
+      unreadBody: mediaTypes(batchBody),
+      reply: data(array(described({ oneOf: [data(placedOrder), anyError] }))),
+      errors: [invalidTicket],
+      changes: { commands: [], counter: orderCounter },
+      handle: placeBatch,
+    }),
+    withExport(list, { ...period, ...exportOptions }, exportOrders),
+    route("GET /orders/:number", {
+      summary:
+        "Look an order up by its number. If the market has a token, customer and reference are shown only with the token or the order's secret.",
+      allow: { ...openly("read", "checkout"), buyers: true },
+      parameter: orderInPath,
+      query: {
+        secret: parameter(
+          "The secret that came with the order. It can also be sent in the header Order-Secret.",
+          secret,
+        ),
+        ...freshness,
+      },
+      reply: data(orderReply),
+      errors: ["forbidden", "order-not-found"],
+      handle: lookUpOrder,
+    }),
+    route("POST /orders/:number/cancel", {
+      summary: "Cancel an order, and reverse what it did to the stock, exactly once.",
+      allow: operators("checkout"),
+      parameter: orderInPath,
+      body: object("a cancellation", noteField),
+      reply: data(orderReply),
+      changes: {
+        commands: ["cancel"],
+        counter: { name: "bazaar_cancellations_total", help: "Answered cancellations of orders by outcome." },
+      },
+      handle: (call) => submit(call, { kind: "cancel", order: call.parameter }, call.body),
+    }),
+  ],
+  replies: {
+    placed: {
+      // Without a token, everybody may see everything.
+      show: ({ order }, { renderer, hasToken, idempotencyKeys }) =>
+        renderer.placed(order, hasToken ? idempotencyKeys.orderSecret(order.number) : undefined),
+    },
+    cancelled: {
+      show: ({ order, position, at }, { renderer }) =>
+        renderer.order({ order, cancellation: { order: order.number, position, at } }),
+    },
+    returned: {
+      show: ({ order, returns, position, cancelledAt: at }, { renderer }) =>
+        renderer.order({
+          order,
+          returns,
+          cancellation: at === undefined ? undefined : { order: order.number, position, at },
+        }),
+    },
+  },
+  refusals: orderRefusals,
+  changes: { "order-placed": { order: orderReply }, "order-cancelled": { order: orderReply } },
+});

@@ -1,0 +1,83 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { setImmediate as nextTurn } from "node:timers/promises";
+import fc from "fast-check";
+import { byDepth } from "../../../lib/depth.test-support.ts";
+import { readBatchBody } from "./batch-body.ts";
+
+const whole = Number.POSITIVE_INFINITY;
+
+/** The relevant parts of a batch, or its problem. */
+async function read(text: string | Buffer, partBytes: number): Promise<unknown> {
+  const batch = await readBatchBody(Buffer.from(text), nextTurn, (order) => order, partBytes);
+  if ("status" in batch) return batch;
+  const { orders, sells, namesSku } = batch;
+  return { count: orders.count, content: orders.contentHash(), work: orders.work, sells, namesSku };
+}
+
+test("a batch that is read in parts equals one that is read as a whole", async () => {
+  const names = fc.constantFrom("Fish", 'a,"b', "[1,2]},{", "c\\", "Ä é");
+  const line = fc.record({ name: names, quantity: fc.integer({ min: 0, max: 20 }) });
+  const order = fc.oneof(
+    line,
+    fc.record({ lines: fc.array(line, { maxLength: 3 }), type: fc.constant("sell") }),
+  );
+  const bodies = fc.record({ orders: fc.array(order, { maxLength: 8 }) });
+  const texts = fc
+    .tuple(bodies, fc.constantFrom(0, 1))
+    .map(([body, space]) => JSON.stringify(body, null, space));
+  let right = 0;
+  await fc.assert(
+    fc.asyncProperty(texts, fc.integer({ min: 1, max: 200 }), async (text, partBytes) => {
+      const batch = await read(text, whole);
+      if (typeof batch === "object" && batch !== null && "count" in batch) right++;
+      assert.deepEqual(await read(text, partBytes), batch);
+    }),
+    { numRuns: byDepth(100, 500) },
+  );
+  assert.ok(right > byDepth(5, 50), "many bodies were right");
+});
+
+test("errors anywhere have the same message, in parts or as a whole", async () => {
+  const a = '{"name":"a","quantity":1}';
+  const wrong = [
+    '{"orders":[]}',
+    `{"orders":[${a},]}`,
+    `{"orders":[,${a}]}`,
+    `{"orders":[${a},,${a}]}`,
+    `{"orders":[${a},${a}],"more":[${a},${a}]}`,
+    `{"orders":[${a}],[${a}]}`,
+    `{"orders":[${a},${a}]]}`,
+    `{"orders":[${a},${a}}]}`,
+    `{"orders":{"a":1,"b":2}}`,
+    `[{"orders":[${a},${a}]}]`,
+    `{"orders":[${a},${a}]} x`,
+    `{"orders":[${a},${"[".repeat(40)}${"]".repeat(40)}]}`,
+    Buffer.from(`{"orders":[${a},{"name":"\xe9","quantity":1}]}`, "latin1"),
+    `{"orders":[${new Array(10_001).fill(a).join(",")}]}`,
+  ];
+  for (const text of wrong) {
+    const refused = await read(text, whole);
+    assert.ok(typeof refused === "object" && refused !== null && "status" in refused, text.toString());
+    assert.deepEqual(await read(text, 30), refused);
+  }
+  // Of a repeated list, the last one counts, as always in JSON.
+  const twice = `{"orders":[${a}],"orders":[${a},${a}]}`;
+  assert.deepEqual(await read(twice, 30), await read(twice, whole));
+});
+
+test("a long list is read in several turns of the event loop", async () => {
+  const lines = new Array(100).fill({ id: 1, quantity: 1 });
+  const bytes = Buffer.from(JSON.stringify({ orders: new Array(1_500).fill({ lines }) }));
+  let turns = 0;
+  let over = false;
+  const turn = (): void => {
+    turns++;
+    if (!over) setImmediate(turn);
+  };
+  setImmediate(turn);
+  const batch = await readBatchBody(bytes, nextTurn, (order) => order);
+  over = true;
+  assert.ok("orders" in batch && batch.orders.count === 1_500);
+  assert.ok(turns > 20, `${turns} turns`);
+});

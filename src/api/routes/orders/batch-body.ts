@@ -1,0 +1,127 @@
+/**
+ * Reads `{"orders":[…]}` in parts. `JSON.parse` reads a text in one go, which blocks the thread: for tens of
+ * milliseconds with the largest batch, on a busy machine for hundreds. Its result also stays in memory until
+ * all of it is read.
+ *
+ * So a large body's list is cut at commas between its members. If every part is a valid list with members,
+ * the whole list is valid and has exactly these members. A body of another form, or with an error anywhere,
+ * is parsed as a whole, which reports the error.
+ */
+
+import { isUtf8 } from "node:buffer";
+import { EncodedOrders } from "../../../features/orders/encoded-orders.ts";
+import type { OrderRequest } from "../../../features/orders/order-request.ts";
+import { requestLimits } from "../../../market/values/request-limits.ts";
+import { EventLoopTurn } from "../../../market/values/work.ts";
+import { parseJson } from "../../http/exchange/json-body.ts";
+import { JsonNesting } from "../../http/exchange/json-nesting.ts";
+import { httpLimits } from "../../http/exchange/limits.ts";
+import type { Problem } from "../../http/exchange/problem.ts";
+import { readValue } from "../../http/schemas/reader.ts";
+import type { Ticketed } from "../waiting-room/ticket.ts";
+import { batchBody, readOrderInBatch } from "./order-body.ts";
+import { type OrderTraits, orderTraits } from "./place-order.ts";
+
+export interface Batch extends OrderTraits {
+  readonly orders: EncodedOrders;
+}
+
+/** Awaited after each millisecond or two of work. */
+type Pause = () => Promise<void>;
+
+/** Checks an order's ticket. */
+type Admit = (order: Ticketed<OrderRequest>) => OrderRequest | Problem;
+
+const partBytesMin = 32 * 1024;
+
+/** `partBytes`: the least that is parsed in one go, if there is more. */
+export async function readBatchBody(
+  bytes: Buffer,
+  pause: Pause,
+  admit: Admit,
+  partBytes: number = partBytesMin,
+): Promise<Batch | Problem> {
+  const inParts =
+    bytes.length > partBytes ? await readParts(bytes, new BatchBuilder(pause, admit), partBytes) : undefined;
+  if (inParts !== undefined) return inParts;
+  const parsed = parseJson(bytes);
+  const listed = "status" in parsed ? parsed : readValue(batchBody, parsed.body);
+  if ("status" in listed) return listed;
+  const batch = new BatchBuilder(pause, admit);
+  return (await batch.add(listed.value.orders)) ?? batch;
+}
+
+class BatchBuilder implements Batch {
+  readonly orders = new EncodedOrders();
+  namesSku = false;
+  namesLocations = false;
+  sells = false;
+  readonly #turn = new EventLoopTurn();
+  readonly #pause: Pause;
+  readonly #admit: Admit;
+
+  constructor(pause: Pause, admit: Admit) {
+    this.#admit = admit;
+    this.#pause = pause;
+  }
+
+  /** Returns the problem of the first malformed order. */
+  async add(members: readonly unknown[]): Promise<Problem | undefined> {
+    for (const member of members) {
+      const place = this.orders.count;
+      const read = readOrderInBatch(member, place);
+      if ("status" in read) return read;
+      const order = this.#admit(read);
+      if ("status" in order) return { ...order, message: `orders[${place}]: ${order.message}` };
+      const { namesSku, namesLocations, sells } = orderTraits(order);
+      this.namesSku ||= namesSku;
+      this.namesLocations ||= namesLocations;
+      this.sells ||= sells;
+      if (this.#turn.shouldYieldAfter(this.orders.add(order))) await this.#pause();
+    }
+    return undefined;
+  }
+}
+
+const listStart = /^[ \t\r\n]*\{[ \t\r\n]*"orders"[ \t\r\n]*:[ \t\r\n]*\[/;
+const listEnd = /\][ \t\r\n]*\}[ \t\r\n]*$/;
+/** The list's start and end are looked for only in this many bytes at either end of the body. */
+const edgeBytes = 256;
+
+/** `undefined`: the body must be parsed as a whole. */
+async function readParts(
+  bytes: Buffer,
+  batch: BatchBuilder,
+  partBytes: number,
+): Promise<Batch | Problem | undefined> {
+  const [begin] = listStart.exec(bytes.toString("latin1", 0, edgeBytes)) ?? [];
+  const [end] = listEnd.exec(bytes.toString("latin1", Math.max(0, bytes.length - edgeBytes))) ?? [];
+  if (begin === undefined || end === undefined || !isUtf8(bytes)) return undefined;
+  const nesting = new JsonNesting(httpLimits.nesting);
+  let from = begin.length;
+  let isLast = false;
+  for (let looked = partBytes; !isLast; looked += partBytes) {
+    if (nesting.exceedsLimit(bytes.subarray(0, looked))) return undefined;
+    isLast = looked >= bytes.length;
+    const to = isLast ? bytes.length - end.length : nesting.lastMemberComma;
+    // A member may be longer than a part.
+    if (to < from) continue;
+    const members = parseMembers(bytes, from, to);
+    if (members === undefined) return undefined;
+    const problem = await batch.add(members);
+    if (problem !== undefined) return problem;
+    if (batch.orders.count > requestLimits.ordersPerBatch) return undefined;
+    from = to + 1;
+  }
+  return batch;
+}
+
+/** The list's members between these offsets. Undefined if there are none, or if anything else is there. */
+function parseMembers(bytes: Buffer, from: number, to: number): readonly unknown[] | undefined {
+  try {
+    const members = JSON.parse(`[${bytes.toString("utf8", from, to)}]`) as readonly unknown[];
+    return members.length > 0 ? members : undefined;
+  } catch {
+    return undefined;
+  }
+}

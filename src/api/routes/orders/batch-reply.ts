@@ -1,0 +1,40 @@
+/**
+ * Builds the body of a batch's reply while its results arrive. The largest body has tens of megabytes. It is kept in
+ * buffers, because the garbage collector would stop the thread to copy strings.
+ */
+import { batchLimits } from "../../http/exchange/limits.ts";
+
+export class BatchReply {
+  /** Complete when every order has its text. Usually few. */
+  readonly parts: Buffer[] = [];
+  /** The texts that are in no part yet, by their order's place. */
+  readonly #texts: (string | undefined)[];
+  /** The next part begins at `#from`. Its texts are known up to, but not including, `#to`. */
+  #from = 0;
+  #to = 0;
+  #characters = 0;
+
+  constructor(orders: number) {
+    this.#texts = new Array(orders);
+  }
+
+  /** Sets the JSON of one order's result. Results may come in any order. */
+  set(place: number, json: string): void {
+    const texts = this.#texts;
+    texts[place] = json;
+    for (let text = texts[this.#to]; text !== undefined; text = texts[this.#to]) {
+      this.#to++;
+      this.#characters += text.length;
+      if (this.#to === texts.length || this.#characters >= batchLimits.replyPartCharacters) this.#endPart();
+    }
+  }
+
+  #endPart(): void {
+    const start = this.#from === 0 ? '{"data":[' : ",";
+    const end = this.#to === this.#texts.length ? "]}" : "";
+    this.parts.push(Buffer.from(start + this.#texts.slice(this.#from, this.#to).join(",") + end));
+    this.#texts.fill(undefined, this.#from, this.#to);
+    this.#from = this.#to;
+    this.#characters = 0;
+  }
+}

@@ -1,0 +1,127 @@
+/**
+ * Submits a batch's orders in parts, as the window allows (batch-window.ts). Each order has its request id
+ * from the beginning. So it does not matter how far a batch came when a leader, this process or the client
+ * failed: if the batch is sent again with its key, the missing orders are executed, and the others repeat
+ * their answers.
+ */
+
+import { setImmediate } from "node:timers/promises";
+import type { EncodedOrders } from "../../../features/orders/encoded-orders.ts";
+import type { Actor } from "../../../market/changes/actor.ts";
+import type { AdmittedBatch } from "../../../processes/frontend/writes/batch-window.ts";
+import type { ChangeContext } from "../../../processes/frontend/writes/change-context.ts";
+import {
+  type ChangeResult,
+  type ChangeStatus,
+  determineResult,
+  orderNumberOf,
+  renderResult,
+} from "../../../processes/frontend/writes/change-result.ts";
+import type { RequestIdentity } from "../../../processes/frontend/writes/request-identity.ts";
+import { notSubmitted, renderProblem } from "../../http/exchange/problem.ts";
+import { BatchReply } from "./batch-reply.ts";
+
+export class BatchSubmission {
+  readonly #context: ChangeContext;
+  readonly #identity: RequestIdentity;
+  readonly #orders: EncodedOrders;
+  readonly #batch: AdmittedBatch;
+  readonly #by: Actor | undefined;
+  readonly statuses: ChangeStatus[];
+  readonly reply: BatchReply;
+  /** If it is set before `run`, it receives the numbers of the orders. */
+  numbers: number[] | undefined;
+  #remaining: number;
+  readonly #completed = Promise.withResolvers<void>();
+  #submittedMs: number | undefined;
+  /** The time from the first part's submission to the last order's result. */
+  orderMs = 0;
+
+  constructor(
+    context: ChangeContext,
+    identity: RequestIdentity,
+    orders: EncodedOrders,
+    batch: AdmittedBatch,
+    by: Actor | undefined,
+  ) {
+    this.#by = by;
+    this.#context = context;
+    this.#identity = identity;
+    this.#orders = orders;
+    this.#batch = batch;
+    this.statuses = new Array(orders.count);
+    this.reply = new BatchReply(orders.count);
+    this.#remaining = orders.count;
+  }
+
+  /** Resolves when `statuses` and `reply` are complete. */
+  async run(): Promise<void> {
+    const { batchWindow } = this.#context;
+    const { count } = this.#orders;
+    for (let from = 0; from < count; ) {
+      const { to, work } = this.#orders.partFrom(from, batchWindow.partWork);
+      await batchWindow.reserve(work);
+      if (this.#isTooLate()) {
+        batchWindow.release(this.#batch, work);
+        this.#failFrom(from);
+        break;
+      }
+      this.#submit(from, to);
+      from = to;
+      if (from < count) await setImmediate();
+    }
+    await this.#completed.promise;
+  }
+
+  /**
+   * Whether orders that are not submitted yet would come too late: a batch may have waited long for its turn.
+   */
+  #isTooLate(): boolean {
+    const nowMs = this.#context.now();
+    return nowMs >= this.#batch.deadlineMs || this.#context.replicas.admission(nowMs, 0) === "leaderless";
+  }
+
+  /** Fails the orders from this index on. They were never sent, so they were certainly not executed. */
+  #failFrom(from: number): void {
+    const problem = this.#identity.keySent ? notSubmitted.withKey : notSubmitted.withoutKey;
+    const json = renderProblem(problem);
+    for (let place = from; place < this.#orders.count; place++)
+      this.#record(place, { problem, replayed: false }, json);
+  }
+
+  #submit(from: number, to: number): void {
+    const context = this.#context;
+    const identity = this.#identity;
+    const nowMs = context.now();
+    this.#submittedMs ??= nowMs;
+    for (let place = from; place < to; place++) {
+      const command = this.#orders.command(place, identity.id(place), this.#by);
+      context.replicas.submit(nowMs, command, (settlement) => {
+        if (settlement.outcome.kind === "failed") context.batchWindow.markUnanswered();
+        determineResult(context, settlement, identity, (result) => {
+          context.batchWindow.release(this.#batch, this.#orders.workOf(place));
+          this.#complete(place, result);
+        });
+      });
+    }
+  }
+
+  #complete(place: number, result: ChangeResult): void {
+    const { position, replayed } = result;
+    if (result.kind === "problem") return this.#record(place, result, renderProblem(result.problem));
+    const number = this.numbers && orderNumberOf(result);
+    if (number !== undefined) this.numbers?.push(number);
+    // The order itself is not kept: with a hundred lines it is larger than its JSON.
+    const status = position === undefined ? { replayed } : { position, replayed };
+    this.#record(place, status, renderResult(this.#context, result));
+  }
+
+  #record(place: number, status: ChangeStatus, json: string): void {
+    this.statuses[place] = status;
+    this.reply.set(place, json);
+    if (--this.#remaining > 0) return;
+    const nowMs = this.#context.now();
+    this.orderMs = nowMs - (this.#submittedMs ?? nowMs);
+    this.#completed.resolve();
+  }
+}

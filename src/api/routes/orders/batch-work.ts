@@ -1,0 +1,90 @@
+/**
+ * A line may take the units of twenty other items, at many locations. Only the market knows that, so the leader is asked
+ * before a batch begins. A batch that could not finish is refused: each repetition would spend its time on repeating
+ * the earlier answers.
+ */
+
+import type { EncodedOrders } from "../../../features/orders/encoded-orders.ts";
+import { varint } from "../../../lib/codec.ts";
+import { tryReadRows } from "../../../processes/frontend/backends/decoding.ts";
+import type { ChangeContext } from "../../../processes/frontend/writes/change-context.ts";
+import { identifyRequest } from "../../../processes/frontend/writes/request-identity.ts";
+import type { Query } from "../../../protocol/reads/read-request.ts";
+import { orderTimes } from "../../../protocol/request-deadlines.ts";
+import { type Exchange, header } from "../../http/exchange/http-exchange.ts";
+import { batchLimits } from "../../http/exchange/limits.ts";
+import { notSubmitted, type Problem, problem } from "../../http/exchange/problem.ts";
+
+const integer = varint();
+
+/** Adds the work for used items and locations to `orders`. Resolves to the reason why the batch must not begin, if any. */
+export async function addStockWork(
+  context: ChangeContext,
+  exchange: Exchange,
+  orders: EncodedOrders,
+): Promise<Problem | undefined> {
+  const { replicas, batchWindow } = context;
+  // `identifyRequest` refuses a batch at once if there is no leader.
+  if (!replicas.hasParts || replicas.admission(context.now(), 0) === "leaderless") return undefined;
+  const hasKey = header(exchange.request, "idempotency-key") !== undefined;
+  let work = 0;
+  let isRepeated = false;
+  for (let place = 0; place < orders.count; ) {
+    const { to } = orders.partFrom(place, batchWindow.partWork);
+    const added = await askLeader(context, { kind: "stock-work", orders: orders.bodies(place, to) }, "stale");
+    if (!added?.length) return hasKey ? notSubmitted.withKey : notSubmitted.withoutKey;
+    for (const more of added) {
+      orders.addWork(place, more);
+      work += orders.workOf(place);
+      if (work > batchLimits.work && !isRepeated) {
+        const begun = hasKey && (await hasBegun(context, exchange, orders));
+        if (begun !== true) return begun === false ? tooMuchWork(place) : begun;
+        isRepeated = true;
+      }
+      place++;
+    }
+  }
+  return undefined;
+}
+
+function tooMuchWork(fitting: number): Problem {
+  return problem(
+    "too-large",
+    `This batch could not finish in time, because its lines take units of too many items and locations. No order was placed. Split it: the first ${fitting} orders fit into one batch.`,
+  );
+}
+
+/**
+ * Whether an earlier request with this key was accepted, for example when the bundles were smaller. After a refusal,
+ * its client would place the same orders again under new keys.
+ */
+async function hasBegun(
+  context: ChangeContext,
+  exchange: Exchange,
+  orders: EncodedOrders,
+): Promise<boolean | Problem> {
+  const identity = identifyRequest(context, exchange, context.now(), {
+    count: orders.count,
+    content: orders.contentHash(),
+  });
+  if ("status" in identity) return identity;
+  const id = identity.id(0);
+  // A front-end issues keys only for batches that it accepts.
+  if (id.kind === "session") return true;
+  const positions = await askLeader(context, { kind: "answered-at", key: id.key }, "latest");
+  return positions === undefined ? notSubmitted.withKey : positions.length > 0;
+}
+
+/** `undefined`: it did not answer in time. */
+function askLeader(
+  context: ChangeContext,
+  query: Query,
+  freshness: "stale" | "latest",
+): Promise<readonly number[] | undefined> {
+  const deadlineMs = context.now() + orderTimes.readDeadlineMs;
+  return new Promise((resolve) => {
+    context.replicas.ask(query, { kind: freshness }, "leader", deadlineMs, (found) =>
+      resolve(found.kind === "rows" ? tryReadRows(found.rows, integer) : undefined),
+    );
+  });
+}

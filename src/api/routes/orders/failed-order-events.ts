@@ -1,0 +1,29 @@
+/**
+ * Reports orders that were answered with 503 or 504, so that the timeline shows how long an outage lasted for
+ * clients.
+ */
+
+import type { ProcessEvent } from "../../../protocol/process.ts";
+import type { ChangeCounts } from "../../http/exchange/metrics.ts";
+
+const everyMs = 1_000;
+
+/**
+ * Returns a function to be called often, with monotonic milliseconds. It emits at most one event per second,
+ * with all failures since the last one.
+ */
+export function failedOrderEvents(
+  orders: Readonly<Pick<ChangeCounts, "unavailable" | "unknown">>,
+  emit: (event: ProcessEvent) => void,
+): (nowMs: number) => void {
+  let reported = { unavailable: 0, unknown: 0 };
+  let reportedMs = Number.NEGATIVE_INFINITY;
+  return (nowMs) => {
+    const unavailable = orders.unavailable - reported.unavailable;
+    const unknown = orders.unknown - reported.unknown;
+    if (unavailable + unknown === 0 || nowMs - reportedMs < everyMs) return;
+    reported = { unavailable: orders.unavailable, unknown: orders.unknown };
+    reportedMs = nowMs;
+    emit({ kind: "orders-failed", unavailable, unknown });
+  };
+}

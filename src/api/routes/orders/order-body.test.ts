@@ -1,0 +1,326 @@
+import assert from "node:assert/strict";
+import { describe, test } from "node:test";
+import { Ajv2020 } from "ajv/dist/2020.js";
+import fc from "fast-check";
+import { byDepth } from "../../../lib/depth.test-support.ts";
+import { isTime, readerOf } from "../../http/schemas/reader.test-support.ts";
+import { jsonSchema } from "../../openapi/json-schema.ts";
+import { confirmation, holdChange, newHold } from "../holds/schemas.ts";
+import { changeBody, itemBody } from "../items/item-body.ts";
+import { batchBody, orderBody } from "./order-body.ts";
+import { readWholeBatch } from "./whole-batch.test-support.ts";
+
+const readOrderRequest = readerOf(orderBody);
+const readItemRequest = readerOf(itemBody);
+const readItemChange = readerOf(changeBody);
+
+type Refusals = readonly (readonly [body: unknown, message: RegExp])[];
+
+function assertRefused(read: (body: unknown) => object, refusals: Refusals): void {
+  for (const [body, expected] of refusals) {
+    const problem = read(body) as { readonly reason?: string; readonly message?: string };
+    assert.equal(problem.reason, "malformed", String(expected));
+    assert.match(problem.message ?? "", expected);
+    assert.ok((problem.message ?? "").length < 300, "a message stays short whatever was sent");
+  }
+}
+
+const tux = { name: "tux", quantity: 1 };
+const one = { id: 1, quantity: 1 };
+const long = "x".repeat(129);
+
+describe("an order's body", () => {
+  test("is refused with what is wrong, why and what to do", () => {
+    assertRefused(readOrderRequest, [
+      [undefined, /got nothing/],
+      [null, /got null/],
+      [[], /got a list/],
+      ["tux", /got "tux"/],
+      [{}, /name must be a text of 1 to 128 characters; got nothing/],
+      [{ name: "tux" }, /quantity must be a whole number from 1 to 1,000,000; got nothing/],
+      [{ ...tux, quantity: "5" }, /quantity must be a whole number from 1 to 1,000,000; got "5"/],
+      [{ ...tux, quantity: 1.5 }, /got 1.5/],
+      [{ ...tux, quantity: -1 }, /got -1/],
+      [{ ...tux, quantity: 0 }, /got 0/],
+      [{ ...tux, quantity: Number.POSITIVE_INFINITY }, /got a number that is too large/],
+      [{ ...tux, quantity: 2 ** 53 + 1 }, /got 9007199254740992/],
+      [{ ...tux, quantity: 1_000_001 }, /got 1000001/],
+      [{ ...tux, quantity: null }, /got null/],
+      [{ ...tux, quantity: {} }, /got an object/],
+      [{ ...tux, quantity: true }, /got true/],
+      [{ ...tux, name: 5 }, /name must be a text.*got 5/],
+      [{ ...tux, name: "" }, /name is empty/],
+      [{ ...tux, name: "a\0b" }, /name has a control character/],
+      [{ ...tux, name: "\ud83d" }, /name has half of a surrogate pair/],
+      [{ ...tux, name: long }, /name is longer than 128 code points/],
+      [{ ...tux, name: "x".repeat(100_000) }, /name is longer than 128 code points/],
+      [{ ...tux, qty: 1 }, /"qty" is not a field of an order/],
+      [{ ...tux, ["x".repeat(1_000)]: 1 }, /a text of 1000 characters is not a field/],
+      [JSON.parse(`{"name":"tux","quantity":1,"__proto__":{}}`), /"__proto__" is not a field/],
+      [{ ...tux, constructor: 1 }, /"constructor" is not a field/],
+      [{ ...tux, type: "BUY" }, /type must be "buy" or "sell"; got "BUY"/],
+      [{ ...tux, lines: [tux] }, /not both/],
+      [{ quantity: 1, lines: [tux] }, /not both/],
+      [{ lines: [] }, /lines must be a list of 1 to 100 lines; got 0 lines/],
+      [{ lines: {} }, /got an object/],
+      [{ lines: Array(101).fill(one) }, /got 101 lines/],
+      [{ lines: [7] }, /lines\[0\] must be an object/],
+      [{ lines: [{ quantity: 1 }] }, /lines\[0\] must have one of name, id and sku; it has none/],
+      [{ lines: [{ ...tux, id: 1 }] }, /not both/],
+      [{ lines: [{ ...one, id: 0 }] }, /lines\[0\].id must be a whole number from 1/],
+      [{ lines: [one, { ...one, quantity: "1" }] }, /lines\[1\].quantity/],
+      [{ lines: [{ ...one, maxPriceMinor: -1 }] }, /lines\[0\].maxPriceMinor/],
+      [{ lines: [{ ...one, minPriceMinor: 1 }] }, /not apply to orders of type buy; use maxPriceMinor/],
+      [{ ...tux, maxPriceMinor: "5" }, /^maxPriceMinor must be a whole number from 0/],
+      [{ ...tux, minPriceMinor: 1 }, /^minPriceMinor does not apply to orders of type buy/],
+      [{ ...tux, type: "sell", maxPriceMinor: 1 }, /not apply to orders of type sell; use minPrice/],
+      [{ lines: [one], maxPriceMinor: 1 }, /maxPriceMinor cannot stand beside lines/],
+      [{ lines: [{ ...one, price: 1 }] }, /"price" is not a field of lines\[0\]/],
+      [{ ...tux, sku: "0042" }, /either name or sku, not both/],
+      [{ sku: 4006381333931, quantity: 1 }, /sku must be a text; got 4006381333931: write it in quotes/],
+      [{ sku: "0".repeat(65), quantity: 1 }, /sku is longer than 64 code points/],
+      [{ lines: [{ sku: "", quantity: 1 }] }, /lines\[0\].sku is empty/],
+      [{ lines: [{ ...one, sku: "7" }] }, /not both/],
+      [{ ...tux, reference: 7 }, /reference must be a text/],
+      [{ ...tux, customer: "" }, /customer is empty/],
+    ]);
+  });
+
+  test("becomes the market's command", () => {
+    const named = { item: { kind: "name", name: "tux" }, quantity: 1 };
+    const bySku = { item: { kind: "sku", sku: "4006381333931" }, quantity: 1 };
+    const skuBody = { sku: "4006381333931", quantity: 1 };
+    const texts = { reference: "r", customer: "c" };
+    const cases = [
+      [tux, { side: "buy", shape: "single", lines: [named] }],
+      [
+        { ...tux, type: "sell", ...texts },
+        { side: "sell", shape: "single", lines: [named], ...texts },
+      ],
+      [
+        { ...tux, maxPriceMinor: 5 },
+        { side: "buy", shape: "single", lines: [{ ...named, limitMinor: 5 }] },
+      ],
+      [
+        { ...tux, type: "sell", minPriceMinor: 5 },
+        { side: "sell", shape: "single", lines: [{ ...named, limitMinor: 5 }] },
+      ],
+      [skuBody, { side: "buy", shape: "single", lines: [bySku] }],
+      [
+        { lines: [{ ...tux, maxPriceMinor: 0 }, { id: 2, quantity: 1_000_000 }, skuBody] },
+        {
+          side: "buy",
+          shape: "lines",
+          lines: [{ ...named, limitMinor: 0 }, { item: { kind: "id", id: 2 }, quantity: 1_000_000 }, bySku],
+        },
+      ],
+    ];
+    for (const [body, command] of cases) assert.deepEqual(readOrderRequest(body), command);
+  });
+
+  test("may name items with emoji, slashes and quotes, and converts names to NFC", () => {
+    for (const [sent, name] of [
+      ['🦊/"fox"', '🦊/"fox"'],
+      ["cafe\u0301", "caf\u00e9"],
+      ["🦊".repeat(128), "🦊".repeat(128)],
+    ]) {
+      const read = readOrderRequest({ name: sent, quantity: 1 });
+      assert.deepEqual("lines" in read && read.lines[0]?.item, { kind: "name", name });
+    }
+  });
+});
+
+test("a batch's body is refused as a whole if it, or one of its orders, is malformed", () => {
+  assertRefused(readWholeBatch, [
+    [{ orders: [tux, { ...tux, quantity: 0 }] }, /^orders\[1\]: quantity must be/],
+    [{ orders: [] }, /got 0 orders/],
+    [{ orders: Array(10_001).fill(tux) }, /a list of 1 to 10,000 orders; got 10001 orders/],
+    [{ orders: tux }, /got an object/],
+    [{ orders: [tux], more: 1 }, /"more" is not a field of a batch/],
+    [[tux], /got a list/],
+    [null, /got null/],
+  ]);
+});
+
+test("an item's body is refused, or becomes the market's item without surplus white space", () => {
+  const item = { name: "fox", priceMinor: 999, quantity: 100 };
+  assertRefused(readItemRequest, [
+    [7, /got 7/],
+    [{ ...item, name: "123" }, /all digits/],
+    [{ ...item, price: 9.99 }, /"price" is not a field/],
+    [{ ...item, priceMinor: 9.99 }, /priceMinor must be a whole number from 0/],
+    [{ ...item, quantity: -1 }, /quantity must be a whole number from 0/],
+    [{ ...item, title: "" }, /title is empty/],
+    [{ ...item, topic: 5 }, /topic must be a text/],
+    [{ ...item, name: " " }, /name is empty/],
+    [{ ...item, name: "." }, /name cannot stand in a URL/],
+    [{ ...item, name: "fo\u200bx" }, /name has the invisible character U\+200B ZERO WIDTH SPACE/],
+    [{ ...item, title: "fox\u00ad" }, /title has the invisible character U\+00AD SOFT HYPHEN/],
+  ]);
+  const written = { ...item, name: " fox ", title: "A\u00a0red  fox", topic: "woods\n" };
+  assert.deepEqual(readItemRequest(written), { ...item, title: "A red fox", topic: "woods" });
+});
+
+test("a change's body is refused, or contains only what is to change", () => {
+  assertRefused(readItemChange, [
+    [
+      [],
+      /fields of a change \(known: priceMinor, delta, title, topic, sku, name, .*, unit, note\); got a list/,
+    ],
+    [{}, /nothing is to change; give at least one of priceMinor, delta, title, topic, sku/],
+    [{ quantity: 5 }, /"quantity" is not a field of a change/],
+    [{ delta: 1.5 }, /delta must be a whole number from -1,000,000,000,000 to 1,000,000,000,000; got 1.5/],
+    [{ delta: "5" }, /got "5"/],
+    [{ delta: null }, /got null/],
+    [{ priceMinor: -1 }, /priceMinor must be a whole number from 0/],
+    [{ delta: 1, topic: "" }, /topic is empty/],
+  ]);
+  for (const body of [{ delta: -5 }, { priceMinor: 0, title: "A fox" }, { topic: "woods" }])
+    assert.deepEqual(readItemChange(body), { kind: "change-item", ...body });
+  assert.deepEqual(readItemChange({ title: "A\u00a0red  fox" }), { kind: "change-item", title: "A red fox" });
+  assertRefused(readItemChange, [
+    [{ onHand: 5 }, /expected must be a whole number/],
+    [{ onHand: 5, expected: 6, delta: 1 }, /either delta or onHand/],
+    [{ retired: "yes" }, /retired must be true or false; got "yes"/],
+    [{ availableFrom: "2027-03-01 09:00" }, /availableFrom must be a time with its offset from UTC/],
+    [{ name: "12" }, /name is all digits/],
+    [
+      { availableFrom: "2027-03-01T09:00Z", availableUntil: "2027-03-01T09:30+01:00" },
+      /availableFrom \(2027-03-01T09:00:00.000Z\) is after availableUntil \(2027-03-01T08:30:00.000Z\)/,
+    ],
+  ]);
+  const terms = { retired: false, maxPerOrder: 2, availableUntil: "2027-03-01T10:00+01:00", unit: null };
+  assert.deepEqual(readItemChange({ delta: 1, name: " fox ", ...terms }), {
+    delta: 1,
+    kind: "edit-item",
+    texts: { name: "fox" },
+    terms: { retired: null, maxPerOrder: 2, availableUntil: Date.UTC(2027, 2, 1, 9), unit: null },
+  });
+});
+
+/** Values near the limits. Unpaired surrogates are left out, because JSON Schema cannot describe them. */
+const words = ["tux", "", "7", "a\0", "é", "🦊".repeat(128), long];
+const texts = fc.constantFrom<unknown>(...words, 5, null);
+const wholes = fc.constantFrom<unknown>(1, 0, -1, 1.5, "5", 1_000_000, 1_000_001, 1e12, 1e12 + 1, null, true);
+const times = fc.constantFrom<unknown>(
+  "2027-03-01T09:00:00Z",
+  "2027-02-30T09:00:00Z",
+  "2027-03-01T10:00+01:00",
+  "2027-03-01T09:00",
+  "tomorrow",
+  null,
+  5,
+);
+const sides = fc.constantFrom<unknown>("buy", "sell", "hold", 1);
+const prices = { maxPriceMinor: wholes, minPriceMinor: wholes };
+/** Mostly valid, so that the tests see one error at a time. */
+const good = { name: fc.constant("tux"), quantity: fc.constant(1) };
+const required = { requiredKeys: ["name", "quantity"] as ["name", "quantity"] };
+const goodLines = fc.record({ ...good, ...prices }, required);
+const lines = fc.record(
+  { name: texts, id: wholes, quantity: wholes, ...prices, more: wholes },
+  { requiredKeys: [] },
+);
+const item = { name: texts, title: texts, topic: texts, priceMinor: wholes, quantity: wholes, more: texts };
+const orderBodies = fc.oneof(
+  fc.record(
+    { name: texts, quantity: wholes, type: sides, reference: texts, customer: texts, more: texts },
+    { requiredKeys: [] },
+  ),
+  fc.record({ name: texts, quantity: wholes, type: sides }, required),
+  fc.record({ ...good, type: sides, ...prices }, required),
+  fc.record({ ...good, type: sides, from: fc.array(texts, { maxLength: 1 }), split: fc.boolean() }, required),
+  fc.record(
+    { lines: fc.array(fc.oneof(goodLines, lines), { maxLength: 3 }), type: sides, name: texts },
+    { requiredKeys: ["lines"] },
+  ),
+  fc.record(
+    { lines: fc.array(goodLines, { minLength: 1, maxLength: 2 }), type: sides, maxPriceMinor: wholes },
+    { requiredKeys: ["lines"] },
+  ),
+  texts,
+);
+const holdBodies = fc
+  .tuple(orderBodies, fc.option(wholes, { nil: undefined }))
+  .map(([order, expiresIn]) =>
+    typeof order === "object" && order !== null && expiresIn !== undefined ? { ...order, expiresIn } : order,
+  );
+const someFields = { requiredKeys: [] };
+const locationNames = fc.constantFrom<unknown>("north", 7);
+const links = {
+  product: fc.constantFrom<unknown>("Air", null, 7),
+  options: fc.constantFrom<unknown>({ size: "42" }, { size: 42 }, []),
+  uses: fc.constantFrom<unknown>([{ name: "Hall" }], [{ id: 1, units: 2 }], [{ id: 1, sku: "7" }], [], null),
+  location: locationNames,
+};
+const itemBodies = fc.oneof(
+  fc
+    .record(
+      { ...links, quantity: wholes, locations: fc.constant([{ name: "north", quantity: 1 }]) },
+      someFields,
+    )
+    .map((fields) => ({ name: "tux", priceMinor: 1, ...fields })),
+  fc.record(item, { requiredKeys: ["name", "priceMinor"] }),
+  fc.record(
+    { ...good, title: texts, priceMinor: fc.constant(1), quantity: wholes },
+    { requiredKeys: ["name", "priceMinor", "quantity"] },
+  ),
+);
+const changeBodies = fc.oneof(
+  fc.record({ ...links, delta: fc.constant(1) }, someFields),
+  fc.record(
+    { priceMinor: wholes, delta: wholes, title: texts, topic: texts, more: texts },
+    { requiredKeys: [] },
+  ),
+  fc.record({ delta: fc.constantFrom(-5, 5, -1e12, -1e12 - 1) }),
+  fc.record({ delta: wholes, onHand: wholes, expected: wholes }, { requiredKeys: [] }),
+  fc.record(
+    {
+      name: texts,
+      retired: fc.constantFrom<unknown>(true, false, null, 1),
+      maxPerOrder: wholes,
+      maxPerCustomer: wholes,
+      availableFrom: times,
+      availableUntil: times,
+      unit: texts,
+    },
+    { requiredKeys: [] },
+  ),
+);
+
+test("the published schemas accept exactly the bodies that are accepted", () => {
+  const cases = [
+    [orderBody, orderBodies, readOrderRequest],
+    [batchBody, fc.record({ orders: fc.array(orderBodies, { maxLength: 2 }) }), readWholeBatch],
+    [itemBody, itemBodies, readItemRequest],
+    [changeBody, changeBodies, readItemChange],
+    [newHold, holdBodies, readerOf(newHold)],
+    [
+      holdChange,
+      fc.record(
+        { expiresIn: wholes, lines: fc.array(goodLines, { maxLength: 2 }), version: wholes, more: texts },
+        { requiredKeys: [] },
+      ),
+      readerOf(holdChange),
+    ],
+    [
+      confirmation,
+      fc.record({ reference: texts, more: texts }, { requiredKeys: [] }),
+      readerOf(confirmation),
+    ],
+  ] as const;
+  for (const [schema, bodies, read] of cases) {
+    const matches = new Ajv2020({ strict: false, formats: { "date-time": isTime } }).compile(
+      jsonSchema(schema),
+    );
+    let accepted = 0;
+    const property = fc.property(bodies as fc.Arbitrary<unknown>, (body) => {
+      const result = read(body);
+      const isAccepted = !("status" in result);
+      if (isAccepted) accepted++;
+      assert.equal(matches(body), isAccepted, JSON.stringify(result));
+    });
+    fc.assert(property, { numRuns: byDepth(200, 2_000) });
+    assert.ok(accepted > 0, "some bodies were right");
+  }
+});

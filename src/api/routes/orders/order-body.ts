@@ -1,0 +1,187 @@
+/** The bodies of `POST /orders` and `POST /orders/batch`. An order is either of one item, or has `lines`. */
+
+import type { LineRequest, OrderRequest } from "../../../features/orders/order-request.ts";
+import { itemId } from "../../../lib/units.ts";
+import type { Side } from "../../../market/definition/definition.ts";
+import type { Mutable } from "../../../market/tables/rows.ts";
+import { requestLimits } from "../../../market/values/request-limits.ts";
+import type { Problem } from "../../http/exchange/problem.ts";
+import { flag, price, quantity, sku, text, word } from "../../http/schemas/fields.ts";
+import type { Entries, Reader, ValuesOf } from "../../http/schemas/reader.ts";
+import {
+  convert,
+  describe,
+  Invalid,
+  invalid,
+  list,
+  missing,
+  object,
+  optional,
+  publishAs,
+  readValue,
+} from "../../http/schemas/reader.ts";
+import { described } from "../../http/schemas/replies.ts";
+import { itemNames } from "../items/link-fields.ts";
+import { type Ticketed, ticketField } from "../waiting-room/ticket.ts";
+
+const { linesPerOrder, ordersPerBatch, locationsMax } = requestLimits;
+
+const limitNames = { buy: "maxPriceMinor", sell: "minPriceMinor" } as const;
+
+const itemFields = {
+  name: optional(text),
+  sku: optional(sku),
+  quantity: optional(quantity),
+  maxPriceMinor: optional(price),
+  minPriceMinor: optional(price),
+};
+const lineFields = { ...itemFields, id: optional(itemNames.id) };
+const orderTexts = {
+  reference: optional(describe("Your own label, by which orders can be listed.", text)),
+  customer: optional(describe("Who orders, for lists, limits and erasure (docs/api.md#customers).", text)),
+};
+
+const purchaseFields = {
+  ...ticketField,
+  from: optional(
+    describe(
+      "The units come from the first of these locations that has everything, otherwise from one after another. By default all that sell.",
+      list("locations", text, locationsMax),
+    ),
+  ),
+  split: optional(describe("`false`: all units must come from one location.", flag)),
+};
+
+export const lineList = list("lines", object("a line", lineFields), linesPerOrder);
+
+export const orderFields = {
+  ...itemFields,
+  type: optional(word("buy", "sell")),
+  lines: optional(lineList),
+  ...orderTexts,
+  ...purchaseFields,
+};
+
+type Line = ValuesOf<typeof lineFields>;
+
+/** `path`: of the line, with its dot; empty for an order of one item. */
+function readLine(line: Line, side: Side, path: () => string): LineRequest | Invalid {
+  const { name, id, sku } = line;
+  const item: LineRequest["item"] | undefined =
+    sku !== undefined
+      ? { kind: "sku", sku }
+      : id !== undefined
+        ? { kind: "id", id: itemId(id) }
+        : name === undefined
+          ? undefined
+          : { kind: "name", name };
+  if (item === undefined) return missing("name", text);
+  if (line.quantity === undefined) return missing(`${path()}quantity`, quantity);
+  const otherLimit = limitNames[side === "buy" ? "sell" : "buy"];
+  if (line[otherLimit] !== undefined)
+    return invalid(
+      `${path()}${otherLimit} does not apply to orders of type ${side}; use ${limitNames[side]} or leave it out`,
+    );
+  const limitMinor = line[limitNames[side]];
+  return limitMinor === undefined
+    ? { item, quantity: line.quantity }
+    : { item, quantity: line.quantity, limitMinor };
+}
+
+function readSingle(body: Line, side: Side): readonly LineRequest[] | Invalid {
+  if (body.name !== undefined && body.sku !== undefined)
+    return invalid("an order has either name or sku, not both; leave one of them out");
+  const line = readLine(body, side, () => "");
+  return line instanceof Invalid ? line : [line];
+}
+
+export function readLines(body: Line, lines: readonly Line[], side: Side): readonly LineRequest[] | Invalid {
+  if ((body.name ?? body.sku ?? body.quantity) !== undefined)
+    return invalid("an order has either an item and its quantity or lines, not both; leave one of them out");
+  const limit = Object.values(limitNames).find((name) => body[name] !== undefined);
+  if (limit !== undefined)
+    return invalid(`${limit} cannot stand beside lines; put it into the line that it is for`);
+  const read: LineRequest[] = [];
+  for (const [i, given] of lines.entries()) {
+    const names =
+      Number(given.name !== undefined) + Number(given.id !== undefined) + Number(given.sku !== undefined);
+    if (names !== 1)
+      return invalid(
+        `lines[${i}] must have one of name, id and sku; ${names === 0 ? "it has none" : "not both"}`,
+      );
+    const line = readLine(given, side, () => `lines[${i}].`);
+    if (line instanceof Invalid) return line;
+    read.push(line);
+  }
+  return read;
+}
+
+/** Checks how the fields are combined. `orderForms` publishes the same. */
+export function readOrder(body: ValuesOf<typeof orderFields>): Ticketed<OrderRequest> | Invalid {
+  const side = body.type ?? "buy";
+  const lines = body.lines === undefined ? readSingle(body, side) : readLines(body, body.lines, side);
+  if (lines instanceof Invalid) return lines;
+  // Texts are added to this object: copying it with them would take longer than reading all else.
+  const order: Mutable<Ticketed<OrderRequest>> = {
+    side,
+    shape: body.lines === undefined ? "single" : "lines",
+    lines,
+  };
+  if (body.reference !== undefined) order.reference = body.reference;
+  if (body.customer !== undefined) order.customer = body.customer;
+  if (body.ticket !== undefined) {
+    if (side === "sell") return invalid("ticket does not apply to orders of type sell; leave it out");
+    order.ticket = body.ticket;
+  }
+  const { from, split } = body;
+  if (from === undefined && split === undefined) return order;
+  if (side === "sell") return invalid("from and split do not apply to orders of type sell; leave them out");
+  if (from !== undefined || !split) order.sourcing = { isWhole: split === false, ...(from && { from }) };
+  return order;
+}
+
+function namedBy(side: Side, name: keyof typeof itemNames): Entries {
+  const limit = describe(`The ${side === "buy" ? "highest" : "lowest"} acceptable price per unit.`, price);
+  return { [name]: itemNames[name], quantity, [limitNames[side]]: optional(limit) };
+}
+
+/** What `readLines` accepts, as it is published. */
+export function lineForms(side: Side): Reader {
+  const line = described({
+    title: side === "buy" ? "LineToBuy" : "LineToSell",
+    oneOf: (["name", "id", "sku"] as const).map((name) => object("a line", namedBy(side, name))),
+  });
+  return list("lines", line, linesPerOrder);
+}
+
+/** The combinations of fields that an order of this side may have, each with the `more` fields. */
+export function orderForms(side: Side, more: Entries = {}): readonly Reader[] {
+  const selling = "By default `buy`. `sell` brings units into the stock, where the market allows it.";
+  const ofSide =
+    side === "buy"
+      ? { type: optional(word(side)), ...purchaseFields }
+      : { type: describe(selling, word(side)) };
+  const common = { ...ofSide, ...orderTexts, ...more };
+  const forms = [
+    namedBy(side, "name"),
+    namedBy(side, "sku"),
+    { lines: describe("Several items, each with its own limit of the price.", lineForms(side)) },
+  ];
+  return forms.map((form) => object("an order", { ...form, ...common }));
+}
+
+export const orderBody = publishAs(convert(object("an order", orderFields), readOrder), {
+  title: "NewOrder",
+  oneOf: [...orderForms("buy"), ...orderForms("sell")],
+});
+
+/** Its orders are still to be read, with `readOrderInBatch`: all at once they would block the thread for too long. */
+export const batchBody = object("a batch", {
+  orders: list("orders", described({ extends: orderBody }), ordersPerBatch),
+});
+
+/** Reads the order at this index. One malformed order makes the whole batch malformed: none of it is executed. */
+export function readOrderInBatch(body: unknown, place: number): Ticketed<OrderRequest> | Problem {
+  const order = readValue(orderBody, body);
+  return "status" in order ? { ...order, message: `orders[${place}]: ${order.message}` } : order.value;
+}

@@ -1,0 +1,204 @@
+/**
+ * `GET /orders`: lists of orders, linearizable unless they say `consistency=stale`. They are read like a
+ * single order (order-reads.ts), with a lease or behind a barrier, but from followers and a few at a time: a
+ * list may be slow, but never delays an order.
+ *
+ * A page may be short, or empty, although there are more orders, because a replica stops searching after a
+ * while and reports how far it came. The front-end continues the search after an empty page for a moment, so
+ * that few clients see one. The parts may come from different states; the reply's position is then that of
+ * the oldest.
+ */
+
+import { type OrderNumber, orderNumber, type Position, position } from "../../../lib/units.ts";
+import { requestLimits } from "../../../market/values/request-limits.ts";
+import { tryReadOrder } from "../../../processes/frontend/backends/decoding.ts";
+import type { ListQuery, ReadResult } from "../../../processes/frontend/backends/read-dispatcher.ts";
+import type { PageRenderer } from "../../../processes/frontend/pages/page-renderer.ts";
+import { ConcurrencyLimiter } from "../../../processes/frontend/reads/concurrency-limiter.ts";
+import type { Consistency } from "../../../processes/frontend/reads/consistency.ts";
+import {
+  failRead,
+  freshnessAt,
+  freshnessAtBoth,
+  type HeldLease,
+  type ReadServices,
+  uncachedHeaders,
+  whenReached,
+} from "../../../processes/frontend/reads/read-services.ts";
+import type { Freshness } from "../../../protocol/reads/read-request.ts";
+import { mayBeReused } from "../../../protocol/restoration.ts";
+import { operators } from "../../http/exchange/caller.ts";
+import {
+  type HttpExchange,
+  readDeadlineMs,
+  reject,
+  respond,
+  withPosition,
+} from "../../http/exchange/http-exchange.ts";
+import { listLimits } from "../../http/exchange/limits.ts";
+import { orderLost, unsupported } from "../../http/exchange/problem.ts";
+import { period } from "../../http/exported.ts";
+import type { Call } from "../../http/route.ts";
+import { text, word } from "../../http/schemas/fields.ts";
+import type { ValuesOf } from "../../http/schemas/reader.ts";
+import { digits, freshness, limit, parameter } from "../../http/schemas/url.ts";
+import { otherCustomer } from "./order-privacy.ts";
+
+export const orderFilters = {
+  name: parameter("Only orders with a line of this item.", text),
+  customer: parameter("Only this customer's.", text),
+  reference: parameter("Only under this reference.", text),
+  ...period,
+  status: parameter("Only orders with this status.", word("filled", "cancelled")),
+  after: parameter("Only higher numbers.", digits(0)),
+  before: parameter("Only lower numbers; the `next` of the previous page.", digits(0)),
+  limit,
+  ...freshness,
+};
+
+interface OrdersRead {
+  readonly filter: Extract<ListQuery, { kind: "orders" }>;
+  readonly consistency: Consistency;
+  readonly exchange: HttpExchange;
+  /** The oldest state in which a part of the list was found to be empty. */
+  readonly emptyAt?: Position;
+}
+
+type Rows = Extract<ReadResult, { kind: "rows" }>;
+
+export class OrderLists {
+  readonly #services: ReadServices;
+  readonly #lease: HeldLease;
+  readonly #limiter: ConcurrencyLimiter;
+  readonly #pages: PageRenderer;
+
+  constructor(services: ReadServices, lease: HeldLease, pages: PageRenderer) {
+    this.#services = services;
+    this.#lease = lease;
+    this.#pages = pages;
+    this.#limiter = new ConcurrencyLimiter(listLimits, services.changeMonitor);
+  }
+
+  /** To be called every few milliseconds. */
+  tick(nowMs: number): void {
+    this.#limiter.tick(nowMs);
+  }
+
+  list({ exchange, query, consistency }: Call<undefined, ValuesOf<typeof orderFilters>>): void {
+    const {
+      name: item,
+      since,
+      until,
+      status,
+      limit = requestLimits.pageDefault,
+      consistency: _,
+      atLeast,
+      ...others
+    } = query;
+    const buyer = exchange.caller.actor?.buyer;
+    // A checkout looks orders up. To go through all of them takes `read`.
+    const isLookUp = (buyer ?? query.customer ?? query.reference) !== undefined;
+    const refused =
+      otherCustomer(exchange, query.customer) ??
+      (isLookUp ? undefined : exchange.caller.lacks(operators("read")));
+    if (refused !== undefined) return reject(exchange, refused);
+    const time = {
+      ...(since !== undefined && { since }),
+      ...(until !== undefined && { until }),
+      ...(status && { status }),
+    };
+    const hasTime = Object.keys(time).length > 0;
+    const early = hasTime ? unsupported(this.#services.replicas.rules, 4, "this filter") : undefined;
+    if (early !== undefined) return reject(exchange, early);
+    const filter = {
+      kind: "orders",
+      ...(hasTime && { time }),
+      ...(item !== undefined && { item }),
+      ...others,
+      ...(buyer !== undefined && { customer: buyer }),
+      limit,
+    } as const;
+    return whenReached(this.#services, this.#lease, exchange, consistency, () =>
+      this.#limiter.run(exchange, () => this.#read({ exchange, filter, consistency })),
+    );
+  }
+
+  #read(list: OrdersRead): void {
+    const { stale, atLeast } = list.consistency;
+    if (stale) return this.#ask(list, freshnessAt(atLeast));
+    const leaseLost = (): void => this.#readBehindBarrier(list);
+    const ask = (at: Position): void => {
+      const freshness = freshnessAtBoth(at, atLeast);
+      const answer = (found: ReadResult): void => this.#answer(list, freshness, found);
+      this.#ask(list, freshness, this.#lease.whileHeld(answer, leaseLost));
+    };
+    return this.#lease.whenCurrent(this.#services.now(), ask, leaseLost);
+  }
+
+  #readBehindBarrier(list: OrdersRead): void {
+    this.#services.barriers.getPosition(readDeadlineMs(list.exchange), (at) => {
+      if (at === undefined) failRead(list.exchange, list.consistency);
+      else this.#ask(list, freshnessAtBoth(at, list.consistency.atLeast));
+    });
+  }
+
+  #ask(
+    list: OrdersRead,
+    freshness: Freshness,
+    onAnswer = (found: ReadResult): void => this.#answer(list, freshness, found),
+  ): void {
+    const { replicas, now } = this.#services;
+    const { filter } = list;
+    const deadlineMs = readDeadlineMs(list.exchange);
+    const withinMs = Math.max(0, Math.ceil(deadlineMs - now()));
+    // One more than is shown, which tells whether there is a next page.
+    replicas.askList({ ...filter, limit: filter.limit + 1, withinMs }, freshness, deadlineMs, onAnswer);
+  }
+
+  #answer(list: OrdersRead, freshness: Freshness, found: ReadResult): void {
+    const { exchange, consistency, filter, emptyAt } = list;
+    if (found.kind === "failed") return failRead(exchange, consistency);
+    const { next, rows } = found;
+    const isEmpty = rows[0] === 0;
+    const at = position(Math.min(found.position, emptyAt ?? found.position));
+    if (isEmpty && next !== undefined && this.#services.now() < exchange.startedMs + listLimits.continueMs)
+      return this.#ask({ ...list, filter: { ...filter, before: next }, emptyAt: at }, freshness);
+    const seen = { ...found, position: at };
+    const after = isEmpty ? this.#possiblyLostOrder(list) : undefined;
+    return after === undefined ? this.#show(list, seen) : this.#showUnlessLost(list, after, freshness, seen);
+  }
+
+  #show({ exchange, consistency, filter }: OrdersRead, found: Rows): void {
+    void this.#pages
+      .render({ ...found, limit: filter.limit, owner: exchange.caller.actor?.buyer })
+      .then((page) => {
+        if (page === undefined) return failRead(exchange, consistency);
+        const headers = uncachedHeaders(this.#services, exchange, consistency.stale);
+        return respond(exchange, 200, page, withPosition(headers, found.position));
+      });
+  }
+
+  /**
+   * The order after which the reader wants to continue, if it may be from after the backup that the market was
+   * restored from. A stale reader may know newer orders than the replica that answers it.
+   */
+  #possiblyLostOrder({ filter: { after }, consistency }: OrdersRead): OrderNumber | undefined {
+    if (after === undefined || consistency.stale) return undefined;
+    return mayBeReused(this.#services.restorations, after) ? orderNumber(after) : undefined;
+  }
+
+  /**
+   * A client that follows the orders, by the last number that it knows, would get none until the lost numbers
+   * are used again, and would never see the orders that then have them. So it gets an error as long as there is
+   * no order with that number.
+   */
+  #showUnlessLost(list: OrdersRead, after: OrderNumber, freshness: Freshness, found: Rows): void {
+    const { exchange, consistency } = list;
+    const query = { kind: "order", number: after } as const;
+    this.#services.replicas.ask(query, freshness, "replica", readDeadlineMs(exchange), (known) => {
+      if (known.kind === "failed") failRead(exchange, consistency);
+      else if (tryReadOrder(known.rows) === undefined) reject(exchange, orderLost(after));
+      else this.#show(list, found);
+    });
+  }
+}

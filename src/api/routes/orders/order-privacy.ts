@@ -1,0 +1,54 @@
+/**
+ * Who may see an order's `customer` and `reference`. Orders are numbered from 0, so anybody can ask for each
+ * of them. If a market has a token, these fields are shown only to clients that have it or a key, and to the client
+ * that placed the order.
+ *
+ * That client proves it by the secret that came with the reply. The secret is part of an HMAC of the order's
+ * number with the cluster's secret. So every front-end can compute it, a repeated request gets the same one,
+ * and nothing is stored.
+ */
+
+import { timingSafeEqual } from "node:crypto";
+import type { OrderNumber } from "../../../lib/units.ts";
+import { operators } from "../../http/exchange/caller.ts";
+import type { Exchange } from "../../http/exchange/http-exchange.ts";
+import { type HttpExchange, header } from "../../http/exchange/http-exchange.ts";
+import { malformed, type Problem, problem } from "../../http/exchange/problem.ts";
+import type { RouteContext } from "../../http/route-context.ts";
+
+const wrongSecret = problem(
+  "forbidden",
+  "The secret is not this order's. Send the one that came with the order, or none to see it without customer and reference.",
+);
+
+const noSecret = malformed("an order's secret is 32 digits from 0 to f, as they came with the order");
+
+/** Whether the client may see all of the order. A problem if it sent a wrong secret. */
+export function maySeeCustomer(
+  { idempotencyKeys }: RouteContext,
+  { request, caller }: HttpExchange,
+  number: OrderNumber,
+  query: string | undefined,
+): boolean | Problem {
+  const secret = query ?? header(request, "order-secret");
+  if (secret !== undefined && !/^[0-9a-f]{32}$/.test(secret)) return noSecret;
+  if (caller.lacks({ ...operators("read", "checkout"), buyers: true }) === undefined) return true;
+  if (secret === undefined) return false;
+  return (
+    timingSafeEqual(Buffer.from(secret), Buffer.from(idempotencyKeys.orderSecret(number))) || wrongSecret
+  );
+}
+
+/** A buyer sees only the rows of exactly their own name. Other callers see all. */
+export function isOwn(
+  { caller: { actor } }: Exchange,
+  { customer }: { readonly customer?: string },
+): boolean {
+  return actor?.buyer === undefined || actor.buyer === customer;
+}
+
+/** The error for a buyer who names another customer. */
+export function otherCustomer(exchange: Exchange, customer: string | undefined): Problem | undefined {
+  if (customer === undefined || isOwn(exchange, { customer })) return undefined;
+  return problem("forbidden", "A buyer's customer is the sub of their token. Leave customer out.");
+}

@@ -1,0 +1,37 @@
+/** `GET /orders/<number>`. An order never changes; only whether it was cancelled can change, once. */
+
+import type { OrderNumber } from "../../../lib/units.ts";
+import { withoutCustomer } from "../../../market/changes/erased-rows.ts";
+import { readOrders } from "../../../processes/frontend/backends/decoding.ts";
+import { uncachedHeaders } from "../../../processes/frontend/reads/read-services.ts";
+import { reject, respondData, respondProblem, withPosition } from "../../http/exchange/http-exchange.ts";
+import { orderNotFound } from "../../http/exchange/problem.ts";
+import type { Call } from "../../http/route.ts";
+import { isOwn, maySeeCustomer } from "./order-privacy.ts";
+
+export function lookUpOrder({
+  context,
+  exchange,
+  parameter: number,
+  query,
+  consistency,
+}: Call<OrderNumber, { readonly secret?: string }>): void {
+  const maySee = maySeeCustomer(context, exchange, number, query.secret);
+  if (typeof maySee !== "boolean") return reject(exchange, maySee);
+  const seesCustomer = maySee || exchange.translator?.omitsCustomer === true;
+  return context.lookups.run({
+    exchange,
+    query: { kind: "order", number },
+    consistency,
+    decode: (rows) => readOrders(rows)[0],
+    inOldState: ({ cancellation }) => (cancellation === undefined ? "aged" : "final"),
+    answer({ row: state, position: at, aged }) {
+      const headers = uncachedHeaders(context, exchange, aged);
+      if (state === undefined || !isOwn(exchange, state.order))
+        return respondProblem(exchange, orderNotFound(number), withPosition(headers, at));
+      const { position } = state.cancellation ?? state.order;
+      const visible = seesCustomer ? state : { ...state, order: withoutCustomer(state.order) };
+      return respondData(exchange, context.renderer.order(visible), withPosition(headers, position));
+    },
+  });
+}

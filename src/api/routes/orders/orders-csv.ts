@@ -1,0 +1,128 @@
+/**
+ * Orders as CSV (RFC 4180), with one row for each line of an order, so that a spreadsheet can sum quantities and
+ * amounts by item, by customer or by day. Fields of the whole order are repeated in each of its rows. Its total is
+ * left out, because a sum over the rows would count it several times.
+ */
+import type { ItemId } from "../../../lib/units.ts";
+import { remainingUnits } from "../../../market/changes/order-changes.ts";
+import { currencyDecimals } from "../../../market/definition/currency.ts";
+import { defaultLocation } from "../../../market/items/item-stock.ts";
+import type { OrderLine } from "../../../market/tables/order-line.ts";
+import type { OrderState } from "../../../market/tables/rows.ts";
+import { decimal } from "../../../market/values/money.ts";
+
+const columns = [
+  "order_number",
+  "line",
+  "position",
+  "at",
+  "type",
+  "status",
+  "cancelled_at",
+  "item_id",
+  "item",
+  "quantity",
+  "price",
+  "amount",
+  "currency",
+  "reference",
+  "customer",
+] as const;
+
+/**
+ * The skus of the items that have one. Without any, the sku column is left out: the other columns stay as they were
+ * before skus.
+ */
+export type Skus = ReadonlyMap<ItemId, string>;
+
+const noSkus: Skus = new Map();
+
+/** The columns of what some markets do not use: they come last, and only if they are used. */
+export interface UsedColumns {
+  /** Unset: if any item has one. */
+  readonly hasSkus?: boolean;
+  readonly hasReturns?: boolean;
+  readonly hasLocations?: boolean;
+  /** What each line has brought in, after returns and cancellations. It needs `hasReturns`. */
+  readonly hasRevenue?: boolean;
+}
+
+export function csvHeader({
+  hasSkus = false,
+  hasReturns = false,
+  hasLocations = false,
+  hasRevenue = false,
+}: UsedColumns = {}): string {
+  return `${[...columns, ...(hasSkus ? ["sku"] : []), ...(hasReturns ? ["returned"] : []), ...(hasLocations ? ["from"] : []), ...(hasRevenue ? ["revenue"] : [])].join(",")}\r\n`;
+}
+
+/** Texts that need quotes. Some programs trim spaces at the ends of unquoted cells. */
+const special = /[",\r\n]|^ | $/;
+
+/**
+ * Where a spreadsheet would start a formula. Clients choose these texts, and a formula could send the sheet's
+ * contents to them. A semicolon counts too: in locales with a decimal comma, spreadsheets split cells at semicolons,
+ * even inside quotes.
+ */
+const formula = /(^|[;\t\r\n])(?=\s*[=+\-@＝＋－＠])/g;
+
+function quoted(text: string): string {
+  return special.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
+}
+
+/** Spreadsheets treat what follows an apostrophe as text. */
+function neutralized(text: string): string {
+  return quoted(text.replace(formula, "$1'"));
+}
+
+/** As in `north: 2, south: 1`. */
+function sourcesOf({
+  quantity: all,
+  from = [{ location: defaultLocation, quantity: all }],
+}: OrderLine): string {
+  return from.map(({ location, quantity }) => `${location}: ${quantity}`).join(", ");
+}
+
+export interface CsvOptions extends UsedColumns {
+  /** Keep all texts as clients wrote them, including formulas. */
+  readonly raw?: boolean;
+  readonly skus?: Skus;
+  /** Decimal places of amounts; unset: those of the currency. */
+  readonly decimals?: number;
+}
+
+/** Returns a function that formats one order. Times are ISO 8601, in UTC. */
+export function csvRows(
+  currency: string,
+  {
+    raw = false,
+    skus = noSkus,
+    hasSkus = skus.size > 0,
+    hasReturns = false,
+    hasLocations = false,
+    hasRevenue = false,
+    decimals = currencyDecimals(currency),
+  }: CsvOptions = {},
+): (state: OrderState) => string {
+  const cell = raw ? quoted : neutralized;
+  const iso = (at: number): string => new Date(at).toISOString();
+  return ({ order, cancellation, returns }) => {
+    const { number, position, at, side, lines, reference = "", customer = "" } = order;
+    const status = cancellation === undefined ? "filled," : `cancelled,${iso(cancellation.at)}`;
+    const facts = `${position},${iso(at)},${side},${status}`;
+    const end = `${currency},${cell(reference)},${cell(customer)}`;
+    const remaining = hasReturns ? remainingUnits(order, { ...(returns && { returns }) }) : [];
+    let rows = "";
+    for (const [i, line] of lines.entries()) {
+      const { id, name, quantity, priceMinor } = line;
+      const price = decimal(priceMinor, decimals);
+      const amount = decimal(priceMinor * quantity, decimals);
+      const sku = !hasSkus ? "" : `,${cell(skus.get(id) ?? "")}`;
+      const returned = hasReturns ? `,${quantity - (remaining[i] ?? 0)}` : "";
+      const kept = side === "buy" && cancellation === undefined ? (remaining[i] ?? 0) : 0;
+      const revenue = hasRevenue ? `,${decimal(priceMinor * kept, decimals)}` : "";
+      rows += `${number},${i + 1},${facts},${id},${cell(name)},${quantity},${price},${amount},${end}${sku}${returned}${hasLocations ? `,${cell(sourcesOf(line))}` : ""}${revenue}\r\n`;
+    }
+    return rows;
+  };
+}

@@ -1,0 +1,128 @@
+/**
+ * `POST /orders/batch`: many orders in one request, each with its own result. A batch may have 190,000 lines,
+ * so all work on it is done in short steps, and other requests are handled in between. While this thread is
+ * blocked, its lease is not renewed, and every order in the market waits for that.
+ */
+
+import {
+  type ChangeStatus,
+  changeHeaders,
+  countResult,
+  rejectChange,
+  settleSequences,
+} from "../../../processes/frontend/writes/change-result.ts";
+import {
+  identifyRequest,
+  type RequestIdentity,
+  whenKeysReadable,
+} from "../../../processes/frontend/writes/request-identity.ts";
+import { onAbandoned } from "../../http/exchange/abandoned-request.ts";
+import {
+  reject,
+  respondInParts,
+  respondInternalError,
+  respondProblem,
+  serverTiming,
+} from "../../http/exchange/http-exchange.ts";
+import { readJsonBytes } from "../../http/exchange/json-body.ts";
+import { countError } from "../../http/exchange/metrics.ts";
+import type { Problem } from "../../http/exchange/problem.ts";
+import type { Call } from "../../http/route.ts";
+import { actorOf, outcomesOf } from "../../http/route.ts";
+import { withAdmission } from "../waiting-room/ticket.ts";
+import { readBatchBody } from "./batch-body.ts";
+import { BatchSubmission } from "./batch-submission.ts";
+import { addStockWork } from "./batch-work.ts";
+import { ordersProblem } from "./place-order.ts";
+
+export function placeBatch(call: Call): void {
+  const { context, exchange } = call;
+  let isAbandoned = false;
+  onAbandoned(exchange, () => {
+    isAbandoned = true;
+    context.batchWindow.hurry();
+  });
+  /** The rejection ends the process. */
+  const fail = (error: unknown): never => {
+    respondInternalError(exchange);
+    throw error;
+  };
+  const place = async (bytes: Buffer): Promise<void> => {
+    // An abandoned batch gets no extra time for having waited: its repetition may be waiting behind it.
+    const turnMs = isAbandoned ? exchange.startedMs : context.now();
+    await new Promise<void>((resolve) => whenKeysReadable(context, exchange, resolve));
+    const batch = await readBatchBody(bytes, context.batchWindow.pause, (order) =>
+      withAdmission(context, order),
+    );
+    if ("status" in batch) return reject(exchange, batch);
+    const refused = ordersProblem(context, exchange, batch);
+    if (refused !== undefined) return reject(exchange, refused);
+    const { orders } = batch;
+    const unfit = await addStockWork(context, exchange, orders);
+    if (unfit !== undefined) return rejectChange(context, exchange, unfit, outcomesOf(call), orders.count);
+    const { count, work } = orders;
+    const { startedMs } = exchange;
+    const identity = identifyRequest(context, exchange, context.now(), {
+      count,
+      content: orders.contentHash(),
+    });
+    if ("status" in identity) return rejectChange(context, exchange, identity, outcomesOf(call), count);
+    const admitted = context.batchWindow.begin(work, startedMs, turnMs);
+    const submission = new BatchSubmission(context, identity, orders, admitted, actorOf(context, exchange));
+    submission.numbers = exchange.logged?.batch();
+    await submission.run();
+    // The next large body need not wait until this client has read its reply.
+    void answerBatch(call, identity, submission).then(() => context.batchWindow.end(admitted), fail);
+    return undefined;
+  };
+  readJsonBytes(exchange, (bytes) => place(bytes).catch(fail));
+}
+
+/**
+ * The error that applies to the whole batch, if there is one: all orders failed with the same failure of the
+ * service; or the batch's key was used for another request, and no order was newly executed.
+ */
+function commonFailure(statuses: readonly ChangeStatus[]): Problem | undefined {
+  return (
+    (statuses.every(isRepeated) ? statuses.find(isKeyReused)?.problem : undefined) ?? commonOutage(statuses)
+  );
+}
+
+function isKeyReused({ problem }: ChangeStatus): boolean {
+  return problem?.reason === "idempotency-key-reused";
+}
+
+function isRepeated(order: ChangeStatus): boolean {
+  return order.replayed || isKeyReused(order);
+}
+
+function commonOutage(statuses: readonly ChangeStatus[]): Problem | undefined {
+  const problem = statuses[0]?.problem;
+  if (problem === undefined || problem.status < 500) return undefined;
+  return statuses.every((order) => order.problem === problem) ? problem : undefined;
+}
+
+async function answerBatch(
+  call: Call,
+  identity: RequestIdentity,
+  { statuses, reply, orderMs }: BatchSubmission,
+): Promise<void> {
+  const { context, exchange } = call;
+  const counts = outcomesOf(call);
+  const failure = commonFailure(statuses);
+  const status = failure?.status ?? 200;
+  let position = 0;
+  let replayed = true;
+  settleSequences(identity, status, statuses);
+  for (const order of statuses) {
+    countResult(counts, order);
+    if (failure === undefined && order.problem !== undefined) countError(context.metrics, order.problem);
+    replayed &&= order.replayed;
+    position = Math.max(position, order.position ?? 0);
+  }
+  const headers = changeHeaders(identity, status, undefined, replayed);
+  if (position > 0) headers.push("bazaar-position", String(position));
+  headers.push("server-timing", serverTiming(context.now(), exchange.startedMs, { orderMs: orderMs }));
+  if (failure !== undefined) respondProblem(exchange, failure, headers);
+  else await respondInParts(exchange, 200, reply.parts, headers, context.batchWindow.pause);
+}

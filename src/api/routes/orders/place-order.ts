@@ -1,0 +1,46 @@
+/** Which orders a front-end accepts, one by one or in batches. */
+
+import type { OrderRequest } from "../../../features/orders/order-request.ts";
+import { stockSince } from "../../../market/items/item-links.ts";
+import { operators } from "../../http/exchange/caller.ts";
+import type { Exchange } from "../../http/exchange/http-exchange.ts";
+import { type Problem, problem, unsupported } from "../../http/exchange/problem.ts";
+import type { RouteContext } from "../../http/route-context.ts";
+
+const sellsGuarded = problem(
+  "unauthorized",
+  "Orders of type sell need a key with the scopes checkout and stock.",
+);
+
+/** The properties of orders that decide whether they are accepted at present. */
+export interface OrderTraits {
+  readonly namesSku: boolean;
+  readonly namesLocations: boolean;
+  readonly sells: boolean;
+}
+
+export function orderTraits({ lines, side, sourcing }: OrderRequest): OrderTraits {
+  return {
+    namesSku: lines.some(({ item }) => item.kind === "sku"),
+    namesLocations: sourcing !== undefined,
+    sells: side === "sell",
+  };
+}
+
+/**
+ * Why orders are not accepted at present, if so. The market may not support skus or locations yet. It may also let only
+ * clients with its token or the scope `stock` sell, because selling raises a stock.
+ */
+export function ordersProblem(
+  context: RouteContext,
+  { caller }: Exchange,
+  { namesSku, namesLocations, sells }: OrderTraits,
+): Problem | undefined {
+  const unknown =
+    (namesSku ? unsupported(context.replicas.rules, 2, "skus") : undefined) ??
+    (namesLocations ? unsupported(context.replicas.rules, stockSince, "locations") : undefined);
+  if (unknown !== undefined) return unknown;
+  if (context.config.guardsSells !== true || !sells) return undefined;
+  // A market without a token may have been opened since its start.
+  return caller.lacks(operators("stock")) ?? (caller.actor === undefined ? sellsGuarded : undefined);
+}

@@ -1,0 +1,76 @@
+/** What clients are told of the refusals of orders and cancellations. */
+
+import { decimal } from "../../../market/values/money.ts";
+import type { Views } from "../../../processes/frontend/writes/change-context.ts";
+import { commonKinds, orderNotFound } from "../../http/exchange/problem.ts";
+import { optional } from "../../http/schemas/reader.ts";
+import { integer, string, timestamp } from "../../http/schemas/replies.ts";
+import { ofItem, ofProduct, ofUnits, quote } from "../items/refusals.ts";
+
+const iso = (ms: number | undefined): string | undefined =>
+  ms === undefined ? undefined : new Date(ms).toISOString();
+
+export const orderRefusals: Views["refusals"] = {
+  "item-retired": {
+    status: 409,
+    meaning: "The item is no longer sold.",
+    facts: ofItem,
+    message: ({ name }) => `${quote(name)} is no longer sold.`,
+  },
+  "not-on-sale": {
+    status: 409,
+    meaning: "The item cannot be bought at this time.",
+    facts: { ...ofItem, availableFrom: optional(timestamp), availableUntil: optional(timestamp) },
+    values: ({ name, line, from, until }) => ({
+      name,
+      line,
+      availableFrom: iso(from),
+      availableUntil: iso(until),
+    }),
+    message({ name, from, until }) {
+      const dates = Object.entries({ from, until }).filter(([, ms]) => ms !== undefined);
+      return `${quote(name)} is not on sale now. Its sale is ${dates.map(([word, ms]) => `${word} ${iso(ms)}`).join(" ")}.`;
+    },
+  },
+  "customer-required": {
+    status: 422,
+    meaning: "The item is limited for each customer: add `customer`.",
+    facts: ofItem,
+    message: ({ name }) =>
+      `${quote(name)} is limited for each customer. Say for whom the order is: add customer.`,
+  },
+  "customer-limit": {
+    status: 409,
+    meaning: "The customer has as many units as are allowed.",
+    facts: { ...ofItem, ...ofUnits, ...ofProduct },
+    message: ({ name, product = name, requested, available }) =>
+      `This customer can have ${available} more of ${quote(product)}, not ${requested}.`,
+  },
+  "price-changed": {
+    status: 409,
+    meaning: "The price is beyond the order's limit.",
+    facts: { ...ofItem, priceMinor: integer, limitMinor: integer },
+    message: ({ name, priceMinor, limitMinor }, { renderer: { digits, currency } }) =>
+      `${quote(name)} costs ${decimal(priceMinor, digits)} ${currency}, beyond the limit of ${decimal(limitMinor, digits)}.`,
+  },
+  "side-not-allowed": {
+    status: 422,
+    meaning: "The market takes no orders of this type.",
+    isFinal: true,
+    facts: { type: string },
+    values: ({ side }) => ({ type: side }),
+    message: ({ side }) => `This market takes no orders of type ${side}.`,
+  },
+  "order-not-found": {
+    ...commonKinds["order-not-found"],
+    facts: { order: optional(integer) },
+    message: ({ order }) => orderNotFound(order).message,
+  },
+  "already-cancelled": {
+    status: 409,
+    meaning: "The order was cancelled before.",
+    isFinal: true,
+    facts: { order: integer },
+    message: ({ order }) => `Order ${order} was cancelled before. There is nothing left to do.`,
+  },
+};

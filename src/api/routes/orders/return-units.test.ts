@@ -1,0 +1,65 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { fateOf, shareWorld } from "../../../processes/frontend/testing/fake-world.test-support.ts";
+
+const world = shareWorld();
+
+interface Shown {
+  readonly status: string;
+  readonly returns?: readonly { readonly lines: unknown; readonly restocked: boolean }[];
+}
+
+interface Change {
+  readonly kind: string;
+  readonly stock: readonly { readonly quantity: number }[];
+}
+
+test("some units of an order are taken back, and every later answer about the order says so", async () => {
+  await world.post("/orders", { lines: [{ name: "FishCo", quantity: 5 }] });
+  const back = { lines: [{ line: 0, quantity: 2 }] };
+  assert.equal((await world.post("/orders/0/return", back)).status, 200);
+  await world.post("/orders/0/return", { ...back, restock: false });
+  const ofOrder = [
+    { lines: back.lines, restocked: true },
+    { lines: back.lines, restocked: false },
+  ];
+  const shown = async (path: string): Promise<Shown> => {
+    const { data } = (await world.get(path)).body as unknown as { readonly data: Shown | readonly Shown[] };
+    return (Array.isArray(data) ? data[0] : data) as Shown;
+  };
+  for (const path of ["/orders/0", "/orders"]) {
+    const { status, returns } = await shown(path);
+    assert.equal(status, "filled");
+    assert.deepEqual(
+      returns?.map(({ lines, restocked }) => ({ lines, restocked })),
+      ofOrder,
+      path,
+    );
+  }
+  const refused = await world.post("/orders/0/return", back);
+  assert.deepEqual(fateOf(refused), [409, "return-too-large"]);
+  assert.match(refused.body.error?.message ?? "", /Only 1 units? of line 0 can still be returned, not 2/);
+  await world.post("/orders/0/cancel", {});
+  const feed = (await world.get("/changes")).body as unknown as { readonly data: readonly Change[] };
+  assert.deepEqual(
+    feed.data.map(({ kind, stock }) => [kind, ...stock.map(({ quantity }) => quantity)]),
+    [["order-placed", -5], ["units-returned", 2], ["units-returned"], ["order-cancelled", 1]],
+  );
+});
+
+test("a malformed return says what is wrong, and changes nothing", async () => {
+  const line = { line: 0, quantity: 1 };
+  const cases: readonly (readonly [body: unknown, message: RegExp])[] = [
+    [{}, /lines must be a list of 1 to 100 lines; got nothing/],
+    [{ lines: [line, line] }, /lines has line 0 twice; add its quantities up/],
+    [{ lines: [{ line: 0, quantity: 0 }] }, /lines\[0\]\.quantity must be a whole number from 1 /],
+    [{ lines: [{ line: -1, quantity: 1 }] }, /lines\[0\]\.line must be a whole number from 0 to 99/],
+    [{ lines: [line], restock: "no" }, /restock must be true or false; got "no"/],
+    [{ lines: [{ ...line, name: "FishCo" }] }, /"name" is not a field of lines\[0\]/],
+  ];
+  for (const [body, message] of cases) {
+    const answer = await world.post("/orders/0/return", body);
+    assert.deepEqual(fateOf(answer), [400, "malformed"]);
+    assert.match(answer.body.error?.message ?? "", message);
+  }
+});

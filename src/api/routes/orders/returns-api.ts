@@ -1,0 +1,70 @@
+/** Returns over HTTP. */
+
+import { requestLimits } from "../../../market/values/request-limits.ts";
+import { operators } from "../../http/exchange/caller.ts";
+import { featureApi } from "../../http/feature-api.ts";
+import { noteField, route, submit } from "../../http/route.ts";
+import { flag, integerIn, quantity, text } from "../../http/schemas/fields.ts";
+import { annotate, convert, describe, invalid, list, object, optional } from "../../http/schemas/reader.ts";
+import { data, integer, reply } from "../../http/schemas/replies.ts";
+import { ofUnits } from "../items/refusals.ts";
+import { orderInPath, orderReply, returnedTo, returnedUnits } from "./schemas.ts";
+
+const { linesPerOrder } = requestLimits;
+
+const line = object("a returned line", {
+  line: describe("Its place in the order, from 0.", integerIn(0, linesPerOrder - 1)),
+  quantity,
+});
+
+const lines = convert(list("lines", line, linesPerOrder), (all) => {
+  const twice = all.find((each, i) => all.findIndex((other) => other.line === each.line) < i);
+  return twice === undefined
+    ? all
+    : invalid(`has line ${twice.line} twice; add its quantities up in one entry`);
+});
+
+const restock = optional(describe("`false`: the units are written off, instead of being sold again.", flag));
+
+const location = optional(describe("Where the units go. By default to where they came from.", text));
+
+const returnBody = convert(object("a return", { lines, restock, location, ...noteField }), (body) =>
+  body.restock === false && body.location !== undefined
+    ? invalid("units that are written off go to no location; leave out restock or location")
+    : body,
+);
+
+export const api = featureApi({
+  routes: [
+    route("POST /orders/:number/return", {
+      summary:
+        "Take back some units of an order that bought them. They return to the stock, unless `restock` is false.",
+      allow: operators("checkout"),
+      parameter: orderInPath,
+      body: annotate(returnBody, {
+        title: "NewReturn",
+        not: { required: ["restock", "location"], properties: { restock: { const: false } } },
+        examples: [{ lines: [{ line: 0, quantity: 1 }] }],
+      }),
+      reply: data(orderReply),
+      changes: {
+        commands: ["return-units"],
+        counter: { name: "bazaar_returns_total", help: "Answered returns of units by outcome." },
+      },
+      handle(call) {
+        const { note, ...returned } = call.body;
+        submit(call, { kind: "return-units", order: call.parameter, restock: true, ...returned }, { note });
+      },
+    }),
+  ],
+  refusals: {
+    "return-too-large": {
+      status: 409,
+      meaning: "The buyer has fewer units of this line. `available` says how many.",
+      facts: { line: integer, ...ofUnits },
+      message: ({ line, requested, available }) =>
+        `Only ${available} units of line ${line} can still be returned, not ${requested}.`,
+    },
+  },
+  changes: { "units-returned": { returned: reply({ number: integer, ...returnedUnits }, returnedTo) } },
+});

@@ -1,0 +1,32 @@
+/** Reports over HTTP. */
+import { operators } from "../../http/exchange/caller.ts";
+import { featureApi } from "../../http/feature-api.ts";
+import { route } from "../../http/route.ts";
+import { array, data, integer, named, reply, string, timestamp } from "../../http/schemas/replies.ts";
+import { reportQuery } from "./report-query.ts";
+import { RevenueReports } from "./revenue-reports.ts";
+
+const sold = { revenueMinor: integer, orders: integer, units: integer };
+
+const report = reply({
+  currency: string,
+  since: timestamp,
+  until: timestamp,
+  total: reply({ ...sold, returnedMinor: integer, returnedUnits: integer }),
+  periods: array(reply({ since: timestamp, ...sold })),
+  bestSellers: array(reply({ id: integer, name: string, units: integer, revenueMinor: integer })),
+});
+
+export const api = featureApi({
+  start: () => ({ reports: new RevenueReports() }),
+  routes: [
+    route("GET /reports/sales", {
+      summary:
+        "Revenue, orders and units of some days, by day or by hour, and the ten items with the most revenue. It counts the orders of type `buy` that were placed in these days, net of all that has been returned or cancelled of them since.",
+      allow: operators("read"),
+      query: reportQuery,
+      reply: data(named("SalesReport", report)),
+      handle: (call, { reports }: { readonly reports: RevenueReports }) => reports.read(call),
+    }),
+  ],
+});

@@ -1,0 +1,56 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import fc from "fast-check";
+import { present } from "../../../lib/assert.ts";
+import { byDepth } from "../../../lib/depth.test-support.ts";
+import { dayMs } from "../../../lib/iso-time.ts";
+import { quarterMs } from "../../../market/revenue/revenue-sums.ts";
+import { dayAt, findTimeZone, periodsOf } from "./calendar.ts";
+
+const zoneOf = (name: string) => present(findTimeZone(name), name);
+const dayOf = (date: string): number => Date.parse(date) / dayMs;
+
+const days = [
+  ["UTC", "2027-03-01", "2027-03-01T00:00", 24, 24],
+  ["Europe/Berlin", "2026-03-29", "2026-03-28T23:00", 23, 23],
+  ["Europe/Berlin", "2026-10-25", "2026-10-24T22:00", 25, 25],
+  ["Asia/Kathmandu", "2027-03-01", "2027-02-28T18:15", 24, 24],
+  ["Pacific/Kiritimati", "2020-01-01", "2019-12-31T10:00", 24, 24],
+  ["Etc/GMT+12", "2020-01-01", "2020-01-01T12:00", 24, 24],
+  // Its clocks change by half an hour.
+  ["Australia/Lord_Howe", "2024-10-06", "2024-10-05T13:30", 23.5, 24],
+  ["Australia/Lord_Howe", "2024-04-07", "2024-04-06T13:00", 24.5, 24],
+  // Midnight is skipped, and repeated.
+  ["America/Havana", "2024-03-10", "2024-03-10T05:00", 23, 23],
+  ["America/Havana", "2024-11-03", "2024-11-03T04:00", 25, 25],
+  // The clocks went from 00:01 back to 23:01.
+  ["America/St_Johns", "2010-11-07", "2010-11-07T02:30", 25, 26],
+  // The whole day was skipped.
+  ["Pacific/Apia", "2011-12-30", "2011-12-30T10:00", 0, 0],
+] as const;
+
+for (const [name, date, begins, hours, periods] of days)
+  test(`${date} lasts ${hours} hours in ${name}`, () => {
+    const boundsBy = (by: "day" | "hour") => periodsOf(zoneOf(name), dayOf(date), dayOf(date), by);
+    const first = Date.parse(`${begins}Z`) / quarterMs;
+    assert.deepEqual(boundsBy("day"), [...new Set([first, first + 4 * hours])]);
+    const byHour = boundsBy("hour");
+    assert.deepEqual([byHour[0], byHour.at(-1), byHour.length - 1], [first, first + 4 * hours, periods]);
+  });
+
+test("in any zone, each day's period begins when the zone's calendar turns to that day", () => {
+  const names = fc.constantFrom(...Intl.supportedValuesOf("timeZone"));
+  const firstDays = fc.integer({ min: dayOf("2012-01-01"), max: dayOf("2040-01-01") });
+  fc.assert(
+    fc.property(names, firstDays, (timeZone, from) => {
+      const { format } = new Intl.DateTimeFormat("sv-SE", { timeZone });
+      const bounds = periodsOf(zoneOf(timeZone), from, from + 199, "day");
+      assert.equal(bounds.length, 201);
+      for (const [i, bound] of bounds.entries())
+        for (const before of [0, 1])
+          assert.equal(dayOf(format(bound * quarterMs - before)), from + i - before);
+      assert.equal(dayAt(zoneOf(timeZone), present(bounds[1], "a bound") * quarterMs - 1), from);
+    }),
+    { numRuns: byDepth(5, 20, 2_000) },
+  );
+});

@@ -1,0 +1,79 @@
+/**
+ * The days and hours of a time zone, as quarters of an hour since the Unix epoch. Since 1980, every zone's offset from UTC
+ * is a whole number of quarters. A day is a date of the calendar, counted from 1 January 1970.
+ */
+
+import { firstWhere } from "../../../lib/binary-search.ts";
+import { dayMs } from "../../../lib/iso-time.ts";
+import type { PeriodBounds } from "../../../market/revenue/revenue-report.ts";
+import { quarterMs } from "../../../market/revenue/revenue-sums.ts";
+
+const perDay = dayMs / quarterMs;
+const perHour = 4;
+
+export interface TimeZone {
+  /** How many quarters the zone's clocks are ahead of UTC when this quarter begins. */
+  offsetAt(quarter: number): number;
+}
+
+/** Intl would also take an offset of any number of minutes. */
+export const zoneName = /^[A-Z][\w/+-]{1,63}$/;
+
+/** Undefined if the IANA database has no zone of this name. */
+export function findTimeZone(timeZone: string): TimeZone | undefined {
+  if (!zoneName.test(timeZone)) return undefined;
+  try {
+    const { format } = new Intl.DateTimeFormat("en-US", { timeZone, timeZoneName: "longOffset" });
+    return {
+      offsetAt(quarter) {
+        const [, sign, hours = 0, minutes = 0] = /GMT(\D)(\d+):(\d+)/.exec(format(quarter * quarterMs)) ?? [];
+        const quarters = Number(hours) * perHour + Math.round(Number(minutes) / 15);
+        return sign === "+" ? quarters : 0 - quarters;
+      },
+    };
+  } catch (error) {
+    if (error instanceof RangeError) return undefined;
+    throw error;
+  }
+}
+
+export function dayAt(zone: TimeZone, unixMs: number): number {
+  const quarter = Math.floor(unixMs / quarterMs);
+  return Math.floor((quarter + zone.offsetAt(quarter)) / perDay);
+}
+
+/** `offsetAt` for quarters that ascend from `first`. Intl is slow, and no zone changes its clocks twice in a day. */
+function offsetsFrom(zone: TimeZone, first: number): TimeZone["offsetAt"] {
+  let offset = zone.offsetAt(first);
+  let knownThrough = first;
+  return (quarter) => {
+    if (quarter <= knownThrough) return offset;
+    const differs = (later: number): boolean => zone.offsetAt(later) !== offset;
+    const last = quarter + perDay;
+    const change = differs(last) ? firstWhere(quarter, last, differs) : last + 1;
+    if (change === quarter) offset = zone.offsetAt(quarter);
+    knownThrough = Math.max(quarter, change - 1);
+    return offset;
+  };
+}
+
+/**
+ * The periods of the days `from` to `to`, both included. An hour or a day that the zone's clocks skip has no period. An
+ * hour that they repeat has two.
+ */
+export function periodsOf(zone: TimeZone, from: number, to: number, by: "hour" | "day"): PeriodBounds {
+  const bounds: number[] = [];
+  const first = (from - 1) * perDay;
+  const offsetAt = offsetsFrom(zone, first);
+  let [day, hour] = [from - 1, 0];
+  for (let quarter = first; day <= to; quarter++) {
+    const local = quarter + offsetAt(quarter);
+    const [localDay, localHour] = [Math.floor(local / perDay), Math.floor(local / perHour)];
+    const beginsHour = local % perHour === 0 || localHour !== hour;
+    if (localDay > day || (by === "hour" && day >= from && beginsHour)) bounds.push(quarter);
+    // Clocks may be set back across midnight.
+    day = Math.max(day, localDay);
+    hour = localHour;
+  }
+  return bounds;
+}

@@ -1,0 +1,55 @@
+/** The parameters of `GET /reports/sales`, and the periods that they ask for. */
+
+import { present } from "../../../lib/assert.ts";
+import { dayMs, parseIsoTime } from "../../../lib/iso-time.ts";
+import type { PeriodBounds } from "../../../market/revenue/revenue-report.ts";
+import { malformed, type Problem } from "../../http/exchange/problem.ts";
+import { word } from "../../http/schemas/fields.ts";
+import { field, mustBe, type ValuesOf } from "../../http/schemas/reader.ts";
+import { parameter } from "../../http/schemas/url.ts";
+import { dayAt, findTimeZone, periodsOf, zoneName } from "./calendar.ts";
+
+/** Three years by day, and three months by hour. */
+const daysMax = { day: 1_096, hour: 92 } as const;
+
+const day = field({ type: "string", pattern: "^[0-9]{4}-[0-9]{2}-[0-9]{2}$" }, (value) => {
+  const ms = parseIsoTime(`${value}T00:00Z`);
+  const isInRange = `${value}` >= "1980" && `${value}` < "9999";
+  return ms !== undefined && isInRange
+    ? ms / dayMs
+    : mustBe("a day in the years 1980 to 9998, such as 2027-03-01", value);
+});
+
+const timeZone = field(
+  { type: "string", pattern: zoneName.source },
+  (value) =>
+    findTimeZone(`${value}`) ?? mustBe("the IANA name of a time zone, such as Europe/Berlin or UTC", value),
+);
+
+export const reportQuery = {
+  from: parameter("The first day, such as 2027-03-01; by default today.", day),
+  to: parameter("The last day, which is included; by default today.", day),
+  timeZone: parameter(
+    "The IANA name of the zone in which days and hours begin, such as Europe/Berlin; by default UTC.",
+    timeZone,
+  ),
+  by: parameter(
+    `The length of a period; by default \`day\`. A report covers at most ${daysMax.day} days by day, and ${daysMax.hour} by hour.`,
+    word("hour", "day"),
+  ),
+};
+
+const dateOf = (days: number): string => new Date(days * dayMs).toISOString().slice(0, 10);
+
+/** `nowMs`: Unix milliseconds. */
+export function requestedPeriods(query: ValuesOf<typeof reportQuery>, nowMs: number): PeriodBounds | Problem {
+  const zone = query.timeZone ?? present(findTimeZone("UTC"), "the zone UTC");
+  const today = dayAt(zone, nowMs);
+  const { from = today, to = today, by = "day" } = query;
+  if (from > to)
+    return malformed(`from (${dateOf(from)}) is after to (${dateOf(to)}); each is today unless it is given`);
+  const days = to - from + 1;
+  if (days <= daysMax[by]) return periodsOf(zone, from, to, by);
+  const advice = `ask for fewer days${by === "hour" ? ", or by day" : ""}`;
+  return malformed(`a report by ${by} covers at most ${daysMax[by]} days, not ${days}; ${advice}`);
+}

@@ -1,0 +1,72 @@
+/** `GET /reports/sales`. The front-end turns days into periods, and a follower sums them. */
+
+import {
+  type PeriodBounds,
+  type RevenueReport,
+  revenueReport,
+} from "../../../market/revenue/revenue-report.ts";
+import { addTotals, noRevenue, quarterMs } from "../../../market/revenue/revenue-sums.ts";
+import { tryReadRows } from "../../../processes/frontend/backends/decoding.ts";
+import { failWith, uncachedHeaders, whenCurrent } from "../../../processes/frontend/reads/read-services.ts";
+import { orderTimes } from "../../../protocol/request-deadlines.ts";
+import { protocolSince } from "../../../protocol/service.ts";
+import { reject, respondData, respondProblem, withPosition } from "../../http/exchange/http-exchange.ts";
+import { olderReplicas, problem, tooManyLists } from "../../http/exchange/problem.ts";
+import type { Call } from "../../http/route.ts";
+import type { ValuesOf } from "../../http/schemas/reader.ts";
+import { type reportQuery, requestedPeriods } from "./report-query.ts";
+
+/** Reports that a front-end serves at once. Beyond this they get a 503. */
+const concurrentMax = 16;
+
+const noReport = problem(
+  "unavailable",
+  "No replica could make the report in time. After an upgrade or a restore, replicas first sum the earlier orders, which may take some minutes. Try again shortly.",
+);
+
+export class RevenueReports {
+  #reading = 0;
+
+  read({ context, exchange, query }: Call<undefined, ValuesOf<typeof reportQuery>>): void {
+    if (this.#reading >= concurrentMax) return respondProblem(exchange, tooManyLists);
+    const bounds = requestedPeriods(query, Date.now());
+    if ("status" in bounds) return reject(exchange, bounds);
+    if (!context.replicas.understand(protocolSince.reports)) return reject(exchange, olderReplicas);
+    this.#reading++;
+    const answer = (report?: RevenueReport): void => {
+      this.#reading--;
+      if (report === undefined) return failWith(exchange, noReport);
+      const headers = withPosition(uncachedHeaders(context, exchange, false), report.position);
+      return respondData(exchange, render(context.renderer.currency, bounds, report), headers);
+    };
+    return whenCurrent(context, context.lease, (freshness) => {
+      if (freshness === undefined) return answer();
+      const withinMs = orderTimes.readDeadlineMs;
+      const asked = { kind: "sales-report", bounds, withinMs } as const;
+      return context.replicas.askList(asked, freshness, context.now() + withinMs, (found) =>
+        answer(found.kind === "rows" ? tryReadRows(found.rows, revenueReport)?.[0] : undefined),
+      );
+    });
+  }
+}
+
+/** A sum beyond 2^53 becomes the nearest number, as it would in most readers of JSON. */
+function render(currency: string, bounds: PeriodBounds, { periods, bestSellers }: RevenueReport): string {
+  const times = bounds.map((quarter) => new Date(quarter * quarterMs).toISOString());
+  const total = noRevenue();
+  for (const period of periods) addTotals(total, period);
+  const shown = {
+    currency,
+    since: times[0],
+    until: times.at(-1),
+    total,
+    periods: periods.map(({ revenueMinor, orders, units }, i) => ({
+      since: times[i],
+      revenueMinor,
+      orders,
+      units,
+    })),
+    bestSellers,
+  };
+  return JSON.stringify(shown, (_, value: unknown) => (typeof value === "bigint" ? Number(value) : value));
+}

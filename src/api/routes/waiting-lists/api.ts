@@ -1,0 +1,251 @@
+/** Waiting lists over HTTP. An entry's id is a secret, because its offer is a hold with the same id. */
+
+import { renderHold } from "../../../features/holds/replies.ts";
+import { entryView } from "../../../features/waiting-lists/queries.ts";
+import { renderEntry } from "../../../features/waiting-lists/replies.ts";
+import { listSettings, offerSecondsByDefault } from "../../../features/waiting-lists/settings.ts";
+import { listLimits } from "../../../features/waiting-lists/tables.ts";
+import { salesSince } from "../../../features/waiting-room/admission.ts";
+import { settingsOf } from "../../../lib/command-line/setting.ts";
+import { formatHash } from "../../../lib/hash128.ts";
+import { withoutCustomer } from "../../../market/changes/erased-rows.ts";
+import { requestLimits } from "../../../market/values/request-limits.ts";
+import { listBody, readCurrent } from "../../../processes/frontend/reads/read-services.ts";
+import { explainRefusal } from "../../../processes/frontend/writes/change-result.ts";
+import { openly, operators } from "../../http/exchange/caller.ts";
+import { reject, respond } from "../../http/exchange/http-exchange.ts";
+import type { ChangeCounter } from "../../http/exchange/metrics.ts";
+import { malformed, problem } from "../../http/exchange/problem.ts";
+import { featureApi } from "../../http/feature-api.ts";
+import { noBody, type Route, route, submit } from "../../http/route.ts";
+import { integerIn, sku, text } from "../../http/schemas/fields.ts";
+import { annotate, convert, describe, invalid, object, optional } from "../../http/schemas/reader.ts";
+import {
+  data,
+  described,
+  integer,
+  named,
+  page,
+  reply,
+  string,
+  timestamp,
+  words,
+} from "../../http/schemas/replies.ts";
+import { digits, limit, parameter } from "../../http/schemas/url.ts";
+import { holdLimits, type Limits, longestHold, randomId } from "../holds/limits.ts";
+import { expiresIn, holdInPath, shownHold } from "../holds/schemas.ts";
+import { quote } from "../items/refusals.ts";
+import { isOwn, otherCustomer } from "../orders/order-privacy.ts";
+import { secret } from "../orders/schemas.ts";
+
+const entryFields = object("an entry", {
+  name: optional(text),
+  sku: optional(sku),
+  quantity: optional(describe("By default 1. An offer has all of them.", integerIn(1, listLimits.quantity))),
+  customer: optional(describe("Needed unless a buyer calls.", text)),
+  reference: optional(describe("The offer gets it.", text)),
+  expiresIn: optional(describe("For how many seconds the offer lasts. Only for keys.", expiresIn)),
+});
+
+const newEntry = annotate(
+  convert(entryFields, ({ name, sku: code, ...body }) => {
+    if (name !== undefined && code === undefined) return { item: { kind: "name", name } as const, ...body };
+    if (name === undefined && code !== undefined)
+      return { item: { kind: "sku", sku: code } as const, ...body };
+    return invalid("say what is waited for: give either name or sku");
+  }),
+  {
+    title: "NewWaitingListEntry",
+    oneOf: [{ required: ["name"] }, { required: ["sku"] }],
+    examples: [{ name: "Rare", customer: "c-1093" }],
+  },
+);
+
+const id = describe("Also the id of its offer, and a secret like that of every hold.", secret);
+
+const shownEntry = named(
+  "WaitingListEntry",
+  reply(
+    { id, status: words("waiting", "left"), name: string, quantity: integer, createdAt: timestamp },
+    {
+      customer: string,
+      reference: string,
+      place: describe("Among the item's entries. 1 is the first.", integer),
+    },
+  ),
+);
+
+const shownOffer = named("Offer", reply({ id, status: words("offered"), hold: shownHold }));
+
+const counter: ChangeCounter = {
+  name: "bazaar_waiting_list_changes_total",
+  help: "Answered requests to join or leave a waiting list, by outcome.",
+};
+const allow = { ...openly("checkout"), buyers: true } as const;
+
+const routes: readonly Route<Limits>[] = [
+  route("POST /waiting-list", {
+    summary:
+      "Wait for a sold-out item. When units come back, the first in line gets them as a hold, and the feed shows `hold-offered`.",
+    allow,
+    since: salesSince,
+    body: newEntry,
+    reply: data(shownEntry),
+    errors: ["forbidden", "hold-too-long"],
+    changes: { commands: ["join-waiting-list"], counter },
+    handle(call, limits: Limits) {
+      const { context, exchange, body } = call;
+      const { customer = exchange.caller.actor?.buyer, expiresIn: seconds, quantity = 1, ...wanted } = body;
+      if (customer === undefined)
+        return reject(exchange, malformed("say who waits: give customer, or call with a buyer's token"));
+      const foreign = otherCustomer(exchange, customer);
+      if (foreign !== undefined) return reject(exchange, foreign);
+      if (seconds !== undefined && exchange.caller.lacks(operators("checkout")) !== undefined)
+        return reject(
+          exchange,
+          problem("forbidden", "Only the shop says how long an offer lasts. Leave expiresIn out."),
+        );
+      const ticksMax = longestHold(call, limits, seconds);
+      if (typeof ticksMax !== "number") return reject(exchange, ticksMax);
+      if (seconds !== undefined && seconds > ticksMax)
+        return reject(exchange, explainRefusal(context, { reason: "hold-too-long", ticks: ticksMax }));
+      if (quantity > limits.unitsMax)
+        return reject(
+          exchange,
+          explainRefusal(context, {
+            reason: "hold-too-large",
+            requested: quantity,
+            available: limits.unitsMax,
+          }),
+        );
+      const { offerSeconds = Math.min(offerSecondsByDefault, limits.ticksMax) } = settingsOf(
+        listSettings,
+        context.config,
+      );
+      return submit(call, {
+        kind: "join-waiting-list",
+        ...wanted,
+        quantity,
+        customer,
+        hold: randomId(),
+        ticks: seconds ?? offerSeconds,
+      });
+    },
+  }),
+  route("GET /waiting-list", {
+    summary: "List who waits, oldest first. A buyer gets their own entries.",
+    allow: { ...operators("read", "checkout"), buyers: true },
+    since: salesSince,
+    query: {
+      name: parameter("Only the entries for this item.", text),
+      customer: parameter("Only the entries of this customer.", text),
+      limit,
+      after: parameter("The `next` of the previous page.", digits(0)),
+    },
+    reply: page(shownEntry),
+    handle({ context, exchange, query }) {
+      const foreign = otherCustomer(exchange, query.customer);
+      if (foreign !== undefined) return reject(exchange, foreign);
+      const { limit: size = requestLimits.pageDefault, after = 0, ...filter } = query;
+      const { buyer } = exchange.caller.actor ?? {};
+      const entries = {
+        kind: "waiting-list",
+        ...filter,
+        ...(buyer !== undefined && { buyer }),
+        after,
+        limit: size + 1,
+      } as const;
+      return readCurrent(
+        context,
+        exchange,
+        entries,
+        entryView,
+        (views, more) =>
+          listBody(
+            views.flatMap(({ waiting }) => waiting ?? []),
+            more,
+            size,
+            ({ entry, place }) => renderEntry(entry, "waiting", place),
+            ({ entry }) => entry.position,
+          ),
+        (to, body, headers) => respond(to, 200, body, headers),
+      );
+    },
+  }),
+  route("GET /waiting-list/:id", {
+    summary: "An entry with its place, or the offer that it has become.",
+    allow: { ...openly("read", "checkout"), buyers: true },
+    since: salesSince,
+    parameter: holdInPath,
+    query: {},
+    reply: data(described({ oneOf: [shownEntry, shownOffer] })),
+    errors: ["entry-not-found"],
+    handle: ({ context, exchange, parameter: hold }) =>
+      readCurrent(
+        context,
+        exchange,
+        { kind: "waiting-list-entry", hold },
+        entryView,
+        ([{ waiting, offer } = {}]) => {
+          if (waiting !== undefined && isOwn(exchange, waiting.entry))
+            return renderEntry(waiting.entry, "waiting", waiting.place);
+          if (offer === undefined || !isOwn(exchange, offer))
+            return explainRefusal(context, { reason: "entry-not-found" });
+          return `{"id":"${formatHash(hold)}","status":"offered","hold":${renderHold(offer, context.renderer)}}`;
+        },
+      ),
+  }),
+  route("DELETE /waiting-list/:id", {
+    summary: "Leave the waiting list. To decline an offer, release its hold.",
+    allow,
+    since: salesSince,
+    parameter: holdInPath,
+    body: noBody,
+    reply: data(shownEntry),
+    changes: { commands: ["leave-waiting-list"], counter },
+    handle: (call) => submit(call, { kind: "leave-waiting-list", hold: call.parameter }),
+  }),
+];
+
+export const api = featureApi({
+  start: holdLimits,
+  routes,
+  replies: {
+    // A remembered reply has no customer, and the first must not differ from it.
+    "waiting-list-entry": {
+      show: ({ entry, place }) =>
+        renderEntry(withoutCustomer(entry), place === undefined ? "left" : "waiting", place),
+    },
+  },
+  refusals: {
+    "item-available": {
+      status: 409,
+      meaning: "The item is not sold out, so it can be bought at once.",
+      facts: { name: string },
+      message: ({ name }) => `${quote(name)} is not sold out. Order it, or make a hold.`,
+    },
+    "already-waiting": {
+      status: 409,
+      meaning: "The customer is waiting for this item already, or has it in a hold.",
+      facts: { name: string },
+      message: ({ name }) =>
+        `This customer waits for ${quote(name)} already, or has its units in a hold. GET /waiting-list and GET /holds show which.`,
+    },
+    "waiting-list-full": {
+      status: 409,
+      meaning: "The waiting lists have reached their limit (docs/waiting-lists.md).",
+      message: `A customer can wait for ${listLimits.perCustomer} items, and the market keeps ${listLimits.entries.toLocaleString("en-US")} entries. Remove some first.`,
+    },
+    "entry-not-found": {
+      status: 404,
+      meaning: "The waiting list has no such entry.",
+      message:
+        "There is no such entry: it has left the list, or has become an offer. To decline an offer, release the hold with the same id.",
+    },
+  },
+  changes: {
+    "waiting-list-joined": { entry: shownEntry },
+    "waiting-list-left": { entry: shownEntry },
+    "hold-offered": { hold: shownHold },
+  },
+});

@@ -1,0 +1,130 @@
+import assert from "node:assert/strict";
+import { describe, type TestContext, test } from "node:test";
+import { shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
+import { addKey, bearer, buyerOf, local, setAccess } from "../access/access.test-support.ts";
+
+async function soldOut(t: TestContext, fields: object = {}) {
+  const shop = await shopFor(t);
+  await shop.add("Rare", { quantity: 0, ...fields });
+  const join = async (customer: string, more: object = {}) =>
+    (await shop.ok("POST /waiting-list", { name: "Rare", customer, ...more }, local)).id as string;
+  const restock = (delta: number, name = "Rare") => shop.ok(`PATCH /stocks/${name}`, { delta }, local);
+  const offered = async (): Promise<string[]> =>
+    (await shop.ok("GET /holds?limit=1000", undefined, local)).flatMap(
+      (hold: { offer?: true; customer: string }) => (hold.offer ? hold.customer : []),
+    );
+  return { ...shop, join, restock, offered };
+}
+
+describe("a waiting list", { concurrency: true }, () => {
+  test("gets a cancelled unit in the same command, and passes it on when the offer is declined or expires", async (t) => {
+    const { ok, refused, join, offered, world } = await soldOut(t, { quantity: 1 });
+    await refused("item-available", "POST /waiting-list", { name: "Rare", customer: "ann" });
+    const { number } = await ok("POST /orders", { name: "Rare", quantity: 1 });
+    const [ann, , cy] = [
+      await join("ann"),
+      await join("bob", { expiresIn: 2 }),
+      await join("cy", { reference: "w3" }),
+    ];
+    await refused("already-waiting", "POST /waiting-list", { name: "rare", customer: " ann" });
+    assert.equal((await ok(`GET /waiting-list/${cy}`)).place, 3);
+    const after = world.market.position;
+    await ok(`POST /orders/${number}/cancel`, {}, local);
+    const [cancelled, offer] = await ok(`GET /changes?after=${after}`);
+    assert.deepEqual(
+      [cancelled.kind, offer.kind, offer.position, offer.hold.id, offer.by, offer.stock[0].held],
+      ["order-cancelled", "hold-offered", cancelled.position, ann, undefined, 1],
+    );
+    await refused("already-waiting", "POST /waiting-list", { name: "Rare", customer: "ann" });
+    await ok(`DELETE /holds/${ann}`);
+    assert.deepEqual(await offered(), ["bob"]);
+    world.market.tick(3);
+    assert.equal((await ok(`GET /waiting-list/${cy}`)).hold.status, "active");
+    const { customer, reference } = await ok(`POST /holds/${cy}/confirm`);
+    assert.deepEqual([customer, reference, await ok("GET /waiting-list")], ["cy", "w3", []]);
+  });
+
+  test("makes 100 offers in one command, and withholds only what the others wait for until the next tick", async (t) => {
+    const { ok, refused, join, restock, offered, world } = await soldOut(t);
+    const names = Array.from({ length: 105 }, (_, i) => `c${i}`);
+    for (const name of names) await join(name);
+    await restock(107);
+    assert.deepEqual(await offered(), names.slice(0, 100));
+    const { available, held } = await refused("insufficient-stock", "POST /holds", {
+      name: "Rare",
+      quantity: 3,
+    });
+    assert.deepEqual([available, held], [2, 105]);
+    await ok("POST /orders", { name: "Rare", quantity: 2 });
+    await join("late");
+    world.market.tick();
+    assert.deepEqual(await offered(), names);
+  });
+
+  test("passes over an entry that does not fit, which keeps its place", async (t) => {
+    const { ok, refused, join, restock, offered, quantities } = await soldOut(t, { maxPerCustomer: 3 });
+    await refused("customer-limit", "POST /waiting-list", { name: "Rare", customer: "ann", quantity: 4 });
+    await join("ann", { quantity: 3 });
+    await join("bob");
+    await join("cy", { quantity: 2 });
+    await restock(2);
+    assert.deepEqual([await offered(), await quantities("Rare")], [["bob"], [1]]);
+    await ok("POST /orders", { name: "Rare", quantity: 1, customer: "ann" });
+    await restock(3);
+    assert.deepEqual(
+      [await offered(), (await ok("GET /waiting-list?name=Rare"))[0].customer],
+      [["bob", "cy"], "ann"],
+    );
+  });
+
+  test("makes no offer outside the sale dates, and lets nobody overtake it when they begin", async (t) => {
+    const { ok, refused, join, restock, offered, world } = await soldOut(t);
+    await join("ann");
+    await ok("PATCH /stocks/Rare", { availableFrom: "2026-01-01T00:00:05Z" });
+    await restock(1);
+    world.market.tick(5);
+    assert.deepEqual(await offered(), []);
+    await refused("insufficient-stock", "POST /orders", { name: "Rare", quantity: 1 });
+    world.market.tick();
+    assert.deepEqual(await offered(), ["ann"]);
+  });
+
+  test("is one line for all items that share a quota", async (t) => {
+    const { add, refused, join, restock, offered } = await soldOut(t);
+    for (const name of ["Adult", "Child"]) await add(name, { uses: [{ name: "Rare" }] });
+    await join("ann", { name: "Child" });
+    await join("bob", { name: "Adult" });
+    await join("cy", { name: "Child" });
+    await restock(2);
+    assert.deepEqual(await offered(), ["ann", "bob"]);
+    await refused("already-waiting", "POST /waiting-list", { name: "Adult", customer: "ann" });
+  });
+
+  test("shows a buyer only their own entries, applies their limit, and forgets an erased customer", async (t) => {
+    const { ok, refused, add, join, restock, offered, world } = await soldOut(t);
+    await add("Tea", { quantity: 5 });
+    const key = await addKey(world, "checkout");
+    await setAccess(world, { kind: "shop", unitsPerBuyer: 2, requestsPerBuyer: 0 });
+    const [ann, bob] = [await buyerOf(key, "ann"), await buyerOf(key, "bob")];
+    await refused("forbidden", "POST /waiting-list", { name: "Rare", expiresIn: 9 }, ann);
+    const { id } = await ok("POST /waiting-list", { name: "Rare" }, ann);
+    for (const method of ["GET", "DELETE"])
+      await refused("entry-not-found", `${method} /waiting-list/${id}`, undefined, bob);
+    assert.deepEqual(await ok("GET /waiting-list", undefined, bob), []);
+    await ok("POST /holds", { name: "Tea", quantity: 2 }, ann);
+    await join("cy");
+    const offer = await join("dee", { expiresIn: 60 });
+    await ok("POST /customers/forget", { customer: "cy" }, local);
+    await restock(1);
+    assert.deepEqual(await offered(), ["dee"]);
+    await refused("hold-too-long", `PATCH /holds/${offer}`, { expiresIn: 600 }, await buyerOf(key, "dee"));
+    assert.equal((await ok(`DELETE /waiting-list/${id}`, undefined, ann)).status, "left");
+    world.market.tick();
+    const changes = await ok("GET /changes?after=0", undefined, local);
+    assert.deepEqual(
+      [changes.at(-1).kind, await ok("GET /waiting-list", undefined, bearer(key.secret))],
+      ["waiting-list-left", []],
+    );
+    assert.doesNotMatch(JSON.stringify(changes), /"cy"/);
+  });
+});

@@ -1,0 +1,260 @@
+/** Sales and their queues over HTTP. */
+
+import { salesSince } from "../../../features/waiting-room/admission.ts";
+import type { SaleView } from "../../../features/waiting-room/queries.ts";
+import { renderSale } from "../../../features/waiting-room/replies.ts";
+import { type SaleFacts, saleLimits } from "../../../features/waiting-room/tables.ts";
+import { customerKey } from "../../../market/values/customer-key.ts";
+import { requestLimits } from "../../../market/values/request-limits.ts";
+import { linearizable } from "../../../processes/frontend/reads/consistency.ts";
+import { failRead, listBody, uncachedHeaders } from "../../../processes/frontend/reads/read-services.ts";
+import type { ViewContext } from "../../../processes/frontend/writes/change-context.ts";
+import { explainRefusal } from "../../../processes/frontend/writes/change-result.ts";
+import { openly, operators, visitors } from "../../http/exchange/caller.ts";
+import {
+  type Exchange,
+  reject,
+  respond,
+  respondData,
+  respondProblem,
+  runStep,
+  withPosition,
+} from "../../http/exchange/http-exchange.ts";
+import type { ChangeCounter } from "../../http/exchange/metrics.ts";
+import { malformed, type Problem, problem } from "../../http/exchange/problem.ts";
+import { featureApi } from "../../http/feature-api.ts";
+import { type Call, noBody, type Route, route, submit } from "../../http/route.ts";
+import { data, page, string, words } from "../../http/schemas/replies.ts";
+import { digits, limit, parameter } from "../../http/schemas/url.ts";
+import { randomId } from "../holds/limits.ts";
+import { quote } from "../items/refusals.ts";
+import { otherCustomer } from "../orders/order-privacy.ts";
+import { Rooms } from "./rooms.ts";
+import type { FoundSales } from "./sale-reads.ts";
+import { newSale, saleInPath, shownPlace, shownSale, visit } from "./schemas.ts";
+import { forged, hashOfSeed, invalidTicket, readTicket, seedOf } from "./ticket.ts";
+
+/** By then no front-end issues tickets for the draw any more. */
+const seedAfterMs = 2_000;
+/** A front-end that has not heard from a leader for this long may be cut off, and sends its buyers to another. */
+const unheardMsMax = 10_000;
+
+const noNews = problem(
+  "unavailable",
+  "This front-end cannot reach a leader, so it does not know who is admitted. No place is lost: ask again shortly with the same ticket, here or at another front-end.",
+);
+const notTheirs = problem(invalidTicket, "This is another customer's ticket. Join the queue without it.");
+
+function show({ idempotencyKeys }: ViewContext, sale: SaleFacts, time: number, more: object = {}): string {
+  const isDrawn = sale.state === "ended" || time >= sale.opensAt + seedAfterMs;
+  return renderSale(sale, time, { ...(isDrawn && { seed: seedOf(idempotencyKeys, sale.nonce) }), ...more });
+}
+
+const showView = (context: ViewContext, { sale, time, available, held, waiting }: SaleView): string =>
+  show(context, sale, time, { available, held, waiting });
+
+/** `body` gives the whole reply. */
+function answerWith(
+  { context, exchange }: Call,
+  body: (found: FoundSales) => string | Problem,
+): (found: FoundSales | undefined) => void {
+  return (found) => {
+    if (found === undefined) return failRead(exchange, linearizable);
+    const headers = withPosition(uncachedHeaders(context, exchange, false), found.position);
+    const shown = body(found);
+    return typeof shown === "string"
+      ? respond(exchange, 200, shown, headers)
+      : respondProblem(exchange, shown, headers);
+  };
+}
+
+type Visit = Call<string, unknown, { readonly ticket?: string; readonly customer?: string }, Exchange>;
+
+function visitQueue({ context, exchange, parameter: name, body }: Visit, rooms: Rooms): void {
+  const foreign = otherCustomer(exchange, body.customer);
+  if (foreign !== undefined) return reject(exchange, foreign);
+  const ticket = body.ticket === undefined ? undefined : readTicket(context.idempotencyKeys, body.ticket);
+  if (body.ticket !== undefined && ticket === undefined) return reject(exchange, forged);
+  const given = exchange.caller.actor?.buyer ?? body.customer ?? ticket?.customer;
+  if (given === undefined)
+    return reject(
+      exchange,
+      malformed("say who joins the queue: give customer, or call with a buyer's token"),
+    );
+  const customer = customerKey(given);
+  if (ticket !== undefined && ticket.customer !== customer) return reject(exchange, notTheirs);
+  return rooms.find(name, (room) =>
+    runStep(exchange, () => {
+      if (room === "unknown")
+        return respondProblem(exchange, explainRefusal(context, { reason: "sale-not-found", sale: name }));
+      if (room === "unavailable") return respondProblem(exchange, noNews);
+      const nowMs = context.now();
+      // Even without an answer, the buyer is still there.
+      const place = room.visit(customer, ticket, nowMs);
+      if (nowMs > room.heardMs + unheardMsMax) return respondProblem(exchange, noNews);
+      rooms.answers[place.status]++;
+      return respondData(exchange, JSON.stringify(place));
+    }),
+  );
+}
+
+const counter: ChangeCounter = {
+  name: "bazaar_sale_changes_total",
+  help: "Answered requests to create, pause, resume or end a sale, by outcome.",
+};
+
+const changeRoute = (verb: string, state: SaleFacts["state"], summary: string): Route<Rooms> =>
+  route(`POST /sales/:name/${verb}`, {
+    summary,
+    allow: operators("stock"),
+    since: salesSince,
+    parameter: saleInPath,
+    body: noBody,
+    reply: data(shownSale),
+    changes: { commands: ["change-sale"], counter },
+    handle: (call) => submit(call, { kind: "change-sale", name: call.parameter, state }),
+  });
+
+const routes: readonly Route<Rooms>[] = [
+  route("POST /sales", {
+    summary:
+      "Put a waiting room before items. From now until the sale ends, whatever takes their units needs an admitted `ticket`, or the scope admin.",
+    allow: operators("stock"),
+    since: salesSince,
+    body: newSale,
+    reply: data(shownSale),
+    changes: { commands: ["create-sale"], counter },
+    handle(call) {
+      const nonce = randomId();
+      const seedHash = hashOfSeed(seedOf(call.context.idempotencyKeys, nonce));
+      submit(call, { kind: "create-sale", ...call.body, nonce, seedHash });
+    },
+  }),
+  route("GET /sales", {
+    summary: "List the sales, oldest first.",
+    allow: operators("read", "stock", "checkout"),
+    since: salesSince,
+    query: { limit, after: parameter("The `next` of the previous page.", digits(0)) },
+    reply: page(shownSale),
+    handle(call, { reads }: Rooms) {
+      const { limit: size = requestLimits.pageDefault, after = 0 } = call.query;
+      reads.ask(
+        { kind: "sales", after, limit: size + 1 },
+        answerWith(call, ({ views, more }) =>
+          listBody(
+            views,
+            more,
+            size,
+            (view) => showView(call.context, view),
+            ({ sale }) => sale.id,
+          ),
+        ),
+      );
+    },
+  }),
+  route("GET /sales/:name", {
+    summary: "A sale with its stock and the length of its queue. Of several with this name, the newest.",
+    allow: visitors,
+    since: salesSince,
+    parameter: saleInPath,
+    query: {},
+    reply: data(shownSale),
+    errors: ["sale-not-found"],
+    handle: (call, { reads }: Rooms) =>
+      reads.one(
+        call.parameter,
+        answerWith(call, ({ views: [view] }) =>
+          view === undefined
+            ? explainRefusal(call.context, { reason: "sale-not-found", sale: call.parameter })
+            : `{"data":${showView(call.context, view)}}`,
+        ),
+      ),
+  }),
+  route("POST /sales/:name/queue", {
+    summary:
+      "Join a sale's queue, or with `ticket` ask how far it is. Nothing is stored, so the call needs no Idempotency-Key.",
+    allow: { ...openly("checkout"), buyers: true },
+    since: salesSince,
+    isDirect: true,
+    parameter: saleInPath,
+    body: visit,
+    reply: data(shownPlace),
+    errors: ["sale-not-found", invalidTicket, "unavailable"],
+    handle: visitQueue,
+  }),
+  changeRoute(
+    "pause",
+    "paused",
+    "Admit nobody more. Those who are admitted can go on, and nobody loses their place.",
+  ),
+  changeRoute("resume", "running", "Go on admitting after a pause."),
+  changeRoute(
+    "end",
+    "ended",
+    "End a sale for good. What is left of its items can then be bought without a ticket.",
+  ),
+];
+
+const advice = {
+  "no-ticket":
+    "Its units need a ticket of this sale: join its queue, wait until you are admitted, and send the ticket with this request.",
+  "other-customer": "The ticket is not this customer's. Send the customer that joined the queue.",
+  waiting: "The ticket is not admitted yet. Ask the queue until it says so.",
+  missed: "The ticket's admission has expired. Ask the queue for a new place.",
+  used: "This customer has used their admission. Join the queue again, without the ticket.",
+} as const;
+
+const ofSale = { sale: string };
+
+export const api = featureApi({
+  start: (context) => new Rooms(context),
+  routes,
+  replies: { sale: { show: ({ sale, time }, context) => show(context, sale, time) } },
+  refusals: {
+    "not-admitted": {
+      status: 403,
+      meaning: "The items are in a sale, and `why` says what the request lacks (docs/waiting-room.md).",
+      facts: { ...ofSale, why: words(...Object.keys(advice)) },
+      message: ({ sale, why }) => `The sale ${quote(sale)} has a waiting room. ${advice[why]}`,
+    },
+    "sale-exists": {
+      status: 409,
+      meaning: "A running sale has this name.",
+      facts: ofSale,
+      message: ({ sale }) => `There is a sale ${quote(sale)} already. End it, or choose another name.`,
+    },
+    "sale-overlaps": {
+      status: 409,
+      meaning: "A running sale has one of the items.",
+      facts: { ...ofSale, name: string },
+      message: ({ sale, name }) =>
+        `${quote(name)} would need a ticket of this sale and one of ${quote(sale)}. End that first, or put everything into one sale.`,
+    },
+    "too-many-sales": {
+      status: 409,
+      meaning: "100 sales are running.",
+      message: `A market has at most ${saleLimits.running} sales at a time. End one first.`,
+    },
+    "sale-not-found": {
+      status: 404,
+      meaning: "There is no such sale.",
+      facts: ofSale,
+      message: ({ sale }) =>
+        `There is no sale ${quote(sale)}. GET /sales and \`bazaar sale list\` show them.`,
+    },
+    "sale-ended": {
+      status: 409,
+      meaning: "A sale that has ended cannot be resumed.",
+      facts: ofSale,
+      message: ({ sale }) =>
+        `The sale ${quote(sale)} has ended. Create a new one; it may have the same name.`,
+    },
+  },
+  changes: { "sale-changed": { sale: shownSale } },
+  metrics: {
+    bazaar_queue_answers_total: {
+      type: "counter",
+      help: "Answers to buyers in the queues of sales, by status.",
+    },
+  },
+});

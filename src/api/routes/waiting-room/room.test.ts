@@ -1,0 +1,190 @@
+/** Whole sales in virtual time: the rooms of two front-ends, the leader's pace and the rules, without a network. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { goods, inSession, named, openShop } from "../../../app/fixture.test-support.ts";
+import { apply, proposedWithTick, schema } from "../../../app/schema.ts";
+import { sales } from "../../../features/waiting-room/feature.ts";
+import { thresholdOf } from "../../../features/waiting-room/tables.ts";
+import { seededRandom } from "../../../lib/random.ts";
+import { StoredRowCache } from "../../../market/state/stored-rows.ts";
+import { IdempotencyKeys } from "../../../processes/frontend/writes/idempotency-keys.ts";
+import { Room } from "./room.ts";
+import { lotOf, readTicket, seedOf } from "./ticket.ts";
+
+const keys = new IdempotencyKeys("ab".repeat(32));
+const nonce = [1, 2, 3, 4] as const;
+const seed = seedOf(keys, nonce);
+const start = 1_700_000_000_000;
+const opensAfterMs = 5_000;
+
+interface Habits {
+  readonly buyers: number;
+  readonly units: number;
+  /** The shares of those who leave before the opening, and who leave when they are admitted. */
+  readonly early?: number;
+  readonly late?: number;
+  /** From the admission to the order, without asking. */
+  readonly choosingMs?: number;
+  /** When the leader's estimates are lost, together with the first front-end. */
+  readonly hostDiesMs?: number;
+  /** Requests are delayed more and more, up to this. */
+  readonly backlogMs?: number;
+  /** From when to when no front-end runs. */
+  readonly outageMs?: readonly [number, number];
+  /** When the buyers begin to come, all within a second. By default they come before the opening. */
+  readonly burstMs?: number;
+  /** So many admitted buyers do not want the last unit. */
+  readonly declining?: number;
+}
+
+function play({
+  buyers,
+  units,
+  early = 0,
+  late = 0,
+  choosingMs = 0,
+  hostDiesMs,
+  outageMs = [0, 0],
+  burstMs,
+  declining = 0,
+  backlogMs = 0,
+}: Habits) {
+  const { maxQuantity: _, restock: __, ...definition } = goods;
+  const { market } = openShop({ ...definition, items: [{ name: "Rare", priceMinor: 1, quantity: units }] });
+  const [stored, random] = [new StoredRowCache(schema), seededRandom(7)];
+  let [nowMs, sequence, declined] = [0, 0, 0];
+  const run = (...commands: Parameters<typeof apply>[1]["commands"]) =>
+    apply(market, { at: start + nowMs, commands }, stored).replies;
+  const sale = { name: "drop", items: ["Rare"], products: [], admissionSeconds: 120, nonce, seedHash: "" };
+  run({ kind: "create-sale", id: inSession(sequence++), ...sale, opensAt: start + opensAfterMs });
+  const ask = (room?: Room) => {
+    const report = room && { sale: room.view.sale.id, frontend: room.id, census: room.takeCensus(nowMs) };
+    const [view] = sales.queries[0].run(market, {
+      kind: "sale",
+      name: "drop",
+      withCensus: true,
+      ...(report && { report }),
+    });
+    return view ?? assert.fail("the sale is gone");
+  };
+  let rooms = [0, 1].map(() => new Room(keys, ask(), 0));
+  const crowd = Array.from({ length: buyers }, (_, i) => {
+    const leaves = random() < early ? "early" : random() < late ? "late" : undefined;
+    return {
+      name: `b${i}`,
+      leaves,
+      dueMs: burstMs === undefined ? random() * opensAfterMs * 0.8 : burstMs + random() * 1_000,
+      ticket: "",
+      isAdmitted: false,
+      rank: 0,
+      place: 0,
+    };
+  });
+  const [winners, losers] = [[], []] as [typeof crowd, typeof crowd];
+  const act = (buyer: (typeof crowd)[number]): number => {
+    const ticket = readTicket(keys, buyer.ticket);
+    if (buyer.isAdmitted && ticket !== undefined) {
+      if (winners.length === units - 1 && declined++ < declining) return Number.POSITIVE_INFINITY;
+      const admission = { ...ticket, lot: lotOf(seed, buyer.name) };
+      const order = {
+        side: "buy",
+        shape: "single",
+        lines: [named("Rare", 1)],
+        customer: buyer.name,
+      } as const;
+      const [reply] = run({ kind: "place", id: inSession(sequence++), ...order, admission });
+      (reply?.kind === "placed" ? winners : losers).push(buyer);
+      return Number.POSITIVE_INFINITY;
+    }
+    if (buyer.leaves === "early" && nowMs >= opensAfterMs) return Number.POSITIVE_INFINITY;
+    if (rooms.length === 0) return nowMs + 10_000 * random();
+    const room = rooms[Math.floor(random() * rooms.length)] as Room;
+    const { status, retryIn, rank = 0, place = 0, ...answer } = room.visit(buyer.name, ticket, nowMs);
+    Object.assign(buyer, {
+      ticket: answer.ticket,
+      rank,
+      place: buyer.place || place,
+      isAdmitted: status === "admitted",
+    });
+    if (buyer.isAdmitted) return buyer.leaves ? Number.POSITIVE_INFINITY : nowMs + choosingMs;
+    return nowMs + 1_000 * retryIn + Math.min(backlogMs, 0.6 * (nowMs + 1_000 * retryIn));
+  };
+  let commands = 0;
+  for (; winners.length < units || nowMs < opensAfterMs + choosingMs * 2; nowMs += 500) {
+    assert.ok(nowMs < 900_000, `only ${winners.length} have bought`);
+    for (const buyer of crowd) if (buyer.dueMs <= nowMs) buyer.dueMs = act(buyer);
+    if (nowMs === hostDiesMs) {
+      market.hints.clear();
+      rooms = rooms.slice(1);
+    }
+    if (nowMs === outageMs[0] && nowMs > 0) rooms = [];
+    if (nowMs === outageMs[1] && nowMs > 0) rooms = [new Room(keys, ask(), nowMs)];
+    for (const room of rooms) room.update(ask(room), nowMs);
+    if (nowMs % 1_000 === 0)
+      commands = Math.max(commands, run({ kind: "tick" }, ...proposedWithTick(market)).length - 1);
+  }
+  assert.equal(commands, 1, "the room adds one command to a tick at most");
+  const worst = Math.max(...winners.map(({ rank }) => rank));
+  const skipped = crowd.filter(
+    (each) => !each.leaves && !each.isAdmitted && each.rank > 0 && each.rank < worst,
+  );
+  const view = ask().sale;
+  const admitted = crowd.filter(({ rank }) => rank > 0 && rank < thresholdOf(view)).length;
+  return { crowd, skipped, admitted, seconds: (nowMs - opensAfterMs) / 1_000 };
+}
+
+test("buyers who all stay are admitted in the order of their ranks, one for each unit, and learn their places", () => {
+  const { crowd, skipped, admitted, seconds } = play({ buyers: 8_000, units: 200 });
+  assert.deepEqual([admitted, skipped.length], [200, 0]);
+  assert.ok(seconds < 10, `${seconds} s`);
+  const waiting = crowd.filter(({ place }) => place > 0).sort((a, b) => a.rank - b.rank);
+  for (const [i, { place }] of waiting.entries())
+    assert.ok(Math.abs(place - i) < 250 + i / 10, `${place} for ${i}`);
+  assert.ok(waiting.length > 7_000);
+});
+
+test("the sale does not stall when most of the queue has left, before or after being admitted", () => {
+  assert.ok(play({ buyers: 2_000, units: 100, early: 0.9 }).seconds < 120);
+  const { seconds, admitted } = play({ buyers: 600, units: 100, late: 0.7 });
+  assert.ok(seconds < 420 && admitted < 450, `${seconds} s, ${admitted} admitted`);
+});
+
+test("buyers who take their time to choose are not joined by others", () => {
+  assert.equal(play({ buyers: 300, units: 100, choosingMs: 50_000 }).admitted, 100);
+});
+
+test("when a host dies with the leader, the next one waits for that front-end's buyers instead of passing them", () => {
+  const { admitted, seconds } = play({ buyers: 600, units: 100, hostDiesMs: 4_500 });
+  assert.equal(admitted, 100);
+  assert.ok(seconds > 30 && seconds < 45, `${seconds} s`);
+});
+
+test("buyers are not taken for gone and passed while an overloaded market answers all of them late", () => {
+  const { admitted } = play({ buyers: 1_500, units: 100, late: 0.3, backlogMs: 20_000 });
+  assert.ok(admitted < 180, `${admitted} admitted`);
+});
+
+test("after an outage of all front-ends, the first who return do not move the threshold past the others", () => {
+  assert.equal(play({ buyers: 600, units: 100, outageMs: [4_500, 50_000] }).admitted, 100);
+});
+
+test("buyers who come in one second of an open sale are all counted before any is admitted", () => {
+  for (const burstMs of [6_000, 6_400, 6_800])
+    assert.equal(play({ buyers: 600, units: 100, burstMs }).admitted, 100);
+});
+
+test("ever more buyers are admitted for a last unit that few want", () => {
+  const { seconds } = play({ buyers: 300, units: 100, declining: 100 });
+  assert.ok(seconds < 660, `${seconds} s`);
+});
+
+test("a sale that is sold out lets go of its waiting list although a front-end's reports are missing", () => {
+  const { market } = openShop();
+  const run = (...commands: Parameters<typeof apply>[1]["commands"]) =>
+    apply(market, { at: start, commands }, new StoredRowCache(schema));
+  const sale = { name: "drop", items: ["Äpfel"], products: [], admissionSeconds: 120, nonce, seedHash: "" };
+  run({ kind: "create-sale", id: inSession(0), ...sale });
+  const step = { sale: market.position, below: 0, count: 0, frontends: [7] };
+  run({ kind: "admit", steps: [{ ...step, hasQueue: true }] });
+  assert.deepEqual(proposedWithTick(market), [{ kind: "admit", steps: [{ ...step, hasQueue: false }] }]);
+});

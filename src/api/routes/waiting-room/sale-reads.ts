@@ -1,0 +1,58 @@
+/** Linearizable reads of sales. They go to the leader, because only it knows how many buyers wait. */
+
+import { type SaleView, type saleQueries, saleView } from "../../../features/waiting-room/queries.ts";
+import type { Position } from "../../../lib/units.ts";
+import type { OneOf } from "../../../market/state/reply.ts";
+import { foldName } from "../../../market/values/names.ts";
+import { tryReadRows } from "../../../processes/frontend/backends/decoding.ts";
+import { orderTimes } from "../../../protocol/request-deadlines.ts";
+import type { RouteContext } from "../../http/route-context.ts";
+
+export interface FoundSales {
+  readonly views: readonly SaleView[];
+  readonly more: boolean;
+  readonly position: Position;
+}
+
+/** `undefined`: no leader has answered. */
+type Then = (found: FoundSales | undefined) => void;
+
+export class SaleReads {
+  readonly #context: Pick<RouteContext, "replicas" | "now">;
+  /** For each sale that is being read, by its folded name: those who wait for the next read. */
+  readonly #next = new Map<string, Then[]>();
+
+  constructor(context: Pick<RouteContext, "replicas" | "now">) {
+    this.#context = context;
+  }
+
+  ask(query: OneOf<typeof saleQueries>, then: Then): void {
+    const { replicas, now } = this.#context;
+    replicas.ask(query, { kind: "latest" }, "leader", now() + orderTimes.readDeadlineMs, (found) => {
+      const views = found.kind === "rows" ? tryReadRows(found.rows, saleView) : undefined;
+      then(
+        found.kind === "rows" && views !== undefined
+          ? { views, more: found.more, position: found.position }
+          : undefined,
+      );
+    });
+  }
+
+  /** Every visitor may ask for a sale, so all requests that come during a read share the next one. */
+  one(given: string, then: Then): void {
+    const name = foldName(given);
+    const waiting = this.#next.get(name);
+    if (waiting === undefined) this.#read(name, [then]);
+    else waiting.push(then);
+  }
+
+  #read(name: string, readers: readonly Then[]): void {
+    const next: Then[] = [];
+    this.#next.set(name, next);
+    this.ask({ kind: "sale", name, withCensus: false }, (found) => {
+      if (next.length > 0) this.#read(name, next);
+      else this.#next.delete(name);
+      for (const then of readers) then(found);
+    });
+  }
+}

@@ -1,0 +1,118 @@
+/** How sales and their queues appear in paths, bodies and replies. */
+
+import { saleLimits } from "../../../features/waiting-room/tables.ts";
+import { integerIn, newName, text, time } from "../../http/schemas/fields.ts";
+import {
+  annotate,
+  convert,
+  describe,
+  invalid,
+  list,
+  object,
+  optional,
+  readValue,
+} from "../../http/schemas/reader.ts";
+import {
+  array,
+  decimal,
+  integer,
+  named,
+  reply,
+  string,
+  timestamp,
+  words,
+} from "../../http/schemas/replies.ts";
+import type { PathParameter } from "../../http/schemas/url.ts";
+import { ticketField } from "./ticket.ts";
+
+const admissionSecondsByDefault = 120;
+
+export const saleInPath: PathParameter<string> = {
+  schema: string,
+  read: (given) => readValue(text, given, "the sale's name"),
+};
+
+const saleFields = object("a sale", {
+  name: newName,
+  items: optional(list("items", text, saleLimits.items)),
+  products: optional(
+    describe("All their variants, also later ones.", list("products", text, saleLimits.products)),
+  ),
+  opensAt: optional(describe("By default now. Whoever comes earlier gets a random place.", time)),
+  admissionSeconds: optional(
+    describe(
+      `How long an admitted buyer has to order or to make a hold; by default ${admissionSecondsByDefault}.`,
+      integerIn(saleLimits.admissionSecondsMin, saleLimits.admissionSecondsMax),
+    ),
+  ),
+});
+
+export const newSale = annotate(
+  convert(saleFields, (body) =>
+    (body.items ?? body.products) === undefined
+      ? invalid("say what is sold: give items or products")
+      : { items: [], products: [], admissionSeconds: admissionSecondsByDefault, ...body },
+  ),
+  {
+    title: "NewSale",
+    not: { properties: { items: false, products: false } },
+    examples: [{ name: "drop", items: ["Rare"], opensAt: "2030-01-01T12:00:00Z" }],
+  },
+);
+
+export const visit = annotate(
+  object("a visit to a queue", {
+    ...ticketField,
+    customer: optional(describe("Needed unless a buyer calls, or brings a ticket.", text)),
+  }),
+  { title: "QueueVisit", examples: [{ customer: "c-1093" }] },
+);
+
+const saleStatus = words("scheduled", "open", "paused", "ended");
+const stock = {
+  available: describe("Units that can be bought now.", integer),
+  held: describe("Units in holds, which may come back.", integer),
+};
+
+export const shownSale = named(
+  "Sale",
+  reply(
+    {
+      ...{ name: string, status: saleStatus, items: array(string), products: array(string) },
+      ...{ opensAt: timestamp, admissionSeconds: integer },
+      seedHash: describe("The SHA-256 of the text of `seed`.", string),
+      admitted: describe("How many buyers were let in.", integer),
+      buyers: describe("How many of them have ordered or made a hold.", integer),
+    },
+    {
+      seed: describe(
+        "What the lots are drawn from. It is shown from two seconds after the opening on.",
+        string,
+      ),
+      ...stock,
+      waiting: describe("An estimate of the buyers in the queue.", integer),
+    },
+  ),
+);
+
+export const shownPlace = named(
+  "Place",
+  reply(
+    {
+      ticket: describe("Send it with the next call, and with the order or hold.", string),
+      status: describe(
+        "`missed`: the ticket is a new one, at the end.",
+        words("waiting", "admitted", "missed", "sold-out"),
+      ),
+      retryIn: describe("Seconds after which to ask again. A buyer who does not counts as gone.", decimal),
+      sale: saleStatus,
+      ...stock,
+    },
+    {
+      opensIn: describe("Seconds until the opening.", decimal),
+      rank: describe("Lower ones are admitted first. It follows from the arrival and the seed.", integer),
+      place: describe("An estimate. 1 is next.", integer),
+      expiresIn: describe("Seconds for which the admission lasts.", integer),
+    },
+  ),
+);

@@ -1,0 +1,77 @@
+/**
+ * A ticket says that a customer joined a sale's queue at some second. It is signed with the market's secret, so every
+ * front-end can check it, and none stores it. It does not show the customer's lot.
+ */
+import { createHmac, hash, timingSafeEqual } from "node:crypto";
+import { type Admission, lotDigits, salesSince } from "../../../features/waiting-room/admission.ts";
+import { formatHash, type Hash128, parseHash } from "../../../lib/hash128.ts";
+import { type ErrorKind, type Problem, problem, unsupported } from "../../http/exchange/problem.ts";
+import type { RouteContext } from "../../http/route-context.ts";
+import { describe, field, mustBe, optional } from "../../http/schemas/reader.ts";
+
+type Keys = Pick<RouteContext["idempotencyKeys"], "secretFor">;
+
+const ticketCharactersMax = 1_000;
+const signatureBytes = 16;
+
+const ticketText = field({ type: "string", minLength: 1, maxLength: ticketCharactersMax }, (value) =>
+  typeof value === "string" && value.length > 0 && value.length <= ticketCharactersMax
+    ? value
+    : mustBe("a ticket, as it came from the sale's queue", value),
+);
+
+export const ticketField = { ticket: optional(describe("From the queue of a sale.", ticketText)) };
+
+export type Ticketed<T> = T & { readonly ticket?: string };
+
+export const invalidTicket: ErrorKind = {
+  reason: "invalid-ticket",
+  status: 403,
+  meaning: "The ticket is forged, or another customer's.",
+};
+
+export const forged = problem(
+  invalidTicket,
+  "This market has not issued the ticket. Send it exactly as it came from the sale's queue, or join the queue without one.",
+);
+
+/** It stays secret until the sale has opened. */
+export const seedOf = (keys: Keys, nonce: Hash128): string =>
+  keys.secretFor(`sale:${formatHash(nonce)}`).toString("hex");
+
+export const hashOfSeed = (seed: string): string => hash("sha256", seed);
+
+/** `customer`: from `customerKey`. */
+export const lotOf = (seed: string, customer: string): number =>
+  Number.parseInt(createHmac("sha256", seed).update(customer).digest("hex").slice(0, lotDigits), 16);
+
+const signed = (keys: Keys, text: string): string =>
+  `${text}.${keys.secretFor(`ticket:${text}`).toString("base64url", 0, signatureBytes)}`;
+
+export function issueTicket(keys: Keys, { sale, arrival, customer }: Omit<Admission, "lot">): string {
+  return signed(keys, `${formatHash(sale)}.${arrival}.${Buffer.from(customer).toString("base64url")}`);
+}
+
+/** Undefined if the market has not issued it. */
+export function readTicket(keys: Keys, ticket: string): Omit<Admission, "lot"> | undefined {
+  const [nonce = "", arrival = "", customer = ""] = ticket.split(".");
+  const [given, expected] = [
+    Buffer.from(ticket),
+    Buffer.from(signed(keys, `${nonce}.${arrival}.${customer}`)),
+  ];
+  const sale =
+    given.length === expected.length && timingSafeEqual(given, expected) ? parseHash(nonce) : undefined;
+  return sale && { sale, arrival: Number(arrival), customer: Buffer.from(customer, "base64url").toString() };
+}
+
+/** The request with what its ticket says. Whether that admits it is for the market's rules to decide. */
+export function withAdmission<T extends object>(
+  { idempotencyKeys: keys, replicas }: Pick<RouteContext, "idempotencyKeys" | "replicas">,
+  request: Ticketed<T>,
+): (T & { readonly admission?: Admission }) | Problem {
+  if (request.ticket === undefined) return request;
+  const read = readTicket(keys, request.ticket);
+  if (read === undefined) return forged;
+  const admission = { ...read, lot: lotOf(seedOf(keys, read.sale), read.customer) };
+  return unsupported(replicas.rules, salesSince, "tickets") ?? { ...request, admission };
+}

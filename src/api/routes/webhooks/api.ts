@@ -1,0 +1,249 @@
+/** The calls that add, list, remove and resume webhooks and rotate their secrets, and the description of a delivery. */
+
+import { randomInt } from "node:crypto";
+import { overlapSeconds } from "../../../features/webhooks/overlap.ts";
+import { webhookSettings } from "../../../features/webhooks/settings.ts";
+import type { WebhookRow } from "../../../features/webhooks/tables.ts";
+import { currentSecret, urlCharactersMax, webhookRow } from "../../../features/webhooks/tables.ts";
+import { settingsOf } from "../../../lib/command-line/setting.ts";
+import { seededRandom } from "../../../lib/random.ts";
+import type { Position } from "../../../lib/units.ts";
+import { position } from "../../../lib/units.ts";
+import { readCurrent } from "../../../processes/frontend/reads/read-services.ts";
+import type { ViewContext } from "../../../processes/frontend/writes/change-context.ts";
+import { operators } from "../../http/exchange/caller.ts";
+import { reject } from "../../http/exchange/http-exchange.ts";
+import type { ChangeCounter } from "../../http/exchange/metrics.ts";
+import { describeValue, malformed } from "../../http/exchange/problem.ts";
+import { featureApi } from "../../http/feature-api.ts";
+import type { Call } from "../../http/route.ts";
+import { noBody, route, submit } from "../../http/route.ts";
+import type { RouteContext } from "../../http/route-context.ts";
+import { integerIn } from "../../http/schemas/fields.ts";
+import { describe, field, invalid, mustBe, object, optional } from "../../http/schemas/reader.ts";
+import {
+  anyChange,
+  array,
+  data,
+  integer,
+  named,
+  reply,
+  string,
+  timestamp,
+  words,
+} from "../../http/schemas/replies.ts";
+import type { PathParameter } from "../../http/schemas/url.ts";
+import { allDigits } from "../../http/schemas/url.ts";
+import { webhookSecret } from "./signature.ts";
+import { WebhookDeliveries } from "./webhook-deliveries.ts";
+
+function renderWebhook({ id, url, at, delivered, failure, rotation }: WebhookRow, secret?: string): string {
+  const status = failure === undefined ? "active" : failure.isFinal ? "failed" : "failing";
+  const why = failure && { error: failure.error, failingSince: new Date(failure.at).toISOString() };
+  const addedAt = new Date(at).toISOString();
+  const overlapEndsAt = rotation && new Date(rotation.overlapEndsAt).toISOString();
+  return JSON.stringify({ id, url, secret, status, ...why, delivered, addedAt, overlapEndsAt });
+}
+
+const withSecret = {
+  show: ({ webhook }: { readonly webhook: WebhookRow }, { idempotencyKeys }: ViewContext) =>
+    renderWebhook(webhook, webhookSecret(idempotencyKeys, currentSecret(webhook))),
+};
+
+const facts = {
+  id: integer,
+  url: string,
+  status: describe(
+    "`failing`: the last attempt failed, and is repeated. `failed`: nothing is sent until `resume`. Both come with `error` and `failingSince`.",
+    words("active", "failing", "failed"),
+  ),
+  delivered: describe("The receiver has every change up to this position.", integer),
+  addedAt: timestamp,
+};
+const ofFailure = { error: string, failingSince: timestamp };
+const overlapEndsAt = describe("Until then, deliveries are also signed with the previous secret.", timestamp);
+const shown = named("Webhook", reply(facts, { ...ofFailure, overlapEndsAt }));
+
+/** Gives the URL in the form that the URL standard gives it. */
+const address = field(
+  {
+    type: "string",
+    description: "An address that begins with http:// or https://.",
+    maxLength: urlCharactersMax,
+    examples: ["https://shop.example/changes"],
+  },
+  (value) => {
+    const url = typeof value === "string" && URL.canParse(value) ? new URL(value) : undefined;
+    if (url === undefined || !/^https?:$/.test(url.protocol))
+      return mustBe("an http:// or https:// address", value);
+    if (url.username !== "" || url.password !== "")
+      return invalid("must not contain a user name or password; use a secret path, or check the signature");
+    url.hash = "";
+    return url.href.length > urlCharactersMax
+      ? invalid(`is longer than ${urlCharactersMax} characters`)
+      : url;
+  },
+);
+
+const idInPath: PathParameter<Position> = {
+  schema: string,
+  read: (given) =>
+    allDigits.test(given) && Number.isSafeInteger(Number(given))
+      ? { value: position(Number(given)) }
+      : malformed(`a webhook's id is a whole number; got ${describeValue(given)}`),
+};
+
+const privateAddress = malformed(
+  "url has an address of this machine, or of a network that is not public. To allow that, start the market with --allow-private-webhooks.",
+);
+
+const allowsPrivate = ({ config }: RouteContext): boolean =>
+  settingsOf(webhookSettings, config).allowsPrivateWebhooks;
+
+function addWebhook(call: Call<undefined, unknown, { readonly url: URL }>): void {
+  const { url } = call.body;
+  const add = (): void => submit(call, { kind: "add-webhook", url: url.href });
+  if (allowsPrivate(call.context)) return add();
+  // Loaded on demand, because most markets have no webhooks.
+  return void import("./address-guard.ts")
+    .then((guard) => guard.namesRefusedAddress(url, guard.allowsPublicAddresses()))
+    .catch(() => true)
+    .then((isRefused) => (isRefused ? reject(call.exchange, privateAddress) : add()));
+}
+
+const counter: ChangeCounter = {
+  name: "bazaar_webhook_changes_total",
+  help: "Answered requests to add, remove or resume webhooks by outcome.",
+};
+
+const changing = (kind: "remove-webhook" | "resume-webhook", summary: string) =>
+  ({
+    summary,
+    allow: operators(),
+    parameter: idInPath,
+    body: noBody,
+    reply: data(shown),
+    changes: { commands: [kind], counter },
+    handle: (call: Call<Position>) => submit(call, { kind, webhook: call.parameter }),
+  }) as const;
+
+const header = (name: string, description: string) => ({
+  name,
+  in: "header",
+  required: true,
+  description,
+  schema: string,
+});
+
+const delivery = {
+  operationId: "receiveChange",
+  summary: "One change of the market, in the order of the feed. A change may arrive more than once.",
+  parameters: [
+    header("webhook-id", "The change's id, the same in every attempt."),
+    header("webhook-timestamp", "The time of this attempt, in Unix seconds."),
+    header("webhook-signature", "As Standard Webhooks defines it."),
+  ],
+  requestBody: {
+    required: true,
+    content: { "application/json": { schema: reply({ type: string, timestamp, data: anyChange }) } },
+  },
+  responses: {
+    "2XX": { description: "Received. After any other status the change is sent again." },
+    410: { description: "Send nothing more until the webhook is resumed." },
+  },
+};
+
+export const api = featureApi({
+  start: (context) =>
+    new WebhookDeliveries({
+      frontend: context.config.id,
+      ...{ replicas: context.replicas, renderer: context.renderer, now: context.now, emit: context.emit },
+      allowsPrivate: allowsPrivate(context),
+      secretOf: (webhook) => webhookSecret(context.idempotencyKeys, webhook),
+      random: seededRandom(randomInt(2 ** 47)),
+      wallClock: () => Date.now(),
+    }),
+  routes: [
+    route("GET /webhooks", {
+      summary: "All webhooks, and how far each of them is.",
+      allow: operators(),
+      since: 4,
+      query: {},
+      reply: data(array(shown)),
+      handle: ({ context, exchange }) =>
+        readCurrent(
+          context,
+          exchange,
+          { kind: "webhooks" },
+          webhookRow,
+          (rows) => `[${rows.map((row) => renderWebhook(row)).join()}]`,
+        ),
+    }),
+    route("POST /webhooks", {
+      summary:
+        "Add a webhook: a URL that gets every further change by POST, signed as Standard Webhooks says. Only this reply contains the secret.",
+      allow: operators(),
+      body: object("a webhook", { url: address }),
+      reply: data(reply({ ...facts, secret: string })),
+      changes: { commands: ["add-webhook"], counter },
+      handle: addWebhook,
+    }),
+    route("DELETE /webhooks/:id", changing("remove-webhook", "Remove a webhook.")),
+    route(
+      "POST /webhooks/:id/resume",
+      changing(
+        "resume-webhook",
+        "Try to deliver again now, beginning with the first change that the receiver lacks.",
+      ),
+    ),
+    route("POST /webhooks/:id/rotate", {
+      summary:
+        "Give a webhook a new secret, which only this reply contains. During the overlap, deliveries are signed with the previous secret too.",
+      allow: operators(),
+      parameter: idInPath,
+      body: object("a rotation", {
+        overlapSeconds: optional(describe("Default: a day.", integerIn(0, overlapSeconds.max))),
+      }),
+      reply: data(reply({ ...facts, secret: string, overlapEndsAt }, ofFailure)),
+      changes: { commands: ["rotate-webhook"], counter },
+      handle: (call) =>
+        submit(call, {
+          kind: "rotate-webhook",
+          webhook: call.parameter,
+          overlapSeconds: call.body.overlapSeconds ?? overlapSeconds.default,
+        }),
+    }),
+  ],
+  replies: {
+    "webhook-added": withSecret,
+    "webhook-rotated": withSecret,
+    "webhook-changed": { show: ({ webhook }) => renderWebhook(webhook) },
+  },
+  refusals: {
+    "too-many-webhooks": {
+      status: 409,
+      meaning: "A market has at most 20 webhooks.",
+      message: "The market has as many webhooks as it can have. Remove one first.",
+    },
+    "webhook-not-found": {
+      status: 404,
+      meaning: "There is no such webhook.",
+      message: "There is no such webhook. `GET /webhooks` lists them.",
+    },
+  },
+  metrics: {
+    bazaar_webhook_attempts_total: {
+      type: "counter",
+      help: "Changes that were sent to webhooks, by outcome. A change may be sent several times.",
+    },
+    bazaar_webhook_lag_seconds: {
+      type: "gauge",
+      help: "Age of the oldest change that a webhook has not received; 0: it has all of them.",
+    },
+    bazaar_webhooks_failed: {
+      type: "gauge",
+      help: "Webhooks to which nothing is delivered until they are resumed.",
+    },
+  },
+  sends: { change: { post: delivery } },
+});

@@ -1,0 +1,275 @@
+/**
+ * This front-end's part of the deliveries to webhooks. The market knows how far each webhook is and which front-end
+ * delivers to it. Every second this class looks for webhooks that no front-end delivers to, claims them, and reports
+ * what it has delivered, in one command for all of them.
+ */
+
+import { encodeCommand } from "../../../app/schema.ts";
+import type { WebhookReport } from "../../../features/webhooks/reports.ts";
+import type { WebhookRow } from "../../../features/webhooks/tables.ts";
+import { currentSecret, webhookRow } from "../../../features/webhooks/tables.ts";
+import type { Random } from "../../../lib/random.ts";
+import { type Position, position } from "../../../lib/units.ts";
+import type { Renderer } from "../../../market/changes/renderer.ts";
+import { tryReadReply, tryReadRows } from "../../../processes/frontend/backends/decoding.ts";
+import type { ReadResult } from "../../../processes/frontend/backends/read-dispatcher.ts";
+import type { Replicas } from "../../../processes/frontend/backends/replicas.ts";
+import type { ChangePage } from "../../../processes/frontend/pages/render-change-page.ts";
+import { freshnessAt } from "../../../processes/frontend/reads/read-services.ts";
+import type { ProcessEvent } from "../../../protocol/process.ts";
+import { orderTimes } from "../../../protocol/request-deadlines.ts";
+import type { FeatureSample } from "../../http/feature-api.ts";
+import type { ConnectionOptions } from "./allowed-connection.ts";
+import { type Attempts, Delivery, type Message } from "./delivery.ts";
+import { webhookLimits } from "./limits.ts";
+import { type Attempt, Receiver } from "./receiver.ts";
+import { sign, signingSecrets } from "./signature.ts";
+
+export interface DeliveriesHost {
+  /** This front-end's number. */
+  readonly frontend: number;
+  readonly replicas: Pick<Replicas, "ask" | "askList" | "submit" | "admission" | "hasWork">;
+  readonly renderer: Renderer;
+  readonly connections: ConnectionOptions;
+  /** The secret that the command at this position made. */
+  secretOf(made: Position): string;
+  emit(event: ProcessEvent): void;
+  readonly random: Random;
+  /** Monotonic milliseconds. */
+  now(): number;
+  /** Unix milliseconds. */
+  wallClock(): number;
+}
+
+interface Running {
+  readonly delivery: Delivery;
+  readonly receiver: Receiver;
+  /** The attempts that the market knows about. */
+  reported: Attempts;
+  /** The row with the latest rotation that was read. */
+  row: WebhookRow;
+}
+
+const nothingNew = { accepted: false, isFinal: false, releases: false } as const;
+
+export class Deliveries {
+  readonly #host: DeliveriesHost;
+  readonly #running = new Map<Position, Running>();
+  #nextRoundMs = 0;
+  #nextRenewalMs = 0;
+  #inRound = false;
+  #stopped = false;
+  /** The position of the last report. Webhooks are never read from an earlier state. */
+  #reportedAt = position(0);
+  #failed = 0;
+  readonly #finished = { delivered: 0, failed: 0 };
+
+  constructor(host: DeliveriesHost) {
+    this.#host = host;
+  }
+
+  tick(nowMs: number): void {
+    if (this.#inRound || this.#stopped || nowMs < this.#nextRoundMs) return;
+    if (!this.#host.replicas.hasWork && this.#running.size === 0) {
+      this.#failed = 0;
+      return;
+    }
+    this.#inRound = true;
+    this.#nextRoundMs = nowMs + webhookLimits.roundMs;
+    void this.#round().finally(() => {
+      this.#inRound = false;
+    });
+  }
+
+  /** Ends all deliveries, and gives up the claims, so that other front-ends can continue at once. */
+  stop(): void {
+    if (this.#stopped) return;
+    this.#stopped = true;
+    const reports = Array.from(this.#running.values(), ({ delivery, reported }) =>
+      delivery.report(reported, true),
+    );
+    for (const webhook of this.#running.keys()) this.#end(webhook);
+    void this.#submit(reports);
+  }
+
+  samples(): readonly FeatureSample[] {
+    const counts = { ...this.#finished };
+    const lags: FeatureSample[] = [];
+    for (const [webhook, { delivery }] of this.#running) {
+      counts.delivered += delivery.counts.delivered;
+      counts.failed += delivery.counts.failed;
+      const labels = { webhook: String(webhook) };
+      lags.push({ name: "bazaar_webhook_lag_seconds", labels, value: delivery.lagMs / 1_000 });
+    }
+    return [
+      ...lags,
+      { name: "bazaar_webhooks_failed", value: this.#failed },
+      ...Object.entries(counts).map(([outcome, value]) => {
+        return { name: "bazaar_webhook_attempts_total", labels: { outcome }, value };
+      }),
+    ];
+  }
+
+  async #round(): Promise<void> {
+    const webhooks = await this.#readWebhooks();
+    if (webhooks === undefined || this.#stopped) return;
+    this.#failed = webhooks.filter(({ failure }) => failure?.isFinal).length;
+    this.#endOthers(webhooks);
+    const claims: WebhookReport[] = [];
+    for (const row of webhooks) {
+      const running = this.#running.get(row.id);
+      if (running !== undefined) {
+        retryIfResumed(running, row);
+        // A replica that lags must not bring an earlier secret back.
+        if (currentSecret(row) > currentSecret(running.row)) running.row = row;
+      } else if (row.failure?.isFinal === true) continue;
+      else if (row.claim === undefined)
+        claims.push({ webhook: row.id, delivered: row.delivered, ...nothingNew });
+      // Also after a restart of this process, which keeps its claims.
+      else if (row.claim.frontend === this.#host.frontend) this.#begin(row);
+    }
+    await this.#report(claims);
+  }
+
+  /** Ends deliveries to webhooks that were removed, have failed, or belong to another front-end. */
+  #endOthers(webhooks: readonly WebhookRow[]): void {
+    for (const [webhook, { delivery }] of this.#running) {
+      const row = webhooks.find(({ id }) => id === webhook);
+      if (row?.failure?.isFinal === true) {
+        const { error } = row.failure;
+        this.#host.emit({ kind: "webhook-failed", webhook, error });
+      } else if (row !== undefined && (row.claim?.frontend ?? this.#host.frontend) === this.#host.frontend)
+        continue;
+      delivery.stop();
+      this.#end(webhook);
+    }
+  }
+
+  /** Reports news, and from time to time that this front-end is still there. */
+  async #report(claims: readonly WebhookReport[]): Promise<void> {
+    const nowMs = this.#host.now();
+    const renews = nowMs >= this.#nextRenewalMs;
+    const sent = Array.from(this.#running.values())
+      .filter(({ delivery, reported }) => renews || delivery.hasNews(reported))
+      .map((running) => {
+        const { delivery, reported } = running;
+        return { running, attempts: { ...delivery.counts }, report: delivery.report(reported, false) };
+      });
+    const reports = [...claims, ...sent.map(({ report }) => report)];
+    if (reports.length === 0 || !(await this.#submit(reports))) return;
+    for (const { running, attempts, report } of sent) {
+      running.reported = attempts;
+      // Its loop has ended. A webhook that is resumed needs a new delivery.
+      if (report.isFinal) this.#fail(running.delivery);
+    }
+    if (renews) this.#nextRenewalMs = nowMs + webhookLimits.renewMs;
+    if (claims.length > 0) this.#nextRoundMs = nowMs;
+  }
+
+  /** The receiver wants no more changes, and the market knows. */
+  #fail({ webhook, error = "" }: Delivery): void {
+    if (!this.#running.has(webhook)) return;
+    this.#failed++;
+    this.#host.emit({ kind: "webhook-failed", webhook, error });
+    this.#end(webhook);
+  }
+
+  /** Returns whether the market has applied the reports. */
+  #submit(reports: readonly WebhookReport[]): Promise<boolean> {
+    const { replicas, frontend, now } = this.#host;
+    const nowMs = now();
+    if (reports.length === 0 || replicas.admission(nowMs, 1) !== "open") return Promise.resolve(false);
+    const command = encodeCommand({ kind: "report-webhooks", frontend, reports });
+    return new Promise((resolve) => {
+      replicas.submit(nowMs, command, ({ outcome }) => {
+        const reply = outcome.kind === "reply" ? tryReadReply(outcome.reply) : undefined;
+        if (reply !== undefined) this.#reportedAt = reply.position;
+        resolve(reply !== undefined);
+      });
+    });
+  }
+
+  #readWebhooks(): Promise<readonly WebhookRow[] | undefined> {
+    const { replicas, now } = this.#host;
+    const deadlineMs = now() + orderTimes.readDeadlineMs;
+    return new Promise((resolve) => {
+      replicas.ask({ kind: "webhooks" }, freshnessAt(this.#reportedAt), "replica", deadlineMs, (found) =>
+        resolve(found.kind === "rows" ? tryReadRows(found.rows, webhookRow) : undefined),
+      );
+    });
+  }
+
+  #begin(row: WebhookRow): void {
+    const { renderer, connections, secretOf, emit, random, now, wallClock } = this.#host;
+    const webhook = row.id;
+    const receiver = new Receiver(row.url, connections);
+    const post = ({ id, body }: Message): Promise<Attempt> => {
+      const at = wallClock();
+      const timestamp = Math.floor(at / 1_000);
+      const secrets = signingSecrets(running.row, at).map(secretOf);
+      return receiver.post(body, {
+        "content-type": "application/json",
+        "user-agent": "Bazaar",
+        "webhook-id": id,
+        "webhook-timestamp": String(timestamp),
+        "webhook-signature": secrets.map((secret) => sign(secret, id, timestamp, body)).join(" "),
+      });
+    };
+    const delivery = new Delivery(row, {
+      ...{ renderer, post, random, now, wallClock },
+      readPage: (after) => this.#readPage(after, webhookLimits.page, after),
+      readLatest: (after) => this.#readLatest(after),
+      onFailing: (error) => emit({ kind: "webhook-failing", webhook, error }),
+      onRecovered: () => emit({ kind: "webhook-recovered", webhook }),
+    });
+    const running: Running = { delivery, receiver, reported: { ...delivery.counts }, row };
+    this.#running.set(webhook, running);
+    delivery.run().catch((error: unknown) => {
+      if (this.#running.get(webhook)?.delivery !== delivery) return;
+      // The next round begins again, because the claim remains.
+      delivery.counts.failed++;
+      emit({ kind: "webhook-failing", webhook, error: `unexpected error: ${String(error)}` });
+      this.#end(webhook);
+    });
+  }
+
+  #end(webhook: Position): void {
+    const running = this.#running.get(webhook);
+    if (running === undefined) return;
+    this.#running.delete(webhook);
+    running.delivery.stop();
+    running.receiver.close();
+    this.#finished.delivered += running.delivery.counts.delivered;
+    this.#finished.failed += running.delivery.counts.failed;
+  }
+
+  async #readLatest(after: Position): Promise<ChangePage | undefined> {
+    const { replicas, now } = this.#host;
+    const deadlineMs = now() + orderTimes.readDeadlineMs;
+    const barrier = await new Promise<ReadResult>((resolve) =>
+      replicas.ask({ kind: "position" }, { kind: "latest" }, "leader", deadlineMs, resolve),
+    );
+    return barrier.kind === "rows"
+      ? await this.#readPage(after, webhookLimits.page, barrier.position)
+      : undefined;
+  }
+
+  /** From a state that includes the position `atLeast`. */
+  #readPage(after: Position, limit: number, atLeast: Position): Promise<ChangePage | undefined> {
+    const { replicas, now } = this.#host;
+    const withinMs = orderTimes.readDeadlineMs;
+    const query = { kind: "changes", after, limit, withinMs } as const;
+    return new Promise((resolve) => {
+      replicas.askList(query, freshnessAt(atLeast), now() + withinMs, (found) => {
+        const isPage = found.kind === "rows" && found.next !== undefined;
+        resolve(isPage ? { rows: found.rows, next: position(found.next as number) } : undefined);
+      });
+    });
+  }
+}
+
+/** An operator who resumes a webhook that is failing wants the next attempt now. */
+function retryIfResumed({ delivery, reported }: Running, { failure }: WebhookRow): void {
+  if (delivery.error !== undefined && !delivery.hasNews(reported) && failure === undefined)
+    delivery.retryNow();
+}

@@ -1,0 +1,140 @@
+/** Several deliveries to one webhook, as after failovers: the receiver may get repeats, but never a gap. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { setImmediate } from "node:timers/promises";
+import type { Command } from "../../../app/schema.ts";
+import { encodeCommand } from "../../../app/schema.ts";
+import { integerBetween, type Random, seededRandom } from "../../../lib/random.ts";
+import { itemId, orderNumber, position, sessionId } from "../../../lib/units.ts";
+import { createRenderer } from "../../../market/changes/renderer.ts";
+import { renderChanges } from "../../../processes/frontend/pages/render-change-page.ts";
+import { FakeMarket } from "../../../processes/frontend/testing/fake-replica.test-support.ts";
+import { stocks } from "../../../processes/frontend/testing/fake-world.test-support.ts";
+import { Delivery, type DeliveryHost, type Message } from "./delivery.ts";
+import type { Attempt } from "./receiver.ts";
+
+const renderer = createRenderer("USD");
+const failed: Attempt = { kind: "failed", error: "status 500", isGone: false, retryAfterMs: 0 };
+const noAttempts = { delivered: 0, failed: 0 };
+const everything = { kind: "changes", limit: 1_000, withinMs: 0 } as const;
+
+/** A market in which some positions have several changes. */
+function tradedMarket(): FakeMarket {
+  const market = new FakeMarket(stocks);
+  const id = (sequence: number) => ({ kind: "session", session: sessionId(2), sequence }) as const;
+  const lines = [{ item: { kind: "id", id: itemId(1) }, quantity: 1 }] as const;
+  const commands: Command[] = [{ kind: "open-session" }];
+  for (let i = 0; i < 20; i++) {
+    const hold = [i, 0, 0, 0] as const;
+    const limits = { ticks: 60, ticksMax: 60, unitsMax: 9 };
+    commands.push({ kind: "hold", id: id(3 * i + 1), shape: "single", lines, hold, ...limits });
+    commands.push({ kind: "confirm-hold", id: id(3 * i + 2), hold });
+    if (i % 3 === 0) commands.push({ kind: "cancel", id: id(3 * i + 3), order: orderNumber(i) });
+  }
+  market.submit(commands.map(encodeCommand));
+  return market;
+}
+
+async function deliverWithFailovers(market: FakeMarket, random: Random, until: number): Promise<string[]> {
+  const received: string[] = [];
+  const running = new Set<Delivery>();
+  let committed = position(0);
+  const post = async ({ id }: Message): Promise<Attempt> => {
+    for (let turns = integerBetween(random, 0, 3); turns > 0; turns--) await setImmediate();
+    if (random() < 0.1) return failed;
+    received.push(id);
+    // The receiver has the change, and its reply is lost.
+    return random() < 0.1 ? failed : { kind: "delivered" };
+  };
+  const begin = (): void => {
+    const row = { id: position(1), url: "", at: 0, delivered: committed };
+    const delivery = new Delivery(row, {
+      ...{ renderer, post, random, now: () => 0, wallClock: () => 0 },
+      readPage: async (after) => {
+        const limit = integerBetween(random, 1, 5);
+        const { rows, next = 0 } = market.rows({ ...everything, after, limit });
+        return { rows, next: position(next) };
+      },
+      readLatest: () => assert.fail("no change names a customer"),
+      onFailing: () => {},
+      onRecovered: () => {},
+    });
+    running.add(delivery);
+    void delivery.run();
+  };
+  for (let turn = 0; new Set(received).size < until; turn++) {
+    assert.ok(turn < 100_000, "the deliveries come to an end");
+    if (running.size === 0 || (running.size < 3 && random() < 0.02)) begin();
+    for (const delivery of running) {
+      if (random() < 0.05)
+        committed = position(Math.max(committed, delivery.report(noAttempts, false).delivered));
+      if (random() > 0.02) continue;
+      // It is killed, without a last report. Its request may still arrive.
+      delivery.stop();
+      running.delete(delivery);
+    }
+    await setImmediate();
+  }
+  for (const delivery of running) delivery.stop();
+  return received;
+}
+
+test("whatever fails, the first arrivals of all changes are in order and without gaps", async (t) => {
+  const market = tradedMarket();
+  const { rows } = market.rows({ ...everything, after: 0 });
+  const expected = Array.from(renderChanges(renderer, rows), ({ id }) => id);
+  assert.ok(expected.length > 60);
+  // Pauses end at once.
+  t.mock.method(globalThis, "setTimeout", (then: () => void) => void setImmediate().then(then));
+  let repeats = 0;
+  for (let seed = 1; seed <= 50; seed++) {
+    const received = await deliverWithFailovers(market, seededRandom(seed), expected.length);
+    assert.deepEqual([...new Set(received)], expected, `seed ${seed}`);
+    repeats += received.length - expected.length;
+  }
+  assert.ok(repeats > 100, `${repeats} repeats`);
+});
+
+/** A delivery of everything from the beginning, in pages of five rows. */
+function deliveryOf(market: FakeMarket, host: Pick<DeliveryHost, "post" | "wallClock">, onRead = () => {}) {
+  const row = { id: position(1), url: "", at: 0, delivered: position(0) };
+  return new Delivery(row, {
+    ...{ renderer, random: seededRandom(1), now: () => 0, ...host },
+    readPage: async (after) => {
+      onRead();
+      const { rows, next = 0 } = market.rows({ ...everything, after, limit: 5 });
+      return { rows, next: position(next) };
+    },
+    readLatest: () => assert.fail("no change names a customer"),
+    onFailing: () => {},
+    onRecovered: () => {},
+  });
+}
+
+test("a failure is reported once, so that a later report cannot undo resume", async () => {
+  let posts = 0;
+  const post = async (): Promise<Attempt> => (++posts === 1 ? { kind: "delivered" } : failed);
+  const delivery = deliveryOf(tradedMarket(), { post, wallClock: () => 0 });
+  const ended = delivery.run();
+  while (delivery.counts.failed === 0) await setImmediate();
+  const first = delivery.report(noAttempts, false);
+  assert.deepEqual([first.accepted, first.error], [true, "status 500"]);
+  const next = delivery.report({ ...delivery.counts }, false);
+  assert.deepEqual([next.accepted, next.error], [false, undefined]);
+  delivery.stop();
+  await ended;
+});
+
+test("the lag stays between pages, and ends when there are no more changes", async () => {
+  const lags: number[] = [];
+  const post = async (): Promise<Attempt> => ({ kind: "delivered" });
+  const host = { post, wallClock: () => Number.MAX_SAFE_INTEGER };
+  const delivery = deliveryOf(tradedMarket(), host, () => lags.push(delivery.lagMs));
+  const ended = delivery.run();
+  while (delivery.counts.delivered === 0 || delivery.lagMs > 0) await setImmediate();
+  delivery.stop();
+  await ended;
+  const [first, ...later] = lags;
+  assert.equal(first, 0);
+  assert.ok(later.length > 5 && later.every((lag) => lag > 0), String(lags));
+});

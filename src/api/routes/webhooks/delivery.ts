@@ -1,0 +1,210 @@
+/**
+ * Delivers changes to one webhook, in order: the next one is sent when the receiver has accepted the one before it. So
+ * the receiver may get a change twice, but never one without those before it.
+ *
+ * A change may wait for hours, and its customer may be erased meanwhile. So a change that names one is sent only from
+ * a page that was read a moment ago, and the reply to an erasure waits for as long.
+ */
+
+import { schema } from "../../../app/schema.ts";
+import type { WebhookReport } from "../../../features/webhooks/reports.ts";
+import type { WebhookRow } from "../../../features/webhooks/tables.ts";
+import { DecodeError } from "../../../lib/bytes.ts";
+import type { Random } from "../../../lib/random.ts";
+import { type Position, position } from "../../../lib/units.ts";
+import { personalRow } from "../../../market/changes/erased-rows.ts";
+import type { Renderer } from "../../../market/changes/renderer.ts";
+import {
+  type ChangePage,
+  type RenderedChange,
+  renderChanges,
+} from "../../../processes/frontend/pages/render-change-page.ts";
+import { changeLimits } from "../../http/exchange/limits.ts";
+import { webhookLimits } from "./limits.ts";
+import type { Attempt } from "./receiver.ts";
+import { retryPauseMs } from "./retry-pause.ts";
+
+export interface Message {
+  /** The change's id, the same in all attempts. */
+  readonly id: string;
+  readonly body: string;
+}
+
+export interface DeliveryHost {
+  readonly renderer: Renderer;
+  /** Changes after this position. Undefined if no replica answers. */
+  readPage(after: Position): Promise<ChangePage | undefined>;
+  /** The first changes after this position, from a state that includes every change acknowledged before the call. */
+  readLatest(after: Position): Promise<ChangePage | undefined>;
+  post(message: Message): Promise<Attempt>;
+  /** An attempt failed, after one that succeeded. */
+  onFailing(error: string): void;
+  onRecovered(): void;
+  readonly random: Random;
+  /** Monotonic milliseconds. */
+  now(): number;
+  /** Unix milliseconds. */
+  wallClock(): number;
+}
+
+/** Numbers of attempts by their result. */
+export interface Attempts {
+  readonly delivered: number;
+  readonly failed: number;
+}
+
+interface Failure {
+  readonly error: string;
+  readonly isGone: boolean;
+}
+
+export class Delivery {
+  readonly webhook: Position;
+  /** Attempts by their result. */
+  readonly counts = { delivered: 0, failed: 0 };
+  readonly #host: DeliveryHost;
+  #delivered: Position;
+  #failure: Failure | undefined;
+  #failingSinceMs: number | undefined;
+  /** The time of the change that is being delivered, in Unix milliseconds. */
+  #currentAt: number | undefined;
+  /** The changes of the last `readLatest` by their ids, and until when they may be sent. */
+  #fresh = { untilMs: 0, changes: new Map<string, RenderedChange>() };
+  #stopped = false;
+  #endPause: (() => void) | undefined;
+
+  constructor({ id, delivered, failure }: WebhookRow, host: DeliveryHost) {
+    this.webhook = id;
+    this.#host = host;
+    this.#delivered = delivered;
+    if (failure !== undefined) this.#failingSinceMs = host.now() - Math.max(0, host.wallClock() - failure.at);
+  }
+
+  get error(): string | undefined {
+    return this.#failure?.error;
+  }
+
+  /** The age of the oldest change that the receiver lacks, as far as it is known here. */
+  get lagMs(): number {
+    return this.#currentAt === undefined ? 0 : Math.max(0, this.#host.wallClock() - this.#currentAt);
+  }
+
+  /** Whether there were attempts after those of the last report. */
+  hasNews({ delivered, failed }: Attempts): boolean {
+    return this.counts.delivered !== delivered || this.counts.failed !== failed;
+  }
+
+  /** Says only what is new since the last report: repeating an old failure would undo that an operator has resumed it. */
+  report(last: Attempts, releases: boolean): WebhookReport {
+    const accepted = this.counts.delivered > last.delivered;
+    const common = { webhook: this.webhook, delivered: this.#delivered, accepted, isFinal: false, releases };
+    if (this.#failure === undefined || this.counts.failed === last.failed) return common;
+    const { error, isGone } = this.#failure;
+    return { ...common, error, isFinal: isGone };
+  }
+
+  /** Resolves when it is stopped, or the receiver wants no more changes. */
+  async run(): Promise<void> {
+    while (!this.#stopped) {
+      const page = await this.#host.readPage(this.#delivered);
+      if (page === undefined || !(await this.#deliverPage(page))) await this.#pause(webhookLimits.idleMs);
+    }
+  }
+
+  stop(): void {
+    this.#stopped = true;
+    this.#endPause?.();
+  }
+
+  /** Ends the pause after a failed attempt. */
+  retryNow(): void {
+    this.#failingSinceMs = undefined;
+    this.#endPause?.();
+  }
+
+  /** Returns whether the page had changes. */
+  async #deliverPage({ rows, next }: ChangePage): Promise<boolean> {
+    let last: Position | undefined;
+    try {
+      for (const rendered of renderChanges(this.#host.renderer, rows)) {
+        const { row } = rendered;
+        // All changes of the position before are delivered.
+        if (last !== undefined && row.position !== last) this.#delivered = last;
+        last = row.position;
+        this.#currentAt = row.at;
+        await this.#deliver(rendered);
+        if (this.#stopped) return true;
+      }
+    } catch (error) {
+      // A damaged answer counts as none.
+      if (error instanceof DecodeError) return false;
+      throw error;
+    }
+    // After a page with changes there may be more, which are about as old.
+    if (last === undefined) this.#currentAt = undefined;
+    this.#delivered = next;
+    return last !== undefined;
+  }
+
+  /** Returns when the receiver has the change, or this is stopped. */
+  async #deliver(rendered: RenderedChange): Promise<void> {
+    const { post, now, random, onFailing, onRecovered } = this.#host;
+    while (!this.#stopped) {
+      const latest = namesCustomer(rendered) ? await this.#readAgain(rendered) : rendered;
+      if (latest === undefined || this.#stopped) {
+        await this.#pause(webhookLimits.idleMs);
+        continue;
+      }
+      const attempt = await post(messageOf(latest));
+      if (attempt.kind === "delivered") {
+        this.counts.delivered++;
+        if (this.#failure !== undefined) onRecovered();
+        this.#failure = undefined;
+        this.#failingSinceMs = undefined;
+        return;
+      }
+      if (this.#stopped) return;
+      this.counts.failed++;
+      const { error, isGone, retryAfterMs } = attempt;
+      if (this.#failure === undefined) onFailing(error);
+      this.#failure = { error, isGone };
+      this.#failingSinceMs ??= now();
+      if (isGone) this.#stopped = true;
+      else await this.#pause(Math.max(retryAfterMs, retryPauseMs(now() - this.#failingSinceMs, random)));
+    }
+  }
+
+  /** The change as it is now. Undefined if no replica answers. */
+  async #readAgain({ id, row }: RenderedChange): Promise<RenderedChange | undefined> {
+    const { readLatest, renderer, now } = this.#host;
+    if (now() >= this.#fresh.untilMs || !this.#fresh.changes.has(id)) {
+      const untilMs = now() + changeLimits.freshMs;
+      const page = await readLatest(position(row.position - 1));
+      const changes = page === undefined ? [] : [...renderChanges(renderer, page.rows)];
+      this.#fresh = { untilMs, changes: new Map(changes.map((change) => [change.id, change])) };
+    }
+    return this.#fresh.changes.get(id);
+  }
+
+  async #pause(ms: number): Promise<void> {
+    if (this.#stopped) return;
+    const { promise, resolve } = Promise.withResolvers<void>();
+    const timer = setTimeout(resolve, ms);
+    this.#endPause = resolve;
+    await promise;
+    clearTimeout(timer);
+    this.#endPause = undefined;
+  }
+}
+
+/** A note is erased with the customer of its order. */
+const namesCustomer = ({ row, change }: RenderedChange): boolean =>
+  row.changes.some(
+    (each) => (each === change || each.kind === "acted") && personalRow(schema, each)?.customer !== undefined,
+  );
+
+function messageOf({ id, row, change, json }: RenderedChange): Message {
+  const type = change.kind.replace(/-(?=[^-]*$)/, ".");
+  const timestamp = new Date(row.at).toISOString();
+  return { id, body: `{"type":"${type}","timestamp":"${timestamp}","data":${json}}` };
+}

@@ -1,0 +1,29 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { position } from "../../../lib/units.ts";
+import { IdempotencyKeys } from "../../../processes/frontend/writes/idempotency-keys.ts";
+import { sign, signingSecrets, webhookSecret } from "./signature.ts";
+
+test("signs like the specification's own library", () => {
+  // libraries/javascript/src/webhook.test.ts, "sign function works".
+  const secret = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
+  const signature = sign(secret, "msg_p5jXN8AQM9LWM0D4loKWxJek", 1_614_265_330, '{"test": 2432232314}');
+  assert.equal(signature, "v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE=");
+});
+
+test("the previous secret signs until the overlap ends", () => {
+  const added = { id: position(3), url: "https://shop.example/", at: 0, delivered: position(3) };
+  const rotated = { ...added, rotation: { current: position(9), previous: position(3), overlapEndsAt: 500 } };
+  assert.deepEqual(
+    [signingSecrets(added, 0), signingSecrets(rotated, 499), signingSecrets(rotated, 500)],
+    [[3], [9, 3], [9]],
+  );
+});
+
+test("each webhook has a secret of its own, with a length that the specification allows", () => {
+  const keys = new IdempotencyKeys("ab".repeat(32));
+  const [first, second] = [webhookSecret(keys, position(3)), webhookSecret(keys, position(4))];
+  assert.notEqual(first, second);
+  assert.match(first, /^whsec_[A-Za-z0-9+/]+=*$/);
+  assert.equal(Buffer.from(first.slice(6), "base64").length, 32);
+});

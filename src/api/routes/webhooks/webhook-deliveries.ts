@@ -1,0 +1,43 @@
+/** Loads and starts the deliveries when the market has webhooks. Most markets have none. */
+import type { FeatureSample } from "../../http/feature-api.ts";
+import type { Deliveries, DeliveriesHost } from "./deliveries.ts";
+
+export type WebhookDeliveriesHost = Omit<DeliveriesHost, "connections"> & {
+  /** Whether webhooks may have addresses of this machine and of private networks. */
+  readonly allowsPrivate: boolean;
+};
+
+export class WebhookDeliveries {
+  readonly #host: WebhookDeliveriesHost;
+  #deliveries: Deliveries | undefined;
+  #loading = false;
+  #stopped = false;
+
+  constructor(host: WebhookDeliveriesHost) {
+    this.#host = host;
+  }
+
+  tick(nowMs: number): void {
+    if (this.#deliveries !== undefined) this.#deliveries.tick(nowMs);
+    else if (this.#host.replicas.hasWork && !this.#loading) void this.#load();
+  }
+
+  async #load(): Promise<void> {
+    this.#loading = true;
+    const [{ Deliveries: Loaded }, { allowsAllAddresses, allowsPublicAddresses }] = await Promise.all([
+      import("./deliveries.ts"),
+      import("./address-guard.ts"),
+    ]);
+    const allows = this.#host.allowsPrivate ? allowsAllAddresses : allowsPublicAddresses();
+    if (!this.#stopped) this.#deliveries = new Loaded({ ...this.#host, connections: { allows } });
+  }
+
+  stop(): void {
+    this.#stopped = true;
+    this.#deliveries?.stop();
+  }
+
+  samples(): readonly FeatureSample[] {
+    return this.#deliveries?.samples() ?? [];
+  }
+}

@@ -1,0 +1,244 @@
+/** Webhooks through the API of a front-end, to a receiver on loopback: the program in docs/webhooks.md. */
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { createServer, type ServerResponse } from "node:http";
+import { type AddressInfo, connect } from "node:net";
+import { text } from "node:stream/consumers";
+import { test } from "node:test";
+import { choosePort } from "../../../lib/net/choose-port.test-support.ts";
+import {
+  fateOf,
+  under,
+  until,
+  type World,
+  worldFor,
+} from "../../../processes/frontend/testing/fake-world.test-support.ts";
+import { startReceiver } from "./receiver-example.test-support.ts";
+import { sign } from "./signature.ts";
+
+const fish = { name: "FishCo", quantity: 1 };
+
+interface Webhook {
+  readonly id: number;
+  readonly url: string;
+  readonly status: string;
+  readonly delivered: number;
+  readonly secret?: string;
+  readonly error?: string;
+  readonly overlapEndsAt?: string;
+}
+
+async function add(world: World, url: string, headers = {}): Promise<Webhook> {
+  const answer = await world.post("/webhooks", { url }, headers);
+  assert.equal(answer.status, 200, answer.body.error?.message);
+  return answer.body.data as unknown as Webhook;
+}
+
+const listed = async (world: World): Promise<readonly Webhook[]> =>
+  (await world.get("/webhooks")).body.list as unknown as readonly Webhook[];
+
+async function changeIds(world: World, after: number): Promise<readonly string[]> {
+  const response = await fetch(`${world.url}/changes?after=${after}&limit=1000`);
+  return ((await response.json()) as { data: readonly { id: string }[] }).data.map(({ id }) => id);
+}
+
+test("a receiver that was down gets every change once and in order", async (t) => {
+  const world = await worldFor(t, { allowsPrivateWebhooks: true });
+  await world.post("/orders", fish);
+  // Nothing listens there yet.
+  const port = await choosePort();
+  const { id, secret = "" } = await add(world, `http://127.0.0.1:${port}/`);
+  for (let i = 0; i < 150; i++) await world.post("/orders", fish);
+  await world.post("/orders/3/cancel", {});
+  await until("a failure", () => world.events.some(({ kind }) => kind === "webhook-failing"));
+  await until("the report of it", () => world.market.webhooks[0]?.failure !== undefined);
+  const [failing] = await listed(world);
+  assert.deepEqual([failing?.status, failing?.error], ["failing", "ECONNREFUSED"]);
+  const receiver = await startReceiver(t, { port, secret });
+  const expected = await changeIds(world, id);
+  assert.equal(expected.length, 151);
+  await until("all changes", () => receiver.lines.length >= expected.length);
+  assert.deepEqual(receiver.lines, expected);
+  await until("the report of it", () => world.market.webhooks[0]?.failure === undefined);
+  assert.ok(world.events.some(({ kind }) => kind === "webhook-recovered"));
+  // The receiver survives a request that is aborted.
+  const aborted = connect(port, "127.0.0.1");
+  aborted.write("POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 9\r\n\r\n{", () => aborted.destroy());
+  await once(aborted, "close");
+  await world.post("/orders", fish);
+  await until("the next change", () => receiver.lines.length > expected.length);
+  // Stopping reports what was delivered, and lets another front-end continue.
+  await world.frontend.stop();
+  const [row] = world.market.webhooks;
+  assert.ok((row?.delivered ?? 0) >= Number.parseInt(expected.at(-1) ?? "", 10));
+  assert.equal(row?.claim, undefined);
+});
+
+async function rotate(world: World, id: number, body = {}, headers = {}): Promise<Webhook> {
+  const answer = await world.post(`/webhooks/${id}/rotate`, body, headers);
+  assert.equal(answer.status, 200, answer.body.error?.message);
+  return answer.body.data as unknown as Webhook;
+}
+
+test("running deliveries are signed with both secrets during an overlap, and otherwise with the new one", async (t) => {
+  const world = await worldFor(t, { allowsPrivateWebhooks: true });
+  world.market.wallClock = Date.now();
+  const secrets: (string | undefined)[] = [];
+  /** Of the latest delivery: which of `secrets` made each signature. */
+  let signers = "";
+  const server = createServer((request, response) => {
+    void text(request).then((body) => {
+      const {
+        "webhook-id": id,
+        "webhook-timestamp": time,
+        "webhook-signature": signatures,
+      } = request.headers;
+      const expected = secrets.map((secret = "") => sign(secret, String(id), Number(time), body));
+      signers = String(signatures)
+        .split(" ")
+        .map((signature) => expected.indexOf(signature))
+        .join();
+      response.writeHead(204).end();
+    });
+  });
+  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+  t.after(() => server.close().closeAllConnections());
+  const { id, secret } = await add(world, `http://127.0.0.1:${(server.address() as AddressInfo).port}/`);
+  const signedBy = async (expected: string): Promise<void> => {
+    for (let orders = 0; orders < 10 && signers !== expected; orders++) {
+      signers = "";
+      await world.post("/orders", fish);
+      await until("a delivery", () => signers !== "");
+    }
+    assert.equal(signers, expected);
+  };
+  secrets.push(secret);
+  await signedBy("0");
+  secrets.push((await rotate(world, id)).secret);
+  await signedBy("1,0");
+  secrets.push((await rotate(world, id, { overlapSeconds: 0 })).secret);
+  await signedBy("2");
+});
+
+test("during an overlap, the documented receiver accepts deliveries with the previous secret", async (t) => {
+  const world = await worldFor(t, { allowsPrivateWebhooks: true });
+  world.market.wallClock = Date.now();
+  const port = await choosePort();
+  const { id, secret = "" } = await add(world, `http://127.0.0.1:${port}/`);
+  const rotated = await rotate(world, id, {}, under("k"));
+  assert.deepEqual(await rotate(world, id, {}, under("k")), rotated);
+  const [shown] = await listed(world);
+  assert.deepEqual([shown?.secret, shown?.overlapEndsAt], [undefined, rotated.overlapEndsAt]);
+  for (const overlapSeconds of [-1, 1.5, "1", 30 * 86_400 + 1])
+    assert.deepEqual(fateOf(await world.post(`/webhooks/${id}/rotate`, { overlapSeconds })), [
+      400,
+      "malformed",
+    ]);
+  const receiver = await startReceiver(t, { port, secret });
+  await world.post("/orders", fish);
+  await until("the change", () => receiver.lines.length > 0);
+});
+
+test("a receiver that is gone gets nothing until its webhook is resumed", async (t) => {
+  const world = await worldFor(t, { allowsPrivateWebhooks: true });
+  const ids: (string | undefined)[] = [];
+  const server = createServer((request, response) => {
+    ids.push(request.headers["webhook-id"] as string);
+    response.writeHead(ids.length === 2 || ids.length === 3 ? 410 : 204).end();
+  });
+  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+  t.after(() => server.closeAllConnections());
+  t.after(() => server.close());
+  const { id } = await add(world, `http://127.0.0.1:${(server.address() as AddressInfo).port}/`);
+  for (let i = 0; i < 3; i++) await world.post("/orders", fish);
+  await until("the failure", () => world.events.some(({ kind }) => kind === "webhook-failed"));
+  assert.deepEqual([ids.length, (await listed(world))[0]?.status], [2, "failed"]);
+  assert.match(await (await fetch(`${world.url}/metrics`)).text(), /bazaar_webhooks_failed\S* 1/);
+  assert.equal((await world.post(`/webhooks/${id}/resume`, {})).status, 200);
+  // It is still gone. This time the operator resumes as soon as the market knows.
+  await until(
+    "the next failure",
+    () => ids.length === 3 && world.market.webhooks[0]?.failure?.isFinal === true,
+  );
+  assert.equal((await world.post(`/webhooks/${id}/resume`, {})).status, 200);
+  await until("the rest", () => ids.length === 5);
+  const [first, second, third] = await changeIds(world, id);
+  assert.deepEqual(ids, [first, second, second, second, third]);
+});
+
+for (const [status, what] of [
+  [500, "a repeated attempt"],
+  [204, "a change that has waited"],
+] as const) {
+  test(`${what} does not name a customer who was erased before it, even if a follower lags`, async (t) => {
+    const world = await worldFor(t, { allowsPrivateWebhooks: true, replicas: 2 });
+    const bodies: string[] = [];
+    let first: ServerResponse | undefined;
+    const server = createServer((request, response) => {
+      void text(request).then((body) => {
+        if (bodies.push(body) === 1) first = response;
+        else response.writeHead(204).end();
+      });
+    });
+    await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+    t.after(() => server.closeAllConnections());
+    t.after(() => server.close());
+    const [follower] = world.replicas;
+    assert.ok(follower !== undefined);
+    await add(world, `http://127.0.0.1:${(server.address() as AddressInfo).port}/`);
+    // They are on one page of changes.
+    const order = { ...fish, customer: "erased-ada", reference: "erased-basket" };
+    await world.post("/orders/batch", { orders: [order, order, { ...fish, customer: "bob" }] });
+    await until("the first attempt", () => first !== undefined);
+    assert.match(bodies[0] ?? "", /erased-ada/);
+
+    const beforeErasure = world.market.position;
+    assert.equal((await world.post("/customers/forget", { customer: "erased-ada" })).status, 200);
+    follower.standsAt = beforeErasure;
+    const asked = t.mock.method(world.market, "rows");
+    first?.writeHead(status).end();
+    await until("the last order", () => bodies.some((body) => body.includes('"customer":"bob"')));
+    assert.doesNotMatch(bodies.slice(1).join("\n"), /erased-(ada|basket)/);
+    const numbers = bodies.map((body) => /order-placed-(\d)/.exec(body)?.[1]).join("");
+    assert.ok(numbers.startsWith(status === 500 ? "0012" : "012"), numbers);
+    const states = asked.mock.calls.filter(({ arguments: [{ kind }] }) => kind === "changes");
+    assert.ok(
+      states.every(({ arguments: [, at] }) => at !== beforeErasure),
+      "the follower was not believed",
+    );
+  });
+}
+
+test("webhooks are added, listed and removed, and their secrets shown once", async (t) => {
+  const world = await worldFor(t, { token: "sesame" });
+  const token = { authorization: "Bearer sesame" };
+  assert.deepEqual(fateOf(await world.get("/webhooks")), [401, "unauthorized"]);
+  assert.deepEqual(fateOf(await world.post("/webhooks", { url: "https://127.0.0.1/" })), [
+    401,
+    "unauthorized",
+  ]);
+  const refused = [
+    "ftp://shop.example/",
+    "shop.example",
+    "http://u:p@shop.example/",
+    7,
+    "http://[::1]/",
+    "http://10.1/",
+  ];
+  for (const url of refused)
+    assert.deepEqual(fateOf(await world.post("/webhooks", { url }, token)), [400, "malformed"], String(url));
+  const missing = await world.get("/webhooks/7", { method: "DELETE", headers: token });
+  assert.deepEqual(fateOf(missing), [404, "webhook-not-found"]);
+  const malformed = await world.get("/webhooks/x", { method: "DELETE", headers: token });
+  assert.deepEqual(fateOf(malformed), [400, "malformed"]);
+
+  const open = await worldFor(t, { allowsPrivateWebhooks: true });
+  const url = "http://127.0.0.1:9/a?b=1";
+  const added = await add(open, `${url}#c`, under("k"));
+  assert.match(added.secret ?? "", /^whsec_/);
+  assert.deepEqual(await add(open, `${url}#c`, under("k")), added);
+  const [only, ...others] = await listed(open);
+  assert.deepEqual([only?.url, only?.secret, others.length], [url, undefined, 0]);
+  assert.equal((await open.get(`/webhooks/${added.id}`, { method: "DELETE" })).status, 200);
+  assert.deepEqual(await listed(open), []);
+});

@@ -1,0 +1,43 @@
+/** Makes texts of files fit for items, whose texts are short and have one line. */
+import { invisibleCharacter } from "../../../market/values/invisible-characters.ts";
+import { requestLimits } from "../../../market/values/request-limits.ts";
+
+/** Line breaks and tabs become spaces. */
+export function oneLine(text: string): string {
+  return /[\t-\r\u0085]/.test(text) ? text.replace(/[\t-\r \u0085]+/g, " ").trim() : text;
+}
+
+export function withoutInvisibles(text: string): string {
+  if (invisibleCharacter(text) === undefined) return text;
+  return text.replace(/[\p{Default_Ignorable_Code_Point}\u2800\uFFF9-\uFFFB]/gu, "");
+}
+
+/** The text with at most `codePoints`. If it was longer, it ends with an ellipsis. */
+export function shortened(text: string, codePoints: number = requestLimits.nameCodePoints): string {
+  if (text.length <= codePoints) return text;
+  const start = [...text.slice(0, 2 * codePoints + 1)];
+  if (start.length <= codePoints) return text;
+  // The cut may have left half of a sequence of emoji.
+  return `${withoutInvisibles(start.slice(0, codePoints - 1).join("")).trimEnd()}…`;
+}
+
+const entities: ReadonlyMap<string, string> = new Map(
+  Object.entries({ amp: "&", lt: "<", gt: ">", quot: '"', apos: "'", nbsp: " " }),
+);
+
+function entityText(entity: string, name: string): string {
+  const code = name.startsWith("#") ? Number(`0${name.slice(1)}`) : undefined;
+  if (code === undefined) return entities.get(name) ?? entity;
+  return code <= 0x10ffff ? String.fromCodePoint(code).toWellFormed() : entity;
+}
+
+/** The words of a description, which shops keep as HTML. Rare named entities stay as they are written. */
+export function textOfHtml(html: string): string {
+  return html
+    .replace(/<(style|script)\b.*?(?:<\/\1>|$)/gis, " ")
+    .replace(/<\/?(?:a|b|em|i|span|strong|u)\b[^>]*>?/gi, "")
+    .replace(/<[/!a-z][^>]*>?/gi, " ")
+    .replace(/&(#\d+|#x[\da-f]+|[a-z]+);/gi, entityText)
+    .replace(/[\s\p{Cc}]+/gu, " ")
+    .trim();
+}

@@ -1,0 +1,178 @@
+/**
+ * Numbers as people and spreadsheets write them: `1,234.50`, `1.234,50`, `1 234,50`, `1'234.50`, `$17.99`, `1.8E+01`.
+ *
+ * Most numbers show by themselves whether a comma or a point separates their decimals. But `1,234` may be a thousand or
+ * one and a bit. The other numbers of the file decide that. It is never guessed.
+ */
+
+import { isCurrency } from "../../../market/definition/currency.ts";
+
+export type DecimalMark = "," | ".";
+
+const dollars =
+  "USD AUD BBD BMD BND BSD BZD CAD FJD GYD HKD JMD KYD LRD NAD NZD SBD SGD SRD TTD TWD XCD XCG USN".split(
+    " ",
+  );
+const pesos = "ARS CLP COP CUP DOP MXN UYU".split(" ");
+
+/** Signs and words of currencies that stand beside amounts, with the codes that they may mean. */
+const currencySigns: Readonly<Record<string, readonly string[]>> = {
+  $: [...dollars, ...pesos],
+  euro: ["EUR"],
+  "€": ["EUR"],
+  "£": ["GBP", "EGP", "FKP", "GIP", "SHP", "SSP", "SYP", "LBP"],
+  "¥": ["JPY", "CNY"],
+  "₹": ["INR"],
+  "₽": ["RUB"],
+  "₺": ["TRY"],
+  "₩": ["KRW", "KPW"],
+  "₴": ["UAH"],
+  "₪": ["ILS"],
+  "₫": ["VND"],
+  "฿": ["THB"],
+  "₱": ["PHP"],
+  "₦": ["NGN"],
+  "₡": ["CRC"],
+  "₲": ["PYG"],
+  "₸": ["KZT"],
+  "₾": ["GEL"],
+  "₵": ["GHS"],
+  "₮": ["MNT"],
+  "₼": ["AZN"],
+  "₭": ["LAK"],
+  "֏": ["AMD"],
+  zł: ["PLN"],
+  kč: ["CZK"],
+  ft: ["HUF"],
+  kr: ["SEK", "NOK", "DKK", "ISK"],
+};
+
+const words = Object.keys(currencySigns).filter((sign) => /^\p{L}/u.test(sign));
+const signs = `(${[...words, "Euro", "Kč", "Ft", "Kr", "\\p{Sc}", "[A-Z]{3}"].join("|")})`;
+const before = new RegExp(`^${signs}\\.?\\s*(?=[\\d+-])`, "u");
+const after = new RegExp(`(?<=\\d)\\s*${signs}\\.?$`, "u");
+
+interface Cell {
+  /** Sign, digits, marks and exponent. */
+  readonly number: string;
+  /** The sign or code beside it. */
+  readonly currency: string | undefined;
+}
+
+/** Removes what only decorates a number: spaces and apostrophes between thousands, and a currency. */
+function undecorated(cell: string): Cell {
+  const isPlain = /^[\x20-\x7e]*$/.test(cell);
+  // Raised digits may be cents or a footnote, and would become ordinary ones.
+  if (!isPlain && /\p{No}/u.test(cell)) return { number: cell, currency: undefined };
+  // Also turns digits of full width into ordinary ones, and no-break spaces into spaces.
+  const text = (isPlain ? cell : cell.normalize("NFKC")).trim().replace(/^\u2212/, "-");
+  const [decoration, sign = ""] = before.exec(text) ?? after.exec(text) ?? [];
+  const isMoney = !/^[A-Z]{3}$/.test(sign) || isCurrency(sign);
+  const bare = decoration === undefined || !isMoney ? text : text.replace(decoration, "");
+  return {
+    number: bare.replace(/(?<=\d)[ '’](?=\d{3}(?!\d))/g, ""),
+    currency: bare === text ? undefined : sign,
+  };
+}
+
+const shape = /^([+-]?)(\d[\d.,]*|[.,]\d+)(?:E([+-]?\d{1,3}))?$/i;
+
+/** Which mark separates the decimals in this cell, if it tells. `either`: it has a mark that may be both. */
+export function decimalMarkIn(cell: string): DecimalMark | "either" | undefined {
+  const [, , body = "", exponent] = shape.exec(undecorated(cell).number) ?? [];
+  return markOf(body, exponent);
+}
+
+function markOf(body: string, exponent: string | undefined): DecimalMark | "either" | undefined {
+  const marks = body.replace(/\d/g, "");
+  if (marks === "") return undefined;
+  const last = marks.at(-1) as DecimalMark;
+  const [first] = marks;
+  if (first !== last) return isNumber(body, last) ? last : undefined;
+  const other = last === "," ? "." : ",";
+  if (marks.length > 1) return isNumber(body, other) ? other : undefined;
+  const [whole = "", fraction = ""] = body.split(last);
+  const mayBeThousands = fraction.length === 3 && /^[1-9]\d{0,2}$/.test(whole) && exponent === undefined;
+  return mayBeThousands ? "either" : last;
+}
+
+/** Groups have three digits, or two in South Asia: `1,00,000`. */
+const wholePart = {
+  ",": /^(?:\d*|[1-9]\d{0,2}(?:\.\d{3})+)$/,
+  ".": /^(?:\d*|[1-9]\d{0,2}(?:,\d{3})+|[1-9]\d?(?:,\d{2})+,\d{3})$/,
+} as const;
+
+function isNumber(body: string, mark: DecimalMark): boolean {
+  const [whole = "", fraction = "", ...more] = body.split(mark);
+  return more.length === 0 && /^\d*$/.test(fraction) && wholePart[mark].test(whole);
+}
+
+export interface NumberFormat {
+  /** Decides where a number does not show it. */
+  readonly mark: DecimalMark;
+  /** The decimals that the number may have. Zeros beyond them do not count. */
+  readonly decimals: number;
+  /** The code of the only currency in which amounts may be; absent for other numbers. */
+  readonly currency?: string;
+}
+
+/**
+ * The number, multiplied by 10^decimals and exact. Otherwise what is wrong with it, as the rest of a sentence that
+ * begins with the cell.
+ */
+export function readNumber(
+  cell: string,
+  { mark, decimals, currency: expected }: NumberFormat,
+): number | string {
+  const { number, currency: given } = undecorated(cell);
+  const [, sign, body = "", exponent] = shape.exec(number) ?? [];
+  const own = markOf(body, exponent) ?? mark;
+  const decimalMark = own === "either" ? mark : own;
+  if (sign === undefined || !isNumber(body, decimalMark)) return notANumber(number);
+  const wrong = given === undefined ? undefined : currencyProblem(given, expected);
+  if (wrong !== undefined) return wrong;
+  const parts = body.split(decimalMark).map((part) => part.replace(/\D/g, ""));
+  const [whole = "", fraction = ""] = withoutNoise(parts);
+  const digits = whole + fraction;
+  const shift = decimals - fraction.length + Number(exponent ?? 0);
+  const kept = shift >= 0 ? digits.padEnd(digits.length + shift, "0") : digits.slice(0, shift);
+  if (shift < 0 && /[1-9]/.test(digits.slice(shift)))
+    return decimals === 0 ? "is not a whole number" : `has more than ${decimals} decimals`;
+  const value = Number(kept);
+  if (!Number.isSafeInteger(value)) return "is too large";
+  if (sign === "-" && value > 0) return "is negative";
+  return value;
+}
+
+function currencyProblem(given: string, expected: string | undefined): string | undefined {
+  if (expected === undefined) return "is an amount of money, not a number of units";
+  if (given === "¢") return `is in cents; write it in ${expected}, such as 0.99`;
+  return mayMean(given, expected) ? undefined : `is not in ${expected}, the market's currency`;
+}
+
+/** Whether a sign, code or word may stand for the currency. */
+export function mayMean(sign: string, currency: string): boolean {
+  return sign === currency || currencySigns[sign.toLowerCase()]?.includes(currency) === true;
+}
+
+/**
+ * Calculated numbers may have an error in their last digits: `2.6100000000000003`. In numbers with a longer whole part,
+ * it cannot be told from decimals.
+ */
+function withoutNoise(parts: readonly string[]): readonly string[] {
+  const [whole = "", fraction = ""] = parts;
+  if (whole.length + fraction.length < 15 || fraction.length < 10 || whole.length > 9) return parts;
+  return Number(`${whole}.${fraction}`)
+    .toFixed(13 - whole.length)
+    .split(".");
+}
+
+const date =
+  /^\d{1,4}[-./]\s*(?:\d{1,2}|\p{L}{3,})(?:[-./]\s*\d{0,4})?$|^\p{L}{3,9}[-. ]+(?:\d{1,2}|(?:19|20)\d\d)$/u;
+
+function notANumber(text: string): string {
+  if (text.startsWith("#")) return "is a spreadsheet's error, not a number; mend the formula";
+  if (date.test(text))
+    return "looks like a date, into which a spreadsheet has turned a number; enter it again";
+  return "is not a number";
+}

@@ -1,0 +1,108 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { openItemFile } from "../item-file.ts";
+import { readNamedColumns } from "./named-columns.ts";
+
+/** The heading of each column, or the problem. `named`: as after `--column`. */
+async function columnsOf(
+  file: string,
+  ...named: readonly string[]
+): Promise<Readonly<Record<string, string>>> {
+  const namedColumns = readNamedColumns(named);
+  if (typeof namedColumns === "string") return { problem: namedColumns };
+  const options = { currency: "USD", decimals: 2, namedColumns };
+  const opened = await openItemFile(Buffer.from(file), options, async () => {});
+  return "problem" in opened ? { problem: opened.problem } : Object.fromEntries(opened.columns);
+}
+
+const problemIn = async (file: string, ...named: readonly string[]): Promise<string> =>
+  (await columnsOf(file, ...named)).problem ?? "none";
+
+const byWords = {
+  quantity: [
+    ...["Stock On Hand", "unitsInStock", "UNITSINSTOCK", "qty_available", "Current stock (pcs)"],
+    ...["Variant Inventory Qty", "Items in stock", "No. of units", "Lagermenge"],
+  ],
+  price: ["Regular price", "Variant Price", "price_usd", "Unit price excl. VAT", "Price per unit"],
+  sku: ["Variant SKU", "Stock code", "EAN13", "SKU No."],
+  currency: ["Currency code"],
+  maxPerOrder: ["maxperorder"],
+};
+
+test("a heading is recognised by its words", async () => {
+  for (const [column, headings] of Object.entries(byWords))
+    for (const heading of headings)
+      assert.deepEqual(await columnsOf(`name,${heading}\nA,5\n`), { name: "name", [column]: heading });
+});
+
+test("a heading with a word that changes its meaning is ignored", async () => {
+  for (const heading of [
+    ...["UnitsOnOrder", "QuantityPerUnit", "Minimum stock", "out_of_stock_qty", "is_in_stock", "Units sold"],
+    ...["Stock value", "Stock in", "Stock number", "Stock item", "Mindestbestand", "Supplier code"],
+    ...["Cost price", "Net price", "Total price", "Compare at price", "Price unit", "price_eur"],
+  ])
+    assert.deepEqual(await columnsOf(`name,${heading}\nA,5\n`), { name: "name" }, heading);
+});
+
+test("a known name is preferred to words, and between equals the user is asked", async () => {
+  assert.equal((await columnsOf("name,Qty available,Stock\nA,5,6\n")).quantity, "Stock");
+  assert.match(
+    await problemIn("name,Qty available,Qty on hand\nA,5,6\n"),
+    /Choose with --column quantity="Qty available" or --column quantity="Qty on hand"/,
+  );
+  assert.match(await problemIn("name,price,price\nA,5,6\n"), /--column price=2 or --column price=3/);
+});
+
+test("a sale price is the price only if customers can pay no other", async () => {
+  const price = async (headings: string): Promise<string | undefined> => {
+    const { price, problem } = await columnsOf(`name,${headings}\nA,5,6\n`);
+    return price ?? problem?.slice(0, 4);
+  };
+  assert.equal(await price("Sale price,Regular price"), "Regular price");
+  assert.equal(await price("regular_price,Sales price"), "regular_price");
+  assert.equal(await price("Sale price,Cost price"), "Sale price");
+  for (const other of ["Original price", "List price", "Price incl. VAT"])
+    assert.equal(await price(`Sale price,${other}`), "Both", other);
+  assert.equal(await price("Unit price,Price tax excluded or Price tax included"), "Both");
+});
+
+test("yes and no are no quantity, but counts under the same headings are", async () => {
+  const quantity = async (table: string): Promise<string | undefined> =>
+    (await columnsOf(`sku,${table}`)).quantity;
+  assert.equal(await quantity("In stock?\nA,1\nB,0\nC,backorder\n"), undefined);
+  assert.equal(await quantity("Available\nA,yes\nB,no\n"), undefined);
+  assert.equal(await quantity("Inventory\nA,Y\nB,N\n"), undefined);
+  assert.equal(await quantity("In stock?,Stock\nA,1,\n"), "Stock");
+  assert.equal(await quantity("Available,Stock on hand\nA,1,7\n"), "Stock on hand");
+  assert.equal(await quantity("In stock?\nA,1\nB,25\n"), "In stock?");
+});
+
+test("columns that the user names overrule the headings", async () => {
+  const file = "Our list\nTitle,price,Offer (per bag),Description\nA,5,4,B\n";
+  assert.deepEqual(await columnsOf(file, "name=title", "price=Offer (per bag)", "title="), {
+    name: "Title",
+    price: "Offer (per bag)",
+  });
+  assert.deepEqual(await columnsOf("Vare;Kr;Kr\nA;5;6\n", "name=Vare", "price-cents=3"), {
+    name: "Vare",
+    priceMinor: "Kr",
+  });
+});
+
+const refusals: readonly (readonly [file: string, named: readonly string[], cause: RegExp])[] = [
+  ["Vare,Kr\nA,5\n", [], /No row has column names.* --column name="HEADING"/],
+  ["Title,price\nA,5\n", [], /one of "Title", "price" with --column name="HEADING"/],
+  ["name,PRICE NET €\nA,5\n", ["price=2"], /is not in USD.* --column price=""/],
+  ["name,Stock (USD)\nA,5\n", [], /amounts of money.* --column quantity=""/],
+  ["name,Price (per bag)\nA,5\n", [], /--column price="Price \(per bag\)".* --column price-cents=/],
+  ["name,Offer\nA,5\n", ["price=Ofer"], /--column price="Ofer" names no column.* "name", "Offer"\.$/],
+  ["name,Offer\nA,5\n", ["price=3"], /names no column/],
+  ["name,Offer\nA,5\n", ["cost=Offer"], /NAME is one of name, sku, .*; got "cost=Offer"/],
+  ["name,Offer\nA,5\n", ["price"], /must be NAME=HEADING/],
+  ["name,Offer\nA,5\n", ["price=Offer", "Price="], /names the price twice/],
+];
+
+for (const [file, named, cause] of refusals)
+  test(`a refusal about columns says how to name them: ${cause.source.slice(0, 40)}`, async () => {
+    assert.match(await problemIn(file, ...named), cause);
+  });

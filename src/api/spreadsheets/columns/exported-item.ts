@@ -1,0 +1,101 @@
+/**
+ * The column `as exported` of an exported file of items. It says what each item was at the time of the export, in a
+ * form that spreadsheets leave alone. By it, an import tells the edits of a person from what has changed in the market
+ * since. The form `v2` adds links and locations to `v1`, and is written only for items that have any.
+ */
+import { hash128 } from "../../../lib/hash128.ts";
+import { defaultLocation, stockAt } from "../../../market/items/item-stock.ts";
+import type { ItemRow } from "../../../market/tables/rows.ts";
+import { cleanName, foldName } from "../../../market/values/names.ts";
+import { linkCell, linkColumns } from "./link-columns.ts";
+import { termCell, termColumns } from "./term-columns.ts";
+
+const textFields = ["name", "sku", "title", "topic"] as const;
+export type TextField = (typeof textFields)[number];
+
+const fields = [...textFields, ...termColumns, ...linkColumns] as const;
+type Field = (typeof fields)[number];
+
+export interface ExportedItem {
+  /** Whether it was exported from this market. In another one, its id is that of another item. */
+  isFrom(market: string): boolean;
+  readonly id: number;
+  readonly priceMinor: number;
+  /** `supplied`: units added by then other than by trades. It differs today if somebody else has changed the stock. */
+  stockAt(location: string): { readonly quantity: number; readonly supplied: number };
+  /** Whether it had free units at a location other than these and `default`. */
+  hadUnitsBesides(locations: readonly string[]): boolean;
+  /** Whether the field had this text. */
+  had(field: Field, text: string | undefined): boolean;
+}
+
+const encoder = new TextEncoder();
+
+/** A text as an import reads it. */
+export function comparableText(text: string): string {
+  return cleanName(text).normalize("NFC");
+}
+
+/** Equal for all spellings by which an import finds the same item or location. */
+export const nameKey = (name: string): string => foldName(comparableText(name));
+
+function fingerprint(text: string | undefined): string {
+  return text === undefined ? "0" : hash128(encoder.encode(comparableText(text)))[0].toString(36);
+}
+
+/** `market`: what identifies the market. */
+export function describeExported(item: ItemRow, market: string): string {
+  const { links, places } = item;
+  const { quantity, supplied } = stockAt(item);
+  const texts = [
+    ...textFields.map((field) => item[field]),
+    ...termColumns.map((column) => termCell(column, item.terms)),
+  ];
+  const parts = [
+    fingerprint(market),
+    item.id,
+    item.priceMinor,
+    quantity,
+    supplied,
+    ...texts.map(fingerprint),
+  ];
+  if (links === undefined && places === undefined) return ["v1", ...parts].join(":");
+  const linked = linkColumns.map((column) => fingerprint(linkCell(column, links)));
+  const stocks = (places ?? []).map((at) => `/${fingerprint(at.location)}:${at.quantity}:${at.supplied}`);
+  return ["v2", ...parts, ...linked].join(":") + stocks.join("");
+}
+
+const pattern = /^v([12]):(\w+):(\d+):(\d+):(\d+):(-?\d+):(\w+(?::\w+){9,13})(\/.*)?$/;
+const placePattern = /^(\w+):(\d{1,15}):(-?\d{1,15})$/;
+
+/** Returns `undefined` if the cell was changed. */
+export function parseExported(cell: string): ExportedItem | undefined {
+  const [, version, market, id, priceMinor, quantity, supplied, texts, others = ""] =
+    pattern.exec(cell) ?? [];
+  if (texts === undefined) return undefined;
+  if (![id, priceMinor, quantity, supplied].every((number) => Number.isSafeInteger(Number(number))))
+    return undefined;
+  const fingerprints = texts.split(":");
+  if (fingerprints.length !== fields.length - (version === "1" ? linkColumns.length : 0)) return undefined;
+  const places = new Map<string, { readonly quantity: number; readonly supplied: number }>();
+  for (const place of others.split("/").slice(1)) {
+    const [, location, quantity, supplied] = placePattern.exec(place) ?? [];
+    if (location === undefined) return undefined;
+    places.set(location, { quantity: Number(quantity), supplied: Number(supplied) });
+  }
+  return {
+    isFrom: (name) => fingerprint(name) === market,
+    id: Number(id),
+    priceMinor: Number(priceMinor),
+    stockAt: (location) =>
+      location === defaultLocation
+        ? { quantity: Number(quantity), supplied: Number(supplied) }
+        : (places.get(fingerprint(location)) ?? { quantity: 0, supplied: 0 }),
+    hadUnitsBesides(locations) {
+      const known = new Set(locations.map(fingerprint));
+      return [...places].some(([location, stock]) => stock.quantity > 0 && !known.has(location));
+    },
+    had: (field, text) =>
+      fingerprint(text) === (fingerprints[fields.indexOf(field)] ?? fingerprint(undefined)),
+  };
+}

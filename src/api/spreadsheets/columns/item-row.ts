@@ -1,0 +1,232 @@
+/** Reads the cells of one row into the values that it gives to an item. */
+import { defaultLocation } from "../../../market/items/item-stock.ts";
+import { cleanName, foldName } from "../../../market/values/names.ts";
+import type { Note } from "../cells/file-notes.ts";
+import { oneLine, shortened } from "../cells/fitted-text.ts";
+import { restoreFormulas } from "../cells/formula-text.ts";
+import { type DecimalMark, readNumber } from "../cells/numbers.ts";
+import { type Pair, readPairs } from "../cells/pair-list.ts";
+import { withoutNumberSign } from "../xlsx/workbook-cells.ts";
+import { type ExportedItem, parseExported } from "./exported-item.ts";
+import { type ColumnCells, itemColumns } from "./item-columns.ts";
+import { columnFlag } from "./named-columns.ts";
+import { type TermColumn, termColumns } from "./term-columns.ts";
+
+/**
+ * What a shop's item is called if an earlier row has its name: `Mug (mug-2)`. If the market has an item of that name, the
+ * row is about it, also in a file that lacks the earlier row.
+ */
+export interface CodedNames {
+  readonly name: string;
+  readonly product?: string;
+}
+
+export interface RowCells {
+  readonly coded?: CodedNames;
+  readonly cells: Readonly<ColumnCells>;
+  /** The cells of the columns that have the quantities of one location. */
+  readonly stores: readonly { readonly location: string; readonly cell: string }[];
+}
+
+export interface FileStock {
+  readonly location: string;
+  readonly quantity: number;
+}
+
+/** Empty cells are absent. Texts are as in the file, but for white space at their ends, and line breaks. */
+export interface ItemFileRow {
+  readonly line: number;
+  readonly name?: string;
+  readonly coded?: CodedNames;
+  readonly sku?: string;
+  readonly title?: string;
+  readonly topic?: string;
+  readonly priceMinor?: number;
+  /** At the location `default`. */
+  readonly quantity?: number;
+  /** At other locations. */
+  readonly stocks?: readonly FileStock[];
+  readonly product?: string;
+  readonly options?: readonly Pair[];
+  readonly productTerms?: readonly Pair[];
+  /** The names of the items that it uses, and their units. */
+  readonly uses?: readonly Pair[];
+  /** As they are written. Numbers have only digits. */
+  readonly terms?: Readonly<Partial<Record<TermColumn, string>>>;
+  /** What the item was when the file was exported. */
+  readonly exported?: ExportedItem;
+}
+
+export interface RowFormat {
+  readonly currency: string;
+  readonly decimals: number;
+  readonly mark: DecimalMark;
+  /** Where the units of a row are that does not say it. */
+  readonly location: string;
+  /** Shops count below 0 what they have oversold. */
+  readonly hasNegativeStocks: boolean;
+  readonly roundsPrices: boolean;
+}
+
+/** Names and skus are looked up, many at once. No item has one that is nearly as long. Of titles, no more is read. */
+const textCharactersMax = 1_000;
+
+/** Of the columns with pairs: several times what an item can have. */
+const pairCharactersMax = 20_000;
+
+/** Text of UTF-8 that was once read as Windows-1252, and spreadsheets' errors. */
+export const spoiledText = /[ÃÂ][\u0080-\u00bfŒœŠšŸŽžƒˆ˜–—‘’‚“”„†‡•…‰‹›€™]|â€|\ufffd/;
+const errorText = /^#(?:N\/A|REF!|NAME\?|VALUE!|DIV\/0!|NUM!|NULL!)$/;
+
+const pairColumns = ["options", "productTerms", "uses"] as const;
+const textColumns = ["name", "sku", "title", "topic", "product", "location", ...pairColumns] as const;
+type Texts = Partial<Record<(typeof textColumns)[number], string>>;
+
+/** Returns the texts as items can have them, or what is wrong, as sentences. */
+function readTexts(cells: ColumnCells, note: Note): Texts | string {
+  const texts: Texts = {};
+  for (const column of textColumns) {
+    const isDescriptive = column === "title" || column === "topic";
+    const cell = withoutNumberSign(cells[column] ?? "").slice(
+      0,
+      isDescriptive ? textCharactersMax : undefined,
+    );
+    if (cell === "") continue;
+    const about = (): string => `The ${itemColumns[column][0]} ${JSON.stringify(cell.slice(0, 60))}`;
+    if (errorText.test(cell)) return `${about()} is a spreadsheet's error. Mend the formula.`;
+    const most = pairColumns.some((one) => one === column) ? pairCharactersMax : textCharactersMax;
+    if (cell.length > most)
+      return `${about()}… has ${cell.length} characters, which is too long. Check whether a quotation mark is missing.`;
+    const line = oneLine(cell);
+    if (line !== cell) note(`Line breaks and tabs in the ${itemColumns[column][0]} are read as spaces.`);
+    // Some programs write codes as formulas, so that spreadsheets leave them alone.
+    const text = restoreFormulas(/^="(.*)"$/.exec(line)?.[1] ?? line).normalize("NFC");
+    const kept = isDescriptive ? fitted(text, column, note) : text;
+    if (spoiledText.test(kept))
+      return `${about()} was damaged when the file was opened in a wrong encoding. Start again from the original.`;
+    texts[column] = kept;
+  }
+  return texts;
+}
+
+/** Reports it if the text must be shortened. */
+export function fitted(text: string, what: string, note: Note): string {
+  const clean = cleanName(text);
+  const short = shortened(clean);
+  if (short === clean) return text;
+  note(`The ${what} is too long, and is shortened.`);
+  return short;
+}
+
+/** What a variant is called if its file does not say. `label`: what tells it from the others. */
+export function variantName(product: string, label: string): string {
+  return label === "" ? product : `${product} - ${label}`;
+}
+
+export const optionsLabel = (options: readonly Pair[]): string =>
+  options.map(({ value }) => value).join(" / ");
+
+/** Returns what is wrong, as sentences; `undefined` for a row that says nothing, such as one of units below the headings. */
+export function readItemRow(
+  line: number,
+  row: RowCells,
+  format: RowFormat,
+  note: Note,
+): ItemFileRow | string | undefined {
+  const { cells } = row;
+  const read = readTexts(cells, note);
+  if (typeof read === "string") return read;
+  const { location = format.location, options, productTerms, uses, product, ...texts } = read;
+  const pairs = options === undefined ? [] : readPairs(options);
+  // Without a name and options, the product is the item itself.
+  const isVariant = product !== undefined && (texts.name !== undefined || pairs.length > 0);
+  if (product !== undefined) texts.name ??= variantName(product, optionsLabel(pairs));
+  if (texts.name === undefined && texts.sku === undefined) return undefined;
+  if (cells.currency && cells.currency.toUpperCase() !== format.currency)
+    return `The currency ${JSON.stringify(cells.currency.slice(0, 20))} is not ${format.currency}, the market's currency.`;
+  const numbers: Partial<Record<"price" | "priceMinor" | "maxPerOrder" | "maxPerCustomer", number>> = {};
+  for (const column of ["price", "priceMinor", "maxPerOrder", "maxPerCustomer"] as const) {
+    const cell = cells[column];
+    if (!cell) continue;
+    const value = column === "price" ? readPrice(cell, format, note) : numberIn(cell, format, 0);
+    if (typeof value === "string") return wrongNumber(itemColumns[column][0], cell, value);
+    numbers[column] = value;
+  }
+  const stocks = readStocks([{ location, cell: cells.quantity ?? "" }, ...row.stores], format, note);
+  if (typeof stocks === "string") return stocks;
+  const { price, priceMinor = price } = numbers;
+  if (price !== undefined && price !== priceMinor)
+    return `The row has two different prices. Leave one column out with ${columnFlag("price", "")} or ${columnFlag("priceMinor", "")}, or delete it.`;
+  const terms: Partial<Record<TermColumn, string>> = {};
+  for (const column of termColumns) {
+    const cell = column in numbers ? String(numbers[column as keyof typeof numbers]) : cells[column];
+    if (cell) terms[column] = restoreFormulas(oneLine(withoutNumberSign(cell)));
+  }
+  const exported = parseExported(cells.exported ?? "");
+  if (cells.exported && exported === undefined)
+    return `The column "as exported" was changed here. Export again, or empty this cell if the row is a new item.`;
+  return {
+    line,
+    ...texts,
+    ...(row.coded && { coded: row.coded }),
+    ...(priceMinor !== undefined && { priceMinor }),
+    ...stocks,
+    ...(isVariant && { product }),
+    ...(pairs.length > 0 && { options: pairs }),
+    ...(productTerms !== undefined && { productTerms: readPairs(productTerms) }),
+    ...(uses !== undefined && { uses: readPairs(uses) }),
+    ...(Object.keys(terms).length > 0 && { terms }),
+    ...(exported !== undefined && { exported }),
+  };
+}
+
+const wrongNumber = (what: string, cell: string, why: string): string =>
+  `The ${what} ${JSON.stringify(withoutNumberSign(cell).slice(0, 60))} ${why}.`;
+
+function numberIn(cell: string, { mark }: RowFormat, decimals: number, currency?: string): number | string {
+  const text = withoutNumberSign(cell);
+  return readNumber(text, { mark: text === cell ? mark : ".", decimals, ...(currency && { currency }) });
+}
+
+/** The most that a shop keeps of a price. */
+const shopDecimals = 6;
+
+function readPrice(cell: string, format: RowFormat, note: Note): number | string {
+  const price = numberIn(cell, format, format.decimals, format.currency);
+  if (typeof price === "number" || !format.roundsPrices) return price;
+  const exact = numberIn(cell, format, shopDecimals, format.currency);
+  if (typeof exact === "string") return price;
+  note(`The price is rounded to ${format.decimals} decimals.`);
+  return Math.round(exact / 10 ** (shopDecimals - format.decimals));
+}
+
+function readStocks(
+  cells: RowCells["stores"],
+  format: RowFormat,
+  note: Note,
+): Pick<ItemFileRow, "quantity" | "stocks"> | string {
+  const stocks = new Map<string, FileStock>();
+  for (const { location, cell } of cells) {
+    if (cell === "") continue;
+    let quantity = numberIn(format.hasNegativeStocks ? restoreFormulas(cell) : cell, format, 0);
+    if (quantity === "is negative" && format.hasNegativeStocks) {
+      note("A negative quantity is read as 0.");
+      quantity = 0;
+    }
+    if (typeof quantity === "string")
+      return wrongNumber(
+        "quantity",
+        cell,
+        location === defaultLocation ? quantity : `at ${JSON.stringify(location)} ${quantity}`,
+      );
+    const key = foldName(cleanName(location));
+    if (stocks.has(key)) return `The row has two quantities for ${JSON.stringify(location)}. Delete one.`;
+    stocks.set(key, { location: cleanName(location), quantity });
+  }
+  const quantity = stocks.get(defaultLocation)?.quantity;
+  stocks.delete(defaultLocation);
+  return {
+    ...(quantity !== undefined && { quantity }),
+    ...(stocks.size > 0 && { stocks: [...stocks.values()] }),
+  };
+}

@@ -1,0 +1,17 @@
+/** Columns with the quantity at one location, as exports write them: `quantity @ north`, `not for sale @ damaged`. */
+import { restoreFormulas } from "../cells/formula-text.ts";
+
+export interface FileLocation {
+  readonly name: string;
+  /** Absent: the file does not say. A new location then sells. */
+  readonly sells?: boolean;
+}
+
+export function storeHeading({ name, sells }: FileLocation): string {
+  return `${sells === false ? "not for sale" : "quantity"} @ ${name}`;
+}
+
+export function storeOf(heading: string): FileLocation | undefined {
+  const [, aside, name] = /^(?:quantity|(not[ _]for[ _]sale))[ _]?@[ _]?(.+)$/is.exec(heading) ?? [];
+  return name === undefined ? undefined : { name: restoreFormulas(name), ...(aside && { sells: false }) };
+}

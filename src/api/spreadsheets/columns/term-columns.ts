@@ -1,0 +1,21 @@
+/** The columns with the terms on which items are sold, as exports write them. */
+import type { ItemTerms } from "../../../market/items/item-terms.ts";
+
+export const termColumns = [
+  "retired",
+  "maxPerOrder",
+  "maxPerCustomer",
+  "availableFrom",
+  "availableUntil",
+  "unit",
+] as const satisfies readonly (keyof ItemTerms)[];
+
+export type TermColumn = (typeof termColumns)[number];
+
+/** `undefined`: the cell is empty. */
+export function termCell(column: TermColumn, terms: ItemTerms | undefined): string | undefined {
+  const value = terms?.[column];
+  if (value === undefined) return undefined;
+  if (column === "availableFrom" || column === "availableUntil") return new Date(Number(value)).toISOString();
+  return value === true ? "yes" : String(value);
+}

@@ -1,0 +1,57 @@
+/** Finds out whether a comma or a point separates the decimals of a file's numbers. */
+
+import type { FileProblem } from "./cells/file-problem.ts";
+import { type DecimalMark, decimalMarkIn, readNumber } from "./cells/numbers.ts";
+import type { TableRecord } from "./cells/table-records.ts";
+import { parseExported } from "./columns/exported-item.ts";
+import { numberColumns } from "./columns/item-columns.ts";
+import { type InTurns, visitRecords } from "./data-records.ts";
+import type { TableHeader } from "./table-header.ts";
+
+/**
+ * Clear numbers decide about the others. An ambiguous one is clear, too, if it was exported and one reading of it is
+ * what the item had.
+ */
+export async function findDecimalMark(
+  records: InTurns<TableRecord>,
+  { columns, stores }: TableHeader,
+  { currency, decimals }: { readonly currency: string; readonly decimals: number },
+  pause: () => Promise<void>,
+): Promise<DecimalMark | FileProblem> {
+  const marks = new Set<DecimalMark>();
+  const exportedMarks = new Set<DecimalMark>();
+  let ambiguous: FileProblem | undefined;
+  /** The marks in ambiguous prices. */
+  const priceMarks = new Set<string | undefined>();
+  const places = [
+    ...numberColumns.flatMap((column) => columns.get(column) ?? []),
+    ...stores.map(({ place }) => place),
+  ];
+  const rows = await visitRecords(records, pause, ({ line, cells }) => {
+    for (const place of places) {
+      const cell = cells[place] ?? "";
+      const found = decimalMarkIn(cell);
+      if (found !== "either") {
+        if (found !== undefined) marks.add(found);
+        continue;
+      }
+      ambiguous ??= {
+        line,
+        problem: `${JSON.stringify(cell)} may be ${cell.replace(/[.,]/, "")} or ${cell.replace(",", ".")}, and the other numbers of the file do not tell. Say whether its decimal mark is a comma or a point.`,
+      };
+      if (place !== columns.get("price")) continue;
+      priceMarks.add(/[.,]/.exec(cell)?.[0]);
+      const before = parseExported(cells[columns.get("exported") ?? -1] ?? "")?.priceMinor;
+      for (const mark of [",", "."] as const)
+        if (before && readNumber(cell, { mark, decimals, currency }) === before) exportedMarks.add(mark);
+    }
+  });
+  if (rows === 0) return { problem: "There are no rows below the column names." };
+  const [exportedMark, otherExported] = exportedMarks;
+  if (exportedMark !== undefined && otherExported === undefined) return exportedMark;
+  const [mark = ".", other] = marks;
+  // Where prices have three decimals, `1.250` is hardly a thousand, even beside `2,5`.
+  const isDoubtful = decimals === 3 && [...priceMarks].some((found) => found !== mark);
+  const isOpen = marks.size === 0 || other !== undefined || otherExported !== undefined || isDoubtful;
+  return ambiguous !== undefined && isOpen ? ambiguous : mark;
+}

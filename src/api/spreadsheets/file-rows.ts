@@ -1,0 +1,102 @@
+/** Turns the records of a table into rows of items, skipped rows and problems. */
+import { requestLimits } from "../../market/values/request-limits.ts";
+import type { FileNotes } from "./cells/file-notes.ts";
+import type { FileProblem } from "./cells/file-problem.ts";
+import type { TableRecord } from "./cells/table-records.ts";
+import type { ColumnCells } from "./columns/item-columns.ts";
+import { type ItemFileRow, type RowCells, type RowFormat, readItemRow } from "./columns/item-row.ts";
+import { endOfTurn, type InTurns, visitRecords } from "./data-records.ts";
+import { LocationRows } from "./location-rows.ts";
+import type { ShopRows } from "./shop-rows.ts";
+import type { TableHeader } from "./table-header.ts";
+
+/** A row that is no item. The file's notes say why. */
+export interface SkippedRow {
+  readonly line: number;
+  readonly isSkipped: true;
+}
+
+export type FileRow = ItemFileRow | SkippedRow | FileProblem;
+
+export function cellsOf(record: readonly string[], { columns, stores }: TableHeader): RowCells {
+  const cells: ColumnCells = {};
+  for (const [column, place] of columns) cells[column] = record[place] ?? "";
+  return { cells, stores: stores.map(({ name, place }) => ({ location: name, cell: record[place] ?? "" })) };
+}
+
+interface Reading {
+  readonly header: TableHeader;
+  readonly format: RowFormat;
+  readonly shopRows: ShopRows | undefined;
+  readonly notes: FileNotes;
+}
+
+const totalNames = /^(?:grand )?(?:total|totals|sum|summe|gesamt|gesamtsumme|somme|suma|totale|totaal)s?:?$/i;
+
+export function* readRows(records: InTurns<TableRecord>, reading: Reading): InTurns<FileRow> {
+  const sums = { priceMinor: 0, quantity: 0 };
+  for (const record of records) {
+    if (record === endOfTurn) {
+      yield record;
+      continue;
+    }
+    const { line } = record;
+    const row = readRecord(record, reading);
+    if (row === undefined) continue;
+    if (typeof row === "string" || "isSkipped" in row) {
+      yield typeof row === "string" ? { line, problem: row } : row;
+      continue;
+    }
+    const { name = "", sku = "", priceMinor, quantity = row.stocks?.[0]?.quantity } = row;
+    const isSum = quantity === sums.quantity || priceMinor === sums.priceMinor;
+    if (totalNames.test(name + sku) && isSum) {
+      yield {
+        line,
+        problem: `${JSON.stringify(name + sku)} is the sum of the rows above, not an item. Delete this row.`,
+      };
+      continue;
+    }
+    sums.priceMinor += priceMinor ?? 0;
+    sums.quantity += quantity ?? 0;
+    yield row;
+  }
+}
+
+/** Returns what is wrong, as sentences; `undefined` for a row that says nothing. */
+function readRecord(
+  { line, cells, isUnclosed }: TableRecord,
+  { header, format, shopRows, notes }: Reading,
+): ItemFileRow | SkippedRow | string | undefined {
+  if (isUnclosed)
+    return "A quotation mark that begins here has no end. Close it, or double it if it is part of a text.";
+  if (cells.some((cell, i) => i >= header.headings.length && cell !== ""))
+    return "The row has more cells than there are column names. Put quotation marks around values that contain the separator, such as decimal commas.";
+  const note = (sentence: string): void => notes.add(line, sentence);
+  const given = cellsOf(cells, header);
+  const own = shopRows?.read(cells, given, note) ?? given;
+  if (typeof own === "string") {
+    note(`The row is skipped, because ${own}.`);
+    return { line, isSkipped: true };
+  }
+  const row = readItemRow(line, own, format, note);
+  if (row !== undefined || !cells.some((cell) => /\d/.test(cell))) return row;
+  return "The row has neither a name nor a sku. Add one, or delete the row.";
+}
+
+/** Makes one row of those that an item has for its locations. They are all kept in memory. */
+export async function joinLocations(
+  rows: InTurns<FileRow>,
+  pause: () => Promise<void>,
+): Promise<readonly FileRow[]> {
+  const items = new LocationRows();
+  const others: FileRow[] = [];
+  const { itemsMax } = requestLimits;
+  const isFull = (): boolean => items.rows.length + others.length > itemsMax;
+  await visitRecords(rows, pause, (row) => {
+    if (isFull()) return;
+    const other = "problem" in row || "isSkipped" in row ? row : items.add(row);
+    if (other !== undefined) others.push(other);
+  });
+  if (isFull()) return [{ problem: `The file has more than ${itemsMax} items or problems. Split it.` }];
+  return [...others, ...items.rows];
+}

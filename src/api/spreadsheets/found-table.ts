@@ -1,0 +1,91 @@
+/** Finds the table of items in a file: the text itself, or one sheet of a workbook. */
+
+import type { FileProblem } from "./cells/file-problem.ts";
+import { decodeText, detectEncoding, type TextEncoding } from "./cells/text-encoding.ts";
+import { listHeadings } from "./columns/column-choice.ts";
+import type { NamedColumns } from "./columns/named-columns.ts";
+import { findHeader, type TableHeader } from "./table-header.ts";
+import { isWorkbook, readWorkbook } from "./xlsx/workbook.ts";
+
+export interface TableOptions {
+  /** Of the market. */
+  readonly currency: string;
+  /** What the user said about the file. */
+  readonly encoding?: string;
+  readonly sheet?: string;
+  readonly namedColumns?: NamedColumns;
+}
+
+export interface FoundTable {
+  readonly bytes: Uint8Array;
+  readonly encoding: TextEncoding;
+  readonly header: TableHeader;
+  /** Only of a workbook. `others`: the sheets with any content that are not read. */
+  readonly sheet?: { readonly name: string; readonly others: readonly string[] };
+}
+
+export async function findTable(
+  bytes: Uint8Array,
+  options: TableOptions,
+  pause: () => Promise<void>,
+): Promise<FoundTable | FileProblem> {
+  if (bytes.length === 0) return { problem: "The file is empty." };
+  if (isWorkbook(bytes)) return await findSheet(bytes, options, pause);
+  if (options.sheet !== undefined)
+    return { problem: "The file is no workbook, so it has no sheets. Leave out --sheet." };
+  const encoding = await detectEncoding(bytes, options.encoding, pause);
+  return "problem" in encoding ? encoding : tableIn(bytes, encoding, options);
+}
+
+function tableIn(
+  bytes: Uint8Array,
+  encoding: TextEncoding,
+  { currency, namedColumns = new Map() }: TableOptions,
+  separator?: string,
+): FoundTable | FileProblem {
+  const [start = ""] = decodeText(bytes, encoding);
+  const header = findHeader(start, currency, namedColumns, separator);
+  return "problem" in header ? header : { bytes, encoding, header };
+}
+
+const utf8 = { label: "utf-8", skipped: 0, isAssumed: false } as const;
+
+/**
+ * How likely a sheet has the items: 3 for a shop's table, 2 for one with several known columns or with a question about
+ * them, and less for lists of categories and for instructions.
+ */
+function likelihood(table: FoundTable | FileProblem): number {
+  if ("problem" in table) return table.line === undefined ? 0 : 2;
+  const { shop, columns, stores } = table.header;
+  return shop === undefined ? Math.min(2, columns.size + stores.length) : 3;
+}
+
+async function findSheet(
+  workbook: Uint8Array,
+  options: TableOptions,
+  pause: () => Promise<void>,
+): Promise<FoundTable | FileProblem> {
+  const all = await readWorkbook(workbook);
+  if ("problem" in all) return all;
+  const sheets = all.filter(({ bytes }) => bytes.length > 0);
+  const names = sheets.map(({ name }) => name);
+  const tables: { readonly name: string; readonly table: FoundTable | FileProblem }[] = [];
+  for (const { name, bytes } of sheets) {
+    if (options.sheet !== undefined && options.sheet.toLowerCase() !== name.toLowerCase()) continue;
+    tables.push({ name, table: tableIn(bytes, utf8, options, ",") });
+    await pause();
+  }
+  const most = Math.max(...tables.map(({ table }) => likelihood(table)));
+  const best = tables.filter(({ table }) => likelihood(table) === most);
+  const [first] = best;
+  if (names.length === 0) return { problem: "The workbook is empty." };
+  if (first === undefined)
+    return { problem: `--sheet names no sheet that has content. Choose one of ${listHeadings(names)}.` };
+  if (best.length > 1 && most > 0)
+    return {
+      problem: `Several sheets may have the items: ${listHeadings(best.map(({ name }) => name))}. Choose one, as in --sheet ${JSON.stringify(first.name)}.`,
+    };
+  const { name, table } = first;
+  const others = options.sheet === undefined ? names.filter((other) => other !== name) : [];
+  return "problem" in table ? table : { ...table, sheet: { name, others } };
+}

@@ -1,0 +1,72 @@
+/** Finds headings under which a file cannot be read, or under which its numbers may mean something else. */
+import { isCurrency } from "../../market/definition/currency.ts";
+import { requestLimits } from "../../market/values/request-limits.ts";
+import type { FileProblem } from "./cells/file-problem.ts";
+import { mayMean } from "./cells/numbers.ts";
+import { listHeadings } from "./columns/column-choice.ts";
+import { remarksOf } from "./columns/heading-meaning.ts";
+import { itemColumns, numberColumns } from "./columns/item-columns.ts";
+import { columnFlag, type NamedColumns } from "./columns/named-columns.ts";
+import type { TableHeader } from "./table-header.ts";
+
+export function headerProblem(
+  { line, columns, headings, stores, shop }: TableHeader,
+  currency: string,
+  namedColumns: NamedColumns | undefined,
+): FileProblem | undefined {
+  if (!columns.has("name") && !columns.has("sku") && !columns.has("product"))
+    return {
+      line,
+      problem: `No column has the items' names or skus. Name it "name" or "sku", or choose one of ${listHeadings(headings)} with ${columnFlag("name")} or ${columnFlag("sku")}.`,
+    };
+  if (stores.length > requestLimits.locationsMax)
+    return {
+      line,
+      problem: `The file has columns for ${stores.length} locations, and a market can have ${requestLimits.locationsMax}. Delete some.`,
+    };
+  for (const column of numberColumns) {
+    const heading = headings[columns.get(column) ?? -1] ?? "";
+    const about = `The column ${JSON.stringify(heading)}`;
+    const signs = heading.normalize("NFKC").match(/\p{Sc}|\b[A-Z]{3}\b/gu) ?? [];
+    const sign = signs.find((one) => isCurrency(one) || /\p{Sc}/u.test(one));
+    const isPrice = column === "price" || column === "priceMinor";
+    const another = `Choose another with ${columnFlag(column)}, or none with ${columnFlag(column, "")}.`;
+    if (sign !== undefined && !isPrice)
+      return { line, problem: `${about} has amounts of money, not numbers of units. ${another}` };
+    if (sign !== undefined && !mayMean(sign, currency))
+      return { line, problem: `${about} is not in ${currency}, the market's currency. ${another}` };
+    const isKnown = shop?.format.columns[column]?.some((one) => shop.placeOf(one) === columns.get(column));
+    if (isKnown || namedColumns?.has(column)) continue;
+    const unclear = remarksOf(heading, column).find(
+      (remark) => !isHarmless(remark, isPrice ? currency : undefined),
+    );
+    if (unclear === undefined) continue;
+    const cents =
+      column === "price"
+        ? ` If they are in cents, name it "price cents", or say ${columnFlag("priceMinor", heading)}.`
+        : "";
+    const problem = `${about} says ${JSON.stringify(unclear)}, which may change what its numbers mean. If they are for single units, name it "${itemColumns[column][0]}", or say ${columnFlag(column, heading)}.${cents}`;
+    return { line, problem };
+  }
+  return undefined;
+}
+
+/** Words of remarks that do not change a number. */
+const harmlessWords = new Set(
+  [
+    "net gross netto brutto excl excluding ex exkl exklusive inc incl including inkl inklusive with without mit ohne",
+    "vat tax taxes gst mwst ust steuer ht ttc tva iva btw moms hors taxe avec sans",
+    "in per pro par por each unit units piece pieces pc pcs item items st stk stück pièce pièces unidad unidades",
+    "stock on hand lager auf available verfügbar optional required pflichtfeld",
+  ].flatMap((words) => words.split(" ")),
+);
+
+/** Whether a remark beside `price` or `quantity` certainly leaves the numbers what they are. */
+function isHarmless(remark: string, currency: string | undefined): boolean {
+  const words = remark.replace(/\d+(?:[.,]\d+)?\s*%/g, " ").match(/[\p{L}\p{N}\p{M}]+|\p{Sc}/gu) ?? [];
+  return words.every(
+    (word) =>
+      harmlessWords.has(word.toLowerCase()) ||
+      (currency !== undefined && (mayMean(word, currency) || word.toUpperCase() === currency)),
+  );
+}

@@ -1,0 +1,49 @@
+/** Joins the rows of a file that has one for each item and location. They need not follow each other. */
+import { foldName } from "../../market/values/names.ts";
+import { requestLimits } from "../../market/values/request-limits.ts";
+import type { FileProblem } from "./cells/file-problem.ts";
+import type { ItemFileRow } from "./columns/item-row.ts";
+
+export class LocationRows {
+  /** One for each item, with its first line. */
+  readonly rows: ItemFileRow[] = [];
+  readonly #bySku = new Map<string, number>();
+  readonly #byName = new Map<string, number>();
+
+  add(row: ItemFileRow): FileProblem | undefined {
+    const { line, sku, name } = row;
+    const key = foldName(name ?? "");
+    const index =
+      (sku === undefined ? undefined : this.#bySku.get(sku)) ?? this.#byName.get(key) ?? this.rows.length;
+    const before = this.rows[index];
+    const joined = before === undefined ? row : join(before, row);
+    if (typeof joined === "string")
+      return {
+        line,
+        problem: `Line ${before?.line} is about the same item, and ${joined}. Correct or delete one of them.`,
+      };
+    this.rows[index] = joined;
+    if (sku !== undefined) this.#bySku.set(sku, index);
+    if (name !== undefined) this.#byName.set(key, index);
+    return undefined;
+  }
+}
+
+/** Returns one row for both, or how they disagree, as the end of a sentence. */
+function join(first: ItemFileRow, row: ItemFileRow): ItemFileRow | string {
+  const { line: _, name, quantity, stocks = [], ...values } = row;
+  if (name !== undefined && foldName(name) !== foldName(first.name ?? name)) return "differs in the name";
+  for (const [field, value] of Object.entries(values)) {
+    const known = first[field as keyof typeof values];
+    if (known !== undefined && JSON.stringify(known) !== JSON.stringify(value))
+      return `differs in the ${field === "priceMinor" ? "price" : field}`;
+  }
+  const all = [...(first.stocks ?? []), ...stocks];
+  const isRepeated = stocks.some(({ location }) =>
+    first.stocks?.some((known) => foldName(known.location) === foldName(location)),
+  );
+  if (isRepeated || (quantity !== undefined && first.quantity !== undefined))
+    return "has a quantity at the same location";
+  if (all.length >= requestLimits.locationsMax) return "has as many locations as a market can have";
+  return { ...row, ...first, ...(all.length > 0 && { stocks: all }) };
+}

@@ -1,0 +1,184 @@
+/**
+ * Turns the records of a shop's file into the cells of items. Shops allow what a market does not: long names, names of
+ * digits, and two items with the same name or sku. Such texts are changed, and the change is reported.
+ */
+import { cleanName, foldName } from "../../market/values/names.ts";
+import { requestLimits } from "../../market/values/request-limits.ts";
+import type { Note } from "./cells/file-notes.ts";
+import { oneLine, shortened, textOfHtml, withoutInvisibles } from "./cells/fitted-text.ts";
+import { writePairs } from "./cells/pair-list.ts";
+import type { ColumnCells } from "./columns/item-columns.ts";
+import {
+  type CodedNames,
+  fitted,
+  optionsLabel,
+  type RowCells,
+  spoiledText,
+  variantName,
+} from "./columns/item-row.ts";
+import type { NamedColumns } from "./columns/named-columns.ts";
+import type { ShopFormat, ShopItem, ShopReader, ShopRow } from "./shops/shop-format.ts";
+import type { ShopHeader } from "./shops/shop-header.ts";
+import type { TableHeader } from "./table-header.ts";
+import { withoutNumberSign } from "./xlsx/workbook-cells.ts";
+
+const { nameCodePoints, optionsPerItem } = requestLimits;
+
+/** So much of a text is searched for its first words. */
+const charactersRead = 8_000;
+
+/** What follows a shortened name keeps so many code points. */
+const endingCodePoints = 80;
+
+const tidy = (text: string): string =>
+  cleanName(withoutInvisibles(oneLine(withoutNumberSign(text).slice(0, charactersRead))));
+
+/** If it is too long, the start is shortened, because the ending tells it from others. */
+function withEnding(start: string, ending: string, note: Note): string {
+  const whole = start + ending;
+  if (fitted(whole, "name", note) === whole) return whole;
+  const end = shortened(ending, endingCodePoints);
+  return shortened(start, nameCodePoints - [...end].length) + end;
+}
+
+const withCode = (name: string, code: string, note: Note): string =>
+  withEnding(name, ` (${tidy(code)})`, note);
+
+const ignore: Note = () => {};
+
+/** The first owner of a name keeps it as it is. For later ones, and if it has only digits, a code is added. */
+class UniqueNames {
+  readonly #owners = new Map<string, string>();
+
+  claim(name: string, owner: string, hint: string, note: Note): string {
+    const key = foldName(name);
+    if (!this.#owners.has(key)) this.#owners.set(key, owner);
+    const isDigits = /^\d+$/.test(name);
+    if (hint === "" || (this.#owners.get(key) === owner && !isDigits)) return name;
+    note(
+      `The name ${isDigits ? "has only digits" : "is also that of an earlier row"}, so a code is added to it.`,
+    );
+    return withCode(name, hint, note);
+  }
+}
+
+export class ShopRows {
+  /** The places of the columns that the format has looked at. */
+  readonly placesRead = new Set<number>();
+  readonly #shop: ShopHeader;
+  readonly #values: readonly (readonly [keyof ColumnCells, NonNullable<ShopFormat["values"]>["name"]])[];
+  readonly #reader: ShopReader;
+  readonly #products = new UniqueNames();
+  readonly #items = new UniqueNames();
+  readonly #skuOwners = new Map<string, string>();
+  /** Variants repeat the description of their product. */
+  #description = { html: "", text: "" };
+
+  constructor(header: TableHeader, shop: ShopHeader, named: NamedColumns) {
+    this.#shop = shop;
+    const { values = {} } = shop.format;
+    this.#values = [...header.columns.keys()]
+      .filter((one) => !named.has(one))
+      .map((one) => [one, values[one]]);
+    this.#reader = shop.format.open();
+  }
+
+  /** Must be called for all records before the first is read. */
+  survey(record: readonly string[], cells: ColumnCells): void {
+    const row = this.#row(record);
+    this.#reader.survey?.(row, this.#translate(row, cells, ignore));
+  }
+
+  /** Returns the item's cells, or why the record is skipped. */
+  read(record: readonly string[], given: RowCells, note: Note): RowCells | string {
+    const { format } = this.#shop;
+    const row = this.#row(record);
+    const own = this.#translate(row, given.cells, note);
+    const item = this.#reader.item(row, own, note);
+    if (typeof item === "string") return item;
+    const cells = { ...own, ...item.cells };
+    const coded = this.#name(cells, item, note);
+    if (cells.title) cells.title = this.#title(cells.title, note);
+    if (cells.topic) cells.topic = tidy(cells.topic);
+    const stores = given.stores.map(({ location, cell }) => ({
+      location,
+      cell: format.storeValue?.(cell, location, row, note) ?? cell,
+    }));
+    return { cells, stores, ...(coded && { coded }) };
+  }
+
+  #row(record: readonly string[]): ShopRow {
+    return (...headings) => {
+      for (const heading of headings) {
+        const place = this.#shop.placeOf(heading);
+        if (place === undefined) continue;
+        this.placesRead.add(place);
+        return withoutNumberSign(record[place] ?? "");
+      }
+      return "";
+    };
+  }
+
+  #translate(row: ShopRow, given: Readonly<ColumnCells>, note: Note): ColumnCells {
+    const cells = { ...given };
+    for (const [column, value] of this.#values)
+      if (value) cells[column] = value(cells[column] ?? "", row, note);
+    return cells;
+  }
+
+  /** Gives the cells their final name, sku and links. Returns what they would be if an earlier row had the name. */
+  #name(cells: ColumnCells, item: ShopItem, note: Note): CodedNames | undefined {
+    const { id: given, hint = given, variant, pool } = item;
+    const id = given || cells.sku || "";
+    if (cells.sku && (this.#skuOwners.get(cells.sku) ?? id) !== id) {
+      note("The sku is also that of an earlier row, so this item gets none.");
+      cells.sku = "";
+    }
+    if (cells.sku) this.#skuOwners.set(cells.sku, id);
+    const own = fitted(tidy(cells.name ?? ""), "name", note);
+    const asVariant = variant && this.#variant(cells, variant, note);
+    if (pool !== undefined) {
+      const used = this.#items.claim(shortened(tidy(pool.name)), pool.id, pool.hint, ignore);
+      cells.uses = writePairs([{ name: used, value: "1" }]);
+    }
+    const name = own || asVariant?.name || "";
+    const code = cells.sku || hint;
+    cells.name = name && this.#items.claim(name, id, code, note);
+    if (own === "" && asVariant?.coded !== undefined) return asVariant.coded;
+    return name === "" || code === "" ? undefined : { name: withCode(name, code, ignore) };
+  }
+
+  /** Gives the cells their product and options. Returns the name that follows from them. */
+  #variant(
+    cells: ColumnCells,
+    { productId, product: given, options: all, label }: NonNullable<ShopItem["variant"]>,
+    note: Note,
+  ): { readonly name: string; readonly coded?: CodedNames } {
+    const plain = fitted(tidy(given), "name", note);
+    const product = this.#products.claim(plain, productId, productId, note);
+    if (all.length > optionsPerItem) note(`Only the first ${optionsPerItem} options are kept.`);
+    const options = all.slice(0, optionsPerItem).map(({ name, value }) => ({
+      name: fitted(tidy(name), "option", note),
+      value: fitted(tidy(value), "option", note),
+    }));
+    const { isInventory } = this.#shop.format;
+    if (!isInventory) Object.assign(cells, { product, options: writePairs(options) });
+    const ending = variantName("", tidy(label ?? optionsLabel(options)));
+    const name = withEnding(product, ending, cells.name ? ignore : note);
+    if (productId === given) return { name };
+    const coded = withCode(plain, productId, ignore);
+    return {
+      name,
+      coded: { name: withEnding(coded, ending, ignore), ...(!isInventory && { product: coded }) },
+    };
+  }
+
+  #title(html: string, note: Note): string {
+    if (html !== this.#description.html)
+      this.#description = { html, text: tidy(textOfHtml(html.slice(0, charactersRead))) };
+    const title = fitted(this.#description.text, "title", note);
+    if (!spoiledText.test(title)) return title;
+    note("The description is left out, because a wrong encoding has damaged it.");
+    return "";
+  }
+}

@@ -1,0 +1,84 @@
+/**
+ * Magento's catalog and its stock sources. A `configurable` product lists its variants, which are rows of their own:
+ * `sku=A,size=S|sku=B,size=M`. Rows with a store view only translate another row.
+ */
+import type { Note } from "../cells/file-notes.ts";
+import {
+  noteOtherPrice,
+  retiredBy,
+  type ShopFormat,
+  type ShopItem,
+  type ShopReader,
+  type ShopRow,
+  wholeIn,
+} from "./shop-format.ts";
+
+function open(): ShopReader {
+  const variants = new Map<string, NonNullable<ShopItem["variant"]>>();
+  const skus = new Set<string>();
+  return {
+    survey(row, { name: product = "" }) {
+      if (row("store_view_code") === "") skus.add(row("sku"));
+      if (product === "") return;
+      for (const variation of row("configurable_variations").split("|")) {
+        // A value may contain commas.
+        const pairs = variation.split(/,(?=\s*\w+=)/).map((pair) => {
+          const [name = "", ...value] = pair.split("=");
+          return { name: name.trim(), value: value.join("=").trim() };
+        });
+        const sku = pairs.find(({ name }) => name === "sku")?.value;
+        const options = pairs.filter(({ name, value }) => value !== "" && !/^(?:sku|default)$/.test(name));
+        if (sku !== undefined && !variants.has(sku))
+          variants.set(sku, { productId: row("sku"), product, options });
+      }
+    },
+    item(row, cells, note) {
+      const [id, type] = [row("sku"), row("product_type").toLowerCase()];
+      if (row("store_view_code") !== "" && skus.has(id)) return "it is another store view of an item";
+      if (type === "configurable") return "it is a product, whose variants are the items";
+      if (type === "grouped") return "it only groups other items";
+      if (type === "bundle") return "it is a bundle whose parts the buyer chooses";
+      if (cells.price !== row("special_price")) noteOtherPrice(row, note, "special_price");
+      const variant = variants.get(id);
+      return { id, ...(variant && { variant }) };
+    },
+  };
+}
+
+/** Magento does not sell units that are marked as out of stock. */
+const unlessOut =
+  (status: string) =>
+  (cell: string, row: ShopRow, note: Note): string => {
+    if (row(status) === "" || wholeIn(row(status)) !== 0 || !/[1-9]/.test(cell)) return cell;
+    note(`The quantity is read as 0, because ${JSON.stringify(status)} says that it is out of stock.`);
+    return "0";
+  };
+
+export const magentoCatalog: ShopFormat = {
+  name: "magento-catalog",
+  signs: ["sku", "product_type", "attribute_set_code|store_view_code|product_online"],
+  columns: {
+    name: ["name"],
+    sku: ["sku"],
+    title: ["description", "short_description"],
+    topic: ["categories"],
+    price: ["price"],
+    quantity: ["qty"],
+    retired: ["product_online"],
+  },
+  values: {
+    topic: (cell) => (cell.split(/[,|]/, 1)[0] ?? "").replace(/^.*\//s, ""),
+    quantity: unlessOut("is_in_stock"),
+    retired: retiredBy([1], [0, 2]),
+  },
+  open,
+};
+
+export const magentoSources: ShopFormat = {
+  name: "magento-stock-sources",
+  signs: ["source_code", "sku", "quantity"],
+  columns: { sku: ["sku"], location: ["source_code"], quantity: ["quantity"] },
+  values: { quantity: unlessOut("status") },
+  isInventory: true,
+  open: () => ({ item: () => ({ id: "" }) }),
+};

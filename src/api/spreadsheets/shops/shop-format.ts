@@ -1,0 +1,94 @@
+/**
+ * Describes the file of another shop system: how it is recognised, which heading is which column, and how its rows
+ * belong together. Headings are compared by their letters and digits only.
+ */
+import type { Note } from "../cells/file-notes.ts";
+import type { Pair } from "../cells/pair-list.ts";
+import type { ColumnCells, ItemColumn } from "../columns/item-columns.ts";
+
+/** The cell under the first of these headings that the file has; otherwise empty. */
+export type ShopRow = (...headings: readonly string[]) => string;
+
+export interface ShopItem {
+  /** Tells the item from others of the same name or sku. Empty: its sku does. */
+  readonly id: string;
+  /** What tells it from others of the same name in a few characters, if it has no sku. Default: `id`. */
+  readonly hint?: string;
+  /** They replace the row's own. A variant without a name is called after its product and options. */
+  readonly cells?: ColumnCells;
+  readonly variant?: {
+    /** Tells the product from others of the same name. */
+    readonly productId: string;
+    readonly product: string;
+    readonly options: readonly Pair[];
+    /** What stands after the product's name. Default: the values of the options. */
+    readonly label?: string;
+  };
+  /** The `id` and name of the item whose stock it shares, instead of having its own. */
+  readonly pool?: { readonly id: string; readonly name: string; readonly hint: string };
+}
+
+/** Reads one file. */
+export interface ShopReader {
+  /** Sees every row before any is read, because a row may depend on later ones. */
+  survey?(row: ShopRow, cells: ColumnCells): void;
+  /** Returns the row's item, or why the row is skipped, as the end of a sentence. */
+  item(row: ShopRow, cells: ColumnCells, note: Note): ShopItem | string;
+}
+
+export interface ShopFormat {
+  /** As replies name it. */
+  readonly name: string;
+  /** The file has all of these headings. `|` separates alternatives. */
+  readonly signs: readonly string[];
+  /**
+   * The headings of each column, the preferred one first. If the file has several prices, the user is asked. Columns
+   * that are not found are recognised as in any file, unless their list is empty.
+   */
+  readonly columns: Readonly<Partial<Record<ItemColumn, readonly string[]>>>;
+  /** Translates cells, unless the user has named their column. */
+  readonly values?: Readonly<Partial<Record<ItemColumn, (cell: string, row: ShopRow, note: Note) => string>>>;
+  /** The file has only stocks, of items that exist. */
+  readonly isInventory?: true;
+  /** The file's stores have all units of the shop, also those that another file has put at `default`. */
+  readonly listsAllStores?: true;
+  /** Prices have more decimals than the shop shows. */
+  readonly roundsPrices?: true;
+  /** Removes from a heading what does not count. */
+  readonly bareHeading?: (heading: string) => string;
+  /** The store whose quantities are in this column. */
+  storeOf?(heading: string): string | undefined;
+  /** Translates a cell of such a column. */
+  storeValue?(cell: string, store: string, row: ShopRow, note: Note): string;
+  open(): ShopReader;
+}
+
+/** A count or code that a spreadsheet may have formatted: `1.0`, `1,200`. Empty is 0, and any other text `NaN`. */
+export function wholeIn(cell: string): number {
+  const text = cell.normalize("NFKC").replace(/^'/, "");
+  return Number(
+    /^-?\d{1,3}(?:[ ,.']\d{3})+$/.test(text) ? text.replace(/[ ,.']/g, "") : text.replace(",", "."),
+  );
+}
+
+/** For the column `retired`, from one with the states of a shop. An unknown state is left for the import to refuse. */
+export const retiredBy =
+  (onSale: readonly (string | number)[], retired: readonly (string | number)[]) =>
+  (cell: string): string => {
+    if (cell === "") return "";
+    const state = Number.isNaN(wholeIn(cell)) ? cell.toLowerCase() : wholeIn(cell);
+    if ([...onSale, "true", "yes", "y"].includes(state)) return "no";
+    return [...retired, "false", "no", "n"].includes(state) ? "yes" : `status ${cell}`;
+  };
+
+/** Reads columns such as `Option1 Name` and `Option1 Value`, for the numbers from 1 to `count`. */
+export function numberedPairs(count: number, pairOf: (n: number) => Pair): readonly Pair[] {
+  return Array.from({ length: count }, (_, i) => pairOf(i + 1)).filter(({ value }) => value !== "");
+}
+
+/** For prices that the shop may charge instead of the one that is read. */
+export function noteOtherPrice(row: ShopRow, note: Note, ...headings: readonly string[]): void {
+  for (const heading of headings)
+    if (/[1-9]/.test(row(heading)))
+      note(`${JSON.stringify(heading)} is not applied: the item gets its regular price.`);
+}

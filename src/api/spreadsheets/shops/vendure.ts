@@ -1,0 +1,45 @@
+/**
+ * Vendure's file for importing products. A row without a name is another variant of the product above. Lists are
+ * separated by `|`. Of translated columns, such as `name:en`, the first is read.
+ */
+import type { ColumnCells } from "../columns/item-columns.ts";
+import type { ShopFormat, ShopReader } from "./shop-format.ts";
+
+const list = (cell: string): readonly string[] => cell.split("|").map((part) => part.trim());
+
+function open(): ShopReader {
+  let above: { readonly id: string; readonly cells: ColumnCells; readonly groups: readonly string[] };
+  above = { id: "", cells: {}, groups: [] };
+  return {
+    item(row, cells) {
+      if (cells.name) above = { id: row("slug") || row("sku"), cells, groups: list(row("optionGroups")) };
+      const { name = "", title = "", topic = "" } = above.cells;
+      const options = list(row("optionValues"))
+        // A group's name may be followed by its code: `size:shoe-size`.
+        .map((value, i) => ({ name: above.groups[i]?.split(":", 1)[0] || `Option ${i + 1}`, value }))
+        .filter(({ value }) => value !== "");
+      if (options.length === 0 || name === "") return { id: "", cells: { name, title, topic } };
+      return {
+        id: "",
+        cells: { name: "", title, topic },
+        variant: { productId: above.id, product: name, options },
+      };
+    },
+  };
+}
+
+export const vendure: ShopFormat = {
+  name: "vendure",
+  signs: ["name", "optionGroups", "optionValues", "sku"],
+  columns: {
+    name: ["name"],
+    sku: ["sku"],
+    title: ["description"],
+    topic: ["facets"],
+    price: ["price"],
+    quantity: ["stockOnHand"],
+  },
+  values: { topic: (cell) => /(?:^|\|)\s*category:([^|]*)/i.exec(cell)?.[1]?.trim() ?? "" },
+  bareHeading: (heading) => heading.replace(/:[a-z]{2}(?:_\w+)?$/i, ""),
+  open,
+};

@@ -1,0 +1,96 @@
+/**
+ * WooCommerce's export of products. A `variation` names its `variable` product by sku or as `id:12`. If the product
+ * counts the stock for its variations, it becomes a retired item that they use.
+ */
+import type { ColumnCells } from "../columns/item-columns.ts";
+import {
+  noteOtherPrice,
+  numberedPairs,
+  retiredBy,
+  type ShopFormat,
+  type ShopReader,
+  type ShopRow,
+} from "./shop-format.ts";
+
+/** WooCommerce has no limit. */
+const attributesRead = 20;
+
+/** A row may have several types: `variation, virtual`. */
+const is = (type: string, row: ShopRow): boolean =>
+  row("Type")
+    .toLowerCase()
+    .split(",")
+    .some((one) => one.trim() === type);
+const idOf = (row: ShopRow): string => (row("ID") === "" ? row("SKU") : `id:${row("ID")}`);
+const inheritsStock = ({ quantity = "" }: ColumnCells): boolean => /^(?:parent)?$/i.test(quantity);
+
+function open(): ShopReader {
+  const parents = new Map<string, { readonly id: string; readonly cells: ColumnCells }>();
+  /** Products, as variations without a stock of their own name them. */
+  const shared = new Set<string>();
+  return {
+    survey(row, cells) {
+      if (is("variation", row) && inheritsStock(cells)) shared.add(row("Parent"));
+      if (!is("variable", row)) return;
+      for (const key of [idOf(row), row("SKU")]) if (key !== "") parents.set(key, { id: idOf(row), cells });
+    },
+    item(row, cells, note) {
+      const id = idOf(row);
+      if (is("grouped", row)) return "it only groups other items";
+      if (is("variable", row)) {
+        if (!cells.quantity || !(shared.has(id) || shared.has(row("SKU"))))
+          return "it is a product, whose variants are the items";
+        note("The product's stock becomes a retired item, which its variants use.");
+        return { id, hint: row("ID"), cells: { price: "0", retired: "yes" } };
+      }
+      if (cells.price !== row("Sale price")) noteOtherPrice(row, note, "Sale price");
+      if (!is("variation", row)) return { id, hint: row("ID") };
+      const parent = parents.get(row("Parent"));
+      const quantity = inheritsStock(cells) ? "" : (cells.quantity ?? "");
+      if (parent === undefined) {
+        note("The variant's product is not in the file, so it is read as an item by itself.");
+        return { id, hint: row("ID"), cells: { quantity } };
+      }
+      const { name: product = "", sku, title = "", topic = "", retired } = parent.cells;
+      const options = numberedPairs(attributesRead, (n) => ({
+        name: row(`Attribute ${n} name`),
+        value: row(`Attribute ${n} value(s)`).replaceAll("\\,", ","),
+      }));
+      const isPooled = quantity === "" && Boolean(parent.cells.quantity);
+      return {
+        id,
+        hint: row("ID"),
+        cells: {
+          quantity,
+          title: cells.title || title,
+          topic: cells.topic || topic,
+          ...(cells.name === product && { name: "" }),
+          ...(retired === "yes" && { retired }),
+        },
+        variant: { productId: parent.id, product, options },
+        ...(isPooled && { pool: { id: parent.id, name: product, hint: sku || parent.id.slice(3) } }),
+      };
+    },
+  };
+}
+
+export const wooCommerce: ShopFormat = {
+  name: "woocommerce",
+  signs: ["ID|SKU", "Type", "Regular price", "Parent|Published"],
+  columns: {
+    name: ["Name"],
+    sku: ["SKU"],
+    title: ["Description", "Short description"],
+    topic: ["Categories"],
+    price: ["Regular price"],
+    quantity: ["Stock"],
+    retired: ["Published"],
+  },
+  values: {
+    // The export writes line breaks as `\n`.
+    title: (cell) => cell.replaceAll("\\n", " "),
+    topic: (cell) => (cell.split(/(?<!\\),/, 1)[0] ?? "").replaceAll("\\,", ",").replace(/^.*>/s, "").trim(),
+    retired: retiredBy([1], [0, -1, 2]),
+  },
+  open,
+};

@@ -1,0 +1,9 @@
+/** The thread that reads one workbook. */
+import { parentPort, workerData } from "node:worker_threads";
+import type { ThreadData } from "../../../lib/threads/start-thread.ts";
+import { lowerThreadPriority } from "../../../lib/threads/thread-priority.ts";
+import { readSheetTexts } from "./workbook-sheets.ts";
+
+lowerThreadPriority();
+const outcome = await readSheetTexts((workerData as ThreadData<Uint8Array>).data);
+parentPort?.postMessage(outcome, "problem" in outcome ? [] : outcome.map(({ bytes }) => bytes.buffer));

@@ -1,0 +1,39 @@
+/**
+ * The features of a market. Add a new one at the end: their order decides in which order they act at a tick, and how a
+ * state is encoded.
+ */
+import { access } from "../features/access/feature.ts";
+import { changes } from "../features/changes/feature.ts";
+import { customers } from "../features/customers/feature.ts";
+import { holds } from "../features/holds/feature.ts";
+import { payments } from "../features/holds/payments.ts";
+import { imports } from "../features/imports/feature.ts";
+import { items } from "../features/items/feature.ts";
+import { locations } from "../features/items/locations.ts";
+import { products } from "../features/items/products.ts";
+import { live } from "../features/live/feature.ts";
+import { orders } from "../features/orders/feature.ts";
+import { returns } from "../features/orders/returns.ts";
+import { reports } from "../features/reports/feature.ts";
+import { waitingLists } from "../features/waiting-lists/feature.ts";
+import { sales } from "../features/waiting-room/feature.ts";
+import { webhooks } from "../features/webhooks/feature.ts";
+
+export const features = [
+  items,
+  orders,
+  returns,
+  holds,
+  customers,
+  imports,
+  changes,
+  webhooks,
+  access,
+  locations,
+  products,
+  sales,
+  waitingLists,
+  payments,
+  live,
+  reports,
+] as const;

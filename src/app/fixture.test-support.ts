@@ -1,0 +1,181 @@
+import type { LineRequest } from "../features/orders/order-request.ts";
+import type { Hash128 } from "../lib/hash128.ts";
+import { formatHash, HashSum } from "../lib/hash128.ts";
+import { sessionId } from "../lib/units.ts";
+import type { JournalRow } from "../market/changes/change.ts";
+import { erasuresIn, journalWithout, withoutCustomer } from "../market/changes/erased-rows.ts";
+import type { ApplyResult } from "../market/core/apply.ts";
+import type { MarketDefinition } from "../market/definition/definition.ts";
+import type { ItemReference } from "../market/items/item-reference.ts";
+import { lookUpItem } from "../market/items/item-table.ts";
+import type { Market } from "../market/state/market.ts";
+import { itemRow } from "../market/state/market.ts";
+import { orderIndex } from "../market/state/order-numbers.ts";
+import type { StoredReply } from "../market/state/reply.ts";
+import type { RowChanges } from "../market/state/state.ts";
+import { StoredRowCache } from "../market/state/stored-rows.ts";
+import { KeyedRows } from "../market/tables/keyed-rows.ts";
+import type { CancellationRow, ItemRow, OrderRow } from "../market/tables/rows.ts";
+import { cancellationHash, itemsTable, orderHash, sessionsTable } from "../market/tables/rows.ts";
+import type { Table } from "../market/tables/table.ts";
+import type { RequestId } from "../market/values/request-id.ts";
+import type { Command, CommandOf, JournalChange, Reply } from "./schema.ts";
+import { apply, emptyMarket, latestRules, schema } from "./schema.ts";
+
+export const at = 1_700_000_000_000;
+
+export const goods: MarketDefinition = {
+  name: "goods",
+  resource: "goods",
+  currency: "USD",
+  sides: ["buy", "sell"],
+  maxQuantity: 100,
+  maxPerOrder: 40,
+  restock: { everyTicks: 3, when: 2, to: 20 },
+  items: [
+    { name: "Lamp", priceMinor: 500, quantity: 10, topic: "Home" },
+    { name: "Rope", priceMinor: 150, quantity: 50, title: "A Long rope" },
+    { name: "Äpfel", priceMinor: 3, quantity: 0 },
+  ],
+};
+
+/** Applies commands to one market and keeps every returned row, as a store would. */
+export class Shop {
+  readonly market: Market;
+  readonly orders: OrderRow[] = [];
+  readonly cancellations: CancellationRow[] = [];
+  readonly journal: JournalRow<JournalChange>[] = [];
+  readonly tables = new Map(schema.tables.map((each) => [each.name, new KeyedRows(each)]));
+  readonly keyAnswers: StoredReply[] = [];
+  readonly sessionAnswers = new Map<string, StoredReply>();
+  readonly closed: number[] = [];
+  lastRows: RowChanges | undefined;
+  /** Those that the last entry changed. */
+  lastItems: readonly ItemRow[] = [];
+  readonly #known = new StoredRowCache(schema);
+
+  /** The market continues with the orders, the journal and the answers of `before`. */
+  constructor(market: Market = emptyMarket(), before?: Shop) {
+    this.market = market;
+    if (before === undefined) return;
+    this.orders.push(...before.orders);
+    this.journal.push(...before.journal);
+    const { orders, cancellations, journal, keyAnswers: answers } = before;
+    this.#known.remember({ orders, cancellations, journal, answers });
+  }
+
+  run(commands: readonly Command[]): ApplyResult<Reply> {
+    const applied = apply(this.market, { at, commands }, this.#known);
+    this.#keep(applied.rows);
+    this.lastItems = applied.items;
+    return applied;
+  }
+
+  /** Continues under other limits than those of any version. */
+  overrideRules(rules: Readonly<Record<string, number>>): void {
+    for (const name of Object.keys(rules))
+      if (!(name in this.market.rules)) throw new Error(`no rule ${name}`);
+    this.market.rules = { ...this.market.rules, ...rules };
+  }
+
+  /** As a store has them. */
+  rowsOf<Row>({ name }: Table<Row>): KeyedRows<Row> {
+    return this.tables.get(name) as KeyedRows<Row>;
+  }
+
+  /** Apply one command as a separate entry. */
+  runOne(command: Command): Reply {
+    const [reply] = this.run([command]).replies;
+    if (reply === undefined) throw new Error("a command without a reply");
+    return reply;
+  }
+
+  /** The state hash, recomputed from all rows. */
+  recomputedHash(): string {
+    const sum = new HashSum();
+    for (const rows of this.tables.values()) for (const row of rows.values()) sum.add(rows.table.hash(row));
+    for (const row of this.orders) sum.add(orderHash(row));
+    for (const row of this.cancellations) sum.add(cancellationHash(row));
+    for (const row of this.journal) sum.add(schema.journalHash(row));
+    for (const answer of [...this.keyAnswers, ...this.sessionAnswers.values()])
+      sum.add(schema.answerHash(answer));
+    return formatHash(sum.value());
+  }
+
+  #keep(rows: RowChanges): void {
+    this.lastRows = rows;
+    this.#known.remember(rows);
+    for (const { table: name, removed, rows: changed } of rows.tables) {
+      const kept = this.rowsOf(schema.tableNamed(name));
+      for (const key of removed) kept.delete(key);
+      for (const row of changed) kept.set(row);
+      if (name === sessionsTable.name) this.closed.push(...removed.map(([session]) => Number(session)));
+    }
+    this.orders.push(...rows.orders);
+    this.cancellations.push(...rows.cancellations);
+    this.journal.push(...(rows.journal as JournalRow<JournalChange>[]));
+    for (const { orders, rows: erased, changes } of erasuresIn(rows.journal)) {
+      for (const i of orders.map((number) => orderIndex(this.orders, number)))
+        this.orders[i] = withoutCustomer(this.orders[i] as OrderRow);
+      for (const [i, row] of this.journal.entries())
+        if (changes.includes(row.position))
+          this.journal[i] = journalWithout(schema, row, erased) as JournalRow<JournalChange>;
+    }
+    for (const { session, sequence } of rows.forgotten) this.sessionAnswers.delete(`${session}/${sequence}`);
+    for (const answer of rows.answers) {
+      if (answer.id.kind === "key") this.keyAnswers.push(answer);
+      else this.sessionAnswers.set(`${answer.id.session}/${answer.id.sequence}`, answer);
+    }
+  }
+}
+
+export function changedItems({ tables }: Pick<RowChanges, "tables">): readonly ItemRow[] {
+  return (tables.find(({ table: name }) => name === itemsTable.name)?.rows ?? []) as readonly ItemRow[];
+}
+
+/** The same changes with other rows of items. */
+export function withItems(rows: RowChanges, items: readonly ItemRow[]): RowChanges {
+  const others = rows.tables.filter(({ table: name }) => name !== itemsTable.name);
+  return { ...rows, tables: [...others, { table: itemsTable.name, removed: [], rows: items }] };
+}
+
+/** Find an item's row by id, sku or name, ignoring the case of A–Z. */
+export function findItem(market: Market, reference: ItemReference): ItemRow | undefined {
+  const item = lookUpItem(market, reference);
+  return item === undefined ? undefined : itemRow(item);
+}
+
+/** A market with `definition` at position 1 and session 2 open. */
+export function openShop(definition: MarketDefinition = goods, rules: number = latestRules): Shop {
+  const shop = new Shop();
+  shop.run([{ kind: "found", rules, definition }, { kind: "open-session" }]);
+  return shop;
+}
+
+export const tick: Command = { kind: "tick" };
+
+export function inSession(sequence: number, session = 2): RequestId {
+  return { kind: "session", session: sessionId(session), sequence };
+}
+
+export function underKey(word: number): RequestId {
+  const key: Hash128 = [word, 1, 2, 3];
+  return { kind: "client", key, earlier: [] };
+}
+
+export function named(name: string, quantity: number, limitMinor?: number): LineRequest {
+  const item = { kind: "name", name } as const;
+  return limitMinor === undefined ? { item, quantity } : { item, quantity, limitMinor };
+}
+
+export function order(
+  id: RequestId,
+  side: "buy" | "sell",
+  ...lines: readonly LineRequest[]
+): CommandOf<"place"> {
+  return { kind: "place", id, side, shape: lines.length === 1 ? "single" : "lines", lines };
+}
+
+export function acknowledgement(below: number, open: readonly number[] = [], session = 2): Command {
+  return { kind: "acknowledge", session: sessionId(session), below, open };
+}

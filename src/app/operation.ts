@@ -1,0 +1,32 @@
+/** What the listed features offer to a market's operator: subcommands, settings, events and metrics. */
+
+import type { EventKind, EventOf } from "../lib/event.ts";
+import type { Family } from "../lib/metric.ts";
+import type { Feature } from "../market/core/feature.ts";
+import { features } from "./features.ts";
+
+/** In the order in which help texts list them. */
+const newestFirst: readonly Feature[] = features.toReversed();
+
+/** The entries of one table of all features, each with its key and the name of its feature. */
+function collect<Entry>(tableOf: (feature: Feature) => Readonly<Record<string, Entry>> | undefined) {
+  return newestFirst.flatMap((feature) =>
+    Object.entries(tableOf(feature) ?? {}).map(([name, entry]) => ({
+      ...entry,
+      name,
+      feature: feature.name,
+    })),
+  );
+}
+
+export const featureSubcommands = collect(({ subcommands }) => subcommands);
+export const featureSettings = collect(({ settings }) => settings);
+export const featureEvents = collect<EventKind>(({ events }) => events);
+
+type EventsOf<F> = F extends Required<Pick<Feature, "events">> ? EventOf<F["events"]> : never;
+export type FeatureEvent = EventsOf<(typeof features)[number]>;
+
+/** The metrics of order replicas. */
+export const featureGauges: Readonly<Record<string, Family>> = Object.fromEntries(
+  collect(({ gauges }) => gauges).map(({ name, help }) => [name, { type: "gauge", help }]),
+);

@@ -1,0 +1,157 @@
+/**
+ * The market with all listed features: its types and encodings, and the kernel's functions for it. Processes import this
+ * file, and name no feature.
+ */
+
+import { ByteReader, ByteWriter, DecodeError } from "../lib/bytes.ts";
+import { type Codec, integer, type ValueOf } from "../lib/codec.ts";
+import type { Actor } from "../market/changes/actor.ts";
+import { type acted, actorsSince } from "../market/changes/actor.ts";
+import type { ChangeRow } from "../market/changes/change.ts";
+import { type ApplyResult, applyBatch, type Batch } from "../market/core/apply.ts";
+import type { AnyCommand } from "../market/core/command.ts";
+import type { KernelCommand } from "../market/core/kernel-commands.ts";
+import { assemble, type Schema } from "../market/core/schema.ts";
+import { createMarket, type Market, replaceMarket } from "../market/state/market.ts";
+import type {
+  AnyReply,
+  OneOf,
+  plainReplies,
+  Refused,
+  Replayed,
+  sessionOpened,
+} from "../market/state/reply.ts";
+import type { MarketState } from "../market/state/state.ts";
+import type { StoredRows } from "../market/state/stored-rows.ts";
+import type { RequestId } from "../market/values/request-id.ts";
+import { requestIdText } from "../market/values/request-id.ts";
+import { features } from "./features.ts";
+
+export const schema: Schema = assemble(features);
+export const { latestRules, rulesOf } = schema;
+
+export const knowsRules = (version: number): boolean => version >= 1 && version <= latestRules;
+
+type Listed = (typeof features)[number];
+type Commands = Listed["commands"][number];
+type Guards = Extract<Listed, { readonly guards: unknown }>["guards"];
+type ValuesOf<T> = T extends unknown ? T[keyof T] : never;
+type Ticking = Extract<Listed, { readonly tick: unknown }>["tick"];
+
+export type Command = (KernelCommand | ValueOf<Commands>) & { readonly by?: Actor };
+export type CommandOf<Kind extends Command["kind"]> = Extract<Command, { readonly kind: Kind }>;
+/** The commands whose answers are remembered. */
+export type IdentifiedCommand = Extract<Command, { readonly id: RequestId }>;
+export type Refusal =
+  | OneOf<(Commands | ValuesOf<Guards>)["refusals"]>
+  | ValueOf<Extract<Listed, { readonly gate: unknown }>["gate"]["refusal"]>;
+/** What a feature's command answers. */
+export type Decision = OneOf<Commands["replies"]> | Refused<Refusal>;
+export type Reply =
+  | Decision
+  | Replayed<Decision>
+  | OneOf<typeof plainReplies>
+  | ValueOf<typeof sessionOpened>;
+export type JournalChange = OneOf<(Commands | Ticking)["changes"]> | ValueOf<typeof acted>;
+export type FeatureQuery = OneOf<Listed["queries"]>;
+
+/** The market before its first command. */
+export const emptyMarket = (): Market => createMarket(schema);
+
+export const restoreMarket = (state: MarketState): Market => replaceMarket(emptyMarket(), state);
+
+/** See market/core/apply.ts. */
+export const apply = (market: Market, batch: Batch<Command>, stored: StoredRows): ApplyResult<Reply> =>
+  applyBatch(schema, market, batch, stored) as ApplyResult<Reply>;
+
+/** An older replica could not read a later command, so it may enter the log only when the market has adopted this version. */
+export function requiredRules(command: AnyCommand): number {
+  const { since } = schema.kindOf(command);
+  return Math.max(
+    typeof since === "number" ? since : since(command),
+    command.by === undefined ? 1 : actorsSince,
+  );
+}
+
+/** The commands that the leader adds to a tick. */
+export function proposedWithTick(market: Market): readonly Command[] {
+  return schema.commands.flatMap(({ name: kind, propose }) => {
+    const body = propose?.(market);
+    return body === undefined ? [] : [{ kind, ...body } as Command];
+  });
+}
+
+/** See market/values/work.ts. With a market, it includes what depends on that. */
+export function commandWork(command: AnyCommand, market?: Market): number {
+  const { work, workIn } = schema.kindOf(command);
+  return (typeof work === "number" ? work : work(command)) + ((market && workIn?.(market, command)) ?? 0);
+}
+
+/** For `log show`. */
+export function commandText(command: AnyCommand): string {
+  const { key, buyer } = command.by ?? {};
+  const by = key === undefined ? "" : `, by ${buyer === undefined ? "" : "a buyer of "}key ${key.name}`;
+  const text = schema.kindOf(command).describe(command) + by;
+  return command.id === undefined ? text : `${text} (${requestIdText(command.id)})`;
+}
+
+export const replyText = (reply: AnyReply): string => schema.kindOfReply(reply).describe(reply);
+
+/** Reused by every encoding. */
+const scratch = new ByteWriter(4_096);
+
+function encode<T>(codec: Codec<T>, value: T): Uint8Array {
+  scratch.reset();
+  codec.write(scratch, value);
+  return scratch.copy();
+}
+
+/** Throws `DecodeError` unless the bytes are exactly one value. */
+function decode<T>(codec: Pick<Codec<T>, "read">, bytes: Uint8Array): T {
+  const reader = new ByteReader(bytes);
+  const decoded = codec.read(reader);
+  reader.end();
+  return decoded;
+}
+
+export const encodeCommand = (command: Command): Uint8Array => encode(schema.command, command);
+export const decodeCommand = (bytes: Uint8Array): Command => decode(schema.command, bytes) as Command;
+export const encodeReply = (reply: Reply): Uint8Array => encode(schema.reply, reply);
+export const decodeReply = (bytes: Uint8Array): Reply => decode(schema.reply, bytes) as Reply;
+
+export const readChangeRow = schema.changeRow.read as (reader: ByteReader) => ChangeRow<JournalChange>;
+
+/** The first byte of every entry. This program refuses any other version. */
+const batchVersion = 2;
+
+/** A log entry's payload. A front-end encodes each command once, and the leader joins them. `at` is in Unix milliseconds. */
+export function encodeBatch(at: number, commands: readonly Uint8Array[]): Uint8Array {
+  scratch.reset();
+  scratch.u8(batchVersion);
+  scratch.varint(at);
+  scratch.varint(commands.length);
+  // Commands are copied once, to where they stay.
+  const payload = new Uint8Array(commands.reduce((size, each) => size + each.length, scratch.length));
+  payload.set(scratch.peek());
+  let offset = scratch.length;
+  for (const each of commands) {
+    payload.set(each, offset);
+    offset += each.length;
+  }
+  return payload;
+}
+
+function readBatch(reader: ByteReader): Batch<Command> {
+  const version = reader.u8();
+  if (version !== batchVersion) throw new DecodeError(`unknown entry version ${version}`);
+  const at = reader.varint();
+  const count = integer(0, reader.remaining, "a number of commands").read(reader);
+  const commands: Command[] = [];
+  while (commands.length < count) commands.push(schema.command.read(reader) as Command);
+  return { at, commands };
+}
+
+/** The leader's time of an encoded batch. */
+export const batchTime = (bytes: Uint8Array): number => new ByteReader(bytes, 1).varint();
+
+export const decodeBatch = (bytes: Uint8Array): Batch<Command> => decode({ read: readBatch }, bytes);

@@ -1,0 +1,61 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { CommandFailure } from "../../lib/command-line/command-failure.ts";
+import { asInvoked, bannerNote } from "./invocation.ts";
+import { requireFlagsPassedOn } from "./parse.ts";
+
+test("messages show commands in the form that the user types", () => {
+  const forms = [
+    [undefined, "bazaar up --port N", "bazaar status"],
+    ["test", "bazaar up --port N", "bazaar status"],
+    ["start", "npm start -- --port N", "npx bazaar status"],
+    ["bazaar", "npm run bazaar -- up --port N", "npm run bazaar -- status"],
+    ["npx", "npx bazaar up --port N", "npx bazaar status"],
+  ] as const;
+  for (const [npm_lifecycle_event, up, status] of forms) {
+    const told = asInvoked("Try `bazaar up --port N` or `bazaar status`.", { npm_lifecycle_event });
+    assert.equal(told, `Try \`${up}\` or \`${status}\`.`);
+  }
+});
+
+test("an installed package does not mention npm scripts of a checkout", () => {
+  const text = "npm run bazaar -- kill all, then `npm start -- --data lessons`, or `npm start`";
+  const npx = { npm_lifecycle_event: "npx" };
+  assert.equal(asInvoked(text, npx, false), text);
+  assert.equal(
+    asInvoked(text, npx, true),
+    "npx bazaar kill all, then `npx bazaar up --data lessons`, or `npx bazaar up`",
+  );
+  assert.match(asInvoked(text, {}, true), /^bazaar kill all, .*`bazaar up`$/);
+});
+
+test("flags that npm did not pass on are detected", () => {
+  const refusal = (words: readonly string[], environment: NodeJS.ProcessEnv): string | undefined => {
+    try {
+      requireFlagsPassedOn(words, environment);
+      return undefined;
+    } catch (error) {
+      assert.ok(error instanceof CommandFailure);
+      return [error.message, ...error.advice].join(" ");
+    }
+  };
+  const started = { npm_lifecycle_event: "start", npm_config_port: "true", npm_config_log_keep: "9" };
+  assert.match(refusal(["up", "9001"], started) ?? "", /--port and --log-keep.*`npm start -- --port …`/);
+  assert.equal(refusal(["up", "--port", "9001", "--log-keep=3"], started), undefined, "they are there");
+  assert.equal(refusal(["status"], started), undefined, "it has no such flag");
+  assert.equal(refusal(["up"], { ...started, npm_lifecycle_event: "npx" }), undefined, "npx keeps nothing");
+  assert.equal(refusal(["up"], { npm_lifecycle_event: "start", npm_config_cache: "/x" }), undefined, "npm's");
+});
+
+test("the warning about npm's lines appears only under npm run, unless it is silent", () => {
+  const run = { npm_package_name: "bazaar", npm_lifecycle_event: "bazaar" };
+  assert.match(bannerNote(run) ?? "", /use `npx bazaar`/);
+  for (const other of [
+    { ...run, npm_config_loglevel: "silent" },
+    { ...run, npm_config_json: "true" },
+    { ...run, npm_lifecycle_event: "npx" },
+    { ...run, npm_package_name: "my-shop" },
+    {},
+  ])
+    assert.equal(bannerNote(other), undefined);
+});

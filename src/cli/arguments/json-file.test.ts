@@ -1,0 +1,117 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import fc from "fast-check";
+import { byDepth } from "../../lib/depth.test-support.ts";
+import { decodeTextFile, parseJsonText } from "./json-file.ts";
+
+const text = '{\n  "name": "Käse 🧀"\n}';
+const utf16 = Buffer.from(text, "utf16le");
+
+for (const [what, bytes] of [
+  ["UTF-8", Buffer.from(text)],
+  ["UTF-8 with a byte order mark", Buffer.from(`\ufeff${text}`)],
+  ["UTF-16 with a byte order mark", Buffer.concat([Buffer.of(0xff, 0xfe), utf16])],
+  ["UTF-16 without one", utf16],
+  ["UTF-16, big-endian", Buffer.concat([Buffer.of(0xfe, 0xff), Buffer.from(utf16).swap16()])],
+  ["UTF-16, big-endian, without a byte order mark", Buffer.from(utf16).swap16()],
+] as const) {
+  test(`a file in ${what} is read`, () => assert.deepEqual(decodeTextFile(bytes), { ok: true, text }));
+}
+
+test("an empty file is an empty text", () => {
+  assert.deepEqual(decodeTextFile(Buffer.of()), { ok: true, text: "" });
+});
+
+for (const [what, bytes, problem] of [
+  [
+    "a code page",
+    Buffer.from('{\n  "name": "Käse"\n}', "latin1"),
+    /^is not UTF-8: the byte 0xE4 in line 2 .* Save the file as UTF-8/,
+  ],
+  ["UTF-8 that is cut off", Buffer.from("ä").subarray(0, 1), /^is not UTF-8: the byte 0xC3 in line 1/],
+  ["UTF-32", Buffer.of(0xff, 0xfe, 0, 0, 0x7b, 0, 0, 0), /^is in UTF-32/],
+  ["UTF-32 without a mark", Buffer.of(0x7b, 0, 0, 0, 0x7d, 0, 0, 0), /^is in UTF-32/],
+  ["half of UTF-16", Buffer.of(0xff, 0xfe, 0x7b), /^is invalid UTF-16/],
+] as const) {
+  test(`a file in ${what} is refused`, () => {
+    const decoded = decodeTextFile(bytes);
+    assert.ok(!decoded.ok);
+    assert.match(decoded.problem, problem);
+  });
+}
+
+test("any bytes are decoded or refused with a message", () => {
+  fc.assert(
+    fc.property(fc.uint8Array({ maxLength: 12 }), (bytes) => {
+      const decoded = decodeTextFile(bytes);
+      assert.ok(
+        decoded.ok ? decoded.text.isWellFormed() : decoded.problem.endsWith("Save the file as UTF-8."),
+      );
+    }),
+    { numRuns: byDepth(200, 2_000) },
+  );
+});
+
+test("a duplicate field is reported with its path, in every notation", () => {
+  const text = `{"a": 1, "b": [{"c": "c"}, {"c": [{}], "\\u0063": {"c": 2}}], "c": {"a": [1, 2]}, "a": 3}`;
+  const parsed = parseJsonText(text);
+  assert.deepEqual(parsed, { ok: true, value: JSON.parse(text), repeated: ["b[1].c", "a"] });
+});
+
+for (const [text, problem] of [
+  ["", "Unexpected end of JSON input"],
+  ['{\n "price": NaN}', 'Unexpected "NaN" (line 2 column 11)'],
+  ["// the market\n{}", 'Unexpected "/" (line 1 column 1)'],
+  ['{"a":\u00a01}', "Unexpected character U+00A0 (line 1 column 6)"],
+  ['{"a": [\n  1,\n]}', 'Unexpected "]" (line 3 column 1)'],
+  ['{"a": }', 'Unexpected "}" (line 1 column 7)'],
+  ['{\n "price": 4,50,\n "b": 1}', "4,50 needs a point instead of the comma (line 2 column 8)"],
+  ['{"a": 1,\n}', "Expected double-quoted property name in JSON at position 9 (line 2 column 1)"],
+] as const) {
+  test(`the error in ${JSON.stringify(text)} is reported with its place: ${problem}`, () => {
+    assert.deepEqual(parseJsonText(text), { ok: false, problem });
+  });
+}
+
+test("nesting that is too deep for the stack is parsed, or refused with a message", () => {
+  const open = "[".repeat(100_000);
+  assert.equal(parseJsonText(open + "]".repeat(100_000)).ok, true);
+  const refused = parseJsonText(`${open}NaN`);
+  assert.match(refused.ok ? "" : refused.problem, /Unexpected token 'N'/);
+});
+
+test("valid JSON gives the same value as JSON.parse, without false duplicates", () => {
+  fc.assert(
+    fc.property(fc.json(), (text) => {
+      assert.deepEqual(parseJsonText(text), { ok: true, value: JSON.parse(text), repeated: [] });
+    }),
+  );
+});
+
+test("every other text gives a message", () => {
+  const pieces = fc.constantFrom(
+    "{",
+    "}",
+    "[",
+    "]",
+    ",",
+    ":",
+    '"',
+    "\\",
+    "a",
+    "1",
+    "-",
+    ".",
+    " ",
+    "\n",
+    "\u00a0",
+    "null",
+  );
+  fc.assert(
+    fc.property(fc.array(pieces, { maxLength: 12 }), (parts) => {
+      const parsed = parseJsonText(parts.join(""));
+      assert.ok(parsed.ok || /\(line \d+ column \d+\)|Unexpected end/.test(parsed.problem), parts.join(""));
+    }),
+    { numRuns: byDepth(200, 2_000) },
+  );
+});

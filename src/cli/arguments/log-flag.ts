@@ -1,0 +1,64 @@
+/** The flags `--log` and `--join` of `up`: a protocol, or the address of an external engine. */
+import { usageFailure } from "../../lib/command-line/command-failure.ts";
+import { choice, type Flag } from "../../lib/command-line/flags.ts";
+import {
+  type EngineScheme,
+  engineSchemes,
+  isEngineUrl,
+  parseEngineUrl,
+} from "../../replication/external/port/engine-url.ts";
+
+export interface ChosenLog {
+  readonly engine: "embedded" | "course" | EngineScheme;
+  /** The address of an external engine. */
+  readonly url?: string;
+}
+
+const embedded: ChosenLog = { engine: "embedded" };
+
+export function logFlag(help: string): Flag<ChosenLog> {
+  const protocol = choice(["embedded", "course"], help);
+  const parse = (name: string, text: string): ChosenLog => {
+    if (isEngineUrl(text)) return parseUrl(name, text);
+    // Otherwise the hint would be a name of a protocol, not what is missing, and would show a password.
+    if (/[:.=]/.test(text))
+      throw usageFailure(
+        `An address in --${name} begins with ${engineSchemes.map((one) => `${one}://`).join(" or ")}.`,
+      );
+    return { engine: protocol.parse(name, text) ?? "embedded" };
+  };
+  return { help, placeholder: "embedded|URL|course", default: embedded, defaultText: "embedded", parse };
+}
+
+/** Only an address is allowed. */
+export function engineFlag(help: string): Flag<ChosenLog | undefined> {
+  return { help, placeholder: "URL", default: undefined, parse: parseUrl };
+}
+
+/** An address, or `embedded` for none. */
+export function optionalEngineFlag(help: string): Flag<ChosenLog | undefined> {
+  return {
+    ...engineFlag(help),
+    parse: (name, text) => (text === "embedded" ? undefined : parseUrl(name, text)),
+  };
+}
+
+/**
+ * Every user of the machine sees a command's words, so the password may be in the environment instead: then the address has
+ * only the user's name.
+ */
+function withPassword(text: string, password = process.env.BAZAAR_LOG_PASSWORD): string {
+  if (password === undefined) return text;
+  return text.replace(
+    /^([a-z]+:\/\/[^:@/]+)@/,
+    `$1:${encodeURIComponent(password).replaceAll("$", "$$$$")}@`,
+  );
+}
+
+function parseUrl(name: string, given: string): ChosenLog {
+  const text = withPassword(given);
+  const address = parseEngineUrl(text);
+  // The text may contain a password.
+  if (typeof address === "string") throw usageFailure(`The address in --${name} ${address}.`);
+  return { engine: address.scheme, url: text };
+}

@@ -1,0 +1,160 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { featureSettings, featureSubcommands } from "../../app/operation.ts";
+import { CommandFailure } from "../../lib/command-line/command-failure.ts";
+import { editDistance, nearest } from "../../lib/nearest.ts";
+import { defaultSegmentBytes } from "../../replication/wal/segments.ts";
+import { loadProgram } from "../subcommand-program.ts";
+import { helpText, parseCommandLine } from "./parse.ts";
+import { resolveFlags } from "./settings.ts";
+import { subcommands } from "./subcommand-table.ts";
+
+async function parse(words: readonly string[]) {
+  const parsed = parseCommandLine(words);
+  assert.ok(parsed.kind === "run");
+  return { ...parsed, ...(await resolveFlags(parsed, {})) };
+}
+
+async function refusal(...words: string[]): Promise<string> {
+  try {
+    await parse(words);
+  } catch (error) {
+    assert.ok(error instanceof CommandFailure);
+    assert.equal(error.exitCode, 2);
+    return [error.message, ...error.advice].join("\n");
+  }
+  return assert.fail(`${words.join(" ")} was accepted`);
+}
+
+test("flags are parsed by their kinds, and missing ones have their defaults", async () => {
+  const parsed = await parse(["up", "--port", "9000", "--market=toys"]);
+  assert.deepEqual(parsed.flags, {
+    market: "toys",
+    dialect: undefined,
+    port: 9_000,
+    host: "127.0.0.1",
+    "tls-cert": undefined,
+    "tls-key": undefined,
+    "keep-alive": 65,
+    "allow-origin": [],
+    "guard-sells": false,
+    "no-token": false,
+    "allow-private-webhooks": false,
+    "longest-hold": undefined,
+    "units-per-hold": undefined,
+    "offer-seconds": undefined,
+    access: undefined,
+    "trust-proxy": [],
+    orders: undefined,
+    log: { engine: "embedded" },
+    frontends: 1,
+    catalogs: 2,
+    cache: undefined,
+    "host-name": undefined,
+    "host-address": undefined,
+    join: undefined,
+    "create-on": undefined,
+    console: undefined,
+    control: false,
+    lab: false,
+    print: "text",
+    "log-level": "info",
+    "access-log": false,
+    "log-keep": 256,
+    "log-segment": 64,
+    archive: undefined,
+    "archive-keep": 7,
+    "auto-restore": false,
+    "ignore-archived": [],
+    data: "data",
+  });
+});
+
+test("a repeatable flag has all its values", async () => {
+  const parsed = await parse(["up", "--allow-origin", "https://a.example", "--allow-origin=*"]);
+  assert.deepEqual(parsed.flags["allow-origin"], ["https://a.example", "*"]);
+  assert.match(await refusal("up", "--allow-origin="), /--allow-origin must not be empty/);
+});
+
+test("a cache may be off, and sizes of the log may be fractions of a mebibyte", async () => {
+  const parsed = await parse(["up", "--cache", "off", "--log-keep", "0.5", "--log-segment=0.0625"]);
+  const { cache, "log-keep": kept, "log-segment": segment } = parsed.flags;
+  assert.deepEqual([cache, kept, segment], [0, 0.5, 0.0625]);
+  assert.match(helpText("up"), /--cache N\|off .* \(default: as many as fit into 64 MiB\)/);
+});
+
+test("the default of --log-segment is the default of the log", () => {
+  assert.equal(Number(subcommands.up?.flags["log-segment"]?.default) * 1024 * 1024, defaultSegmentBytes);
+});
+
+test("operands and switches may stand in any order", async () => {
+  const parsed = await parse(["kill", "--stay-down", "order-3", "--data", "x"]);
+  assert.deepEqual(parsed.operands, ["order-3"]);
+  assert.deepEqual(parsed.flags, { "stay-down": true, data: "x" });
+});
+
+test("a missing, empty, repeated or out-of-range value is refused", async () => {
+  assert.match(await refusal("up", "--port"), /--port needs a value/);
+  assert.match(await refusal("up", "--port", "--host", "x"), /--port needs a value/);
+  assert.match(await refusal("up", "--data="), /--data must not be empty/);
+  assert.match(await refusal("up", "--port", "1.5"), /whole number/);
+  assert.match(await refusal("up", "--port", "-1"), /from 0 to 65535/);
+  assert.match(await refusal("shop", "--p", "2"), /from 0 to 1/);
+  assert.match(await refusal("up", "--port", "1", "--port", "2"), /given twice/);
+  assert.match(await refusal("status", "--json=yes"), /takes no value/);
+  assert.match(
+    await refusal("up", "--frontends", "0"),
+    /--frontends must be a whole number from 1 to 8, not "0"/,
+  );
+  assert.match(await refusal("up", "--catalogs", "9"), /from 0 to 8/);
+  assert.match(await refusal("up", "--cache", "on"), /a whole number from 0 to 100000, or off, not "on"/);
+  assert.match(
+    await refusal("up", "--log", "127.0.0.1:2379"),
+    /--log begins with etcd:\/\/ or postgres:\/\//,
+  );
+  assert.match(await refusal("up", "--log-segment", "0.05"), /--log-segment must be a number from 0.0625/);
+});
+
+test("a misspelt subcommand, flag or choice is refused with a suggestion", async () => {
+  assert.match(await refusal("strat"), /Did you mean `start`\?/);
+  assert.match(await refusal("up", "--ordres", "1"), /Did you mean --orders\?/);
+  assert.match(await refusal("shop", "--sides", "byu"), /Did you mean --sides buy\?/);
+  assert.doesNotMatch(await refusal("zzzzzz"), /Did you mean/);
+  assert.doesNotMatch(await refusal("up", "--orders", "4"), /Did you mean/);
+});
+
+test("names that every object has are neither subcommands nor flags", async () => {
+  assert.match(await refusal("constructor"), /no subcommand/);
+  assert.match(await refusal("up", "--constructor"), /no flag/);
+});
+
+test("help lists every subcommand but the internal ones, and every flag of a subcommand", () => {
+  const overview = helpText(undefined);
+  for (const [name, spec] of Object.entries(subcommands)) {
+    assert.equal(overview.includes(`\n  ${name} `), spec.internal !== true, name);
+    const help = helpText(name);
+    for (const flag of Object.keys(spec.flags)) assert.ok(help.includes(`--${flag}`), `${name} --${flag}`);
+  }
+  assert.deepEqual(parseCommandLine(["up", "--help"]), { kind: "help", subcommand: "up" });
+  assert.deepEqual(parseCommandLine([]), { kind: "help", subcommand: undefined });
+});
+
+test("every subcommand of a feature is listed, and no name is used twice", () => {
+  for (const subcommand of featureSubcommands)
+    assert.equal(subcommands[subcommand.name], subcommand, subcommand.name);
+  for (const setting of featureSettings)
+    assert.equal(subcommands.up?.flags[setting.flag], setting, setting.flag);
+  assert.equal(new Set(featureSettings.map(({ name }) => name)).size, featureSettings.length);
+});
+
+test("every subcommand sends a request or has a program", async () => {
+  for (const [name, { request }] of Object.entries(subcommands))
+    assert.equal(typeof (request ?? (await loadProgram(name)).run), "function", name);
+});
+
+test("the edit distance counts a transposition as one edit", () => {
+  assert.equal(editDistance("status", "status"), 0);
+  assert.equal(editDistance("statsu", "status"), 1);
+  assert.equal(editDistance("", "up"), 2);
+  assert.equal(nearest("wacth", ["watch", "check"]), "watch");
+});

@@ -1,0 +1,184 @@
+/**
+ * Parses the command line: to a subcommand with its flags and operands, to a request for help, or to a
+ * `CommandFailure`.
+ */
+import { parseArgs } from "node:util";
+import { present } from "../../lib/assert.ts";
+import { usageFailure } from "../../lib/command-line/command-failure.ts";
+import { type Flag, type Flags, shown } from "../../lib/command-line/flags.ts";
+import { config } from "../../lib/command-line/subcommand.ts";
+import { nearest } from "../../lib/nearest.ts";
+import { type Environment, invocationOf } from "./invocation.ts";
+import { type SubcommandSpec, subcommands } from "./subcommand-table.ts";
+
+export interface Run {
+  readonly kind: "run";
+  readonly subcommand: string;
+  /** The texts of the flags, which settings.ts turns into values. */
+  readonly given: ReadonlyMap<string, readonly string[]>;
+  readonly operands: readonly string[];
+}
+
+type Parsed =
+  | { readonly kind: "help"; readonly subcommand: string | undefined }
+  | { readonly kind: "version" }
+  | Run;
+
+const isSubcommand = (word: string): boolean => Object.hasOwn(subcommands, word);
+export const specOf = (subcommand: string): SubcommandSpec => present(subcommands[subcommand], subcommand);
+
+/** The flags in the subcommand's `--help`. */
+export function listedFlags(subcommand: string): Flags {
+  const { flags, internal } = specOf(subcommand);
+  return flags.data === undefined || internal ? flags : { ...flags, config };
+}
+
+/** Every flag that the subcommand accepts. */
+export function flagsOf(subcommand: string): Flags {
+  return { ...(specOf(subcommand).settings === "all" && specOf("up").flags), ...listedFlags(subcommand) };
+}
+
+function unknownFlag(subcommand: string, flags: SubcommandSpec["flags"], name: string): Error {
+  const names = Object.keys(flags);
+  const meant = nearest(name, [...names, "help"]);
+  return usageFailure(
+    `${subcommand} has no flag --${name.slice(0, 80)}.`,
+    ...(meant === undefined ? [] : [`Did you mean --${meant}?`]),
+    `Its flags are ${names.map((known) => `--${known}`).join(", ")}; see \`${subcommand} --help\`.`,
+  );
+}
+
+type Token = ReturnType<typeof tokensOf>[number];
+
+function tokensOf(flags: SubcommandSpec["flags"], words: readonly string[]) {
+  const options = Object.fromEntries(
+    Object.entries(flags).map(([name, { placeholder }]) => {
+      return [name, { type: placeholder === undefined ? ("boolean" as const) : ("string" as const) }];
+    }),
+  );
+  // Not strict: every token is checked below, with messages that name the valid alternatives.
+  const args = [...words];
+  return parseArgs({ args, options, strict: false, allowPositionals: true, tokens: true }).tokens;
+}
+
+/** The text of one flag; `true` for a switch. */
+function readFlag(flag: Flag, { name, value, inlineValue }: Extract<Token, { kind: "option" }>): string {
+  if (flag.placeholder === undefined) {
+    if (value !== undefined) throw usageFailure(`--${name} takes no value.`);
+    return "true";
+  }
+  const isFlag = inlineValue === false && /^--?[a-z]/.test(value ?? "");
+  if (value === undefined || isFlag)
+    throw usageFailure(`--${name} needs a value: --${name} ${flag.placeholder}.`);
+  if (value === "" && flag === config) throw usageFailure("--config must not be empty.");
+  return value;
+}
+
+function parseSubcommand(subcommand: string, words: readonly string[]): Parsed {
+  const { operands: names = [] } = specOf(subcommand);
+  const flags = flagsOf(subcommand);
+  const given = new Map<string, readonly string[]>();
+  const operands: string[] = [];
+  for (const token of tokensOf(flags, words)) {
+    if (token.kind === "positional") operands.push(token.value);
+    if (token.kind !== "option") continue;
+    const { name } = token;
+    if (name === "help" || token.rawName === "-h") return { kind: "help", subcommand };
+    const flag = Object.hasOwn(flags, name) ? flags[name] : undefined;
+    if (flag === undefined) throw unknownFlag(subcommand, flags, name);
+    const before = given.get(name) ?? [];
+    if (before.length > 0 && !flag.isRepeatable) throw usageFailure(`--${name} is given twice.`);
+    given.set(name, [...before, readFlag(flag, token)]);
+  }
+  checkOperands(subcommand, names, operands);
+  return { kind: "run", subcommand, given, operands };
+}
+
+function checkOperands(subcommand: string, names: readonly string[], operands: readonly string[]): void {
+  const missing = names[operands.length];
+  const usage = `Usage: bazaar ${[subcommand, ...names].join(" ")}`;
+  if (missing !== undefined && !missing.startsWith("["))
+    throw usageFailure(`${subcommand} needs ${missing}.`, usage);
+  const extra = operands[names.length];
+  if (extra !== undefined)
+    throw usageFailure(`${subcommand} does not take ${shown(extra)}.`, `${usage} [flags]`);
+}
+
+/** Flags that npm has too: if one is set, the user may have meant npm's. */
+const npmFlags: ReadonlySet<string> = new Set(["all", "cache", "json", "name", "only", "p"]);
+
+/** Throws `CommandFailure` if npm did not pass on a flag of the subcommand, which would then run without it. */
+export function requireFlagsPassedOn(
+  [subcommand = "", ...words]: readonly string[],
+  environment: Environment,
+): void {
+  const { npm_lifecycle_event: script = "" } = environment;
+  if (!["start", "bazaar"].includes(script) || !isSubcommand(subcommand)) return;
+  const notPassedOn = Object.keys(flagsOf(subcommand)).filter((name) => {
+    const isGiven = words.some((word) => word === `--${name}` || word.startsWith(`--${name}=`));
+    return (
+      !npmFlags.has(name) && !isGiven && environment[`npm_config_${name.replaceAll("-", "_")}`] !== undefined
+    );
+  });
+  if (notPassedOn.length === 0) return;
+  const names = notPassedOn.map((name) => `--${name}`).join(" and ");
+  throw usageFailure(
+    `npm did not pass on ${names}.`,
+    `Put the flags of bazaar after a double dash: \`${invocationOf(subcommand, environment)} --${notPassedOn[0]} …\`.`,
+  );
+}
+
+/** Throws `CommandFailure` with exit code 2. */
+export function parseCommandLine(words: readonly string[]): Parsed {
+  const [first, ...rest] = words;
+  if (first === undefined || first === "--help" || first === "-h")
+    return { kind: "help", subcommand: undefined };
+  if (first === "--version" || first === "-v") return { kind: "version" };
+  if (first === "help") {
+    const [subcommand] = rest;
+    return {
+      kind: "help",
+      subcommand: subcommand !== undefined && isSubcommand(subcommand) ? subcommand : undefined,
+    };
+  }
+  if (isSubcommand(first)) return parseSubcommand(first, rest);
+  const names = publicSubcommands.map(([name]) => name);
+  const meant = otherWords.get(first) ?? nearest(first, names);
+  throw usageFailure(
+    `There is no subcommand ${shown(first)}.`,
+    ...(meant === undefined ? [] : [`Did you mean \`${meant}\`?`]),
+    `The subcommands are ${names.join(", ")}; see --help.`,
+  );
+}
+
+/** Subcommands of other programs that people may try here. */
+const otherWords: ReadonlyMap<string, string> = new Map([
+  ["stop", "down"],
+  ["quit", "down"],
+  ["exit", "down"],
+  ["run", "up"],
+]);
+
+export const publicSubcommands = Object.entries(subcommands).filter(([, { internal }]) => internal !== true);
+
+function columns(rows: readonly (readonly [string, string])[]): string {
+  const width = Math.max(...rows.map(([left]) => left.length));
+  return rows.map(([left, right]) => `  ${left.padEnd(width)}  ${right}\n`).join("");
+}
+
+export function helpText(subcommand: string | undefined): string {
+  if (subcommand === undefined) {
+    const rows = publicSubcommands.map(([name, { operands = [], summary }]): [string, string] => {
+      return [[name, ...operands].join(" "), summary];
+    });
+    return `bazaar: an order-and-inventory service that never oversells.\n\nUsage: bazaar <subcommand> [flags]\n\n${columns(rows)}\nbazaar <subcommand> --help lists the flags of a subcommand.\n`;
+  }
+  const { summary, operands = [], notes = [] } = specOf(subcommand);
+  const rows = Object.entries(listedFlags(subcommand)).map(([name, flag]): [string, string] => {
+    const usage = flag.placeholder === undefined ? `--${name}` : `--${name} ${flag.placeholder}`;
+    const hasDefault = typeof flag.default === "string" || typeof flag.default === "number";
+    return [usage, flag.help + (hasDefault ? ` (default ${flag.default})` : "")];
+  });
+  const paragraphs = notes.map((note) => `\n${note}\n`).join("");
+  return `bazaar ${[subcommand, ...operands].join(" ")}: ${summary}\n\n${columns(rows)}${paragraphs}`;
+}

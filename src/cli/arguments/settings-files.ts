@@ -1,0 +1,121 @@
+/** The files that settings come from: that of `--config`, and those that hold one secret each. Loaded only if there is one. */
+import { createReadStream } from "node:fs";
+import { buffer } from "node:stream/consumers";
+import { type Node, type ParseError, parseTree } from "jsonc-parser";
+import { usageFailure } from "../../lib/command-line/command-failure.ts";
+import { shown } from "../../lib/command-line/flags.ts";
+import { secretVariables, variableOf } from "../../lib/command-line/setting.ts";
+import { nearest } from "../../lib/nearest.ts";
+import { decodeTextFile } from "./json-file.ts";
+
+const fileBytesMax = 64 * 1024;
+
+/** `subject` names the file at the beginning of a sentence. */
+async function readText(path: string, subject: string): Promise<string> {
+  // Stops one byte after the limit, because the path may be a device without an end.
+  const bytes = await buffer(createReadStream(path, { end: fileBytesMax })).catch((error: Error) => {
+    throw usageFailure(`${subject} cannot be read: ${error.message.replace(/, \w+(?: '.*')?$/s, "")}.`);
+  });
+  if (bytes.length > fileBytesMax)
+    throw usageFailure(`${subject} has more than ${fileBytesMax / 1024} KiB. Is it the right file?`);
+  const saved = decodeTextFile(bytes);
+  if (!saved.ok) throw usageFailure(`${subject} ${saved.problem}`);
+  return saved.text;
+}
+
+/** The secret for the variable `name`. No message shows the path, which may be the secret itself by mistake. */
+export async function readSecret(name: string, path: string): Promise<string> {
+  const subject = `The file that ${name}_FILE names`;
+  const text = await readText(path, subject);
+  // Only a password may begin or end with a space.
+  const secret = name.endsWith("_PASSWORD") ? text.split(/\r|\n/).filter(Boolean).join("\n") : text.trim();
+  if (secret === "")
+    throw usageFailure(`${subject} is empty.`, `Write the secret into it, or unset ${name}_FILE.`);
+  if (/[\0\r\n]/.test(secret))
+    throw usageFailure(`${subject} is not one line of text.`, "It must contain the secret and nothing else.");
+  return secret;
+}
+
+export interface FileEntry {
+  /** Numbers and truth values as text. */
+  readonly value: string | readonly string[];
+  readonly line: number;
+}
+
+const example = 'Write one JSON object, such as { "port": 8000, "access": "shop" }.';
+
+const linesBefore = (text: string, offset: number): readonly string[] =>
+  text.slice(0, offset).split(/\r\n?|\n/);
+
+/** The properties of the file's object. Errors quote nothing, because the text may have a password. */
+function propertiesOf(path: string, text: string): readonly Node[] {
+  if (text.trim() === "") throw usageFailure(`${path} is empty.`, example);
+  const errors: ParseError[] = [];
+  let root: Node | undefined;
+  try {
+    root = parseTree(text, errors, { allowTrailingComma: true });
+  } catch (error) {
+    if (!(error instanceof RangeError)) throw error;
+    throw usageFailure(`${path} is nested too deeply.`, example);
+  }
+  const [first] = errors;
+  if (first !== undefined) {
+    const lines = linesBefore(text, first.offset);
+    const place = `line ${lines.length} column ${(lines.at(-1)?.length ?? 0) + 1}`;
+    throw usageFailure(
+      `${path} is not JSON at ${place}.`,
+      example,
+      'Keys and texts need straight double quotes, a backslash is written twice, and comments begin with "//".',
+    );
+  }
+  if (root?.type !== "object") throw usageFailure(`${path} is not an object.`, example);
+  return root.children ?? [];
+}
+
+function adviceOnKey(key: string, keys: readonly string[]): string {
+  const plain = key
+    .replace(/([a-z])([A-Z])/g, "$1-$2")
+    .toLowerCase()
+    .replaceAll("_", "-")
+    .replace(/^(--|bazaar-)/, "");
+  const secret = secretVariables.find((name) =>
+    [variableOf(name), variableOf(name.replace(/^BAZAAR_/, ""))].includes(
+      variableOf(plain.replace(/-file$/, "")),
+    ),
+  );
+  if (secret !== undefined) return `Secrets are not kept in this file: set ${secret} or ${secret}_FILE.`;
+  const meant = nearest(plain.slice(0, 80), keys);
+  return meant === undefined ? `The keys are ${keys.join(", ")}.` : `Did you mean "${meant}"?`;
+}
+
+const isScalar = ({ type }: Node): boolean => type === "string" || type === "number" || type === "boolean";
+const textOf = ({ value }: Node): string => String(value).trim();
+
+/** The entries of a settings file, without those that are `null`. Throws `CommandFailure`, also for a key not in `keys`. */
+export async function readSettingsFile(
+  path: string,
+  origin: string,
+  keys: readonly string[],
+): Promise<ReadonlyMap<string, FileEntry>> {
+  const text = await readText(path, `${path}, which ${origin} names,`);
+  const entries = new Map<string, FileEntry>();
+  const seen = new Set<string>();
+  for (const { offset, children: [name, node] = [] } of propertiesOf(path, text)) {
+    const key = String(name?.value);
+    const line = linesBefore(text, offset).length;
+    const subject = `${shown(key)} in ${path}, line ${line},`;
+    if (!keys.includes(key)) throw usageFailure(`${subject} is not a setting.`, adviceOnKey(key, keys));
+    if (seen.has(key)) throw usageFailure(`${subject} appears twice.`, "Remove one of them.");
+    seen.add(key);
+    if (node === undefined || node.type === "null") continue;
+    const list = node.type === "array" ? (node.children ?? []) : undefined;
+    if (!(list ?? [node]).every(isScalar))
+      throw usageFailure(`${subject} must be a text, a number, true, false, or a list of texts.`);
+    const value = list?.map(textOf) ?? textOf(node);
+    // In a Windows path, \t and \n are valid JSON.
+    if (/\p{Cc}/u.test(`${value}`))
+      throw usageFailure(`${subject} has a control character.`, "Remove it. A backslash is written twice.");
+    entries.set(key, { value, line });
+  }
+  return entries;
+}

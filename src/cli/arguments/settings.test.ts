@@ -1,0 +1,205 @@
+import assert from "node:assert/strict";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { after, test } from "node:test";
+import { CommandFailure } from "../../lib/command-line/command-failure.ts";
+import { secretVariables, variableOf } from "../../lib/command-line/setting.ts";
+import { bucketOf } from "../../storage/archive/objects/location.ts";
+import { parseCommandLine, specOf } from "./parse.ts";
+import { misspeltVariables, type Resolved, resolveFlags } from "./settings.ts";
+
+const directory = mkdtempSync(join(tmpdir(), "bazaar-settings-"));
+after(() => rmSync(directory, { recursive: true }));
+
+let files = 0;
+function file(content: string | Uint8Array): string {
+  const path = join(directory, `${files++}`);
+  writeFileSync(path, content);
+  return path;
+}
+
+const withFile = (settings: object): NodeJS.ProcessEnv => ({ BAZAAR_CONFIG: file(JSON.stringify(settings)) });
+
+async function resolved(command: string, environment: NodeJS.ProcessEnv): Promise<Resolved> {
+  const parsed = parseCommandLine(command.split(" "));
+  assert.ok(parsed.kind === "run");
+  return await resolveFlags(parsed, environment);
+}
+
+async function assertFlags(command: string, environment: NodeJS.ProcessEnv, expected: object): Promise<void> {
+  const { flags } = await resolved(command, environment);
+  assert.deepEqual(Object.fromEntries(Object.keys(expected).map((name) => [name, flags[name]])), expected);
+}
+
+async function refusal(environment: NodeJS.ProcessEnv): Promise<string> {
+  const error = await resolved("up", environment).catch((thrown: unknown) => thrown);
+  assert.ok(error instanceof CommandFailure, `accepted: ${JSON.stringify(environment)}`);
+  assert.equal(error.exitCode, 2);
+  return [error.message, ...error.advice].join("\n");
+}
+
+test("a flag overrides a variable, and a variable the file; lists are replaced", async () => {
+  const environment = {
+    ...withFile({
+      port: 1,
+      catalogs: 1,
+      frontends: 4,
+      lab: true,
+      control: true,
+      "trust-proxy": ["10.0.0.9"],
+    }),
+    ...{ BAZAAR_PORT: "2", BAZAAR_CATALOGS: "5\r", BAZAAR_FRONTENDS: "", BAZAAR_LAB: "False" },
+    BAZAAR_TRUST_PROXY: "10.0.0.1, 10.0.0.2",
+  };
+  await assertFlags("up --port 3", environment, {
+    ...{ port: 3, catalogs: 5, frontends: 4, lab: false, control: true },
+    "trust-proxy": ["10.0.0.1", "10.0.0.2"],
+  });
+});
+
+test("every flag of up is a variable and a key, and no variable has two meanings", async () => {
+  const taken = [
+    ...secretVariables.flatMap((name) => [name, `${name}_FILE`]),
+    "BAZAAR_URL",
+    "BAZAAR_KEY",
+    "BAZAAR_FLAGS",
+  ];
+  for (const name of Object.keys(specOf("up").flags)) {
+    assert.ok(!taken.includes(variableOf(name)), name);
+    for (const [environment, origin] of [
+      [{ [variableOf(name)]: "1" }, variableOf(name)],
+      [withFile({ [name]: 1 }), "line 1"],
+    ] as const) {
+      // A value that does not fit the flag shows just as well that it was read.
+      const said = await resolved("up", environment).then(
+        ({ settings }) => settings.find((setting) => setting.name === name)?.origin,
+        ({ advice }: CommandFailure) => advice.find((line) => line.includes(" is set by ")),
+      );
+      assert.ok(said?.includes(origin), `${name} from ${origin}`);
+    }
+  }
+});
+
+test("the variables of Kubernetes and of shops are ignored silently, and a misspelt one with a warning", async () => {
+  const foreign = {
+    ...{ BAZAAR_PORT: "tcp://10.0.0.1:8000", BAZAAR_PORT_8000_TCP: "tcp://10.0.0.1:8000" },
+    ...{ BAZAAR_SERVICE_HOST: "10.0.0.1", BAZAAR_SERVICE_PORT: "8000", BAZAAR_CONSOLE_TOKEN: "t" },
+    ...{ BAZAAR_URL: "http://shop", BAZAAR_KEY: "k", BAZAAR_FLAGS: "--lab", BAZAAR_TEST_SEED: "1" },
+  };
+  await assertFlags("up", { ...foreign, ...withFile({ port: 9 }) }, { port: 9, host: "127.0.0.1" });
+  assert.deepEqual(misspeltVariables(foreign), []);
+  assert.match(misspeltVariables({ BAZAAR_ACESS: "shop" }).join(), /Did you mean BAZAAR_ACCESS\?/);
+  assert.match(misspeltVariables({ BAZAAR_TLS_KEY_FILE: "k" }).join(), /Did you mean BAZAAR_TLS_KEY\?/);
+});
+
+test("other subcommands take only the data directory, and read the file only for that", async () => {
+  const environment = { ...withFile({ data: "/srv/a", lab: true }), BAZAAR_PORT: "1", BAZAAR_ORDERS: "5" };
+  await assertFlags("console", environment, { data: "/srv/a", port: 0, lab: false });
+  await assertFlags("rehearse", { ...environment, BAZAAR_DATA: "b" }, { data: "b", orders: "3" });
+  await assertFlags(
+    "process",
+    { BAZAAR_LOG: "etcd://a", BAZAAR_DATA: "b" },
+    { log: undefined, data: "data" },
+  );
+  await assertFlags(
+    "down --data c",
+    { BAZAAR_CONFIG: file("{"), BAZAAR_SECRET_FILE: directory },
+    { data: "c" },
+  );
+});
+
+test("the stronger of --log and --join names the log, also for restore", async () => {
+  const etcd = { engine: "etcd", url: "etcd://a" };
+  const joins = { BAZAAR_JOIN: etcd.url, BAZAAR_ORDERS: "1", BAZAAR_HOST_NAME: "b" };
+  await assertFlags("up --log embedded", joins, { join: undefined });
+  await assertFlags(
+    "up",
+    { ...joins, ...withFile({ log: "course" }) },
+    { join: etcd, log: { engine: "embedded" } },
+  );
+  await assertFlags("restore f", joins, { log: etcd, orders: "1", "host-name": "b" });
+  await assertFlags("restore f --log embedded", joins, { log: undefined });
+});
+
+test("paths in the file start at its directory, and names stay names", async () => {
+  await assertFlags("up", withFile({ data: "d", market: "m.json", "tls-key": "/k", host: "h" }), {
+    ...{ data: join(directory, "d"), market: join(directory, "m.json"), "tls-key": "/k", host: "h" },
+  });
+  await assertFlags("up", withFile({ market: "toys", data: "toys" }), {
+    market: "toys",
+    data: join(directory, "toys"),
+  });
+});
+
+test("the file may be as editors save it", async () => {
+  const text = '\ufeff// mine\r\n{ "port": "9", /* off */ "cache": null,\r\n"host-name": " köln ", }\r\n';
+  for (const bytes of [Buffer.from(text), Buffer.from(text, "utf16le")])
+    await assertFlags(`up --config ${file(bytes)}`, {}, { port: 9, cache: undefined, "host-name": "köln" });
+});
+
+test("a refusal says where the mistake is", async () => {
+  assert.match(await refusal({ BAZAAR_PORT: "http" }), /whole number.*\n--port is set by BAZAAR_PORT\./);
+  assert.match(await refusal({ BAZAAR_LAB: "maybe" }), /true or false.*\n.*BAZAAR_LAB/);
+  assert.match(
+    await refusal({ BAZAAR_CONFIG: directory }),
+    /which BAZAAR_CONFIG names, cannot be read: EISDIR/,
+  );
+  const mistakes: readonly (readonly [string, RegExp])[] = [
+    ['{\r\n"frontends": 9}', /from 1 to 8.*\n--frontends is set by .*, line 2\./],
+    ['{"prot": 1}', /"prot" in .*, line 1, is not a setting.\nDid you mean "port"\?/],
+    ['{"tlsCert": "c"}', /Did you mean "tls-cert"\?/],
+    ['{"__proto__": 1}', /is not a setting/],
+    ['{"token": "t"}', /set BAZAAR_TOKEN or BAZAAR_TOKEN_FILE/],
+    ['{"port": 1,\n"port": 2}', /line 2, appears twice/],
+    ['{"port": [1]}', /one value, not a list/],
+    ['{"port": {}}', /must be a text/],
+    ['{"data": ""}', /must not be empty/],
+    ['{"data": "C:\\temp"}', /control character/],
+    ["port: 1", /not JSON at line 1 column 1/],
+    ["[]", /not an object/],
+    ["\n", /is empty/],
+    ["[".repeat(60_000), /nested too deeply/],
+    [" ".repeat(70_000), /more than 64 KiB/],
+  ];
+  for (const [text, expected] of mistakes)
+    assert.match(await refusal({ BAZAAR_CONFIG: file(text) }), expected);
+});
+
+test("a secret moves from its file into the environment, and is never shown", async () => {
+  const environment = {
+    BAZAAR_TOKEN: "",
+    BAZAAR_TOKEN_FILE: file("\ufeffsesame \r\n"),
+    BAZAAR_LOG_PASSWORD_FILE: file("sesame \n"),
+    AWS_SECRET_ACCESS_KEY: "sesame",
+  };
+  const { settings } = await resolved("up --log postgres://shop:sesame@db/shop", environment);
+  assert.deepEqual(environment, {
+    BAZAAR_TOKEN: "sesame",
+    BAZAAR_LOG_PASSWORD: "sesame ",
+    AWS_SECRET_ACCESS_KEY: "sesame",
+  });
+  assert.doesNotMatch(JSON.stringify(settings), /sesame/);
+  assert.equal(settings.find(({ name }) => name === "log")?.value, "postgres://shop:(hidden)@db/shop");
+});
+
+test("a secret's file that is empty, missing or has more is refused, without the secret", async () => {
+  assert.match(await refusal({ BAZAAR_TOKEN_FILE: file("\n") }), /BAZAAR_TOKEN_FILE names is empty/);
+  assert.match(await refusal({ BAZAAR_TOKEN_FILE: file("a\nb") }), /not one line/);
+  assert.match(await refusal({ BAZAAR_TOKEN_FILE: file("a"), BAZAAR_TOKEN: "b" }), /both set/);
+  const mistaken = await refusal({ BAZAAR_TOKEN_FILE: "sesame" });
+  assert.match(mistaken, /cannot be read: ENOENT/);
+  assert.doesNotMatch(mistaken, /sesame/);
+});
+
+test("the archive reads a key's file again, and keeps the last key while the file is empty", async () => {
+  const path = file("first\n");
+  const environment = { AWS_ACCESS_KEY_ID: "id", AWS_SECRET_ACCESS_KEY_FILE: path };
+  await resolved("up", environment);
+  const { credentials } = bucketOf("s3://shop", environment);
+  assert.equal((await credentials.load()).secretAccessKey, "first");
+  for (const text of ["second\n", ""]) {
+    writeFileSync(path, text);
+    assert.equal((await credentials.load()).secretAccessKey, "second");
+  }
+});

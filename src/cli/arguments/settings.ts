@@ -1,0 +1,228 @@
+/**
+ * Finds the values of a subcommand's flags. A setting, which is a flag of `up`, comes from the command line, or else from its
+ * variable, or else from the file of `--config`. All three give text, which the flag's own `parse` checks.
+ */
+import { statSync } from "node:fs";
+import { dirname, resolve } from "node:path";
+import { present } from "../../lib/assert.ts";
+import { CommandFailure, usageFailure } from "../../lib/command-line/command-failure.ts";
+import { type Flag, type Flags, shown } from "../../lib/command-line/flags.ts";
+import {
+  hidden,
+  type SettingInForce,
+  secretVariables,
+  sourceFileVariable,
+  variableOf,
+} from "../../lib/command-line/setting.ts";
+import { nearest } from "../../lib/nearest.ts";
+import { builtinMarkets } from "../../market/definition/builtin-markets.ts";
+import type { Environment } from "./invocation.ts";
+import { flagsOf, type Run, specOf } from "./parse.ts";
+
+/** In the order of their precedence. */
+const sources = ["flag", "variable", "file"] as const;
+
+interface Given {
+  /** One text, unless the flag is repeatable. For a switch, a word for yes or no. */
+  readonly texts: readonly string[];
+  readonly source: (typeof sources)[number];
+  /** The flag, the variable, or the file and its line. */
+  readonly origin: string;
+}
+
+export interface Resolved {
+  readonly flags: Readonly<Record<string, unknown>>;
+  /** The settings that the subcommand takes, with secrets hidden. */
+  readonly settings: readonly SettingInForce[];
+}
+
+const upFlags = specOf("up").flags;
+/** Variables without a flag that `config` shows too. */
+const plainVariables = [
+  "AWS_REGION",
+  "AWS_DEFAULT_REGION",
+  "AWS_ENDPOINT_URL",
+  "AWS_ENDPOINT_URL_S3",
+  "AWS_S3_ADDRESSING_STYLE",
+  "AWS_PROFILE",
+];
+
+/** The settings that a subcommand takes from the environment and the file. */
+function settingsTakenBy(subcommand: string): readonly string[] {
+  const { flags, settings = [], internal } = specOf(subcommand);
+  if (settings === "all") return Object.keys(upFlags);
+  return internal || flags.data === undefined ? [] : ["data", ...settings];
+}
+
+/** A pipe can be read only once, and a descriptor's path means another file in each process. */
+const isRereadable = (path: string): boolean =>
+  !/^\/(dev\/(fd|stdin)|proc\/)/.test(path) && statSync(path).isFile();
+
+/**
+ * Replaces each `NAME_FILE` in `environment` by `NAME`, where this process and its children look for the secret. Returns
+ * where the secrets come from.
+ */
+async function loadSecrets(
+  names: readonly string[],
+  environment: NodeJS.ProcessEnv,
+): Promise<SettingInForce[]> {
+  const loaded: SettingInForce[] = [];
+  for (const name of names) {
+    const path = environment[`${name}_FILE`]?.trim();
+    if (path && environment[name])
+      throw usageFailure(`${name} and ${name}_FILE are both set.`, "Unset one of them.");
+    if (path) {
+      environment[name] = await (await import("./settings-files.ts")).readSecret(name, path);
+      delete environment[`${name}_FILE`];
+      if (name.startsWith("AWS_") && isRereadable(path))
+        environment[sourceFileVariable(name)] = resolve(path);
+      loaded.push({ name, value: hidden, source: "file", origin: resolve(path) });
+    } else loaded.push(variableInForce(name, environment[name] && hidden));
+  }
+  return loaded;
+}
+
+function variableInForce(name: string, value: string | undefined): SettingInForce {
+  if (!value) return { name, value: null, source: "default" };
+  return { name, value: withoutPassword(value), source: "variable", origin: name };
+}
+
+function fromVariable(name: string, environment: Environment): Given | undefined {
+  const origin = variableOf(name);
+  const text = environment[origin]?.trim();
+  // For a Service named bazaar, Kubernetes sets BAZAAR_PORT=tcp://10.0.0.1:8000 in every pod.
+  if (!text || (origin.endsWith("_PORT") && /^(tcp|udp|sctp):\/\//.test(text))) return undefined;
+  const texts = upFlags[name]?.isRepeatable ? text.split(/[\s,]+/).filter(Boolean) : [text];
+  return { texts, source: "variable", origin };
+}
+
+/** Makes the text absolute if it is a path, which the flag's placeholder tells. */
+function withBase(directory: string, { placeholder = "" }: Flag, text: string): string {
+  const isName =
+    text === "" || text.includes("://") || (placeholder === "NAME|FILE" && builtinMarkets.has(text));
+  return /\b(FILE|DIR)\b/.test(placeholder) && !isName ? resolve(directory, text) : text;
+}
+
+async function fromFile({ texts: [path = ""], origin }: Given): Promise<ReadonlyMap<string, Given>> {
+  const { readSettingsFile } = await import("./settings-files.ts");
+  const found = new Map<string, Given>();
+  for (const [name, { value, line }] of await readSettingsFile(path, origin, Object.keys(upFlags))) {
+    const flag = present(upFlags[name], name);
+    if (typeof value !== "string" && !flag.isRepeatable)
+      throw usageFailure(`"${name}" in ${path}, line ${line}, must be one value, not a list.`);
+    const texts = [value].flat().map((text) => withBase(dirname(path), flag, text));
+    found.set(name, { texts, source: "file", origin: `${resolve(path)}, line ${line}` });
+  }
+  return found;
+}
+
+/** `--log` and `--join` both name the log, so the stronger source decides. A subcommand without `--join` takes it as `--log`. */
+function settleLog(given: Map<string, Given>, flags: Flags): void {
+  const [log, join] = [given.get("log"), given.get("join")];
+  if (join === undefined) return;
+  if (log !== undefined && log.source !== join.source)
+    given.delete(sources.indexOf(log.source) < sources.indexOf(join.source) ? "join" : "log");
+  if (flags.join === undefined && given.has("join")) given.set("log", join);
+}
+
+async function gather(
+  { subcommand, given: words }: Run,
+  environment: Environment,
+): Promise<Map<string, Given>> {
+  const given = new Map<string, Given>();
+  for (const [name, texts] of words) given.set(name, { texts, source: "flag", origin: `--${name}` });
+  const names = settingsTakenBy(subcommand);
+  const fill = (wanted: readonly string[], find: (name: string) => Given | undefined): void => {
+    for (const name of wanted) {
+      const found = given.get(name) ?? find(name);
+      if (found !== undefined) given.set(name, found);
+    }
+  };
+  fill([...names, "config"], (name) => fromVariable(name, environment));
+  const file = given.get("config");
+  // `down --data DIR` must work while the file has a mistake.
+  if (file !== undefined && names.some((name) => !given.has(name))) {
+    const entries = await fromFile(file);
+    fill(names, (name) => entries.get(name));
+  }
+  settleLog(given, flagsOf(subcommand));
+  return given;
+}
+
+function valueFrom(name: string, flag: Flag, { texts }: Given): unknown {
+  const [first = ""] = texts;
+  if (flag.isRepeatable) return texts.flatMap((text) => flag.parse(name, text));
+  if (flag.placeholder !== undefined || /^(true|yes|on|1)$/i.test(first)) return flag.parse(name, first);
+  if (/^(false|no|off|0)$/i.test(first)) return flag.default;
+  throw usageFailure(`--${name} must be true or false, not ${shown(first)}.`);
+}
+
+const withoutPassword = (text: string): string => text.replace(/(:\/\/[^:/]*):.*@/s, `$1:${hidden}@`);
+
+function inForce(name: string, flag: Flag, parsed: unknown, given: Given | undefined): SettingInForce {
+  const show = (text: string): string => withoutPassword(withBase(".", flag, text));
+  const [text] = given?.texts ?? [flag.defaultText ?? (typeof parsed === "string" ? parsed : undefined)];
+  const isPlain = typeof parsed === "boolean" || (typeof parsed === "number" && text !== "off");
+  const single = isPlain ? parsed : text === undefined ? null : show(text);
+  const value = flag.isRepeatable ? (given?.texts ?? []).map(show) : single;
+  return given === undefined
+    ? { name, value, source: "default" }
+    : { name, value, source: given.source, origin: given.origin };
+}
+
+/** Warnings about variables that resemble a setting's. Others are not Bazaar's business: shops and Kubernetes set some. */
+export function misspeltVariables(environment: Environment): readonly string[] {
+  const prefix = variableOf("");
+  const secrets = secretVariables.filter((name) => name.startsWith(prefix));
+  const known = [
+    ...Object.keys(flagsOf("up")).map(variableOf),
+    ...secrets,
+    ...secrets.map((name) => `${name}_FILE`),
+  ];
+  const endings = known.map((name) => name.slice(prefix.length));
+  return Object.keys(environment).flatMap((name) => {
+    if (!name.startsWith(prefix) || known.includes(name) || !environment[name]) return [];
+    const ending = name.slice(prefix.length, 80).toUpperCase();
+    const meant = endings.find((one) => ending === `${one}_FILE`) ?? nearest(ending, endings);
+    return meant === undefined
+      ? []
+      : `${name} is not a setting, and is ignored. Did you mean ${prefix}${meant}?`;
+  });
+}
+
+type Origin = Pick<SettingInForce, "name" | "source" | "origin">;
+
+/** Messages speak of flags. This adds where those came from that the user has not typed. */
+export function withOrigins(failure: CommandFailure, settings: readonly Origin[]): CommandFailure {
+  const { exitCode, message, advice } = failure;
+  const named = new Set([message, ...advice].join(" ").match(/--[a-z][a-z-]*/g));
+  const origins = settings.flatMap(({ name, source, origin }) =>
+    named.has(`--${name}`) && (source === "variable" || source === "file")
+      ? `--${name} is set by ${origin}.`
+      : [],
+  );
+  return new CommandFailure(exitCode, message, [...advice, ...origins]);
+}
+
+/** Throws `CommandFailure`. Puts the secrets from files into `environment`. */
+export async function resolveFlags(run: Run, environment: NodeJS.ProcessEnv): Promise<Resolved> {
+  const names = settingsTakenBy(run.subcommand);
+  // Most subcommands only call a running market, and their user may not be allowed to read the other secrets.
+  const needed = specOf(run.subcommand).settings === undefined ? ["BAZAAR_TOKEN"] : secretVariables;
+  const secrets = await loadSecrets(names.length === 0 ? [] : needed, environment);
+  const given = await gather(run, environment);
+  const flags: Record<string, unknown> = {};
+  const settings: SettingInForce[] = [];
+  for (const [name, flag] of Object.entries(flagsOf(run.subcommand))) {
+    const found = given.get(name);
+    try {
+      const value = found === undefined ? flag.default : valueFrom(name, flag, found);
+      if (name !== "config") flags[name] = value;
+      if (name === "config" || names.includes(name)) settings.push(inForce(name, flag, value, found));
+    } catch (error) {
+      throw error instanceof CommandFailure && found ? withOrigins(error, [{ name, ...found }]) : error;
+    }
+  }
+  const plain = plainVariables.map((name) => variableInForce(name, environment[name]));
+  return { flags, settings: [...settings, ...secrets, ...plain] };
+}

@@ -1,0 +1,25 @@
+/** Days and times in flags. */
+import { usageFailure } from "../../lib/command-line/command-failure.ts";
+import { dayMs, parseIsoTime } from "../../lib/iso-time.ts";
+
+/** A day without a time is meant in the local time zone. As the end of a period it is included. */
+export function timeOf(flag: "from" | "to" | "until", text: string): string {
+  const exact = parseIsoTime(text);
+  if (exact !== undefined) return new Date(exact).toISOString();
+  const isDay = /^\d{4}-\d\d-\d\d$/.test(text);
+  const start =
+    isDay || /^\d{4}-\d\d-\d\d[Tt ]\d\d:\d\d/.test(text)
+      ? new Date(isDay ? `${text}T00:00` : text.replace(/[t ]/, "T"))
+      : undefined;
+  // `Date` takes 31 November for 1 December.
+  if (start?.getDate() !== Number(text.slice(8, 10)))
+    throw usageFailure(
+      `--${flag} must be a day such as 2027-03-01, or a time such as 2027-03-01T09:00, not ${text}.`,
+    );
+  // A day has 23 to 25 hours, so its end is found from the middle of the next one.
+  if (isDay && flag !== "from") {
+    start.setTime(start.getTime() + 1.5 * dayMs);
+    start.setHours(0, 0, 0, 0);
+  }
+  return start.toISOString();
+}

@@ -1,0 +1,175 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { DurationHistogram } from "../../lib/duration-histogram.ts";
+import type { ArchiveStatus } from "../../protocol/archive.ts";
+import type { Sample } from "../../protocol/metrics.ts";
+import type { ClusterStatus } from "../../protocol/process.ts";
+import { clusterOf as plainCluster } from "../../ui/model/cluster.test-support.ts";
+import type { ProcessRow } from "../../ui/model/majority.ts";
+import { diagnose, type Facts } from "./doctor-checks.ts";
+
+const disk = { dataBytes: 2 ** 20, freeBytes: 2 ** 30, totalBytes: 2 ** 32, fullInSeconds: 4 * 86_400 };
+const disks = [disk, { ...disk, host: "b" }];
+
+const archive = { location: "/archive", lagMs: 900, isRestorable: true, fullCopyAtMs: 1, gaps: [] };
+
+/** With a sound archive, unless `changes` say otherwise. */
+const clusterOf: typeof plainCluster = (changes = {}, others = {}) => {
+  const replicas = [1, 2, 3].map((id) => [`order-${id}`, { archive, ...changes[`order-${id}`] }]);
+  return plainCluster({ ...changes, ...Object.fromEntries(replicas) }, others);
+};
+
+function archivedAs(report: Partial<ArchiveStatus> | undefined, ids = [1, 2, 3]): Pick<Facts, "cluster"> {
+  const rows = ids.map((id) => [`order-${id}`, { archive: report && { ...archive, ...report } }]);
+  return { cluster: clusterOf(Object.fromEntries(rows)) };
+}
+
+const frontendWith = (
+  row: Partial<ProcessRow>,
+  others: Partial<ClusterStatus> = {},
+): Pick<Facts, "cluster"> => ({
+  cluster: clusterOf({ "frontend-1": { access: "shop", ...row } }, { disks, ...others }),
+});
+
+function measured(name: string, value: Sample["value"], labels = {}): Pick<Facts, "metrics"> {
+  const samples = [
+    { name, value, labels } as Sample,
+    { name: "bazaar_connections_max", value: 20_000 } as const,
+  ];
+  return { metrics: [{ process: "frontend-1", role: "frontend", samples }] };
+}
+
+function writes(quick: number, slow: number): Pick<Facts, "metrics"> {
+  const durations = new DurationHistogram();
+  for (let i = 0; i < quick + slow; i++) durations.add(i < quick ? 100 : 101);
+  return measured("bazaar_log_write_duration_seconds", durations.counts());
+}
+
+const healthy: Facts = {
+  ...frontendWith({}),
+  ...measured("bazaar_certificate_left_seconds", 7 * 86_400),
+  fileSystemProblem: undefined,
+  keys: [{ status: "active", scopes: ["checkout"] }],
+  webhooks: [{ id: 4, status: "active" }],
+};
+
+test("a healthy market passes the topics that apply to it", () => {
+  const passed = ["processes", "access", "tls", "disks", "limits", "archive", "sales", "webhooks"];
+  assert.deepEqual(diagnose(healthy), { findings: [], unchecked: [], passed });
+});
+
+test("each fault is found once, under its topic", () => {
+  const cases: readonly (readonly [Partial<Facts>, ...string[]])[] = [
+    [frontendWith({ access: "open" }), "warning access: The market is open"],
+    [
+      frontendWith({ access: "open", warnings: ["The market is open, and so on. Close it."] }),
+      "warning access: The market is open, and so on",
+    ],
+    [
+      { keys: [{ status: "revoked", scopes: ["checkout"] }] },
+      "warning access: No key has the scope checkout",
+    ],
+    [
+      frontendWith({ isUnencrypted: true, host: "b" }),
+      "warning tls: Other machines reach the host b without TLS",
+    ],
+    [
+      frontendWith({ certificateProblem: "No key." }),
+      "warning tls: The certificate of this host was not renewed",
+    ],
+    [
+      measured("bazaar_certificate_left_seconds", 90_000),
+      "warning tls: The certificate of this host expires within 2 days",
+    ],
+    [
+      measured("bazaar_certificate_left_seconds", -1),
+      "critical tls: The certificate of this host has expired",
+    ],
+    [
+      frontendWith({}, { clockOffsets: [{ host: "b", seconds: 9 }] }),
+      "warning clocks: The clocks of the hosts differ",
+    ],
+    [
+      { fileSystemProblem: "it is in memory" },
+      "warning disks: The file system of this host's data directory is unsuitable",
+    ],
+    [
+      frontendWith({}, { disks: [{ ...disk, freeBytes: 2 ** 30 - 1 }] }),
+      "warning disks: The disk of this host is running out of space",
+    ],
+    [
+      frontendWith({}, { disks: [disk, { ...disk, host: "b", fullInSeconds: 86_400 }] }),
+      "warning disks: The disk of the host b is running out of space",
+    ],
+    [archivedAs(undefined), "warning archive: This host writes no archive"],
+    [archivedAs({ lagMs: 5_001 }, [3]), "warning archive: The archive is behind"],
+    [archivedAs({ lagMs: 5_001 }, [1, 2])],
+    [archivedAs({ problem: "ENOSPC" }, [2]), "warning archive: The archive is not written"],
+    [archivedAs({ isRestorable: false }, [3]), "warning archive: The archive cannot be restored yet"],
+    [archivedAs({ isRestorable: undefined as never }), "notice archive: The archive is being examined"],
+    [archivedAs({ isRestorable: false, fullCopyAtMs: 0 }, [1])],
+    [archivedAs({ gaps: [{ fromMs: 0, toMs: 1 }] }), "warning archive: The archive has a gap"],
+    [writes(990, 10)],
+    [writes(0, 999)],
+    [writes(989, 11), "warning disks: frontend-1 writes the log slowly"],
+    [
+      { ...writes(989, 11), ...frontendWith({}, { engine: "etcd" }) },
+      "warning engine: frontend-1 writes the log slowly",
+    ],
+    [
+      frontendWith({ engineProblem: "full" }),
+      "warning engine: Requests to the engine that keeps the log fail",
+    ],
+    [
+      measured("bazaar_connections_max", 896),
+      "warning limits: A front-end of this host serves only 896 connections",
+    ],
+    [measured("bazaar_purchase_counts", 950_001), "warning limits: The counts of customers are almost full"],
+    [
+      { webhooks: [{ id: 4, status: "failing", error: "500" }] },
+      "warning webhooks: Deliveries to webhook 4 fail",
+    ],
+    [
+      { webhooks: [{ id: 4, status: "failed", error: "410" }] },
+      "warning webhooks: Nothing is delivered to webhook 4",
+    ],
+    [measured("bazaar_webhook_lag_seconds", 601, { webhook: "4" }), "warning webhooks: Webhook 4 is behind"],
+    [frontendWith({ draining: true }), "critical processes: This host is draining"],
+    [{ cluster: clusterOf({ "order-3": { rules: 1 } }) }, "notice processes: An upgrade is not complete"],
+  ];
+  for (const [facts, ...expected] of cases) {
+    const { findings } = diagnose({ ...healthy, ...facts });
+    assert.deepEqual(
+      findings.map(({ severity, topic, title }) => `${severity} ${topic}: ${title}`),
+      expected,
+    );
+  }
+});
+
+test("the advice names the command, and a group without a spare replica is a finding", () => {
+  const { findings } = diagnose({
+    ...healthy,
+    cluster: clusterOf({ "order-1": { life: "down", up: false } }),
+  });
+  assert.deepEqual(
+    findings.map(({ title }) => title),
+    ["order-1 is down", "No order replica may fail"],
+  );
+  assert.equal(findings[0]?.advice, "Start it. Run `bazaar start order-1`.");
+});
+
+test("a topic without its facts does not pass", () => {
+  const { findings, unchecked, passed } = diagnose({ ...healthy, metrics: [], keys: "No.", webhooks: "No." });
+  assert.deepEqual(
+    unchecked.map(({ topic }) => topic),
+    ["access", "tls", "limits", "webhooks"],
+  );
+  assert.deepEqual([findings, passed], [[], ["processes", "disks", "archive", "sales"]]);
+});
+
+test("the disks do not pass while that of one host is not measured", () => {
+  for (const facts of [frontendWith({ host: "c" }), frontendWith({}, { silentHosts: ["c"] })])
+    assert.deepEqual(diagnose({ ...healthy, ...facts }).unchecked, [
+      { topic: "disks", reason: "The free space of the host c is unknown." },
+    ]);
+});

@@ -1,0 +1,314 @@
+/**
+ * The checks of `doctor`, as pure functions over gathered facts. They add to the problems that the status shows what would
+ * hurt only during a sale. Where docs/alerts.yml has an alert for the same, the threshold is the alert's.
+ */
+import { type DurationCounts, durationBounds } from "../../lib/duration-histogram.ts";
+import { isDiskShort } from "../../processes/supervisor/data-directory/disk-usage.ts";
+import type { ProcessMetrics, Sample } from "../../protocol/metrics.ts";
+import type { ClusterStatus } from "../../protocol/process.ts";
+import { count } from "../../protocol/process-events.ts";
+import { accessStatus } from "../../ui/model/access-status.ts";
+import { keepsLog, strengthOf } from "../../ui/model/majority.ts";
+import {
+  bySeverity,
+  hostText,
+  type Problem,
+  problemsOf,
+  type Topic,
+  topics,
+} from "../../ui/model/problems.ts";
+import { diskText, rulesNote } from "../subcommands/status.ts";
+
+export interface Facts {
+  readonly cluster: ClusterStatus;
+  /** Of all hosts. */
+  readonly metrics: readonly ProcessMetrics[];
+  /** Why the file system of this host's data directory is unsuitable. */
+  readonly fileSystemProblem: string | undefined;
+  /** As the API lists them, or why it did not. */
+  readonly keys: readonly { readonly status: string; readonly scopes: readonly string[] }[] | string;
+  readonly webhooks:
+    | readonly { readonly id: number; readonly status: string; readonly error?: string }[]
+    | string;
+}
+
+/** What `doctor --json` prints. */
+export interface Report {
+  /** The most important first. */
+  readonly findings: readonly (Required<Omit<Problem, "remedy">> & { readonly advice?: string })[];
+  /** The topics whose facts are incomplete. */
+  readonly unchecked: readonly { readonly topic: Topic; readonly reason: string }[];
+  readonly passed: readonly Topic[];
+}
+
+type Check = (facts: Facts) => readonly Problem[];
+
+const daySeconds = 24 * 3_600;
+
+const thresholds = {
+  certificateSeconds: 7 * daySeconds,
+  /** Half of what a front-end can serve. */
+  connections: 10_000,
+  /** One write in a hundred may take longer. Fewer writes than `writes` say nothing. */
+  writeSeconds: 0.1,
+  writes: 1_000,
+  webhookLagSeconds: 600,
+  purchaseCounts: 950_000,
+} as const;
+
+/** The samples of a metric, each with the name of its process and a text for its host. */
+function samplesOf({ cluster, metrics }: Facts, name: string) {
+  return metrics.flatMap(({ process, samples }) => {
+    const host = hostText(cluster.processes.find((row) => row.name === process) ?? {});
+    return samples
+      .filter((sample) => sample.name === name)
+      .map((sample: Sample) => ({ ...sample, process, host }));
+  });
+}
+
+const gaugesOf = (facts: Facts, name: string) =>
+  samplesOf(facts, name).flatMap(({ value, ...sample }) =>
+    typeof value === "number" ? [{ ...sample, value }] : [],
+  );
+
+/** A market that does not work at all is among the status's problems. */
+const redundancy: Check = ({ cluster }) => {
+  if (strengthOf(cluster).spare !== 0) return [];
+  const more = keepsLog(cluster)
+    ? "add replicas with `bazaar member add`, up to an odd number"
+    : "join further hosts";
+  return [
+    {
+      severity: "warning",
+      title: "No order replica may fail",
+      meaning: "The next failure of one stops orders.",
+      remedy: { advice: `Bring back those that are missing, or ${more}.` },
+    },
+  ];
+};
+
+const rules: Check = ({ cluster }) => {
+  const note = rulesNote(cluster).trim();
+  return note === ""
+    ? []
+    : [{ severity: "notice", title: "An upgrade is not complete", meaning: `T${note.slice(1)}.` }];
+};
+
+const openAccess: Check = ({ cluster }) => {
+  const { kinds, warnings } = accessStatus(cluster);
+  // The front-ends warn by themselves if they see that strangers can come.
+  if (!kinds.includes("open") || warnings.some((warning) => warning.startsWith("The market is open")))
+    return [];
+  return [
+    {
+      topic: "access",
+      severity: "warning",
+      title: "The market is open",
+      meaning: "Anybody who reaches it can order without paying.",
+      remedy: { advice: "Run `bazaar access shop` (docs/access.md)." },
+    },
+  ];
+};
+
+const checkoutKey: Check = ({ cluster, keys }) => {
+  if (typeof keys === "string" || accessStatus(cluster).kinds.every((kind) => kind === "open")) return [];
+  if (keys.some(({ status, scopes }) => status !== "revoked" && scopes.includes("checkout"))) return [];
+  return [
+    {
+      topic: "access",
+      severity: "warning",
+      title: "No key has the scope checkout",
+      meaning: "Your shop can order only with a token that may do everything.",
+      remedy: { advice: "Give it a key: `bazaar key add web --scope checkout`." },
+    },
+  ];
+};
+
+const encryption: Check = ({ cluster }) =>
+  cluster.processes
+    .filter(({ isUnencrypted }) => isUnencrypted)
+    .map((row) => ({
+      topic: "tls",
+      severity: "warning",
+      title: `Other machines reach ${hostText(row)} without TLS`,
+      meaning: "Keys and buyers' tokens can be read on the way.",
+      remedy: {
+        advice:
+          "Start it with --tls-cert and --tls-key, or name the proxy that speaks TLS with --trust-proxy (docs/tls.md).",
+      },
+    }));
+
+const certificates: Check = (facts) =>
+  gaugesOf(facts, "bazaar_certificate_left_seconds")
+    .filter(({ value }) => value < thresholds.certificateSeconds)
+    .map(({ host, value }) => ({
+      topic: "tls",
+      severity: value <= 0 ? "critical" : "warning",
+      title: `The certificate of ${host} ${value <= 0 ? "has expired" : `expires within ${count(Math.ceil(value / daySeconds), "day")}`}`,
+      meaning: "Clients refuse an expired certificate.",
+      remedy: { advice: "Replace the files of --tls-cert and --tls-key. No restart is needed." },
+    }));
+
+const archive: Check = ({ cluster }) => {
+  const lacking = cluster.processes.filter(
+    (row) => row.role === "order" && row.position !== undefined && row.life === "ready" && !row.archive,
+  );
+  return lacking.map((row) => ({
+    topic: "archive",
+    severity: "warning",
+    title: `T${hostText(row).slice(1)} writes no archive`,
+    meaning: "A lost market or a wrong import costs all orders since the last backup.",
+    remedy: { advice: "Start it with --archive (docs/backups.md)." },
+  }));
+};
+
+const diskSpace: Check = ({ cluster: { disks = [] } }) =>
+  disks.filter(isDiskShort).map((disk) => ({
+    topic: "disks",
+    severity: "warning",
+    title: `The disk of ${hostText(disk)} is running out of space`,
+    meaning: `It has ${diskText(disk)}. A full disk stops orders.`,
+    remedy: { advice: "Enlarge the disk, or free some space (docs/operations.md)." },
+  }));
+
+const fileSystem: Check = ({ fileSystemProblem }) => {
+  if (fileSystemProblem === undefined) return [];
+  return [
+    {
+      topic: "disks",
+      severity: "warning",
+      title: "The file system of this host's data directory is unsuitable",
+      meaning: `I${fileSystemProblem.slice(1)}.`,
+      remedy: { advice: "Stop this host, and move the directory to a local ext4 or XFS." },
+    },
+  ];
+};
+
+function isSlow({ counts }: DurationCounts): boolean {
+  const sum = (some: readonly number[]): number => some.reduce((a, b) => a + b, 0);
+  const slow = counts.slice(durationBounds.indexOf(thresholds.writeSeconds) + 1);
+  return sum(counts) >= thresholds.writes && 100 * sum(slow) > sum(counts);
+}
+
+const logWrites: Check = (facts) => {
+  const [topic, what] = keepsLog(facts.cluster)
+    ? (["disks", "its disk"] as const)
+    : (["engine", "the engine's disks and the network to it"] as const);
+  return samplesOf(facts, "bazaar_log_write_duration_seconds")
+    .filter(({ value }) => typeof value !== "number" && isSlow(value))
+    .map(({ process }) => ({
+      topic,
+      severity: "warning",
+      title: `${process} writes the log slowly`,
+      meaning: `Since it started, over 1 % of its writes took more than ${thresholds.writeSeconds} s. Orders wait for them.`,
+      remedy: { advice: `Check the speed and the load of ${what}.` },
+    }));
+};
+
+const openFiles: Check = (facts) =>
+  gaugesOf(facts, "bazaar_connections_max")
+    .filter(({ value }) => value < thresholds.connections)
+    .map(({ host, value }) => ({
+      topic: "limits",
+      severity: "warning",
+      title: `A front-end of ${host} serves only ${value} connections`,
+      meaning: "Its limit on open files is low. Further buyers are refused.",
+      remedy: {
+        advice:
+          "Start it with a higher one: `ulimit -n 65536`, LimitNOFILE=65536 under systemd, or --ulimit nofile=65536 in a container.",
+      },
+    }));
+
+const purchaseCounts: Check = (facts) =>
+  gaugesOf(facts, "bazaar_purchase_counts")
+    .filter(({ value }) => value > thresholds.purchaseCounts)
+    .map(() => ({
+      topic: "limits",
+      severity: "warning",
+      title: "The counts of customers are almost full",
+      meaning: "At the limit, new buyers of items with maxPerCustomer are refused.",
+      remedy: { advice: "Retire the items of past sales, or remove their maxPerCustomer." },
+    }));
+
+/** A webhook's URL is left out, because its path may be a secret. */
+const failingWebhooks: Check = ({ webhooks }) =>
+  (typeof webhooks === "string" ? [] : webhooks)
+    .filter(({ status }) => status !== "active")
+    .map(({ id, status, error }) => ({
+      topic: "webhooks",
+      severity: "warning",
+      title:
+        status === "failed" ? `Nothing is delivered to webhook ${id}` : `Deliveries to webhook ${id} fail`,
+      meaning: `The reason: ${error}.`,
+      remedy: {
+        advice: `Check its receiver, then run \`bazaar webhook resume ${id}\`. If it is not needed: \`bazaar webhook remove ${id}\`.`,
+      },
+    }));
+
+const laggingWebhooks: Check = (facts) =>
+  gaugesOf(facts, "bazaar_webhook_lag_seconds")
+    .filter(({ value }) => value > thresholds.webhookLagSeconds)
+    .map(({ labels, value }) => ({
+      topic: "webhooks",
+      severity: "warning",
+      title: `Webhook ${labels?.webhook} is behind`,
+      meaning: `It lacks changes that are ${Math.round(value / 60)} minutes old.`,
+      remedy: { advice: "Make its receiver answer, or answer faster." },
+    }));
+
+const checks: readonly Check[] = [
+  ({ cluster }) => problemsOf(cluster),
+  ...[redundancy, rules, openAccess, checkoutKey, encryption, certificates, diskSpace, fileSystem],
+  ...[logWrites, archive, openFiles, purchaseCounts, failingWebhooks, laggingWebhooks],
+];
+
+function asFinding({
+  topic = "processes",
+  severity,
+  title,
+  meaning,
+  remedy,
+}: Problem): Report["findings"][number] {
+  if (remedy === undefined) return { topic, severity, title, meaning };
+  const { advice, request } = remedy;
+  const operand = request !== undefined && "name" in request ? ` ${request.name}` : "";
+  const command = request === undefined ? "" : ` Run \`bazaar ${request.verb}${operand}\`.`;
+  return { topic, severity, title, meaning, advice: advice + command };
+}
+
+function uncheckedOf(facts: Facts): Report["unchecked"] {
+  const measured = new Set(samplesOf(facts, "bazaar_connections_max").map(({ process }) => process));
+  const mute = facts.cluster.processes.find(({ role, name }) => role === "frontend" && !measured.has(name));
+  const withoutMetrics = mute && `${mute.name} has sent no metrics.`;
+  const { processes, disks = [], silentHosts = [] } = facts.cluster;
+  const unmeasured = [...processes, ...silentHosts.map((host) => ({ host }))].find(
+    ({ host }) => !disks.some((disk) => disk.host === host),
+  );
+  const reasons = [
+    ["access", facts.keys],
+    ["tls", withoutMetrics],
+    ["disks", unmeasured && `The free space of ${hostText(unmeasured)} is unknown.`],
+    ["limits", withoutMetrics],
+    ["webhooks", facts.webhooks],
+  ] as const;
+  return reasons.flatMap(([topic, reason]) => (typeof reason === "string" ? [{ topic, reason }] : []));
+}
+
+function applies(topic: Topic, cluster: ClusterStatus): boolean {
+  if (topic === "clocks") return cluster.processes.some(({ host }) => host !== undefined);
+  return topic !== "engine" || !keepsLog(cluster);
+}
+
+/** What several processes report in the same words is listed once. */
+export function diagnose(facts: Facts): Report {
+  const found = checks.flatMap((check) => check(facts));
+  const distinct = new Map(found.map((one) => [`${one.title} ${one.meaning}`, one]));
+  const findings = [...distinct.values()].sort(bySeverity).map(asFinding);
+  const unchecked = uncheckedOf(facts);
+  const named = new Set([...findings, ...unchecked].map(({ topic }) => topic));
+  return {
+    findings,
+    unchecked,
+    passed: topics.filter((topic) => !named.has(topic) && applies(topic, facts.cluster)),
+  };
+}

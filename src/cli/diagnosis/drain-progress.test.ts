@@ -1,0 +1,34 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { clusterOf } from "../../ui/model/cluster.test-support.ts";
+import { pendingDrain } from "./drain-progress.ts";
+
+const idle = { "frontend-1": { requests: 0 } };
+const alone = { drain: { forMs: 0, hasSuccessor: false } };
+const withSuccessor = { drain: { forMs: 0, hasSuccessor: true } };
+
+test("a host is drained when no request is in progress, and another host leads if one can", () => {
+  for (const [cluster, pending] of [
+    [clusterOf(idle, alone), []],
+    [clusterOf(idle, { ...alone, leader: null }), []],
+    [clusterOf(idle, withSuccessor), ["order-3 still leads"]],
+    [clusterOf(idle, { ...withSuccessor, leader: null }), ["no other host leads yet"]],
+    [clusterOf({ ...idle, "order-3": { host: "b" } }, withSuccessor), []],
+    [clusterOf({ "frontend-1": { requests: 2 } }, alone), ["frontend-1 has 2 requests in progress"]],
+    [clusterOf({ "frontend-1": { requests: 2, host: "b" } }, alone), []],
+    [clusterOf({ "frontend-1": { requests: 0, silent: true } }, alone), ["frontend-1 does not respond"]],
+    [clusterOf({ "frontend-1": { up: false, life: "starting" } }, alone), []],
+    [clusterOf({}, alone), ["frontend-1 does not drain: it runs an older version, or --log course"]],
+  ] as const)
+    assert.deepEqual(pendingDrain(cluster), pending);
+});
+
+test("other hosts get some seconds to say that they can lead", () => {
+  const rows = { "order-1": { host: "b" }, "frontend-1": { requests: 0 } };
+  const pendingAfter = (forMs: number) =>
+    pendingDrain(clusterOf(rows, { drain: { forMs, hasSuccessor: false } }));
+  assert.deepEqual(
+    [pendingAfter(4_999), pendingAfter(5_000)],
+    [["no other host has said yet that it can lead"], []],
+  );
+});

@@ -1,0 +1,35 @@
+/** What a draining host still waits for, judged by the status that it reports. Pure. */
+import type { ClusterStatus } from "../../protocol/process.ts";
+import { count } from "../../protocol/process-events.ts";
+
+type Row = ClusterStatus["processes"][number];
+
+/** A host that has just started takes a few exchanges to announce that it can lead. */
+const successorKnownMs = 5_000;
+
+function pendingAt({ name, silent, requests }: Row): readonly string[] {
+  if (silent) return [`${name} does not respond`];
+  if (requests === undefined) return [`${name} does not drain: it runs an older version, or --log course`];
+  return requests === 0 ? [] : [`${name} has ${count(requests, "request")} in progress`];
+}
+
+function pendingLeadership({ leader, processes, drain }: ClusterStatus): readonly string[] {
+  if (drain?.hasSuccessor !== true) {
+    const isEarly =
+      (drain?.forMs ?? 0) < successorKnownMs &&
+      processes.some(({ role, host }) => role === "order" && host !== undefined);
+    return isEarly ? ["no other host has said yet that it can lead"] : [];
+  }
+  if (leader === null) return ["no other host leads yet"];
+  return processes.some(({ name, host }) => name === leader && host === undefined)
+    ? [`${leader} still leads`]
+    : [];
+}
+
+/** One clause for each thing; empty: the host is drained. Front-ends that do not run are not waited for. */
+export function pendingDrain(cluster: ClusterStatus): readonly string[] {
+  const own = cluster.processes.filter(
+    ({ role, host, up }) => role === "frontend" && host === undefined && up,
+  );
+  return [...pendingLeadership(cluster), ...own.flatMap(pendingAt)];
+}

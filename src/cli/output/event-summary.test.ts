@@ -1,0 +1,138 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { TimelineEvent } from "../../protocol/timeline.ts";
+import { EventSorter, EventSummary } from "./event-summary.ts";
+import { eventLine, topicOf } from "./event-text.ts";
+
+type Event = TimelineEvent["event"];
+
+const at = (ms: number, process: string, event: Event): TimelineEvent => ({ at: ms, process, event });
+const committed = (to: number, orders: number): Event => ({
+  kind: "entries-committed",
+  from: to,
+  to,
+  position: to,
+  orders,
+});
+
+/** The lines for events that arrive as they happen, plus those that are due at `untilMs`. */
+function shown(events: readonly TimelineEvent[], untilMs = 0): readonly string[] {
+  const summary = new EventSummary({ entry: 10, orders: 5 });
+  const lines = events.flatMap((event) => summary.show([event], event.at));
+  return [...lines, ...summary.show([], untilMs)].map((line) => eventLine(line, false).slice(14));
+}
+
+test("an idle market is silent, although it commits a tick every second", () => {
+  const ticks = [1, 2, 3, 4].map((second) => at(second * 1_000, "order-1", committed(10 + second, 5)));
+  assert.deepEqual(shown(ticks, 9_000), []);
+});
+
+test("a warning about the market is shown once, and one about a process for each", () => {
+  const both = (event: Event) => shown([at(0, "frontend-1", event), at(1, "frontend-11", event)]);
+  assert.equal(both({ kind: "warning", message: "The market is open.", isShared: true }).length, 1);
+  assert.equal(both({ kind: "warning", message: "refuses connections" }).length, 2);
+});
+
+test("an order is shown at once, for the first replica that commits it", () => {
+  const events = [
+    at(1_000, "order-2", committed(11, 6)),
+    at(1_001, "order-1", committed(11, 6)),
+    at(1_002, "order-3", committed(11, 6)),
+  ];
+  assert.deepEqual(shown(events, 9_000), ["order-2     committed 1 order in entry 11"]);
+});
+
+test("a busy log is shown as one line per second that counts every order", () => {
+  const busy = Array.from({ length: 31 }, (_, i) => at(1_000 + i * 100, "order-1", committed(11 + i, 6 + i)));
+  assert.deepEqual(shown(busy), [
+    "order-1     committed 1 order in entry 11",
+    "order-1     committed 10 orders in entries 12 to 21",
+    "order-1     committed 10 orders in entries 22 to 31",
+    "order-1     committed 10 orders in entries 32 to 41",
+  ]);
+});
+
+test("cache invalidations are combined too, and shown without waiting for another event", () => {
+  const invalidated: Event = { kind: "items-invalidated", entries: 3, holders: 2 };
+  const events = [1_000, 1_100, 1_200].map((ms) => at(ms, "order-1", invalidated));
+  assert.deepEqual(shown(events, 2_000), [
+    "order-1     invalidated the caches of 2 front-ends for 3 entries",
+    "order-1     invalidated the caches of 2 front-ends for 6 entries",
+  ]);
+});
+
+test("invalidations without a front-end that holds a lease are not shown", () => {
+  const idle: Event = { kind: "items-invalidated", entries: 3, holders: 0 };
+  assert.deepEqual(shown([at(1_000, "order-1", idle)], 2_000), []);
+});
+
+test("the summaries of a killed process are shown before the kill", () => {
+  const invalidated: Event = { kind: "items-invalidated", entries: 3, holders: 2 };
+  const events = [
+    at(1_000, "order-1", invalidated),
+    at(1_000, "order-1", committed(11, 6)),
+    at(1_100, "order-1", invalidated),
+    at(1_100, "order-1", committed(12, 7)),
+    at(1_200, "order-2", { kind: "process-killed" }),
+    at(1_200, "order-1", { kind: "process-killed" }),
+  ];
+  assert.deepEqual(shown(events, 3_000), [
+    "order-1     invalidated the caches of 2 front-ends for 3 entries",
+    "order-1     committed 1 order in entry 11",
+    "order-2     was killed (SIGKILL)",
+    "order-1     invalidated the caches of 2 front-ends for 3 entries",
+    "order-1     committed 1 order in entry 12",
+    "order-1     was killed (SIGKILL)",
+  ]);
+});
+
+test("simultaneous losses of connections to one process are combined in one line", () => {
+  const summary = new EventSummary({ entry: 0, orders: 0 });
+  const lost = (process: string): TimelineEvent => at(1, process, { kind: "peer-lost", peer: "order-3" });
+  const lines = summary.show([lost("order-1"), lost("frontend-1")], 1);
+  assert.deepEqual(
+    lines.map((line) => eventLine(line, false).slice(14)),
+    ["order-3     is unreachable: order-1, frontend-1 lost the connection to it"],
+  );
+});
+
+test("a replica that knows no leader says so once until it has one again", () => {
+  const follower = (term: number, leader: number | null): Event => ({
+    kind: "state-changed",
+    state: "follower",
+    term,
+    leader,
+  });
+  const events = [follower(2, null), follower(3, null), follower(3, 1), follower(3, null)];
+  assert.deepEqual(shown(events.map((event, i) => at(i, "order-2", event))), [
+    "order-2     knows no leader in term 2",
+    "order-2     follows order-1 in term 3",
+    "order-2     knows no leader in term 3",
+  ]);
+});
+
+const happened = (ms: number): TimelineEvent => at(ms, "order-1", { kind: "disk-full" });
+const times = (events: readonly TimelineEvent[]): readonly number[] => events.map((event) => event.at);
+
+test("an earlier event that arrives a little later is shown first", () => {
+  const order = new EventSorter();
+  order.add(happened(5.2), 10);
+  order.add(happened(5.1), 30);
+  assert.deepEqual(times(order.take(50)), [], "something earlier may still come");
+  assert.deepEqual(times(order.take(110)), [5.1, 5.2]);
+});
+
+test("recent events are held back, and all are returned at the end", () => {
+  const order = new EventSorter();
+  order.add(happened(1), 0);
+  order.add(happened(90), 90);
+  assert.deepEqual(times(order.take(100)), [1]);
+  order.add(happened(80), 120);
+  assert.deepEqual(times(order.takeAll()), [80, 90]);
+  assert.deepEqual(times(order.takeAll()), []);
+});
+
+test("an event of a newer version has no topic, so that watch leaves it out", () => {
+  assert.equal(topicOf({ kind: "entries-committed" }), "replication");
+  assert.equal(topicOf({ kind: "an-event-of-a-later-version" }), undefined);
+});

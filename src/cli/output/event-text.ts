@@ -1,0 +1,71 @@
+/** Formats events for `watch` and the console. */
+import { present } from "../../lib/assert.ts";
+import type { EventKind } from "../../lib/event.ts";
+import { count, entryRange } from "../../protocol/process-events.ts";
+import { describeEvent, type TimelineEvent } from "../../protocol/timeline.ts";
+import type { Summary } from "./event-summary.ts";
+
+type Event = TimelineEvent["event"];
+
+const descriptionOf = (event: Event): EventKind<object> => present(describeEvent(event), event.kind);
+
+/** `undefined` for an event of a newer version, which this one cannot describe. */
+export const topicOf = (event: { readonly kind: string }): string | undefined => describeEvent(event)?.topic;
+
+/** An event as text, without its process and time. */
+const eventText = (event: Event): string => descriptionOf(event).text(event);
+
+/** The name that a line begins with, and its text. */
+function lineOf({ process, event, orders, by = [] }: Summary): readonly [string, string] {
+  if (event.kind === "entries-committed" && orders !== undefined)
+    return [process, `committed ${count(orders, "order")} in ${entryRange(event)}`];
+  if (event.kind === "peer-lost" && by.length > 1)
+    return [event.peer, `is unreachable: ${by.join(", ")} lost the connection to it`];
+  if (event.kind === "peer-connected" && by.length > 1)
+    return [event.peer, `is connected to ${by.join(", ")}`];
+  return [process, eventText(event)];
+}
+
+/** The parts of a line, for the timeline of the console. */
+export function eventParts(summary: Summary) {
+  const { at, event } = summary;
+  const { topic, tone } = descriptionOf(event);
+  const [process, text] = lineOf(summary);
+  return { at, process, kind: event.kind, topic, tone: tone(event), text };
+}
+
+/** Local time of day with milliseconds. */
+function timeOfDay(at: number): string {
+  const date = new Date(at);
+  return `${date.toTimeString().slice(0, 8)}.${String(date.getMilliseconds()).padStart(3, "0")}`;
+}
+
+const toneColours = {
+  good: "\u001b[32m",
+  bad: "\u001b[31m",
+  notable: "\u001b[33m",
+  quiet: "\u001b[2m",
+};
+const nameColours = ["\u001b[36m", "\u001b[35m", "\u001b[34m", "\u001b[96m", "\u001b[95m"];
+const plain = "\u001b[0m";
+
+function nameColour(name: string): string {
+  if (!name.startsWith("order-")) return name.startsWith("catalog-") ? "\u001b[92m" : "\u001b[94m";
+  return nameColours[Number(name.slice("order-".length)) % nameColours.length] ?? "";
+}
+
+const nameWidth = 10;
+
+/** One line, without a newline at its end. */
+export function eventLine(summary: Summary, coloured: boolean): string {
+  const { process: name, text, tone } = eventParts(summary);
+  const time = timeOfDay(summary.at);
+  const padded = name.padEnd(nameWidth);
+  if (!coloured) return `${time}  ${padded}  ${text}`;
+  return `${time}  ${nameColour(name)}${padded}${plain}  ${toneColours[tone]}${text}${plain}`;
+}
+
+/** `NO_COLOR` with any value but an empty one turns colours off (https://no-color.org). */
+export function useColours(stream: { readonly isTTY?: boolean }, environment: NodeJS.ProcessEnv): boolean {
+  return stream.isTTY === true && (environment.NO_COLOR ?? "") === "" && environment.TERM !== "dumb";
+}

@@ -1,0 +1,108 @@
+/**
+ * Writes lines to a file descriptor in the background. `process.stdout` would block the supervisor while a terminal or a
+ * file's disk is slow, and collect lines without limit while a pipe is. Here, lines that do not fit are dropped and counted.
+ */
+import { write } from "node:fs";
+import { setTimeout as sleep } from "node:timers/promises";
+import { promisify } from "node:util";
+import { systemCode } from "../../lib/failure.ts";
+
+/** Bytes that may wait. Requests leave room for the rarer events. */
+const waitingBytesMax = { request: 4 * 1024 * 1024, event: 5 * 1024 * 1024 } as const;
+/** A full pipe does not say when it has room again. The pause doubles while it has none. */
+const retryMs = { first: 1, max: 64 } as const;
+const newline = 0x0a;
+
+export interface OutputTarget {
+  /** Resolves to the number of bytes that were written. */
+  write(bytes: Buffer): Promise<number>;
+  /** The lines of a failed write are dropped. */
+  failed(error: unknown): void;
+  /** The line that reports so many dropped ones. It is written when the reader has taken the others. */
+  gapLine(dropped: number): string;
+}
+
+export async function writeStandardOutput(bytes: Buffer): Promise<number> {
+  return (await promisify(write)(1, bytes)).bytesWritten;
+}
+
+function lineCount(bytes: Buffer): number {
+  let count = 0;
+  for (let at = bytes.indexOf(newline); at !== -1; at = bytes.indexOf(newline, at + 1)) count++;
+  return count;
+}
+
+export class OutputQueue {
+  readonly #target: OutputTarget;
+  #waiting: Buffer[] = [];
+  /** With those that are being written. */
+  #waitingBytes = 0;
+  #writing: Promise<void> | undefined;
+  #dropped = 0;
+  #reported = 0;
+  /** A write has failed in the middle of a line. */
+  #isLineOpen = false;
+
+  constructor(target: OutputTarget) {
+    this.#target = target;
+  }
+
+  /** Lines that were dropped since the start. */
+  get dropped(): number {
+    return this.#dropped;
+  }
+
+  /** `lines` end with a newline. `droppedBefore`: lines that their sender had to drop. */
+  add(kind: keyof typeof waitingBytesMax, lines: string, droppedBefore = 0): void {
+    const bytes = Buffer.from(lines);
+    this.#dropped += droppedBefore;
+    if (this.#waitingBytes + bytes.length > waitingBytesMax[kind]) this.#dropped += lineCount(bytes);
+    else {
+      this.#waiting.push(bytes);
+      this.#waitingBytes += bytes.length;
+      this.#writing ??= this.#writeAll();
+    }
+  }
+
+  /** Resolves when nothing waits to be written. */
+  async written(): Promise<void> {
+    await this.#writing;
+  }
+
+  async #writeAll(): Promise<void> {
+    while (this.#waiting.length > 0) {
+      const bytes = Buffer.concat(this.#waiting);
+      this.#waiting = [];
+      const lost = await this.#write(bytes);
+      this.#waitingBytes -= bytes.length;
+      this.#dropped += lost;
+      const dropped = this.#dropped;
+      if (lost > 0 || dropped === this.#reported) continue;
+      const gap = Buffer.from(this.#target.gapLine(dropped - this.#reported));
+      if ((await this.#write(gap)) === 0) this.#reported = dropped;
+    }
+    this.#writing = undefined;
+  }
+
+  /** Returns the number of lines that could not be written. */
+  async #write(lines: Buffer): Promise<number> {
+    let rest = lines;
+    for (let pauseMs: number = retryMs.first; rest.length > 0; ) {
+      try {
+        if (this.#isLineOpen) await this.#target.write(Buffer.of(newline));
+        this.#isLineOpen = false;
+        rest = rest.subarray(await this.#target.write(rest));
+        pauseMs = retryMs.first;
+      } catch (error) {
+        if (systemCode(error) !== "EAGAIN") {
+          this.#isLineOpen ||= rest.length < lines.length && lines.at(-rest.length - 1) !== newline;
+          this.#target.failed(error);
+          return lineCount(rest);
+        }
+        await sleep(pauseMs);
+        pauseMs = Math.min(2 * pauseMs, retryMs.max);
+      }
+    }
+    return 0;
+  }
+}

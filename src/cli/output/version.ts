@@ -1,0 +1,22 @@
+/** Which Bazaar this is. */
+import { execFileSync, type StdioOptions } from "node:child_process";
+import { existsSync, readFileSync } from "node:fs";
+import { programFolder } from "../../lib/module-url.ts";
+
+export function versionText(): string {
+  const manifest: unknown = JSON.parse(readFileSync(new URL("package.json", programFolder), "utf8"));
+  return (manifest as { version: string }).version;
+}
+
+/** The version and, in a checkout, the commit: figures of a market belong to exactly one state of the code. */
+export function exactVersion(): string {
+  // Without this check, git would name the commit of a project in which the package is installed.
+  if (!existsSync(new URL(".git", programFolder))) return versionText();
+  try {
+    const words = ["describe", "--always", "--dirty", "--exclude=*"];
+    const stdio: StdioOptions = ["ignore", "pipe", "ignore"];
+    return `${versionText()}, commit ${execFileSync("git", words, { cwd: programFolder, encoding: "utf8", stdio }).trim()}`;
+  } catch {
+    return versionText(); // There is no git, or it does not trust the directory.
+  }
+}

@@ -1,0 +1,35 @@
+/** The identity of a market, which every backup of it begins with. */
+
+import { CommandFailure, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
+import { rememberedToken } from "../../processes/supervisor/data-directory/access-token.ts";
+import { readClusterFile, readSecret } from "../../processes/supervisor/data-directory/data-directory.ts";
+import type { Origin } from "../../storage/backup/metadata.ts";
+
+/** Throws `CommandFailure` if the data directory cannot be backed up. */
+export function readOrigin(directory: string): Origin {
+  const parsed = readClusterFile(directory);
+  const secret = readSecret(directory);
+  if (parsed?.kind !== "valid" || secret === undefined) {
+    throw new CommandFailure(
+      exitCodes.failure,
+      `${directory} cannot be read: its cluster.json or secret is missing or damaged, or it is still being created.`,
+    );
+  }
+  const { cluster, engine, orders: replicas, market, restorations = [] } = parsed.file;
+  if (engine === "course") {
+    throw usageFailure(
+      "A market that was started with --log course cannot be backed up. Its logs are text files that you can copy.",
+    );
+  }
+  const begun = new Date().toISOString();
+  const tokenHash = rememberedToken(directory);
+  return {
+    begun,
+    market: market.name,
+    cluster,
+    replicas,
+    secret,
+    restorations,
+    ...(tokenHash !== undefined && { tokenHash }),
+  };
+}

@@ -1,0 +1,112 @@
+/** Writes what a restore to an earlier moment drops, so that the shop can settle it with its buyers and suppliers. */
+import { appendFileSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { csvHeader, csvRows } from "../../api/routes/orders/orders-csv.ts";
+import { commandText } from "../../app/schema.ts";
+import { present } from "../../lib/assert.ts";
+import { isoTime } from "../../lib/iso-time.ts";
+import { createRenderer, type Renderer } from "../../market/changes/renderer.ts";
+import type { AnyCommand } from "../../market/core/command.ts";
+import { marketDecimals } from "../../market/definition/currency.ts";
+import type { MarketDefinition } from "../../market/definition/definition.ts";
+import { renderChanges } from "../../processes/frontend/pages/render-change-page.ts";
+import type { DroppedSink } from "../../storage/archive/restore/rewind.ts";
+import { openReadOnlyView } from "../../storage/sqlite/read-only-view.ts";
+
+const chunkCharacters = 1024 * 1024;
+
+class RecordFile {
+  readonly #path: string;
+  header = "";
+  count = 0;
+  #text = "";
+
+  /** Removes what an interrupted restore has left. */
+  constructor(directory: string, name: string) {
+    this.#path = join(directory, name);
+    rmSync(this.#path, { force: true });
+  }
+
+  add(record: string): void {
+    this.count++;
+    this.#text += record;
+    if (this.#text.length >= chunkCharacters) this.#write();
+  }
+
+  /** Returns a line that names the file. */
+  finish(contents: string): string {
+    this.#write();
+    return `${contents}: ${this.#path}\n`;
+  }
+
+  #write(): void {
+    appendFileSync(this.#path, this.header + this.#text, { mode: 0o600, flush: true });
+    [this.header, this.#text] = ["", ""];
+  }
+}
+
+export class DroppedFiles implements DroppedSink {
+  readonly #files: Readonly<Record<"orders" | "returns" | "changes" | "commands", RecordFile>>;
+  readonly #renderer: Renderer;
+  readonly #kinds = new Map<string, number>();
+
+  constructor(directory: string, definition: MarketDefinition) {
+    this.#renderer = createRenderer(definition.currency, marketDecimals(definition));
+    this.#files = {
+      orders: new RecordFile(directory, "dropped-orders.csv"),
+      returns: new RecordFile(directory, "dropped-returns.csv"),
+      changes: new RecordFile(directory, "dropped-changes.jsonl"),
+      commands: new RecordFile(directory, "dropped-commands.jsonl"),
+    };
+  }
+
+  changes(rows: Uint8Array): void {
+    for (const { change, json } of renderChanges(this.#renderer, rows)) {
+      this.#files.changes.add(`${json}\n`);
+      this.#kinds.set(change.kind, (this.#kinds.get(change.kind) ?? 0) + 1);
+    }
+  }
+
+  command(command: AnyCommand, atMs: number, isReplayed: boolean): void {
+    const shown = {
+      at: isoTime(atMs),
+      kind: command.kind,
+      text: commandText(command),
+      beyondDamage: !isReplayed,
+    };
+    this.#files.commands.add(`${JSON.stringify(shown)}\n`);
+  }
+
+  /** `newest`: the directory of a database with the newest state. `position`: that of the moment. Returns lines to print. */
+  finish(newest: string, position: number): string {
+    this.#addOrders(newest, position);
+    const { orders, returns, changes, commands } = this.#files;
+    const kinds = Array.from(this.#kinds, ([kind, count]) => `${count} × ${kind}`);
+    const ifAny = (file: RecordFile, contents: string): string =>
+      file.count === 0 ? "" : `            ${file.finish(contents)}`;
+    return (
+      `dropped     ${orders.finish(`${orders.count} later orders`)}` +
+      ifAny(returns, `later cancellations and returns of ${returns.count} earlier orders`) +
+      ifAny(changes, `all later changes (${kinds.join(", ")})`) +
+      ifAny(commands, `other requests (${commands.count})`)
+    );
+  }
+
+  #addOrders(newest: string, position: number): void {
+    const { orders, returns } = this.#files;
+    const database = present(openReadOnlyView(newest), "the newest state");
+    try {
+      const { definition, skus, hasReturns, hasLocations } = database;
+      const columns = { hasSkus: skus.size > 0, hasReturns, hasLocations };
+      const rows = csvRows(definition.currency, { ...columns, skus, decimals: marketDecimals(definition) });
+      for (const file of [orders, returns]) file.header = csvHeader(columns);
+      for (const state of database.orders(database.position)) {
+        const changed = Math.max(state.cancellation?.position ?? 0, state.returns?.at(-1)?.position ?? 0);
+        if (state.order.position > position) orders.add(rows(state));
+        else if (changed > position) returns.add(rows(state));
+      }
+    } finally {
+      database.close();
+    }
+  }
+}

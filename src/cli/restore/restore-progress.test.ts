@@ -1,0 +1,38 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { takeInventory } from "../../storage/archive/maintenance/inventory.ts";
+import { MemoryObjects } from "../../storage/archive/objects/objects.test-support.ts";
+import { keyBefore } from "../../storage/archive/objects/segment.ts";
+import { RestoreProgress } from "./restore-progress.ts";
+
+test("a restore says every five seconds how far it has read", async (t) => {
+  const objects = new MemoryObjects();
+  const segment = (i: number): string => `${keyBefore(i)}-${i}-${i * 1_000}-${"0".repeat(16)}.gz`;
+  const part = "copies/1-a/part-000000";
+  for (const key of [part, "copies/1-a/done-0-0-1", ...[1, 2, 3].map(segment)])
+    await objects.put(key, new Uint8Array(1));
+  t.mock.timers.enable({ apis: ["setInterval"] });
+  const lines: string[] = [];
+  const progress = new RestoreProgress((line) => lines.push(line));
+  const archive = progress.ofArchive({ objects, inventory: await takeInventory(objects) });
+  const file = progress.ofFile(
+    { stat: async () => ({ size: 200 }), read: async () => ({ bytesRead: 1 }) },
+    "checking",
+  );
+  for (const step of [
+    () => file.stat(),
+    () => archive.objects.get(part),
+    () => archive.objects.get(segment(2)),
+    () => file.read(new Uint8Array(1), 0, 1, 50),
+    () => progress.close(),
+  ]) {
+    await step();
+    t.mock.timers.tick(5_000);
+  }
+  assert.deepEqual(lines, [
+    "after 5 s: listing the archive",
+    "after 10 s: reading the full copy of 1970-01-01T00:00:00.000Z, part 1 of 1",
+    "after 15 s: reading the log of 1970-01-01T00:00:02.000Z, segment 2 of 3",
+    "after 20 s: checking the backup, 25 %",
+  ]);
+});

@@ -1,0 +1,62 @@
+/** Says every few seconds what a long restore or check is reading, so that it does not seem to hang. */
+
+import { isoTime } from "../../lib/iso-time.ts";
+import type { ArchivedMarket } from "../../storage/archive/restore/replay.ts";
+import type { BackupFile } from "../../storage/backup/chunks.ts";
+
+const everySeconds = 5;
+
+export class RestoreProgress {
+  readonly #timer: NodeJS.Timeout;
+  #activity = (): string => "listing the archive";
+
+  constructor(say: (line: string) => void) {
+    let seconds = 0;
+    this.#timer = setInterval(() => {
+      seconds += everySeconds;
+      say(`after ${seconds} s: ${this.#activity()}`);
+    }, everySeconds * 1_000).unref();
+  }
+
+  begin(activity: string): void {
+    this.#activity = () => activity;
+  }
+
+  /** The same file, whose reads count as progress. */
+  ofFile(file: BackupFile, subcommand: string): BackupFile {
+    let size = 1;
+    return {
+      stat: async () => {
+        ({ size } = await file.stat());
+        return { size };
+      },
+      read: (into, offset, length, position) => {
+        this.begin(`${subcommand} the backup, ${Math.floor((100 * position) / size)} %`);
+        return file.read(into, offset, length, position);
+      },
+    };
+  }
+
+  /** The same market, whose reads count as progress. */
+  ofArchive(archive: ArchivedMarket): ArchivedMarket {
+    const get = (key: string): Promise<Uint8Array> => {
+      this.#activity = () => `reading ${describeObject(archive, key)}`;
+      return archive.objects.get(key);
+    };
+    return { ...archive, objects: { ...archive.objects, get } };
+  }
+
+  close(): void {
+    clearInterval(this.#timer);
+  }
+}
+
+function describeObject({ inventory: { copies, segments } }: ArchivedMarket, key: string): string {
+  const segment = segments.find((each) => each.key === key);
+  if (segment !== undefined)
+    return `the log of ${isoTime(segment.atMs)}, segment ${segments.indexOf(segment) + 1} of ${segments.length}`;
+  const copy = copies.find(({ keys }) => keys.includes(key));
+  if (copy === undefined) return key;
+  const parts = copy.keys.filter((each) => each.includes("/part-"));
+  return `the full copy of ${isoTime(copy.atMs)}, part ${parts.indexOf(key) + 1} of ${parts.length}`;
+}

@@ -1,0 +1,198 @@
+/** What `restore` makes a market from: a backup file or an archive. */
+
+import { rmSync, statSync } from "node:fs";
+import { type FileHandle, mkdtemp, open } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
+import { CommandFailure, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
+import { systemCode } from "../../lib/failure.ts";
+import { isoTime } from "../../lib/iso-time.ts";
+import { logIndex, position, term } from "../../lib/units.ts";
+import { marketState } from "../../market/state/market.ts";
+import { spansOf } from "../../storage/archive/maintenance/inventory.ts";
+import { isUrl } from "../../storage/archive/objects/location.ts";
+import { damageIn } from "../../storage/archive/restore/check-archive.ts";
+import { findMarket, readCurrent } from "../../storage/archive/restore/find-market.ts";
+import { findRelatives } from "../../storage/archive/restore/relatives.ts";
+import {
+  type ArchiveRestore,
+  fillFromArchive,
+  inScratch,
+  newest,
+  replayToGoal,
+  startingCopy,
+} from "../../storage/archive/restore/restore-archive.ts";
+import { BackupDamaged } from "../../storage/backup/chunks.ts";
+import type { Origin } from "../../storage/backup/metadata.ts";
+import { checkBackup, fillStore } from "../../storage/backup/restore.ts";
+import type { Filled } from "../../storage/backup/restored-replicas.ts";
+import { restorationOf } from "../../storage/backup/restored-state.ts";
+import type { Store } from "../../storage/store/port.ts";
+import type { FlagsOf } from "../arguments/subcommand-table.ts";
+import { timeOf } from "../arguments/time-flag.ts";
+import { DroppedFiles } from "./dropped-files.ts";
+import type { RestoreProgress } from "./restore-progress.ts";
+import { describeState, keptLine } from "./restore-text.ts";
+
+/** Both `check` and `fill` print what the source has. All throw `CommandFailure` if it is damaged. */
+export interface RestoreSource {
+  readonly origin: Origin;
+  check(): Promise<void>;
+  fill(store: Store): Promise<Filled>;
+  close?(): Promise<void>;
+}
+
+export interface RestoreOutput {
+  /** The result, in whole lines. */
+  print(text: string): void;
+  /** One line of a warning or of advice, without its end. */
+  say(line: string): void;
+  readonly progress: RestoreProgress;
+}
+
+type SourceFlags = Pick<FlagsOf<"restore">, "until" | "data">;
+
+export const fullDiskNotice =
+  (directory: string) =>
+  (full: boolean): void => {
+    if (full) process.stderr.write(`The disk of ${directory} is full: waiting for space.\n`);
+  };
+
+export function openSource(path: string, flags: SourceFlags, output: RestoreOutput): Promise<RestoreSource> {
+  if (isUrl(path) || isDirectory(path)) return archiveSource(path, flags, output);
+  if (flags.until === undefined) return fileSource(path, output);
+  throw usageFailure(
+    `--until needs an archive, and ${path} is none.`,
+    "Name the place that `up --archive` was given.",
+  );
+}
+
+function isDirectory(path: string): boolean {
+  try {
+    return statSync(path).isDirectory();
+  } catch {
+    // Opening it as a file reports the error.
+    return false;
+  }
+}
+
+async function fileSource(path: string, { print, progress }: RestoreOutput): Promise<RestoreSource> {
+  let file: FileHandle;
+  try {
+    file = await open(path, "r");
+  } catch (error) {
+    if (systemCode(error) === undefined) throw error;
+    throw usageFailure(`${path} cannot be read: ${(error as Error).message}.`);
+  }
+  const backup = await checkBackup(progress.ofFile(file, "checking")).catch(async (error: unknown) => {
+    await file.close();
+    if (!(error instanceof BackupDamaged)) throw error;
+    throw new CommandFailure(exitCodes.verification, `${path}: ${error.message}`, [
+      "Nothing was changed. Restore an earlier backup, or another copy of this one.",
+    ]);
+  });
+  const { origin, contents, state } = backup;
+  print(describeState(origin, state, `begun       ${origin.begun}\n`, contents.cancellations));
+  return {
+    origin,
+    check: () => Promise.resolve(),
+    async fill(store) {
+      const restoration = restorationOf(state.counters);
+      const base = { index: logIndex(contents.index), term: term(contents.term) };
+      return {
+        state: await fillStore(progress.ofFile(file, "restoring"), backup, restoration, store),
+        base,
+        restoration,
+      };
+    },
+    close: () => file.close(),
+  };
+}
+
+const copyAdvice =
+  "If the market still runs, `bazaar archive copy` repairs the archive with a new full copy.";
+
+async function archiveSource(
+  location: string,
+  { until, data }: SourceFlags,
+  { print, say, progress }: RestoreOutput,
+): Promise<RestoreSource> {
+  const warn = (line: string): void => say(`Warning: ${line}`);
+  const untilMs = until === undefined ? newest : momentOf(until);
+  const archive = progress.ofArchive(await findMarket(location));
+  const directory = resolve(data);
+  const restore: ArchiveRestore = {
+    archive,
+    untilMs,
+    warn,
+    scratch: join(directory, "newest.tmp"),
+    onFull: fullDiskNotice(directory),
+  };
+  for (const [i, { fromMs, toMs }] of spansOf(archive.inventory).entries())
+    print(`${i === 0 ? "archive    " : "after a gap"} from ${isoTime(fromMs)} to ${isoTime(toMs)}\n`);
+  /** A new full copy repairs the newest state, but no past moment. */
+  const adviseCopy = (error: unknown): never => {
+    if (!(error instanceof CommandFailure) || untilMs !== newest) throw error;
+    throw new CommandFailure(error.exitCode, error.message, [copyAdvice, ...error.advice]);
+  };
+  const copy = await startingCopy(restore).catch(adviseCopy);
+  const { tokenHash, ...rest } = copy.backup.origin;
+  const current = await readCurrent(archive.objects);
+  if (current === undefined)
+    warn(
+      "The archive's market.json is missing or damaged, so a BAZAAR_TOKEN that was set or changed after the full copy is unknown. Start the restored market with it.",
+    );
+  const origin = { ...rest, ...(current ?? (tokenHash && { tokenHash })) };
+  const moment = (atMs: number): string => `as of       ${isoTime(atMs)}\n`;
+  return {
+    origin,
+    async check() {
+      const damage = [...(await damageIn(archive)), ...(current === undefined ? ["market.json"] : [])];
+      for (const line of damage) print(`damaged     ${line}\n`);
+      const scratch = await mkdtemp(join(tmpdir(), "bazaar-check-"));
+      const trial = { ...restore, scratch, onFull: refuseFullDisk(scratch) };
+      const { market, atMs } = await inScratch(trial, (store) => replayToGoal(trial, copy, store)).catch(
+        adviseCopy,
+      );
+      print(describeState(origin, marketState(market), moment(atMs)));
+      if (damage.length === 0) return;
+      throw new CommandFailure(
+        exitCodes.verification,
+        "The archive is damaged. This state can be restored, but perhaps not every earlier one.",
+        copy.copy === archive.inventory.copies.at(-1) && current !== undefined ? [] : [copyAdvice],
+      );
+    },
+    async fill(store) {
+      const files = new DroppedFiles(directory, copy.backup.state.definition);
+      let dropped = "";
+      const onNewest: ArchiveRestore["onNewest"] = ({ market }) => {
+        dropped = files.finish(restore.scratch, market.position);
+      };
+      const related = await findRelatives(location, origin, warn);
+      const relatives = related.map((each) => ({ ...each, ...progress.ofArchive(each) }));
+      const filled = await fillFromArchive({ ...restore, relatives, dropped: files, onNewest }, copy, store);
+      const { state, restoration, atMs } = filled;
+      const counters = { ...state.counters, position: position(restoration.backupPosition) };
+      print(describeState(origin, { ...state, counters }, moment(atMs)) + keptLine(filled.kept) + dropped);
+      return filled;
+    },
+  };
+}
+
+/** Nobody watches a check, so it does not wait. */
+const refuseFullDisk = (scratch: string) => (): never => {
+  rmSync(scratch, { recursive: true, force: true });
+  process.stderr.write(
+    `The check needs room for the market's database in ${tmpdir()}. Name another directory in TMPDIR.\n`,
+  );
+  return process.exit(exitCodes.failure);
+};
+
+function momentOf(text: string): number {
+  const ms = Date.parse(timeOf("until", text));
+  if (ms <= Date.now()) return ms;
+  throw usageFailure(
+    `--until ${text} is ${isoTime(ms)}, which is in the future.`,
+    "Add the offset from UTC, as in 2027-03-01T09:00+01:00, or leave --until out for the newest state.",
+  );
+}

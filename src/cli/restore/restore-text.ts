@@ -1,0 +1,79 @@
+/** What `restore` says about a backup or an archive. */
+
+import { accessTable, defaultAccess, keysTable } from "../../features/access/tables.ts";
+import { salesTable } from "../../features/waiting-room/tables.ts";
+import type { MarketState } from "../../market/state/state.ts";
+import { ordersInState } from "../../market/state/state-checks.ts";
+import { rowsIn } from "../../market/tables/table.ts";
+import type { Restoration } from "../../protocol/restoration.ts";
+import type { Origin } from "../../storage/backup/metadata.ts";
+
+function accessText(state: MarketState): string {
+  const [{ kind } = defaultAccess] = rowsIn(state, accessTable);
+  const keys = rowsIn(state, keysTable).filter(({ status }) => status !== "revoked").length;
+  if (keys === 0) return kind;
+  const counted = keys === 1 ? "1 key waits" : `${keys} keys wait`;
+  return `${kind}; after a restore, ${counted} for \`key resume ID\``;
+}
+
+/** A token or a kind of access that the market got after the backup is lost with it. */
+export function protectionWarning({ tokenHash }: Origin, state: MarketState): string | undefined {
+  const [{ kind } = defaultAccess] = rowsIn(state, accessTable);
+  if (kind !== "open" || tokenHash !== undefined) return undefined;
+  return "The restored market has no protection: its access is open, and it knows no BAZAAR_TOKEN. Unless you start it with that variable or with --access shop, anybody who reaches it through a proxy or from this machine can change items and cancel orders.";
+}
+
+function salesLine(state: MarketState): string {
+  const names = rowsIn(state, salesTable).flatMap((sale) => (sale.state === "ended" ? [] : [sale.name]));
+  if (names.length === 0) return "";
+  return `sales       ${names.join(", ")}; after a restore, paused until \`sale resume NAME\`\n`;
+}
+
+/** `time`: a line. */
+export function describeState(
+  origin: Origin,
+  state: MarketState,
+  time: string,
+  cancellations?: number,
+): string {
+  const { position, rules } = state.counters;
+  const cancelled = cancellations === undefined ? "" : `, ${cancellations} cancelled`;
+  return (
+    `market      ${origin.market}: ${state.items.length} items, ${ordersInState(state)} orders${cancelled}\n` +
+    `access      ${accessText(state)}\n` +
+    salesLine(state) +
+    time +
+    `position    ${position}, rules ${rules}\n` +
+    `cluster     ${origin.cluster}\n`
+  );
+}
+
+/** `kinds`: of the later commands that a restore to an earlier moment has kept. */
+export function keptLine(kinds: readonly string[]): string {
+  const counted = Array.from(
+    Map.groupBy(kinds, (kind) => kind),
+    ([kind, { length }]) => `${length} × ${kind}`,
+  );
+  return kinds.length === 0 ? "" : `kept        from later times: ${counted.join(", ")}\n`;
+}
+
+/** Print what was lost since the backup, and what that means for clients. */
+export function describeLosses(
+  { backupOrders, backupPosition, resumedAfter, nextOrder }: Restoration,
+  say: (line: string) => void,
+): void {
+  say(
+    `If the original market went on after the backup, that is lost: orders with number ${backupOrders} or higher, and positions above ${backupPosition}.`,
+  );
+  const numbers =
+    nextOrder === undefined
+      ? `${backupOrders} on, which lost orders may have had`
+      : `${nextOrder} on, which only orders that never reached the archive may have had`;
+  say(`New orders get numbers from ${numbers}. Positions continue after ${resumedAfter}.`);
+  say(
+    `New items may get the ids of items that ${nextOrder === undefined ? "were added after the backup" : "cannot be read from the archive"}.`,
+  );
+  say(
+    "Idempotency-Keys that clients chose after the backup are unknown: a client that repeats such a request places a new order.",
+  );
+}

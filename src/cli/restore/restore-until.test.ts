@@ -1,0 +1,151 @@
+import assert from "node:assert/strict";
+import { truncateSync } from "node:fs";
+import { test } from "node:test";
+import { findItem, named, order, tick, underKey } from "../../app/fixture.test-support.ts";
+import { type Command, latestRules } from "../../app/schema.ts";
+import { entriesTable } from "../../features/waiting-lists/tables.ts";
+import type { Hash128 } from "../../lib/hash128.ts";
+import { itemId, orderNumber, position } from "../../lib/units.ts";
+import { marketState, rowsOf } from "../../market/state/market.ts";
+import { findChanges } from "../../storage/store/all-pages.test-support.ts";
+import { ArchivedShop } from "./archived-shop.test-support.ts";
+
+let keys = 0;
+const id = () => underKey(keys++);
+const holdId = (word: number): Hash128 => [word, 0, 0, 0];
+const item = (name: string) => ({ kind: "name", name }) as const;
+
+const buy = (name = "Rope", quantity = 1) => order(id(), "buy", named(name, quantity));
+const cancel = (number: number): Command => ({ kind: "cancel", id: id(), order: orderNumber(number) });
+const add = (name: string): Command => ({
+  kind: "add-item",
+  id: id(),
+  item: { name, priceMinor: 1, quantity: 1 },
+});
+const deliver = (name: string): Command => ({ kind: "change-item", id: id(), item: item(name), delta: 1 });
+const hold = (word: number, name = "Lamp"): Command => ({
+  ...{ kind: "hold", id: id(), hold: holdId(word), shape: "single", lines: [named(name, 1)] },
+  ...{ ticks: 60, ticksMax: 60, unitsMax: 5, customer: `customer-${word}` },
+});
+const wait = (word: number): Command => ({
+  ...{ kind: "join-waiting-list", id: id(), hold: holdId(word), item: item("Äpfel") },
+  ...{ quantity: 1, ticks: 60, customer: `customer-${word}` },
+});
+const release = (word: number): Command => ({ kind: "release-hold", id: id(), hold: holdId(word) });
+const settle = (word: number): Command => ({
+  ...{ kind: "settle-hold", id: id(), hold: holdId(word), reference: `payment-${word}` },
+  ...{ searched: position(0), recorded: position(0) },
+});
+
+/** For each command the number of its order, or the reason of its refusal. */
+async function outcomes(shop: ArchivedShop, ...commands: Command[]): Promise<readonly (number | string)[]> {
+  return (await shop.run(...commands)).map((reply) => {
+    if (reply.kind === "placed") return reply.order.number;
+    return reply.kind === "refused" ? reply.refusal.reason : reply.kind;
+  });
+}
+
+const kindsIn = (lines: string): readonly string[] =>
+  lines
+    .trim()
+    .split("\n")
+    .map((line) => JSON.parse(line).kind);
+
+test("no dropped number is used again, and every dropped change is in a file", async (t) => {
+  const shop = await ArchivedShop.create(t, 8);
+  await shop.run(buy());
+  const moment = Date.now();
+  await shop.run(buy(), hold(1), wait(2), deliver("Rope"), add("Vase"));
+  await shop.run({ kind: "add-webhook", id: id(), url: "https://shop.example/" });
+
+  const restored = await shop.restore(moment);
+  assert.deepEqual(await outcomes(restored, cancel(1), buy(), cancel(1), cancel(2)), [
+    "order-not-found",
+    2,
+    "order-not-found",
+    "cancelled",
+  ]);
+  await restored.run(add("Vase"));
+  assert.equal(findItem(restored.state.market, item("Vase"))?.id, 5);
+  assert.equal(findItem(restored.state.market, { kind: "id", id: itemId(4) })?.terms?.retired, true);
+  assert.deepEqual(kindsIn(restored.file("dropped-changes.jsonl")), [
+    "order-placed",
+    "hold-made",
+    "waiting-list-joined",
+    "item-changed",
+    "item-added",
+  ]);
+  assert.deepEqual(kindsIn(restored.file("dropped-commands.jsonl")), ["add-webhook"]);
+  assert.match(restored.said, /1 × hold-made.*dropped-changes.jsonl/);
+  assert.deepEqual((await restored.state.store.digest()).problems, []);
+});
+
+test("a restore that drops no number leaves the rules as they were, so the earlier version can run it", async (t) => {
+  const shop = await ArchivedShop.create(t, 8);
+  const moment = Date.now();
+  await shop.run(deliver("Rope"));
+  assert.equal((await shop.restore(moment)).state.market.rules.version, 8);
+});
+
+test("a refund stays final, whatever its hold was at the moment", async (t) => {
+  const shop = await ArchivedShop.create(t, latestRules);
+  const [active, ended, waiting, later, ofLaterItem] = [1, 2, 3, 4, 5] as const;
+  const all = [active, ended, waiting, later, ofLaterItem];
+  const refunds = all.map(() => "refund-due");
+  await shop.run(hold(active), hold(ended), release(ended), wait(waiting));
+  const moment = Date.now();
+  await shop.run(tick, add("Vase"), hold(later), hold(ofLaterItem, "Vase"), deliver("Äpfel"));
+  await shop.run(...all.map(release), buy("Lamp", 10), buy("Vase"), buy("Äpfel"));
+  assert.deepEqual(await outcomes(shop, ...all.map(settle)), refunds);
+
+  const restored = await shop.restore(moment);
+  const { market, store } = restored.state;
+  assert.deepEqual(await outcomes(restored, ...all.map(settle)), refunds);
+  assert.deepEqual(await outcomes(restored, { kind: "confirm-hold", id: id(), hold: holdId(active) }), [
+    "hold-released",
+  ]);
+  assert.equal(findItem(market, item("Lamp"))?.quantity, 10);
+  assert.equal(rowsOf(market, entriesTable).size, 0);
+  const recorded = await findChanges(store, { key: holdId(later), through: market.position, limit: 9 });
+  assert.match(JSON.stringify(recorded), /refund-due.*payment-4/, "it is found when the hold is forgotten");
+  assert.deepEqual((await store.digest()).problems, []);
+  assert.deepEqual(await outcomes(await restored.restore(), ...all.map(settle)), refunds);
+});
+
+test("numbers and erasures beyond damage count too", async (t) => {
+  const shop = await ArchivedShop.create(t, latestRules);
+  const moment = Date.now();
+  await shop.run(hold(1), release(1), { ...buy("Lamp", 10), customer: "customer-1" }, settle(1));
+  const changes = Array.from({ length: shop.state.market.position }, (_, i) => position(i + 1));
+  await shop.run(buy(), buy(), buy());
+  truncateSync(shop.lastSegment, 20);
+  await shop.run(buy(), add("Vase"), {
+    kind: "forget-customer",
+    customer: "customer-1",
+    orders: [orderNumber(0)],
+    changes,
+  });
+
+  const restored = await shop.restore(moment);
+  assert.deepEqual(await outcomes(restored, buy(), settle(1)), [1_002, "refund-due"]);
+  assert.equal(restored.state.market.items.length, 4);
+  assert.deepEqual(kindsIn(restored.file("dropped-commands.jsonl")), ["place", "add-item"]);
+  const files = ["orders.csv", "changes.jsonl", "commands.jsonl"].map((name) =>
+    restored.file(`dropped-${name}`),
+  );
+  assert.doesNotMatch(JSON.stringify([files, marketState(restored.state.market)]), /customer-1|payment-1/);
+});
+
+test("further restores use no number and undo no refund of an earlier attempt", async (t) => {
+  const original = await ArchivedShop.create(t, latestRules);
+  await original.run(hold(1));
+  const moment = Date.now();
+  await original.run(buy());
+  const first = await original.restore(moment);
+  const begun = Date.now();
+  assert.deepEqual(await outcomes(first, release(1), buy("Lamp", 10), settle(1)), ["hold", 1, "refund-due"]);
+  assert.deepEqual(await outcomes(await first.restore(begun), buy(), settle(1)), [2, "refund-due"]);
+  const again = await original.restore();
+  assert.deepEqual(await outcomes(again, buy(), settle(1)), [3, "refund-due"]);
+  assert.match(again.said, /descends from the same market/);
+});

@@ -1,0 +1,28 @@
+/** `up --archive`. */
+import { relative, resolve } from "node:path";
+import { usageFailure } from "../../lib/command-line/command-failure.ts";
+import type { ArchiveConfig } from "../../protocol/archive.ts";
+import { bucketOf, isUrl } from "../../storage/archive/objects/location.ts";
+import type { FlagsOf } from "../arguments/subcommand-table.ts";
+
+/** Throws `CommandFailure` for flags that can never work. An archive that cannot be reached does not stop a start. */
+export function archiveOf(flags: FlagsOf<"up">): ArchiveConfig | undefined {
+  const { archive, "archive-keep": keepDays } = flags;
+  if (archive === undefined && flags["auto-restore"])
+    throw usageFailure("--auto-restore needs --archive.", "Name the archive, or leave --auto-restore out.");
+  if (archive === undefined) return undefined;
+  if (flags.log.engine === "course") throw usageFailure("--log course has no archive; leave --archive out.");
+  const data = resolve(flags.data);
+  if (isUrl(archive)) {
+    bucketOf(archive, process.env);
+    return { location: archive, keepDays, data };
+  }
+  const location = resolve(archive);
+  if (!/^\.\.(\/|$)/.test(relative(data, location))) {
+    throw usageFailure(
+      `--archive ${archive} is inside the data directory, and would be lost with it.`,
+      "Name a directory on another disk or machine, or s3://BUCKET/PATH.",
+    );
+  }
+  return { location, keepDays, data };
+}

@@ -1,0 +1,116 @@
+/** `up --auto-restore`: restores a lost market from its archive. Wherever a person would have to decide, it refuses. */
+
+import { CommandFailure, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
+import { isoTime } from "../../lib/iso-time.ts";
+import { shellWord } from "../../lib/shell-word.ts";
+import { poll } from "../../lib/waiting.ts";
+import { refuseInterruptedRestore } from "../../processes/supervisor/data-directory/data-directory.ts";
+import { openArchive, patiently } from "../../storage/archive/objects/location.ts";
+import { ArchiveFailure } from "../../storage/archive/objects/objects.ts";
+import { listSegments } from "../../storage/archive/objects/segment.ts";
+import { successorOf, summaryIfNamed } from "../../storage/archive/restore/earlier-markets.ts";
+import { readCurrent } from "../../storage/archive/restore/find-market.ts";
+import {
+  type MarketSummary,
+  marketFolders,
+  marketLines,
+} from "../../storage/archive/restore/market-summary.ts";
+import {
+  forgetNotes,
+  notesIn,
+  raiseWarning,
+  standingWarnings,
+} from "../../storage/archive/shipping/local-notes.ts";
+import { type RestoreTarget, restoreInto } from "../restore/restore-market.ts";
+import { RestoreProgress } from "../restore/restore-progress.ts";
+import { openSource } from "../restore/restore-source.ts";
+import type { EmptyStart } from "./creation-guard.ts";
+
+/** A market that runs writes to its archive more often than this, even at rest. */
+const silenceMs = 75_000;
+const lookEveryMs = 1_000;
+const warningName = "auto-restore";
+
+/** Throws `CommandFailure` unless the data directory then has the restored market. */
+export async function autoRestore(
+  start: EmptyStart,
+  target: Omit<RestoreTarget, "directory">,
+  say: (text: string) => void,
+): Promise<void> {
+  const { data } = start;
+  const notes = notesIn(data);
+  // A restore that an operator began may have had another source or moment.
+  const wasAutomatic = [...(await standingWarnings(notes)).keys()].some((key) => key.includes(warningName));
+  if (!wasAutomatic) refuseInterruptedRestore(data);
+  const progress = new RestoreProgress(say);
+  try {
+    const market = await lostMarket(start);
+    const { location, lastMs = 0 } = market;
+    say(`${data} has no market: restoring ${location}`);
+    progress.begin(
+      `waiting until the archive has been unchanged for ${silenceMs / 1_000} s, in case its market still runs`,
+    );
+    await requireStopped(market);
+    const output = { say, print: (text: string) => say(text.trimEnd()), progress };
+    const source = await openSource(location, { data, until: undefined }, output);
+    if (!wasAutomatic) await forgetNotes(data);
+    await raiseWarning(notes, warningName, {
+      title: "was restored automatically",
+      meaning: `The data directory was empty, and ${location} ended at ${isoTime(lastMs)}. Later orders are lost, and their units and numbers are given out again.`,
+      advice: "Compare the orders with your payments, and resume keys, sales and webhooks (docs/backups.md).",
+    });
+    await restoreInto({ ...target, directory: data }, source, output);
+  } catch (error) {
+    if (!(error instanceof ArchiveFailure)) throw error;
+    throw new CommandFailure(
+      exitCodes.failure,
+      `--auto-restore cannot read the archive ${start.location}: ${error.message}`,
+      [
+        "No market was created. Start again when it can be read, or without --auto-restore if this is the market's first start.",
+      ],
+    );
+  } finally {
+    progress.close();
+  }
+}
+
+async function lostMarket({ data, location, name, ignored }: EmptyStart): Promise<MarketSummary> {
+  const markets: MarketSummary[] = [];
+  for (const folder of await marketFolders(openArchive(location, process.env, patiently), location)) {
+    const market = ignored.includes(folder.id) ? undefined : await summaryIfNamed(folder, name);
+    if (market !== undefined) markets.push(market);
+  }
+  if (markets.length === 0) {
+    throw usageFailure(
+      `Neither ${data} nor the archive ${location} has the market ${JSON.stringify(name)}, and --auto-restore never creates one.`,
+      "Check --market, and that both volumes are mounted. For the market's first start, leave --auto-restore out.",
+    );
+  }
+  const market = successorOf(markets);
+  if (market === undefined) {
+    throw usageFailure(
+      `--auto-restore cannot tell which of these markets is the current one:\n${marketLines(markets)}`,
+      `Run \`bazaar restore FOLDER --data ${shellWord(data)}\`, or add --ignore-archived ID for each of the others.`,
+    );
+  }
+  if ((await readCurrent(market.objects)) !== undefined) return market;
+  throw usageFailure(
+    `${market.location}/market.json is missing or damaged, so the market's token is unknown.`,
+    `Run \`bazaar restore ${shellWord(market.location)} --data ${shellWord(data)}\`, and start with BAZAAR_TOKEN if it had one.`,
+  );
+}
+
+async function requireStopped({ objects, location, lastMs = 0 }: MarketSummary): Promise<void> {
+  const withinMs = Math.min(silenceMs, lastMs + silenceMs - Date.now());
+  if (withinMs <= 0) return;
+  const end = (await listSegments(objects, 0, true)).at(-1)?.last ?? 0;
+  const later = await poll(
+    { withinMs, everyMs: lookEveryMs },
+    async () => (await listSegments(objects, end + 1))[0],
+  );
+  if (later === undefined) return;
+  throw usageFailure(
+    `The market of ${location} still runs, and a restored copy would sell its units again.`,
+    "Stop it first, or correct --data. To add a host to it, use --join.",
+  );
+}

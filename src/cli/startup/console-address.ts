@@ -1,0 +1,38 @@
+/** Opens the address of the console for `up`. This is done once the market is ready, so that its start does not wait. */
+import { randomBytes } from "node:crypto";
+import { fileURLToPath } from "node:url";
+import { programFolder } from "../../lib/module-url.ts";
+import { ConsolePort } from "../../processes/console/console-port.ts";
+import type { FlagsOf } from "../arguments/subcommand-table.ts";
+
+/** The console process reads its token here: the command line can be read by every user of the machine. */
+export const consoleTokenVariable = "BAZAAR_CONSOLE_TOKEN";
+
+/** So that a market on port 8000 has the console on 8100. */
+const abovePublicPort = 100;
+const portMax = 65_535;
+
+/** Returns the address with its token. `directory`: the data directory. */
+export async function openConsole(
+  directory: string,
+  { port, console: requested, control, lab }: FlagsOf<"up">,
+): Promise<string> {
+  const token = randomBytes(16).toString("base64url");
+  const entry = fileURLToPath(new URL("bin/bazaar.mjs", programFolder));
+  const rights = [...(control ? ["--control"] : []), ...(lab ? ["--lab"] : [])];
+  const preferred =
+    requested ?? (port === 0 || port + abovePublicPort > portMax ? 0 : port + abovePublicPort);
+  const opened = await ConsolePort.open(preferred, {
+    command: [
+      process.execPath,
+      "--disable-warning=ExperimentalWarning",
+      entry,
+      "console",
+      "--data",
+      directory,
+      ...rights,
+    ],
+    environment: { [consoleTokenVariable]: token },
+  });
+  return `${opened.url}#${token}`;
+}

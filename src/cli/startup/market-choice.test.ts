@@ -1,0 +1,140 @@
+import assert from "node:assert/strict";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { after, describe, test } from "node:test";
+import { CommandFailure } from "../../lib/command-line/command-failure.ts";
+import { longTest } from "../../lib/depth.test-support.ts";
+import { marketHash } from "../../processes/supervisor/data-directory/cluster-file.ts";
+import { chooseMarket } from "./market-choice.ts";
+
+describe("--market", () => {
+  const directory = mkdtempSync(join(tmpdir(), "bazaar-choice-"));
+  const file = join(directory, "my-market.json");
+  after(() => rmSync(directory, { recursive: true }));
+
+  async function refusal(choice: string): Promise<CommandFailure> {
+    try {
+      await chooseMarket(choice);
+    } catch (error) {
+      assert.ok(error instanceof CommandFailure);
+      return error;
+    }
+    return assert.fail("it was taken");
+  }
+
+  test("accepts the name of a built-in market, or a file", async () => {
+    assert.equal((await chooseMarket("books")).resource, "books");
+    const items = [{ name: "Rose", price: 4.5, quantity: 10 }];
+    writeFileSync(file, JSON.stringify({ name: "garden", resource: "plants", items }));
+    assert.equal((await chooseMarket(file)).items[0]?.priceMinor, 450);
+  });
+
+  test("accepts the example in docs/market-files.md", async () => {
+    const guide = readFileSync(new URL("../../../docs/market-files.md", import.meta.url), "utf8");
+    writeFileSync(file, /^```json\n([\s\S]*?)^```/m.exec(guide)?.[1] ?? "");
+    assert.equal((await chooseMarket(file)).name, "garden");
+  });
+
+  test("lists the built-in markets for an unknown name, and suggests the most similar one", async () => {
+    const { message, advice } = await refusal("stokcs");
+    assert.match(
+      message,
+      /^--market stokcs is neither .* \(stocks, numbered-stocks, toys, books\) nor a file that can be read: ENOENT/,
+    );
+    assert.deepEqual(advice, ["Did you mean --market stocks?"]);
+    assert.match((await refusal(directory)).message, /nor a file that can be read: EISDIR/);
+  });
+
+  test("reports where a file is not valid JSON", async () => {
+    for (const [text, where] of [
+      ["", /Unexpected end/],
+      ['{\n  "name": "x",\n}', /line 3 column 1/],
+    ] as const) {
+      writeFileSync(file, text);
+      const { message } = await refusal(file);
+      assert.ok(message.startsWith(`${file} is not JSON: `), message);
+      assert.match(message, where);
+    }
+  });
+
+  const garden = { name: "garden", resource: "plants" };
+
+  test("accepts a byte order mark and combining accents", async () => {
+    const items = [{ name: "Ka\u0308se", price: 4.5, quantity: 10 }];
+    writeFileSync(file, `\ufeff${JSON.stringify({ ...garden, items })}`);
+    assert.equal((await chooseMarket(file)).items[0]?.name, "Käse");
+  });
+
+  test("refuses a file in another encoding than Unicode", async () => {
+    const items = [{ name: "Käse", price: 4.5, quantity: 10 }];
+    writeFileSync(file, JSON.stringify({ ...garden, items }), "latin1");
+    assert.match((await refusal(file)).message, /my-market\.json is not UTF-8: the byte 0xE4 in line 1/);
+  });
+
+  test("reports duplicate fields together with other problems", async () => {
+    writeFileSync(
+      file,
+      '{"name": "garden", "resource": "plants", "items": [{"name": "Rose", "price": "4,50", "quantity": 1, "quantity": 2}]}',
+    );
+    assert.equal(
+      (await refusal(file)).message,
+      `${file} is not a valid market file:\n` +
+        "  items[0].quantity appears twice; remove one of them\n" +
+        "  items[0].price is a text; write 4.5 without quotes",
+    );
+  });
+
+  test("still accepts the file of an existing market when the rules have changed", async () => {
+    const market = {
+      ...garden,
+      currency: "EUE",
+      sides: ["buy"],
+      items: [{ name: "K\ufffdse  ", priceMinor: 450, quantity: 1 }],
+    } as const;
+    const cluster = { format: 1, cluster: "0".repeat(32), engine: "embedded", orders: 3 };
+    writeFileSync(
+      join(directory, "cluster.json"),
+      JSON.stringify({ ...cluster, market, marketHash: marketHash(market) }),
+    );
+    const items = [{ name: "Käse  ", price: 4.5, quantity: 1 }];
+    writeFileSync(file, JSON.stringify({ ...garden, currency: "EUE", items }), "latin1");
+    assert.deepEqual(await chooseMarket(file, directory), market);
+    assert.match((await refusal(file)).message, /is not UTF-8/);
+  });
+
+  longTest("tells the large file of an existing market from an edited one", async () => {
+    const item = { name: "Rose", priceMinor: 450, quantity: 1 };
+    // A new market would refuse this currency.
+    const market = { ...garden, currency: "EUE", sides: ["buy"], items: [item] } as const;
+    const cluster = { format: 1, cluster: "0".repeat(32), engine: "embedded", orders: 3 };
+    writeFileSync(
+      join(directory, "cluster.json"),
+      JSON.stringify({ ...cluster, market, marketHash: marketHash(market) }),
+    );
+    const write = (value: object): void => writeFileSync(file, JSON.stringify(value).padEnd(2 ** 21));
+    write(market);
+    assert.deepEqual(await chooseMarket(file, directory), market);
+    write({ ...market, currency: "EUR" });
+    assert.equal((await chooseMarket(file, directory)).currency, "EUR");
+  });
+
+  longTest("refuses a device without an end", async () => {
+    assert.match((await refusal("/dev/zero")).message, /^\/dev\/zero has more than 256 MiB/);
+  });
+
+  test("reports up to fifty problems with their paths, and the number of the others", async () => {
+    writeFileSync(
+      file,
+      JSON.stringify({ name: "x", resource: "Things", items: [{ name: "7", priceMinor: 1, quantity: 1 }] }),
+    );
+    assert.equal(
+      (await refusal(file)).message,
+      `${file} is not a valid market file:\n` +
+        "  resource must be a word of 1 to 32 letters a to z\n" +
+        "  items[0].name is all digits, which would be an item's id; choose a name with another character",
+    );
+    writeFileSync(file, JSON.stringify({ name: "x", resource: "things", items: new Array(60).fill(7) }));
+    assert.match((await refusal(file)).message, /\n {2}and 190 more$/);
+  });
+});

@@ -1,0 +1,105 @@
+/** `--market`: the name of a built-in market, or a market file. */
+
+import { once } from "node:events";
+import { createReadStream } from "node:fs";
+import { stat } from "node:fs/promises";
+import { buffer } from "node:stream/consumers";
+import { usageFailure } from "../../lib/command-line/command-failure.ts";
+import { moduleUrl } from "../../lib/module-url.ts";
+import { nearest } from "../../lib/nearest.ts";
+import { builtinMarkets } from "../../market/definition/builtin-markets.ts";
+import type { MarketDefinition } from "../../market/definition/definition.ts";
+import { parseDefinition } from "../../market/definition/definition-file.ts";
+import { problemsMax } from "../../market/definition/definition-validation.ts";
+import { readClusterFile } from "../../processes/supervisor/data-directory/data-directory.ts";
+import type * as jsonFile from "../arguments/json-file.ts";
+import type { StoredMarket } from "./market-comparison.ts";
+
+/** Loaded only for a market file, so that other starts do not load the JSON parser. */
+type JsonFile = typeof jsonFile;
+
+const problemsShown = 50;
+
+/** The largest market file: enough for a million items with long titles. */
+const fileBytesMax = 256 * 1024 * 1024;
+const chunkBytes = 1024 * 1024;
+/** A smaller file is compared in less time than a thread takes to start. */
+const threadBytesMin = 1024 * 1024;
+
+async function readBytes(path: string): Promise<Uint8Array> {
+  try {
+    // Stops one byte after the limit, because the path may be a device without an end, such as /dev/zero.
+    const bytes = await buffer(createReadStream(path, { end: fileBytesMax, highWaterMark: chunkBytes }));
+    if (bytes.length <= fileBytesMax) return bytes;
+  } catch (error) {
+    const names = [...builtinMarkets.keys()];
+    const meant = nearest(path, names);
+    const reason = error instanceof Error ? error.message : String(error);
+    throw usageFailure(
+      `--market ${path} is neither a built-in market (${names.join(", ")}) nor a file that can be read: ${reason}.`,
+      ...(meant === undefined ? [] : [`Did you mean --market ${meant}?`]),
+    );
+  }
+  const mebibytes = fileBytesMax / 1024 / 1024;
+  throw usageFailure(
+    `${path} has more than ${mebibytes} MiB, the limit for a market file.`,
+    "Create the market with some of its items, and add the others with `POST` requests (docs/market-files.md).",
+  );
+}
+
+/** Whether this is a regular file that is large, but within the limit. `readBytes` reports any error. */
+async function isLarge(path: string): Promise<boolean> {
+  const found = await stat(path).catch(() => undefined);
+  return found?.isFile() === true && found.size >= threadBytesMin && found.size <= fileBytesMax;
+}
+
+/** Comparing takes ten times the file's size in memory, which the supervisor would keep. A thread frees it when it ends. */
+async function matchesInThread(stored: StoredMarket, path: string): Promise<boolean> {
+  const { startThread } = await import("../../lib/threads/start-thread.ts");
+  const thread = startThread(
+    moduleUrl("./market-comparison-thread.ts", import.meta.url),
+    { stored, path },
+    {},
+  );
+  const [matches] = await once(thread, "message");
+  await thread.terminate();
+  return matches === true;
+}
+
+function parseFile(choice: string, bytes: Uint8Array, json: JsonFile): MarketDefinition {
+  const saved = json.decodeTextFile(bytes);
+  if (!saved.ok) throw usageFailure(`${choice} ${saved.problem}`);
+  const read = json.parseJsonText(saved.text);
+  if (!read.ok) throw usageFailure(`${choice} is not JSON: ${read.problem}.`);
+  const parsed = parseDefinition(read.value);
+  if (parsed.ok && read.repeated.length === 0) return parsed.definition;
+  const problems = [
+    ...read.repeated.map((path) => `${path} appears twice; remove one of them`),
+    ...(parsed.ok
+      ? []
+      : parsed.problems.map(({ path, problem }) => `${path === "" ? "the file" : path} ${problem}`)),
+  ];
+  const lines = problems.slice(0, problemsShown).map((problem) => `  ${problem}`);
+  const more = problems.length - problemsShown;
+  if (more > 0) lines.push(`  and ${problems.length < problemsMax ? more : `at least ${more}`} more`);
+  throw usageFailure(`${choice} is not a valid market file:\n${lines.join("\n")}`);
+}
+
+/**
+ * The market that `choice` names, for the data directory `directory`. If the directory's market was created with this
+ * very file, the file is accepted even if the rules for new market files have changed since. Throws `CommandFailure`
+ * with every problem and its path.
+ */
+export async function chooseMarket(choice: string, directory?: string): Promise<MarketDefinition> {
+  const builtin = builtinMarkets.get(choice);
+  if (builtin !== undefined) return builtin;
+  // If cluster.json is damaged, the start reports that later.
+  const existing = directory === undefined ? undefined : readClusterFile(directory);
+  const stored = existing?.kind === "valid" ? existing.file : undefined;
+  const usesThread = stored !== undefined && (await isLarge(choice));
+  if (usesThread && (await matchesInThread(stored, choice))) return stored.market;
+  const bytes = await readBytes(choice);
+  if (stored !== undefined && !usesThread && (await import("./market-comparison.ts")).isFileOf(stored, bytes))
+    return stored.market;
+  return parseFile(choice, bytes, await import("../arguments/json-file.ts"));
+}

@@ -1,0 +1,10 @@
+/** The thread that compares one large market file. */
+import { readFile } from "node:fs/promises";
+import { parentPort, workerData } from "node:worker_threads";
+import type { ThreadData } from "../../lib/threads/start-thread.ts";
+import { isFileOf, type StoredMarket } from "./market-comparison.ts";
+
+const { stored, path } = (workerData as ThreadData<{ stored: StoredMarket; path: string }>).data;
+// The caller reads a file that does not match, and says why that fails.
+const bytes = await readFile(path).catch(() => undefined);
+parentPort?.postMessage(bytes !== undefined && isFileOf(stored, bytes));

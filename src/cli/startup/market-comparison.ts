@@ -1,0 +1,20 @@
+/** Compares a market file with the market of a data directory. */
+import { parseHash } from "../../lib/hash128.ts";
+import { isDefinitionOf } from "../../market/definition/definition-file.ts";
+import type { ClusterFile } from "../../processes/supervisor/data-directory/cluster-file.ts";
+import { decodeTextFile } from "../arguments/json-file.ts";
+
+export type StoredMarket = Pick<ClusterFile, "market" | "definitionHash">;
+
+/** Whether the market was created with this file, perhaps by an earlier version that parsed it less strictly. */
+export function isFileOf({ market, definitionHash: whole }: StoredMarket, bytes: Uint8Array): boolean {
+  const saved = decodeTextFile(bytes);
+  let value: unknown;
+  try {
+    value = JSON.parse(saved.ok ? saved.text : new TextDecoder().decode(bytes));
+  } catch {
+    // The caller parses a file that does not match, and says where the error is.
+    return false;
+  }
+  return isDefinitionOf(market, value, whole === undefined ? undefined : parseHash(whole));
+}

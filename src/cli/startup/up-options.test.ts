@@ -1,0 +1,63 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { present } from "../../lib/assert.ts";
+import { CommandFailure } from "../../lib/command-line/command-failure.ts";
+import { builtinMarkets } from "../../market/definition/builtin-markets.ts";
+import { openSellsWarning, requireOrigins, requireTokenFlags } from "./up-options.ts";
+
+const stocks = present(builtinMarkets.get("stocks"), "a market that buys");
+const toys = present(builtinMarkets.get("toys"), "a market that only sells");
+
+test("--guard-sells requires a token", () => {
+  const flags = (guardsSells: boolean) => ({ "guard-sells": guardsSells, "no-token": false, data: "none" });
+  assert.throws(() => requireTokenFlags(flags(true), false), CommandFailure);
+  requireTokenFlags(flags(true), true);
+  requireTokenFlags(flags(false), false);
+});
+
+test("an operator with a token is warned if orders of type sell do not require it", () => {
+  assert.match(openSellsWarning(stocks, false, true) ?? "", /--guard-sells/);
+  assert.equal(openSellsWarning(stocks, true, true), undefined, "it is guarded");
+  assert.equal(openSellsWarning(stocks, false, false), undefined, "there is no token");
+  assert.equal(openSellsWarning(toys, false, true), undefined, "nobody can");
+});
+
+test("origins are accepted as browsers send them", () => {
+  const origins = [
+    "*",
+    "https://shop.example",
+    "http://localhost:5173",
+    "http://[::1]:8080",
+    "https://xn--kse-qla.example",
+    "capacitor://localhost",
+  ];
+  requireOrigins(origins);
+});
+
+test("anything that no browser sends as an origin is refused with a suggestion", () => {
+  const cases = [
+    ["https://shop.example/", "https://shop.example"],
+    ["https://shop.example/cart?x#y", "https://shop.example"],
+    ["HTTPS://Shop.Example:443", "https://shop.example"],
+    ["shop.example", "https://shop.example"],
+    ["https://käse.example", "https://xn--kse-qla.example"],
+    ["https://user@shop.example", "https://shop.example"],
+    ["https://*.shop.example", undefined],
+    ["null", undefined],
+    ["file:///tmp/x.html", undefined],
+    ["https://a.example,https://b.example", undefined],
+    ["https://", undefined],
+    [" ", undefined],
+  ] as const;
+  for (const [given, meant] of cases) {
+    assert.throws(
+      () => requireOrigins(["https://shop.example", given]),
+      (error) => {
+        assert.ok(error instanceof CommandFailure, given);
+        assert.match(error.message, /--allow-origin must be an origin/);
+        assert.deepEqual(error.advice, meant === undefined ? [] : [`Did you mean --allow-origin ${meant}?`]);
+        return true;
+      },
+    );
+  }
+});

@@ -1,0 +1,161 @@
+/** Checks of the flags of `up` that depend on each other, on the market, or on what browsers and clients send. */
+
+import { join } from "node:path";
+import { dialects } from "../../api/dialects/all.ts";
+import { featureSettings } from "../../app/operation.ts";
+import { present } from "../../lib/assert.ts";
+import { usageFailure } from "../../lib/command-line/command-failure.ts";
+import { shown } from "../../lib/command-line/flags.ts";
+import { readTextFile } from "../../lib/files/text-file.ts";
+import { builtinMarkets } from "../../market/definition/builtin-markets.ts";
+import { hasStockFields, type MarketDefinition } from "../../market/definition/definition.ts";
+import type { Tokens } from "../../processes/supervisor/data-directory/access-token.ts";
+import { CertificateFiles } from "../../processes/supervisor/data-directory/certificate-files.ts";
+import type { DialectName } from "../../protocol/dialects.ts";
+import type { FlagsOf } from "../arguments/subcommand-table.ts";
+
+/** Throws `CommandFailure` for a flag that the published protocol does not support. */
+export function requireCourseFlags(flags: FlagsOf<"up">): void {
+  const refuse = (what: string): never => {
+    throw usageFailure(`--log course ${what}`);
+  };
+  if (flags.frontends > 1) refuse("supports only one front-end, because the front-end chooses the leader.");
+  if (flags.dialect !== undefined) refuse("does not support dialects; leave --dialect out.");
+  if (flags["guard-sells"]) refuse("does not support tokens; leave --guard-sells out.");
+  for (const { flag, feature, isIgnorable, default: unset } of featureSettings)
+    if (!isIgnorable && Reflect.get(flags, flag) !== unset)
+      refuse(`does not support ${feature}; leave --${flag} out.`);
+  if (flags["access-log"]) refuse("has no access log; leave --access-log out.");
+  if (flags["tls-cert"] !== undefined) refuse("does not support TLS; leave --tls-cert and --tls-key out.");
+  if (flags["allow-origin"].length > 0)
+    refuse("does not support requests from other origins; leave --allow-origin out.");
+}
+
+/** Throws `CommandFailure` for a market that the published protocol would count wrongly. */
+export function requireCourseMarket({ items, locations = [] }: MarketDefinition): void {
+  if (locations.length === 0 && !items.some(hasStockFields)) return;
+  throw usageFailure(
+    "--log course does not support products, uses or locations, and the market file has some.",
+    "Remove them from the file, or leave --log out.",
+  );
+}
+
+export function requireJoinFlags(flags: FlagsOf<"up">): void {
+  if (flags["create-on"] === undefined || flags.join !== undefined) return;
+  throw usageFailure(
+    "--create-on needs --join.",
+    "Give every host the same --join URL, or leave --create-on out.",
+  );
+}
+
+/** The files of `--tls-cert` and `--tls-key`, if they are given. Throws `CommandFailure` if they cannot be used. */
+export async function certificatesOf(flags: FlagsOf<"up">): Promise<CertificateFiles | undefined> {
+  const { "tls-cert": cert, "tls-key": key } = flags;
+  if (cert !== undefined && key !== undefined) return await CertificateFiles.open({ cert, key });
+  if (cert === undefined && key === undefined) return undefined;
+  throw usageFailure("--tls-cert and --tls-key need each other.", "If one file has both, name it twice.");
+}
+
+const closedTexts: Readonly<Record<string, string>> = {
+  shop: "shop: strangers may only read items; everything else takes a key or a buyer's token",
+  private: "private: every call but /livez and /readyz takes a key or a buyer's token",
+};
+
+/** Who may buy, and who may change things, in one line. `kind`: the access in force, if a front-end has told it. */
+export function accessText(
+  kind: string | undefined,
+  { token, tokenFile, earlierTokenHash }: Tokens,
+  { sides }: MarketDefinition,
+  guardsSells: boolean,
+): string {
+  if (kind === undefined) return "not known until a front-end runs; see `status`";
+  if (kind !== "open") return closedTexts[kind] ?? kind;
+  const sells = sides.includes("sell");
+  const anyone = `open: anyone who reaches the port may buy${sells && !guardsSells ? " and sell" : ""}`;
+  if (token === undefined) return `${anyone}, change items, and cancel and list orders`;
+  const earlier = earlierTokenHash === undefined ? "" : "the earlier BAZAAR_TOKEN or ";
+  const needed = tokenFile === undefined ? "BAZAAR_TOKEN" : `${earlier}the token in ${tokenFile}`;
+  return `${anyone}; to ${sells && guardsSells ? "sell, " : ""}change items, or cancel or list orders takes ${needed}`;
+}
+
+/** Throws `CommandFailure` if `--no-token` or `--guard-sells` contradicts the market's token. */
+export function requireTokenFlags(
+  flags: Pick<FlagsOf<"up">, "no-token" | "guard-sells" | "data"> & { readonly access?: string | undefined },
+  hasToken: boolean,
+): void {
+  if (flags["no-token"] && process.env.BAZAAR_TOKEN)
+    throw usageFailure(
+      "--no-token contradicts BAZAAR_TOKEN, which is set.",
+      "Unset the variable, or leave --no-token out.",
+    );
+  if (!flags["guard-sells"] || hasToken) return;
+  if ((flags.access ?? readTextFile(join(flags.data, "access"))?.trim() ?? "open") !== "open") return;
+  throw usageFailure(
+    "--guard-sells needs a token, and this market has none.",
+    "Set BAZAAR_TOKEN to a secret of your choice, add --access shop, or leave --guard-sells out.",
+  );
+}
+
+/** A warning if there is a token, but orders of type `sell` do not require it. */
+export function openSellsWarning(
+  { sides }: MarketDefinition,
+  guardsSells: boolean,
+  hasToken: boolean,
+): string | undefined {
+  if (!hasToken || guardsSells || !sides.includes("sell")) return undefined;
+  return "Orders of type sell increase the stock, and anyone can place them without the token. To require the token, start with --guard-sells.";
+}
+
+/** `--allow-origin`: throws `CommandFailure` for a text that is neither `*` nor an origin as browsers send it. */
+export function requireOrigins(given: readonly string[]): void {
+  for (const origin of given) {
+    const meant = asBrowsersWriteIt(origin);
+    if (meant === origin) continue;
+    throw usageFailure(
+      `--allow-origin must be an origin, such as https://shop.example or http://localhost:5173, or '*' for all, not ${shown(origin)}.`,
+      ...(meant === undefined ? [] : [`Did you mean --allow-origin ${meant}?`]),
+    );
+  }
+}
+
+/** The origin of a URL as in an `Origin` header; `undefined` if it has none. For schemes of apps `URL.origin` is "null". */
+function asBrowsersWriteIt(text: string): string | undefined {
+  if (text === "*") return text;
+  const withScheme = text.includes("://") ? text : `https://${text}`;
+  // Browsers send `null` for every sandboxed page, so allowing it would allow any site.
+  if (text === "null" || !URL.canParse(withScheme)) return undefined;
+  const { origin, protocol, host } = new URL(withScheme);
+  // `URL` accepts hosts with a star or a comma, but no registered domain has them.
+  if (!/^[a-z0-9._:[\]-]+$/.test(host)) return undefined;
+  return origin === "null" ? `${protocol}//${host}` : origin;
+}
+
+/** The built-in market that a dialect was made for. */
+export function marketOf(dialect: DialectName): MarketDefinition {
+  const { market } = dialects[dialect];
+  return present(builtinMarkets.get(market), market);
+}
+
+/** Throws `CommandFailure` if the market lacks the path or the types of order that the dialect's clients use. */
+export function requireServes(dialect: DialectName, market: MarketDefinition): void {
+  const expected = marketOf(dialect);
+  const takesSides = expected.sides.every((side) => market.sides.includes(side));
+  if (market.resource === expected.resource && takesSides) return;
+  const described = ({ resource, sides }: MarketDefinition): string =>
+    `${resource} and takes orders to ${sides.join(" and ")}`;
+  throw usageFailure(
+    `--dialect ${dialect} needs a market that has ${described(expected)}; "${market.name}" has ${described(market)}.`,
+    `Leave --dialect out, or use it with --market ${dialects[dialect].market} and a --data DIR of its own.`,
+  );
+}
+
+/** A warning if the market was created without any of the items that the published clients ask for. */
+export function missingItemsWarning(dialect: DialectName, market: MarketDefinition): string | undefined {
+  const known = new Set(marketOf(dialect).items.map((item) => item.name));
+  if (market.items.some((item) => known.has(item.name))) return undefined;
+  const [first, second] = known;
+  return (
+    `The published clients of ${dialect} ask for items such as ${first} and ${second}, which "${market.name}" was not created with. ` +
+    `To use those clients, start with another --data DIR: that creates the market ${dialects[dialect].market}.`
+  );
+}

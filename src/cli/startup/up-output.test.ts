@@ -1,0 +1,69 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { LogLevel } from "../../protocol/log-record.ts";
+import type { TimelineEvent } from "../../protocol/timeline.ts";
+import { UpOutput } from "./up-output.ts";
+
+/** `accept` says how many bytes standard output takes. */
+function printing(level: LogLevel, accept = async (bytes: Buffer) => bytes.length) {
+  let text = "";
+  const output = new UpOutput({ print: "json", "log-level": level, "access-log": true }, async (bytes) => {
+    const taken = await accept(bytes);
+    text += bytes.subarray(0, taken);
+    return taken;
+  });
+  const lines = async (): Promise<readonly string[]> => {
+    await output.written();
+    return text.trimEnd().split("\n");
+  };
+  return { output, lines };
+}
+
+const failure = (code: string): Error => Object.assign(new Error(code), { code });
+const warning = (message: string): TimelineEvent => ({
+  at: 1.5,
+  process: "order-1",
+  event: { kind: "warning", message },
+});
+
+test("JSON has this host's events from the chosen level on, and all requests", async () => {
+  const { output, lines } = printing("warn");
+  output.announce("ready", "ready", {});
+  output.event({ at: 1, process: "order-1", event: { kind: "process-started", pid: 1 } }, true);
+  output.event(warning("elsewhere"), false);
+  output.event(warning("two\nlines"), true);
+  output.requests("request\n", 0);
+  assert.deepEqual(await lines(), [
+    '{"time":"1970-01-01T00:00:00.001500Z","level":"warn","process":"order-1","event":"warning","message":"two\\nlines"}',
+    "request",
+  ]);
+});
+
+test("a reader that stalls costs requests before events, and the gap is counted and reported", async () => {
+  const reads = Promise.withResolvers<void>();
+  const { output, lines } = printing("info", (bytes) => reads.promise.then(() => bytes.length));
+  for (let i = 0; i < 6; i++) output.requests(`${"x".repeat(1024 * 1024 - 1)}\n`, 0);
+  output.requests("", 3);
+  output.say("info", "stopping", "stopping");
+  assert.equal(output.droppedLines, 5);
+  reads.resolve();
+  const all = await lines();
+  const records = all.filter((line) => line.startsWith("{")).map((line) => JSON.parse(line));
+  assert.deepEqual([all.length, ...records.map(({ event, count }) => count ?? event)], [6, 5, "stopping"]);
+});
+
+test("a full pipe loses nothing, and a failed write spoils no later line", async (t) => {
+  const emit = t.mock.method(process.stdout, "emit", () => true);
+  const results = [2, failure("EAGAIN"), 4, failure("ENOSPC")];
+  const { output, lines } = printing("info", async (bytes) => {
+    const result = results.shift() ?? bytes.length;
+    if (result instanceof Error) throw result;
+    return result;
+  });
+  output.requests("one\ntwo\nthree\n", 0);
+  await output.written();
+  emit.mock.restore();
+  output.requests("four\n", 0);
+  const [one, torn, four, gap = ""] = await lines();
+  assert.deepEqual([one, torn, four, JSON.parse(gap).count], ["one", "tw", "four", 2]);
+});

@@ -1,0 +1,121 @@
+/** Everything that `up` prints: text for a person, or with `--print json` one record on each line of standard output. */
+
+import { within } from "../../lib/waiting.ts";
+import type { HostOutput } from "../../processes/supervisor/children/process-log.ts";
+import { type LogLevel, logLevels, logLine } from "../../protocol/log-record.ts";
+import { describeEvent, levelOf, type TimelineEvent } from "../../protocol/timeline.ts";
+import type { FlagsOf } from "../arguments/subcommand-table.ts";
+import { OutputQueue, type OutputTarget, writeStandardOutput } from "../output/output-queue.ts";
+import { SharedWarnings } from "../output/shared-warnings.ts";
+
+/** After this time `up` exits without the lines that its reader has not taken. */
+const closeWithinMs = 500;
+
+/** Processes report these only while somebody watches, and then many times a second. */
+const debugEvents: ReadonlySet<string> = new Set(["entries-committed", "items-invalidated"]);
+
+/** Another host may run a newer version, with events that this one cannot describe. */
+const textOf = (event: TimelineEvent["event"]): string => describeEvent(event)?.text(event) ?? event.kind;
+
+/** What a person is told of an event; `undefined`: nothing, but `watch` shows it. */
+function noticeOf({ process: name, event }: TimelineEvent): string | undefined {
+  switch (event.kind) {
+    case "process-exited":
+      return event.wanted ? undefined : `${name} ${textOf(event)}`;
+    case "process-failed":
+      return `\n*** ${name} FAILED and is not restarted until \`start ${name}\`. ***\n${event.message}\n`;
+    case "recovery-started":
+    case "recovery-finished":
+    case "snapshot-installed":
+    case "disk-full":
+    case "disk-freed":
+    case "warning":
+      return `${name}: ${textOf(event)}`;
+    default:
+      return undefined;
+  }
+}
+
+const ownLine = (level: LogLevel, event: string, fields: object): string =>
+  logLine({ at: Date.now(), level, process: "supervisor", event, fields });
+
+export class UpOutput implements HostOutput {
+  readonly isJson: boolean;
+  readonly #level: LogLevel;
+  readonly #hasAccessLog: boolean;
+  readonly #warnings = new SharedWarnings();
+  readonly #queue: OutputQueue;
+
+  constructor(
+    flags: Pick<FlagsOf<"up">, "print" | "log-level" | "access-log">,
+    write: OutputTarget["write"] = writeStandardOutput,
+  ) {
+    this.isJson = flags.print === "json";
+    this.#level = flags["log-level"];
+    this.#hasAccessLog = flags["access-log"];
+    this.#queue = new OutputQueue({
+      write,
+      // `onOutputClosed` listens there.
+      failed: (error) => process.stdout.emit("error", error),
+      gapLine: (count) =>
+        ownLine("warn", "lines-dropped", { count, message: "standard output did not take all lines" }),
+    });
+  }
+
+  get droppedLines(): number {
+    return this.#queue.dropped;
+  }
+
+  /** Facts about the start, on standard output: `text` for a person, or `fields` for a program. */
+  announce(event: string, text: string, fields: object): void {
+    if (!this.#shows("info")) return;
+    if (this.isJson) this.#queue.add("event", ownLine("info", event, fields));
+    // Two writers could mix their lines.
+    else if (this.#hasAccessLog) this.#queue.add("event", `${text}\n`);
+    else process.stdout.write(`${text}\n`);
+  }
+
+  /** A message of `up` itself. As text it goes to standard error. */
+  say(level: LogLevel, event: string, message: string): void {
+    if (!this.#shows(level)) return;
+    if (this.isJson) this.#queue.add("event", ownLine(level, event, { message: message.trim() }));
+    else process.stderr.write(`${message}\n`);
+  }
+
+  /** An event of any host. In JSON each host prints only its own, so that a collector gets it once. */
+  event(happened: TimelineEvent, isOwn: boolean): void {
+    const { at, process: name, event } = happened;
+    const { kind, ...fields } = event;
+    const level = debugEvents.has(kind) ? "debug" : levelOf(event);
+    if (!this.#shows(level)) return;
+    if (this.isJson) {
+      if (!isOwn) return;
+      const described = { message: textOf(event), ...fields };
+      this.#queue.add("event", logLine({ at, level, process: name, event: kind, fields: described }));
+    } else if (!this.#warnings.isRepeated(happened)) {
+      const notice = noticeOf(happened) ?? (this.#shows("debug") ? `${name}: ${textOf(event)}` : undefined);
+      if (notice !== undefined) process.stderr.write(`${notice}\n`);
+    }
+  }
+
+  printed(line: string): void {
+    if (this.isJson) this.#queue.add("event", line);
+  }
+
+  requests(lines: string, dropped: number): void {
+    this.#queue.add("request", lines, dropped);
+  }
+
+  /** Resolves when standard output has taken all lines. */
+  written(): Promise<void> {
+    return this.#queue.written();
+  }
+
+  async close(): Promise<void> {
+    await within(closeWithinMs, this.written());
+  }
+
+  #shows(level: LogLevel): boolean {
+    return logLevels.indexOf(level) >= logLevels.indexOf(this.#level);
+  }
+}

@@ -1,0 +1,50 @@
+/** `access`: shows or changes the kind of access and its limits, over the API of the running market. */
+
+import type { accessSubcommands } from "../../features/access/operation.ts";
+import { type AccessKind, type AccessRow, accessKinds } from "../../features/access/tables.ts";
+import { type ExitCode, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
+import type { FlagValues } from "../../lib/command-line/flags.ts";
+import { callAsOperator } from "../../processes/supervisor/control/running-market.ts";
+
+const meanings: Readonly<Record<AccessKind, string>> = {
+  open: "strangers may order and hold, and the limits do not apply",
+  shop: "strangers may only read items",
+  private: "strangers may do nothing",
+};
+
+const limitFlags = {
+  requestsPerBuyer: "requests-per-buyer",
+  requestsPerAddress: "requests-per-address",
+  unitsPerBuyer: "units-per-buyer",
+  secondsPerItem: "seconds-per-item",
+} as const;
+
+export async function run(
+  flags: FlagValues<typeof accessSubcommands.access.flags>,
+  [kind]: readonly string[],
+): Promise<ExitCode> {
+  if (kind !== undefined && !accessKinds.some((each) => each === kind))
+    throw usageFailure(
+      `The kind of access must be one of ${accessKinds.join(", ")}, not ${JSON.stringify(kind)}.`,
+    );
+  const limits = Object.entries(limitFlags) as [
+    keyof typeof limitFlags,
+    (typeof limitFlags)[keyof typeof limitFlags],
+  ][];
+  const body = { kind, ...Object.fromEntries(limits.map(([field, flag]) => [field, flags[flag]])) };
+  const changes = Object.values(body).some((value) => value !== undefined);
+  const access = await callAsOperator<AccessRow>(flags.data, {
+    path: "-/access",
+    ...(changes ? { method: "PATCH", body } : { method: "GET" }),
+  });
+  const lines = [
+    `${access.kind}: ${meanings[access.kind]}`,
+    ...limits.map(([field, flag]) => `--${flag} ${access[field] || "off"}`),
+  ];
+  process.stdout.write(`${flags.json ? JSON.stringify(access) : lines.join("\n")}\n`);
+  if (kind !== undefined && kind !== "open" && !flags.json)
+    process.stderr.write(
+      "Holds and webhooks that strangers have made remain. `bazaar webhook list` shows the webhooks.\n",
+    );
+  return exitCodes.ok;
+}

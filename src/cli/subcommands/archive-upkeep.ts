@@ -1,0 +1,72 @@
+/** `archive-upkeep`: order replicas run this subcommand (storage/archive/shipping/upkeep-process.ts). It prints each survey as a line of JSON. */
+import { randomBytes } from "node:crypto";
+import { constants, setPriority } from "node:os";
+import {
+  CommandFailure,
+  type ExitCode,
+  exitCodes,
+  usageFailure,
+} from "../../lib/command-line/command-failure.ts";
+import { seededRandom } from "../../lib/random.ts";
+import { askStatus } from "../../processes/supervisor/control/control-client.ts";
+import { keepUp } from "../../storage/archive/maintenance/upkeep.ts";
+import { openArchive } from "../../storage/archive/objects/location.ts";
+import { within } from "../../storage/archive/objects/objects.ts";
+import { reportEarlierMarkets } from "../../storage/archive/restore/earlier-markets.ts";
+import { notesIn } from "../../storage/archive/shipping/local-notes.ts";
+import { sourcesOf } from "../../storage/backup/sources.ts";
+import { takeBackup } from "../../storage/backup/take-backup.ts";
+import type { FlagsOf } from "../arguments/subcommand-table.ts";
+import { readOrigin } from "../restore/backup-origin.ts";
+
+/** After its replica has ended, the process has this long to delete an unfinished copy. */
+const cleanUpMs = 1_000;
+
+export async function run({
+  archive,
+  "archive-keep": keepDays,
+  through,
+  surveyor,
+  data,
+}: FlagsOf<"archive-upkeep">): Promise<ExitCode> {
+  if (archive === undefined) throw usageFailure("`archive-upkeep` is internal: `up --archive` runs it.");
+  try {
+    // With the lowest priority, a busy market would never get its copy.
+    setPriority(constants.priority.PRIORITY_BELOW_NORMAL);
+  } catch {
+    // It is lower already.
+  }
+  const stopped = new AbortController();
+  process.stdin.resume().once("end", () => {
+    stopped.abort(new CommandFailure(exitCodes.failure, "The replica has ended."));
+    // `exit` would wait for a thread that hangs in the file system.
+    setTimeout(() => process.kill(process.pid, "SIGKILL"), cleanUpMs).unref();
+  });
+  const origin = readOrigin(data);
+  try {
+    await reportEarlierMarkets(openArchive(archive, process.env), archive, notesIn(data), origin);
+    await keepUp({
+      objects: within(openArchive(archive, process.env), `${origin.cluster}/`),
+      keepDays,
+      through,
+      surveyor,
+      folder: `${archive.replace(/\/$/, "")}/${origin.cluster}`,
+      notes: notesIn(data),
+      origin,
+      now: Date.now,
+      takeBackup: (output) =>
+        takeBackup({
+          origin,
+          output,
+          sources: () => sourcesOf(() => askStatus(data)),
+          onEvent: () => {},
+          signal: stopped.signal,
+          random: seededRandom(randomBytes(6).readUIntLE(0, 6)),
+        }),
+      report: (survey) => process.stdout.write(`${JSON.stringify(survey)}\n`),
+    });
+  } finally {
+    process.stdin.destroy();
+  }
+  return exitCodes.ok;
+}

@@ -1,0 +1,71 @@
+/** `archive`: what an operator tells this host about its archive. */
+import { resolve } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import {
+  CommandFailure,
+  type ExitCode,
+  exitCodes,
+  usageFailure,
+} from "../../lib/command-line/command-failure.ts";
+import { shown } from "../../lib/command-line/flags.ts";
+import { askStatus } from "../../processes/supervisor/control/control-client.ts";
+import { isCopyRequested, requestCopy } from "../../storage/archive/shipping/copy-request.ts";
+import { notesIn, standingWarnings } from "../../storage/archive/shipping/local-notes.ts";
+import type { FlagsOf } from "../arguments/subcommand-table.ts";
+import { readOrigin } from "../restore/backup-origin.ts";
+
+const pollMs = 250;
+/** An earlier problem of the archive has this long to clear. */
+const patienceMs = 15_000;
+
+export async function run({ data }: FlagsOf<"archive">, [action = ""]: readonly string[]): Promise<ExitCode> {
+  if (action === "copy") await copy(resolve(data));
+  else if (action === "acknowledge") await acknowledge(resolve(data));
+  else throw usageFailure(`\`archive\` takes copy or acknowledge, not ${shown(action)}.`);
+  return exitCodes.ok;
+}
+
+/** The replicas take the copy, because they have the archive's location and credentials. */
+async function copy(data: string): Promise<void> {
+  const notes = notesIn(data);
+  await archiveProblem(data);
+  await requestCopy(notes);
+  process.stderr.write("taking a full copy\n");
+  for (let workingMs = performance.now(); await isCopyRequested(notes); await sleep(pollMs)) {
+    const problem = await archiveProblem(data);
+    if (problem === undefined) workingMs = performance.now();
+    else if (performance.now() - workingMs > patienceMs) {
+      throw new CommandFailure(exitCodes.failure, `The archive is not written: ${problem}`, [
+        "The market takes the copy as soon as it can. `bazaar status` shows the time of the newest.",
+      ]);
+    }
+  }
+  process.stdout.write("The archive has a new full copy.\n");
+}
+
+/** Throws if no replica of this host can take a copy. */
+async function archiveProblem(data: string): Promise<string | undefined> {
+  const own = (await askStatus(data)).processes.filter(
+    ({ host, life }) => host === undefined && life === "ready",
+  );
+  // A replica of version 0.3 reports no warnings, and would never see the request.
+  const reports = own.flatMap(({ archive }) => (archive?.warnings === undefined ? [] : archive));
+  if (reports.length > 0) return reports.find(({ problem }) => problem !== undefined)?.problem;
+  throw new CommandFailure(
+    exitCodes.failure,
+    "No order replica of this version writes an archive on this host.",
+    ["Start the market with `up --archive`, or write a file with `bazaar backup`."],
+  );
+}
+
+async function acknowledge(data: string): Promise<void> {
+  // Refuses a directory without a market.
+  readOrigin(data);
+  const notes = notesIn(data);
+  const warnings = await standingWarnings(notes);
+  for (const [key, { title, meaning }] of warnings) {
+    await notes.delete(key);
+    process.stdout.write(`acknowledged: The archive ${title}. ${meaning}\n`);
+  }
+  if (warnings.size === 0) process.stdout.write("This host has no warning to acknowledge.\n");
+}

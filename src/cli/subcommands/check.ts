@@ -1,0 +1,164 @@
+/**
+ * `check`: compares the states of all order replicas. Collects the hashes that they publish until the hashes of all
+ * live replicas at one position are known. With `--deep`, each replica first recomputes its hash from its database.
+ */
+import { setTimeout as sleep } from "node:timers/promises";
+import { CommandFailure, type ExitCode, exitCodes } from "../../lib/command-line/command-failure.ts";
+import {
+  compareStates,
+  outvoted,
+  type StateComparison,
+  type StateSighting,
+  sightingsOf,
+} from "../../processes/replica/state-comparison.ts";
+import type { NamedDigest } from "../../processes/supervisor/control/control.ts";
+import { ask, askStatus } from "../../processes/supervisor/control/control-client.ts";
+import type { ClusterStatus } from "../../protocol/process.ts";
+import type { FlagsOf } from "../arguments/subcommand-table.ts";
+
+const commonWithinMs = 5_000;
+const pollMs = 50;
+
+type Row = ClusterStatus["processes"][number];
+
+interface Observed {
+  readonly live: readonly string[];
+  readonly down: readonly string[];
+  readonly sightings: readonly StateSighting[];
+  readonly comparison: StateComparison;
+}
+
+/** Collect hashes until those of all live replicas at one position are known, or until `commonWithinMs` is over. */
+async function observe(data: string, known: readonly StateSighting[]): Promise<Observed> {
+  const until = performance.now() + commonWithinMs;
+  const sightings = new Map<string, StateSighting>();
+  const add = (sighting: StateSighting): unknown =>
+    sightings.set(`${sighting.name} ${sighting.position} ${sighting.hash}`, sighting);
+  known.forEach(add);
+  for (;;) {
+    const replicas = (await askStatus(data)).processes.filter(({ role }) => role === "order");
+    const isLive = ({ up, state }: Row): boolean => up && state !== "recovering";
+    const live = replicas.filter(isLive).map(({ name }) => name);
+    const down = replicas
+      .filter((row) => !isLive(row))
+      .map(({ name, up, life }) => `${name} is ${up ? "recovering" : life}`);
+    for (const row of replicas) if (isLive(row)) sightingsOf(row).forEach(add);
+    const seen = [...sightings.values()];
+    const comparison = compareStates(live, seen);
+    if (live.length === 0 || comparison.kind !== "no-common-position" || performance.now() > until) {
+      return { live, down, sightings: seen, comparison };
+    }
+    await sleep(pollMs);
+  }
+}
+
+/** What the digests show that the replicas recomputed from their databases. */
+interface DigestFindings {
+  /** One text for each problem. */
+  readonly problems: readonly string[];
+  /** The replicas whose databases are inconsistent in themselves, without comparing them to others. */
+  readonly wrong: readonly string[];
+  /** Replicas that returned no digest, each with the reason. */
+  readonly missing: readonly string[];
+  /** The recomputed hashes, for a comparison between replicas. */
+  readonly sightings: readonly StateSighting[];
+}
+
+function judgeDigests(digests: readonly NamedDigest[]): DigestFindings {
+  const problems: string[] = [];
+  const wrong: string[] = [];
+  const missing: string[] = [];
+  const sightings: StateSighting[] = [];
+  for (const { name, digest } of digests) {
+    if (digest === undefined || "error" in digest) {
+      missing.push(`${name}: ${digest?.error ?? "it is not ready or did not respond"}`);
+      continue;
+    }
+    const { position, stored, computed } = digest;
+    const found = digest.problems.map((problem) => `${name}: ${problem}`);
+    if (stored !== computed)
+      found.unshift(
+        `${name}: the hash of its rows at position ${position} is ${computed}, but it stored ${stored}`,
+      );
+    if (found.length > 0) wrong.push(name);
+    problems.push(...found);
+    sightings.push({ name, position, hash: computed });
+  }
+  return { problems, wrong, missing, sightings };
+}
+
+async function recomputeDigests(data: string): Promise<DigestFindings> {
+  const reply = await ask(data, { verb: "digests" });
+  if (reply.kind !== "digests")
+    throw new CommandFailure(exitCodes.failure, "The supervisor did not return any digests.");
+  return judgeDigests(reply.digests);
+}
+
+function describe({ comparison, live, down }: Observed, deep: DigestFindings | undefined): string {
+  const lines = [...down.map((what) => `not compared: ${what}`)];
+  const others = new Set(down.map((what) => what.split(" ")[0]));
+  const missing = (deep?.missing ?? []).filter((what) => !others.has(what.split(":")[0]));
+  lines.push(...missing.map((what) => `not recomputed: ${what}`));
+  lines.push(...(deep?.problems ?? []));
+  if (comparison.kind === "different") {
+    lines.push(`DIFFERENT at position ${comparison.position}:`);
+    lines.push(...comparison.hashes.map(({ name, hash }) => `  ${name} ${hash}`));
+  } else if (isAlone({ live, down })) {
+    lines.push(`nothing to compare: only ${live.join()} is up`);
+  } else if (comparison.kind === "equal") {
+    lines.push(`equal at position ${comparison.position}: ${comparison.hash} (${live.join(", ")})`);
+  } else {
+    lines.push("no position was found at which all replicas have published a state hash");
+  }
+  if (deep !== undefined) lines.push(...distrusted({ comparison }, deep).map(repairAdvice));
+  const recomputed = deep?.sightings.map(({ name, position }) => `${name} at ${position}`) ?? [];
+  if (recomputed.length > 0) lines.push(`recomputed from the databases: ${recomputed.join(", ")}`);
+  return `${lines.join("\n")}\n`;
+}
+
+/** Replicas whose databases are wrong: inconsistent in themselves, or different from those of a majority. */
+function distrusted({ comparison }: Pick<Observed, "comparison">, deep: DigestFindings): readonly string[] {
+  const others = comparison.kind === "different" ? outvoted(comparison.hashes) : [];
+  return [...new Set([...deep.wrong, ...others])].sort();
+}
+
+function repairAdvice(name: string): string {
+  return `${name} differs: \`repair ${name}\` sets its database aside and rebuilds it from the log and the other replicas`;
+}
+
+/** Whether only one of several replicas is up, so that there is nothing to compare. */
+function isAlone({ live, down }: Pick<Observed, "live" | "down">): boolean {
+  return live.length === 1 && down.length > 0;
+}
+
+function exitCodeOf(observed: Observed, deep: DigestFindings | undefined): ExitCode {
+  if (observed.comparison.kind === "different" || (deep !== undefined && deep.problems.length > 0)) {
+    return exitCodes.verification;
+  }
+  if (observed.comparison.kind === "no-common-position" || isAlone(observed)) return exitCodes.unreachable;
+  // A live replica whose digest could not be recomputed was not checked. Replicas that are down were listed as such.
+  return deep !== undefined && deep.sightings.length < observed.live.length
+    ? exitCodes.unreachable
+    : exitCodes.ok;
+}
+
+export async function run(flags: FlagsOf<"check">): Promise<ExitCode> {
+  const deep = flags.deep ? await recomputeDigests(flags.data) : undefined;
+  const observed = await observe(flags.data, deep?.sightings ?? []);
+  if (observed.live.length === 0) {
+    throw new CommandFailure(
+      exitCodes.unreachable,
+      `No order replica can be compared: ${observed.down.join(", ")}.`,
+    );
+  }
+  const code = exitCodeOf(observed, deep);
+  if (flags.json) {
+    const { live, down, comparison } = observed;
+    const details = deep && { deep: { ...deep, distrusted: distrusted(observed, deep) } };
+    const result = { ok: code === exitCodes.ok, live, down, comparison, ...details };
+    process.stdout.write(`${JSON.stringify(result, undefined, 2)}\n`);
+  } else {
+    process.stdout.write(describe(observed, deep));
+  }
+  return code;
+}

@@ -1,0 +1,138 @@
+/** `config`: the settings that the running market was started with, or else those that `up` would use. */
+import { existsSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { CommandFailure, type ExitCode, exitCodes } from "../../lib/command-line/command-failure.ts";
+import { hidden, type SettingInForce } from "../../lib/command-line/setting.ts";
+import { readTextFile } from "../../lib/files/text-file.ts";
+import { askStatus } from "../../processes/supervisor/control/control-client.ts";
+import { rememberedToken } from "../../processes/supervisor/data-directory/access-token.ts";
+import { replicasOf } from "../../processes/supervisor/data-directory/cluster-file.ts";
+import { readCluster, readClusterFile } from "../../processes/supervisor/data-directory/data-directory.ts";
+import { readSupervisorFile } from "../../processes/supervisor/data-directory/supervisor-file.ts";
+import { accessStatus } from "../../ui/model/access-status.ts";
+import { specOf } from "../arguments/parse.ts";
+import type { FlagsOf } from "../arguments/subcommand-table.ts";
+import { chooseMarket } from "../startup/market-choice.ts";
+import { certificatesOf } from "../startup/up-options.ts";
+import { shapeOf } from "./up.ts";
+
+type Flags = FlagsOf<"up"> & FlagsOf<"config">;
+
+interface Shown extends SettingInForce {
+  /** The value that was given, if the stored one is in force instead. */
+  readonly overridden?: Pick<SettingInForce, "value" | "source" | "origin">;
+}
+
+interface Running {
+  readonly settings: readonly SettingInForce[];
+  /** `undefined`: no front-end tells it. */
+  readonly access: string | undefined;
+}
+
+/** `undefined`: no market runs in the directory. */
+async function runningIn(directory: string): Promise<Running | undefined> {
+  const status = await askStatus(directory).catch((error: Error) => {
+    if (error.name !== "NotRunning") throw error;
+  });
+  if (status === undefined) return undefined;
+  const settings = readSupervisorFile(directory)?.settings;
+  if (settings !== undefined) return { settings, access: accessStatus(status).kinds[0] };
+  throw new CommandFailure(
+    exitCodes.failure,
+    `The market in ${directory} was started by an older version, which does not record its settings.`,
+    [
+      "Its flags are on the command line of `up`. `bazaar config --next` shows what the next start would use.",
+    ],
+  );
+}
+
+/** Throws what `up` would throw for these flags, as far as that shows without a port or an engine. */
+async function requireUsable(flags: Flags, directory: string): Promise<void> {
+  shapeOf(flags);
+  (await certificatesOf(flags))?.close();
+  readCluster(directory, {
+    engine: (flags.join ?? flags.log).engine,
+    ...(flags.orders !== undefined && { orders: Number(flags.orders) }),
+    ...(flags.market !== undefined && { market: await chooseMarket(flags.market, directory) }),
+  });
+}
+
+/** Replaces defaults by what the data directory stores, and also given values that have no effect or have none any more. */
+function withStored(
+  settings: readonly SettingInForce[],
+  directory: string,
+  running?: Running,
+): readonly Shown[] {
+  const cluster = readClusterFile(directory);
+  if (cluster?.kind !== "valid") return settings;
+  const { file } = cluster;
+  const forgetsToken = settings.some(({ name, value }) => name === "no-token" && value === true);
+  const hasToken = !forgetsToken && rememberedToken(directory) !== undefined;
+  const stored: Readonly<Record<string, { value: string | undefined; wins?: boolean }>> = {
+    market: { value: file.market.name },
+    orders: { value: `${replicasOf(file).length}`, wins: true },
+    "host-name": { value: file.host?.name, wins: true },
+    access: {
+      value: running?.access ?? readTextFile(join(directory, "access"))?.trim(),
+      wins: running?.access !== undefined,
+    },
+    BAZAAR_TOKEN: { value: hasToken ? hidden : undefined },
+    BAZAAR_SECRET: { value: existsSync(join(directory, "secret")) ? hidden : undefined },
+  };
+  return settings.map((setting): Shown => {
+    const { name, ...given } = setting;
+    const { value, wins } = stored[name] ?? {};
+    if (value === undefined) return setting;
+    if (given.source === "default") return { name, value, source: "stored" };
+    return wins && value !== given.value ? { name, value, source: "stored", overridden: given } : setting;
+  });
+}
+
+function sourceText({ name, value, source, origin, overridden }: Shown): string {
+  if (overridden !== undefined)
+    return `stored with the data, instead of ${overridden.value} from ${overridden.origin}`;
+  if (source === "stored") return "stored with the data";
+  if (source !== "default") return `${source} ${origin}`;
+  // Defaults that depend on something else are only described.
+  const described = value === null && /\bdefault: (.*)\)$/.exec(specOf("up").flags[name]?.help ?? "")?.[1];
+  return described ? `default: ${described}` : "default";
+}
+
+/** A longer value pushes only its own source to the right. */
+const valueWidthMax = 40;
+
+function table(settings: readonly Shown[]): string {
+  const rows = settings.map((setting) => {
+    const value = [setting.value ?? []].flat().join(", ") || "-";
+    return { name: setting.name, value: /\p{Cc}/u.test(value) ? JSON.stringify(value) : value, setting };
+  });
+  const nameWidth = Math.max(...rows.map(({ name }) => name.length));
+  const valueWidth = Math.max(...rows.map(({ value }) => value.length).filter((n) => n <= valueWidthMax));
+  return rows
+    .map(
+      ({ name, value, setting }) =>
+        `${name.padEnd(nameWidth)}  ${value.padEnd(valueWidth)}  ${sourceText(setting)}\n`,
+    )
+    .join("");
+}
+
+export async function run(
+  flags: Flags,
+  _: readonly string[],
+  own: readonly SettingInForce[],
+): Promise<ExitCode> {
+  const directory = resolve(flags.data);
+  const triesFlags = own.some(
+    ({ name, source }) => source === "flag" && name !== "data" && name !== "config",
+  );
+  const running = flags.next || triesFlags ? undefined : await runningIn(directory);
+  const settings = withStored(running?.settings ?? own, directory, running);
+  const heading = running ? "The running market has these settings." : "`up` would use these settings.";
+  process.stdout.write(
+    flags.json
+      ? `${JSON.stringify({ running: running !== undefined, settings: Object.fromEntries(settings.map(({ name, ...rest }) => [name, rest])) })}\n`
+      : `${heading}\n\n${table(settings)}`,
+  );
+  if (running === undefined) await requireUsable(flags, directory);
+  return exitCodes.ok;
+}

@@ -1,0 +1,190 @@
+/**
+ * `console`: serves a page that shows a running market. `up` runs it too, at the first visit of the address that it
+ * printed; connections then come from the supervisor.
+ */
+
+import { randomBytes } from "node:crypto";
+import type { Server } from "node:http";
+import type { Socket } from "node:net";
+import { relative, resolve } from "node:path";
+import { type ExitCode, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
+import { systemCode } from "../../lib/failure.ts";
+import { listen, portOf } from "../../lib/net/server-socket.ts";
+import { shellWord } from "../../lib/shell-word.ts";
+import { marketDecimals } from "../../market/definition/currency.ts";
+import { connectionMessage, servesMessage } from "../../processes/console/console-port.ts";
+import { createConsoleServer, type LabRequest } from "../../processes/console/console-server.ts";
+import { type EventReader, LiveMarket } from "../../processes/console/live-market.ts";
+import { traceOrder } from "../../processes/console/order-trace.ts";
+import { askStatus, NotRunning } from "../../processes/supervisor/control/control-client.ts";
+import type { MarketRequest } from "../../processes/supervisor/control/running-market.ts";
+import { operatorOf, tokenOf, urlOfRunning } from "../../processes/supervisor/control/running-market.ts";
+import { readClusterFile } from "../../processes/supervisor/data-directory/data-directory.ts";
+import { readSupervisorFile } from "../../processes/supervisor/data-directory/supervisor-file.ts";
+import type { ClusterStatus } from "../../protocol/process.ts";
+import { topics } from "../../protocol/timeline.ts";
+import { invocationOf } from "../arguments/invocation.ts";
+import type { FlagsOf } from "../arguments/subcommand-table.ts";
+import { EventSorter, EventSummary, progressOf } from "../output/event-summary.ts";
+import { eventParts } from "../output/event-text.ts";
+import { onStopSignals } from "../output/stop-signals.ts";
+import { consoleTokenVariable } from "../startup/console-address.ts";
+
+const host = "127.0.0.1";
+/** A process that `up` has started exits when nobody has looked for this long. */
+const idleMs = 60_000;
+const idlePollMs = 5_000;
+/** A paused front-end accepts requests and does not answer them. */
+const metricsMs = 1_000;
+
+/** Describes events as `watch` does. */
+function readEvents(cluster: ClusterStatus | undefined): EventReader {
+  const sorter = new EventSorter();
+  const summary = new EventSummary(progressOf(cluster));
+  return {
+    add: (event, nowMs) => sorter.add(event, nowMs),
+    take: (nowMs) => summary.show(sorter.take(nowMs), nowMs).map(eventParts),
+  };
+}
+
+/** How to type a command for this market, with `VERB` for the subcommand. */
+function commandFor(data: string): string {
+  // Under `npm start`, the reader has a checkout, and types commands as its documents show them.
+  const script = process.env.npm_lifecycle_event === "start" ? "bazaar" : process.env.npm_lifecycle_event;
+  const command = invocationOf("VERB", { npm_lifecycle_event: script });
+  return data === "data" ? command : `${command} --data ${data}`;
+}
+
+/**
+ * Sends requests to the market that runs now, which may have another address after a restart. The file is read each time,
+ * because asking the supervisor would delay every request.
+ */
+function currentOperator(data: string): MarketRequest {
+  let known: { readonly run: string; readonly send: MarketRequest } | undefined;
+  return async (path, init) => {
+    const run = readSupervisorFile(resolve(data))?.run;
+    if (run === undefined || known?.run !== run) known = { run: run ?? "", send: await operatorOf(data) };
+    return await known.send(path, init);
+  };
+}
+
+/** Serve connections that the supervisor passes on, until it ends or nobody looks. */
+async function serveSupervisor(server: Server, live: LiveMarket): Promise<void> {
+  const { promise, resolve: end } = Promise.withResolvers<void>();
+  let usedAt = performance.now();
+  process.on("message", (message, socket) => {
+    if (message !== connectionMessage || socket === undefined) return;
+    usedAt = performance.now();
+    server.emit("connection", socket);
+    (socket as Socket).resume();
+  });
+  process.once("disconnect", () => end());
+  setInterval(() => {
+    if (live.isWatched) usedAt = performance.now();
+    else if (performance.now() - usedAt > idleMs) end();
+  }, idlePollMs);
+  process.send?.(servesMessage);
+  await promise;
+}
+
+async function loadLab(data: string, resource: string, live: LiveMarket): Promise<LabRequest> {
+  const { openLab } = await import("../../../lab/console/lab.ts");
+  let url = await urlOfRunning(data);
+  const lab = openLab(resolve(data), {
+    // After a restart, the market has another token, and may have another address.
+    get url() {
+      url = readSupervisorFile(resolve(data))?.url ?? url;
+      return url;
+    },
+    get token() {
+      return tokenOf(data);
+    },
+    resource,
+    publish: (frame) => live.publish(frame),
+    isWatched: () => live.isWatched,
+  });
+  live.observe(lab.observe);
+  return lab.request;
+}
+
+interface FoundMarket {
+  readonly name: string;
+  readonly resource: string;
+  readonly decimals: number;
+  readonly runs: boolean;
+}
+
+/** A market that does not run has a past, which the page can replay. Throws `NotRunning` if there is none at all. */
+async function findMarket(directory: string): Promise<FoundMarket> {
+  const cluster = readClusterFile(directory);
+  const decimals = cluster?.kind === "valid" ? marketDecimals(cluster.file.market) : 2;
+  try {
+    const { market: name, resource } = await askStatus(directory);
+    return { name, resource, decimals, runs: true };
+  } catch (error) {
+    if (!(error instanceof NotRunning) || cluster?.kind !== "valid") throw error;
+    const { name, resource } = cluster.file.market;
+    return { name, resource, decimals, runs: false };
+  }
+}
+
+/** Node warns that its function for stripping types, which the page's files need, is experimental. */
+function hideExperimentalWarnings(): void {
+  process.removeAllListeners("warning");
+  process.on("warning", ({ name, message }) => {
+    if (name !== "ExperimentalWarning") process.stderr.write(`${name}: ${message}\n`);
+  });
+}
+
+export async function run(flags: FlagsOf<"console">): Promise<ExitCode> {
+  const { data, port } = flags;
+  const directory = resolve(data);
+  const { name, resource, decimals, runs } = await findMarket(directory);
+  const market = currentOperator(data);
+  const rights = { control: runs && flags.control, lab: runs && flags.lab };
+  const inside = relative(process.cwd(), directory);
+  const shownData = shellWord(inside === "" || inside.startsWith("..") ? directory : inside);
+  const live = new LiveMarket({
+    directory,
+    first: {
+      kind: "market",
+      at: 0,
+      market: name,
+      resource,
+      rights,
+      topics,
+      command: commandFor(shownData),
+      data: shownData,
+      decimals,
+    },
+    readEvents,
+    metrics: async () => await (await market("metrics", { signal: AbortSignal.timeout(metricsMs) })).text(),
+  });
+  const lab = rights.lab ? await loadLab(data, resource, live) : undefined;
+  const token = process.env[consoleTokenVariable] || randomBytes(16).toString("base64url");
+  const server = createConsoleServer({
+    token,
+    rights,
+    resource,
+    live,
+    market,
+    trace: (order) => traceOrder(directory, market, live, order),
+    lab,
+  });
+  if (process.send !== undefined) {
+    await serveSupervisor(server, live);
+    process.exit(exitCodes.ok);
+  }
+  hideExperimentalWarnings();
+  await listen(server, { host, port }).catch((error: unknown) => {
+    throw usageFailure(
+      `Port ${port} cannot be used: ${systemCode(error)}.`,
+      "Choose another one with --port N.",
+    );
+  });
+  process.stdout.write(`console     http://${host}:${portOf(server)}/#${token}\n`);
+  const ended = Promise.withResolvers<void>();
+  onStopSignals({ stop: () => ended.resolve(), kill: () => process.exit(exitCodes.ok) });
+  await ended.promise;
+  process.exit(exitCodes.ok);
+}

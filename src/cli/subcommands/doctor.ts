@@ -1,0 +1,67 @@
+/** `doctor`: gathers facts from the running market, only by reading, and prints what doctor-checks.ts finds in them. */
+
+import { resolve } from "node:path";
+import { type ExitCode, exitCodes } from "../../lib/command-line/command-failure.ts";
+import { ask, askStatus } from "../../processes/supervisor/control/control-client.ts";
+import { messageOf, requestAsOperator } from "../../processes/supervisor/control/running-market.ts";
+import { fileSystemProblem } from "../../processes/supervisor/data-directory/file-system.ts";
+import { asInvoked } from "../arguments/invocation.ts";
+import type { FlagsOf } from "../arguments/subcommand-table.ts";
+import { diagnose, type Facts, type Report } from "../diagnosis/doctor-checks.ts";
+
+/** A paused front-end accepts the connection, and never answers. */
+const replyWithinMs = 10_000;
+
+/** The elements of a list of the API, or why there are none. */
+async function list<Elements>(data: string, path: string): Promise<Elements | string> {
+  try {
+    const response = await requestAsOperator(data, path, { signal: AbortSignal.timeout(replyWithinMs) });
+    return response.ok
+      ? ((await response.json()) as { readonly data: Elements }).data
+      : await messageOf(response);
+  } catch (error) {
+    return error instanceof Error ? error.message : String(error);
+  }
+}
+
+async function gather(data: string): Promise<Facts> {
+  const cluster = await askStatus(data);
+  const [metrics, keys, webhooks] = await Promise.all([
+    ask(data, { verb: "metrics" }),
+    list<Facts["keys"]>(data, "-/keys"),
+    list<Facts["webhooks"]>(data, "webhooks"),
+  ]);
+  return {
+    ...{ cluster, keys, webhooks },
+    metrics: metrics.kind === "metrics" ? metrics.processes : [],
+    fileSystemProblem: fileSystemProblem(resolve(data)),
+  };
+}
+
+function reportText({ findings, unchecked, passed }: Report): string {
+  const entries: readonly (readonly (string | undefined)[])[] = [
+    ...findings.map(({ severity, topic, title, meaning, advice }) => [
+      severity,
+      `${topic}: ${title}`,
+      meaning,
+      ...(advice?.split("\n") ?? []),
+    ]),
+    ...unchecked.map(({ topic, reason }) => ["unchecked", `${topic}: ${reason}`]),
+    ...(passed.length === 0 ? [] : [["ok", passed.join(", ")]]),
+  ];
+  const paragraphs = entries.map(([label = "", ...lines]) =>
+    lines
+      .filter((line) => line !== undefined)
+      // The words of an engine or a receiver must not control the terminal.
+      .map((line, i) => `${(i === 0 ? label : "").padEnd(10)}${line.replaceAll(/\p{Cc}/gu, " ")}\n`)
+      .join(""),
+  );
+  return asInvoked(paragraphs.join("\n"), process.env);
+}
+
+export async function run({ data, json }: FlagsOf<"doctor">): Promise<ExitCode> {
+  const report = diagnose(await gather(data));
+  process.stdout.write(json ? `${JSON.stringify(report, undefined, 2)}\n` : reportText(report));
+  if (report.findings.some(({ severity }) => severity !== "notice")) return exitCodes.verification;
+  return report.unchecked.length > 0 ? exitCodes.failure : exitCodes.ok;
+}

@@ -1,0 +1,61 @@
+/** `drain`: tells the supervisor to drain, and waits until the host can be stopped without a client noticing. */
+
+import { resolve } from "node:path";
+import { CommandFailure, type ExitCode, exitCodes } from "../../lib/command-line/command-failure.ts";
+import { poll } from "../../lib/waiting.ts";
+import type { ControlReply, ControlRequest } from "../../processes/supervisor/control/control.ts";
+import { askSupervisor } from "../../processes/supervisor/control/control-client.ts";
+import type { ClusterStatus } from "../../protocol/process.ts";
+import type { FlagsOf } from "../arguments/subcommand-table.ts";
+import { pendingDrain } from "../diagnosis/drain-progress.ts";
+
+/** Shorter than for other subcommands: whoever stops the host waits only for so long. */
+const replyWithinMs = 5_000;
+const pollEveryMs = 200;
+
+function leadership({ leader, processes }: ClusterStatus): string {
+  const row = processes.find(({ name }) => name === leader);
+  if (row === undefined) return "the market has no leader";
+  if (row.host === undefined) return `${leader} still leads, because no other host can`;
+  return `${leader} on the host ${row.host} leads`;
+}
+
+export async function run({ data, undo, grace, timeout }: FlagsOf<"drain">): Promise<ExitCode> {
+  const ask = (request: ControlRequest): Promise<ControlReply> =>
+    askSupervisor(resolve(data), request, replyWithinMs);
+  const reply = await ask({ verb: "drain", on: !undo });
+  if (reply.kind !== "done")
+    throw new CommandFailure(
+      exitCodes.failure,
+      "The supervisor is of an older version, which cannot drain.",
+      ["Take the host out of the load balancer yourself, and run `bazaar down`."],
+    );
+  process.stderr.write(`${reply.message}\n`);
+  if (undo) return exitCodes.ok;
+
+  const status = async (): Promise<ClusterStatus> => {
+    const found = await ask({ verb: "status" });
+    if (found.kind === "status" && found.cluster.drain !== undefined) return found.cluster;
+    throw new CommandFailure(
+      exitCodes.failure,
+      "The draining was ended, by `bazaar drain --undo` or a restart.",
+    );
+  };
+  const cluster = await poll(
+    { withinMs: (grace + timeout) * 1_000, everyMs: pollEveryMs },
+    status,
+    (seen) => (seen.drain?.forMs ?? 0) >= grace * 1_000 && pendingDrain(seen).length === 0,
+  );
+  const pending = pendingDrain(cluster);
+  if (pending.length > 0)
+    throw new CommandFailure(
+      exitCodes.failure,
+      `Not drained after ${grace + timeout} s: ${pending.join("; ")}.`,
+      [
+        "The host goes on draining. Run `bazaar drain` again to wait longer, or stop it anyway.",
+        "If requests keep arriving, check that the load balancer asks GET /readyz.",
+      ],
+    );
+  process.stderr.write(`drained: no request is in progress; ${leadership(cluster)}\n`);
+  return exitCodes.ok;
+}

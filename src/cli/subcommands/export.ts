@@ -1,0 +1,59 @@
+/**
+ * `export NAME`: prints all orders of one replica as CSV. It reads a snapshot of the replica's database file
+ * directly. So the replica need not run, does no work if it does, and memory does not grow with the number of orders.
+ */
+import { once } from "node:events";
+import { csvHeader, csvRows } from "../../api/routes/orders/orders-csv.ts";
+import { type ExitCode, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
+import { position } from "../../lib/units.ts";
+import { marketDecimals } from "../../market/definition/currency.ts";
+import { databaseThrough, replicaNamed } from "../../processes/inspection/replica-files.ts";
+import type { FlagsOf } from "../arguments/subcommand-table.ts";
+import { exportTable, isTable } from "../output/export-table.ts";
+
+/** The size of one write. */
+const chunkCharacters = 64 * 1024;
+
+export async function run(flags: FlagsOf<"export">, operands: readonly string[]): Promise<ExitCode> {
+  const { data, raw, bom } = flags;
+  const { stdout } = process;
+  const [given = ""] = operands;
+  if (isTable(given)) return await exportTable(flags, given);
+  if (
+    flags.from !== undefined ||
+    flags.to !== undefined ||
+    flags.format !== undefined ||
+    flags.decimal !== undefined
+  )
+    throw usageFailure(
+      "--from, --to, --format and --decimal are for `export items`, `export orders` and `export movements`.",
+    );
+  const database = await databaseThrough(data, await replicaNamed(data, given), flags.through);
+  try {
+    const { definition, skus, hasReturns, hasLocations } = database;
+    const through = flags.through === undefined ? database.position : position(flags.through);
+    const rows = csvRows(definition.currency, {
+      raw,
+      skus,
+      hasReturns,
+      hasLocations,
+      decimals: marketDecimals(definition),
+    });
+    let orders = 0;
+    let chunk = `${bom ? "\ufeff" : ""}${csvHeader({ hasSkus: skus.size > 0, hasReturns, hasLocations })}`;
+    for (const order of database.orders(through)) {
+      chunk += rows(order);
+      orders++;
+      if (chunk.length < chunkCharacters) continue;
+      if (!stdout.write(chunk)) await once(stdout, "drain");
+      chunk = "";
+    }
+    stdout.write(chunk);
+    process.stderr.write(
+      `${orders} orders, as of position ${through}; --through ${through} gives the same output on every replica\n`,
+    );
+  } finally {
+    database.close();
+  }
+  return exitCodes.ok;
+}

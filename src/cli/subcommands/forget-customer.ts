@@ -1,0 +1,39 @@
+/** `forget-customer CUSTOMER`: erases a customer from the running market, in as many requests as it takes. */
+
+import type { customerSubcommands } from "../../features/customers/subcommands.ts";
+import { type ExitCode, exitCodes } from "../../lib/command-line/command-failure.ts";
+import type { FlagValues } from "../../lib/command-line/flags.ts";
+import { callAsOperator } from "../../processes/supervisor/control/running-market.ts";
+
+interface Erased {
+  readonly orders: number;
+  readonly next?: string;
+}
+
+export async function run(
+  flags: FlagValues<(typeof customerSubcommands)["forget-customer"]["flags"]>,
+  [customer = ""]: readonly string[],
+): Promise<ExitCode> {
+  let orders = 0;
+  let after: string | undefined = "0";
+  while (after !== undefined) {
+    const request = { method: "POST", path: "customers/forget", body: { customer, after } };
+    const data: Erased = await callAsOperator(
+      flags.data,
+      request,
+      "Run the command again to erase the rest.",
+    );
+    orders += data.orders;
+    after = data.next;
+  }
+  process.stdout.write(
+    flags.json
+      ? `${JSON.stringify({ orders })}\n`
+      : `${customer} is erased from ${orders} ${orders === 1 ? "order" : "orders"}, and from their holds\n`,
+  );
+  if (orders === 0 && !flags.json)
+    console.error(
+      "No order named this customer. Their holds and entries of waiting lists, if any, are erased. The case of letters counts, except in e-mail addresses.",
+    );
+  return exitCodes.ok;
+}

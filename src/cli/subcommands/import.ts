@@ -1,0 +1,154 @@
+/** `import FILE`: adds and updates items of the running market from a file, all rows or none. */
+import { openAsBlob } from "node:fs";
+import { buffer } from "node:stream/consumers";
+import { readNamedColumns } from "../../api/spreadsheets/columns/named-columns.ts";
+import type { importSubcommands } from "../../features/imports/subcommands.ts";
+import {
+  CommandFailure,
+  type ExitCode,
+  exitCodes,
+  usageFailure,
+} from "../../lib/command-line/command-failure.ts";
+import type { FlagValues } from "../../lib/command-line/flags.ts";
+import { messageOf, requestAsOperator } from "../../processes/supervisor/control/running-market.ts";
+
+interface Problem {
+  readonly line?: number | undefined;
+  readonly problem: string;
+}
+
+/** What `POST /<resource>/import` answers. */
+interface Outcome {
+  readonly added: number;
+  readonly changed: number;
+  readonly unchanged: number;
+  readonly keptStocks: number;
+  readonly problemCount: number;
+  readonly problems: readonly Problem[];
+  /** The optional ones are absent if the running market is of an older version. */
+  readonly format?: string;
+  readonly sheet?: string;
+  readonly skipped?: number;
+  readonly addedLocations?: readonly { readonly name: string; readonly sells: boolean }[];
+  readonly warningCount?: number;
+  readonly warnings?: readonly { readonly line?: number; readonly warning: string }[];
+  readonly columns?: Readonly<Record<string, string>>;
+  readonly changes: readonly {
+    readonly line: number;
+    readonly name: string;
+    readonly kind: string;
+    readonly values: { readonly terms?: object };
+  }[];
+  readonly encoding: string;
+  readonly example?: string;
+  readonly ignoredColumns: readonly string[];
+}
+
+async function bodyOf(path: string): Promise<Blob | Uint8Array<ArrayBuffer>> {
+  if (path === "-") return new Uint8Array(await buffer(process.stdin));
+  try {
+    const file = await openAsBlob(path);
+    if (file.size > 0) return file;
+  } catch {
+    throw usageFailure(`${path} cannot be read. Is its name right?`);
+  }
+  throw usageFailure(`${path} is empty.`);
+}
+
+function problemLines(problems: readonly Problem[], count: number): readonly string[] {
+  const lines = problems.map(
+    ({ line, problem }) => `${line === undefined ? "" : `line ${line}: `}${problem}`,
+  );
+  return count > problems.length ? [...lines, `and ${count - problems.length} more`] : lines;
+}
+
+/** `null` removes a term. */
+function valueText([field, value]: readonly [string, unknown]): string {
+  const isTime = typeof value === "number" && (field === "availableFrom" || field === "availableUntil");
+  return `${field} ${isTime ? new Date(value).toISOString() : (value ?? "removed")}`;
+}
+
+function describe(outcome: Outcome, dryRun: boolean): string {
+  const { added, changed, unchanged, keptStocks, changes, encoding, example, ignoredColumns } = outcome;
+  const { warnings = [], warningCount = 0, columns = {} } = outcome;
+  const { format = "table", sheet, skipped = 0, addedLocations = [] } = outcome;
+  const lines = changes.map(({ line, name, kind, values: { terms, ...values } }) => {
+    const all = Object.entries({ ...values, ...terms }).filter(
+      ([field, value]) => field !== "name" || value !== name,
+    );
+    return `line ${line}: ${kind} ${name}: ${all.map(valueText).join(", ")}`;
+  });
+  const shown = dryRun ? lines : [];
+  if (dryRun && added + changed > lines.length) shown.push(`and ${added + changed - lines.length} more`);
+  shown.push(
+    `${added} added, ${changed} changed, ${unchanged} unchanged${skipped > 0 ? `, ${skipped} skipped` : ""}${dryRun ? ": a dry run, nothing was imported" : ""}`,
+  );
+  if (format !== "table" && format !== "bazaar") shown.push(`recognised as ${format}`);
+  if (sheet !== undefined) shown.push(`read from the sheet ${JSON.stringify(sheet)}`);
+  const locations = addedLocations.map(
+    ({ name, sells }) => JSON.stringify(name) + (sells ? "" : " (does not sell)"),
+  );
+  if (locations.length > 0) shown.push(`new locations: ${locations.join(", ")}`);
+  if (keptStocks > 0)
+    shown.push(
+      `the stock of ${keptStocks} items was kept, because orders may have changed it; --set-stock replaces it`,
+    );
+  if (example !== undefined)
+    shown.push(
+      `read as ${encoding}, such as ${JSON.stringify(example)}; if that is wrong, name the --encoding`,
+    );
+  const read = Object.entries(columns)
+    .filter(
+      ([column, heading]) => !heading.includes("@") && column !== heading.toLowerCase().replaceAll(" ", "-"),
+    )
+    .map(([column, heading]) => `${column}=${JSON.stringify(heading)}`);
+  if (read.length > 0) shown.push(`columns read as ${read.join(", ")}`);
+  if (ignoredColumns.length > 0) shown.push(`columns without a meaning here: ${ignoredColumns.join(", ")}`);
+  const warned = warnings.map(({ line, warning }) => ({ line, problem: warning }));
+  shown.push(...problemLines(warned, warningCount).map((line) => `warning: ${line}`));
+  return `${shown.join("\n")}\n`;
+}
+
+export async function run(
+  flags: FlagValues<typeof importSubcommands.import.flags>,
+  operands: readonly string[],
+): Promise<ExitCode> {
+  const [path = ""] = operands;
+  const named = readNamedColumns(flags.column);
+  if (typeof named === "string") throw usageFailure(`--${named}.`);
+  const query = new URLSearchParams({
+    dryRun: String(flags["dry-run"]),
+    setStock: String(flags["set-stock"]),
+    ...(flags.decimal !== undefined && { decimal: flags.decimal }),
+    ...(flags.encoding !== undefined && { encoding: flags.encoding }),
+    ...(flags.location !== undefined && { location: flags.location }),
+    ...(flags.sheet !== undefined && { sheet: flags.sheet }),
+  });
+  for (const column of flags.column) query.append("column", column);
+  const response = await requestAsOperator(flags.data, `RESOURCE/import?${query}`, {
+    method: "POST",
+    body: await bodyOf(path),
+  });
+  if (!response.ok) {
+    const reply = (await response
+      .clone()
+      .json()
+      .catch(() => ({}))) as { error?: Partial<Outcome> };
+    const { problems = [], problemCount = 0 } = reply.error ?? {};
+    if (problems.length === 0) throw new CommandFailure(exitCodes.failure, await messageOf(response));
+    throw new CommandFailure(
+      exitCodes.failure,
+      "Nothing was imported.",
+      problemLines(problems, problemCount),
+    );
+  }
+  const { data: outcome } = (await response.json()) as { data: Outcome };
+  process.stdout.write(flags.json ? `${JSON.stringify(outcome)}\n` : describe(outcome, flags["dry-run"]));
+  const { problems, problemCount } = outcome;
+  if (problemCount === 0) return exitCodes.ok;
+  throw new CommandFailure(
+    exitCodes.verification,
+    "The file cannot be imported.",
+    problemLines(problems, problemCount),
+  );
+}

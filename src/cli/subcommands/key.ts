@@ -1,0 +1,70 @@
+/** `key`: adds, lists, revokes and resumes keys over the API of the running market. */
+
+import type { accessSubcommands } from "../../features/access/operation.ts";
+import { scopes as allScopes, type KeyRow } from "../../features/access/tables.ts";
+import { type ExitCode, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
+import type { FlagValues } from "../../lib/command-line/flags.ts";
+import { callAsOperator } from "../../processes/supervisor/control/running-market.ts";
+
+type Key = Pick<KeyRow, "id" | "name" | "scopes" | "status"> & {
+  readonly addedAt: string;
+  readonly secret?: string;
+};
+type Flags = FlagValues<typeof accessSubcommands.key.flags>;
+
+const usage = "Usage: `key add NAME --scope SCOPE`, `key list`, `key revoke ID` or `key resume ID`.";
+
+function listed(keys: readonly Key[]): string {
+  const rows = keys.map(({ id, status, scopes, addedAt, name }) => [
+    String(id),
+    status,
+    scopes.join(),
+    addedAt,
+    name,
+  ]);
+  const lines = [["ID", "STATUS", "SCOPES", "ADDED", "NAME"], ...rows].map(
+    ([id = "", status = "", scopes = "", addedAt = "", name]) =>
+      `${id.padEnd(10)} ${status.padEnd(10)} ${scopes.padEnd(20)} ${addedAt.padEnd(25)} ${name}`,
+  );
+  return keys.length === 0 ? "no keys" : lines.join("\n");
+}
+
+/** The reply's data, and its text without `--json`. */
+async function perform(
+  { data, scope }: Flags,
+  [action, operand]: readonly string[],
+): Promise<readonly [unknown, string]> {
+  if (action === "list" && operand === undefined) {
+    const keys = await callAsOperator<readonly Key[]>(data, { method: "GET", path: "-/keys" });
+    return [keys, listed(keys)];
+  }
+  if (operand === undefined) throw usageFailure(usage);
+  if (action === "add") {
+    const scopes = scope.flatMap((given) => given.split(","));
+    if (scopes.length === 0 || !scopes.every((given) => allScopes.some((known) => known === given)))
+      throw usageFailure(`Say what the key may do: --scope with one or more of ${allScopes.join(", ")}.`);
+    const key = await callAsOperator<Key>(data, {
+      method: "POST",
+      path: "-/keys",
+      body: { name: operand, scopes: [...new Set(scopes)] },
+    });
+    return [
+      key,
+      `key ${key.id} (${key.name}) has the scope ${key.scopes.join(", ")}\nsecret (not shown again): ${key.secret}`,
+    ];
+  }
+  if (action !== "revoke" && action !== "resume") throw usageFailure(usage);
+  if (!/^\d+$/.test(operand)) throw usageFailure(usage, "`key list` shows the IDs.");
+  const path = `-/keys/${operand}`;
+  const key = await callAsOperator<Key>(
+    data,
+    action === "revoke" ? { method: "DELETE", path } : { method: "POST", path: `${path}/resume` },
+  );
+  return [key, `key ${key.id} (${key.name}) is ${key.status}`];
+}
+
+export async function run(flags: Flags, operands: readonly string[]): Promise<ExitCode> {
+  const [data, text] = await perform(flags, operands);
+  process.stdout.write(`${flags.json ? JSON.stringify(data) : text}\n`);
+  return exitCodes.ok;
+}

@@ -1,0 +1,77 @@
+/**
+ * `log show NAME`: prints the entries of one replica's log, each command with its outcome. Uncommitted entries have
+ * no outcome, because a leader may still replace them; they are shown only with `--uncommitted`.
+ */
+
+import { type ExitCode, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
+import { replayLog } from "../../processes/inspection/replayed-log.ts";
+import {
+  filesOf,
+  type ReplicaFiles,
+  replicaNamed,
+  runningReplica,
+} from "../../processes/inspection/replica-files.ts";
+import { openReadOnlyView } from "../../storage/sqlite/read-only-view.ts";
+import type { FlagsOf } from "../arguments/subcommand-table.ts";
+import { entryJson, entryLines, logHeader } from "../output/log-lines.ts";
+
+const say = (line: string): boolean => process.stderr.write(`${line}\n`);
+
+/**
+ * The last entry that is known to be committed: the commit index of a running replica, otherwise the last entry in
+ * its database, which includes only committed entries.
+ */
+async function committedThrough(data: string, name: string, { directory }: ReplicaFiles): Promise<number> {
+  const running = await runningReplica(data, name);
+  if (running?.commitIndex !== undefined) return running.commitIndex;
+  const look = openReadOnlyView(directory);
+  look?.close();
+  say(`${name} does not run. Entries that its database does not include yet may be shown as uncommitted.`);
+  return look?.index ?? 0;
+}
+
+interface Found {
+  first: number;
+  last: number;
+  shown: number;
+  /** Entries that were left out because they are not known to be committed. */
+  uncommitted: number;
+}
+
+function describeRest(name: string, { from, limit }: FlagsOf<"log">, found: Found): void {
+  const { first, last, shown, uncommitted } = found;
+  if (first > 1) {
+    say(
+      `The log of ${name} was compacted and begins at entry ${first}, so the outcomes of its commands are not known.`,
+    );
+  }
+  if (uncommitted > 0) {
+    say(`${uncommitted} more entries are not known to be committed; show them with --uncommitted.`);
+  } else if (shown === 0) {
+    say(`${name} has no entry ${from} or later; its last one is ${last}. (One entry has several positions.)`);
+  }
+  if (shown === limit) say(`${shown} entries shown; continue with --from ${last + 1}, or raise --limit.`);
+}
+
+export async function run(flags: FlagsOf<"log">, operands: readonly string[]): Promise<ExitCode> {
+  const [action, given = ""] = operands;
+  if (action !== "show") throw usageFailure("Usage: `log show NAME`.");
+  const name = await replicaNamed(flags.data, given);
+  const files = filesOf(flags.data, name);
+  const through = await committedThrough(flags.data, name, files);
+  const from = flags.last === undefined ? flags.from : through - flags.last + 1;
+  const found: Found = { first: 0, last: 0, shown: 0, uncommitted: 0 };
+  if (!flags.json) process.stdout.write(logHeader);
+  await replayLog(files, through, (entry) => {
+    found.last = entry.index;
+    if (found.first === 0) found.first = entry.index;
+    if (!entry.committed && !flags.uncommitted) found.uncommitted++;
+    else if (entry.index >= from) {
+      process.stdout.write(flags.json ? entryJson(entry) : entryLines(entry));
+      found.shown++;
+    }
+    return found.shown < flags.limit;
+  });
+  describeRest(name, { ...flags, from }, found);
+  return exitCodes.ok;
+}

@@ -1,0 +1,129 @@
+/** `sale`: creates, lists, shows, pauses, resumes and ends sales over the API of the running market. */
+
+import type { saleSubcommands } from "../../features/waiting-room/subcommands.ts";
+import {
+  CommandFailure,
+  type ExitCode,
+  exitCodes,
+  usageFailure,
+} from "../../lib/command-line/command-failure.ts";
+import type { FlagValues } from "../../lib/command-line/flags.ts";
+import {
+  callAsOperator,
+  type MarketRequest,
+  messageOf,
+  operatorOf,
+} from "../../processes/supervisor/control/running-market.ts";
+
+interface Sale {
+  readonly name: string;
+  readonly status: "scheduled" | "open" | "paused" | "ended";
+  readonly items: readonly string[];
+  readonly products: readonly string[];
+  readonly opensAt: string;
+  readonly admissionSeconds: number;
+  readonly seedHash: string;
+  readonly seed?: string;
+  readonly admitted: number;
+  readonly buyers: number;
+  readonly available?: number;
+  readonly held?: number;
+  readonly waiting?: number;
+}
+type Flags = FlagValues<typeof saleSubcommands.sale.flags>;
+
+const usage = "Usage: `sale create NAME --item NAME`, `sale list`, or `sale show|pause|resume|end NAME`.";
+
+const consequences: Readonly<Record<Sale["status"], string>> = {
+  scheduled: "buyers can join the queue, and nobody is admitted yet",
+  open: "buyers are admitted while there are free units",
+  paused: "nobody new is admitted, and buyers keep their places",
+  ended: "its items need no ticket any more",
+};
+
+const headline = ({ name, status }: Sale): string => `sale ${name} is ${status}: ${consequences[status]}`;
+
+function described(sale: Sale): string {
+  const { items, products, opensAt, admissionSeconds, admitted, buyers, available, held, waiting } = sale;
+  const facts = {
+    items: items.join(", "),
+    products: products.join(", "),
+    opening: opensAt,
+    units: available === undefined ? "" : `${available} available, ${held} held`,
+    waiting: waiting === undefined ? "" : `about ${waiting}`,
+    admitted: `${admitted}, for ${admissionSeconds} s each; ${buyers} of them took units`,
+    "seed hash": sale.seedHash,
+    seed: sale.seed ?? "",
+  };
+  const lines = Object.entries(facts).flatMap(([name, text]) =>
+    text === "" ? [] : [name.padEnd(11) + text],
+  );
+  return [headline(sale), ...lines].join("\n");
+}
+
+function listed(sales: readonly Sale[]): string {
+  const rows = sales.map(({ status, opensAt, available, held, waiting, admitted, buyers, name }) => [
+    ...[status, opensAt, available, held, waiting, admitted, buyers].map((cell) => String(cell ?? "-")),
+    name,
+  ]);
+  const lines = [
+    ["STATUS", "OPENING", "AVAILABLE", "HELD", "WAITING", "ADMITTED", "BUYERS", "NAME"],
+    ...rows,
+  ].map(([status = "", opening = "", ...rest]) => {
+    const numbers = rest.slice(0, -1).map((cell) => cell.padStart(10));
+    return `${status.padEnd(10)} ${opening.padEnd(24)}${numbers.join("")}  ${rest.at(-1)}`;
+  });
+  return sales.length === 0 ? "no sales" : lines.join("\n");
+}
+
+async function allSales(request: MarketRequest, after = "0"): Promise<readonly Sale[]> {
+  const response = await request(`-/sales?after=${after}`);
+  if (!response.ok) throw new CommandFailure(exitCodes.failure, await messageOf(response));
+  const { data, next } = (await response.json()) as {
+    readonly data: readonly Sale[];
+    readonly next?: string;
+  };
+  return next === undefined ? data : [...data, ...(await allSales(request, next))];
+}
+
+/** The reply's data, and its text without `--json`. */
+async function perform(flags: Flags, [action, name]: readonly string[]): Promise<readonly [unknown, string]> {
+  const {
+    data,
+    item: items,
+    product: products,
+    "opens-at": opensAt,
+    "admission-seconds": admissionSeconds,
+  } = flags;
+  const goods = { ...(items.length > 0 && { items }), ...(products.length > 0 && { products }) };
+  const hasGoods = items.length + products.length > 0;
+  if (action === "create" && name !== undefined) {
+    if (!hasGoods)
+      throw usageFailure("Say what the sale sells: --item NAME or --product NAME, once for each.");
+    const body = { name, ...goods, opensAt, admissionSeconds };
+    const sale = await callAsOperator<Sale>(data, { method: "POST", path: "-/sales", body });
+    return [sale, described(sale)];
+  }
+  if (action !== "create" && (hasGoods || (opensAt ?? admissionSeconds) !== undefined))
+    throw usageFailure("--item, --product, --opens-at and --admission-seconds are for `sale create`.");
+  if (action === "list" && name === undefined) {
+    const sales = await allSales(await operatorOf(data));
+    return [sales, listed(sales)];
+  }
+  // No sale has such a name, and a URL would take the dots for another path.
+  if (name === undefined || /^\.{0,2}$/.test(name)) throw usageFailure(usage);
+  const path = `-/sales/${encodeURIComponent(name)}`;
+  if (action === "show") {
+    const sale = await callAsOperator<Sale>(data, { method: "GET", path });
+    return [sale, described(sale)];
+  }
+  if (action !== "pause" && action !== "resume" && action !== "end") throw usageFailure(usage);
+  const sale = await callAsOperator<Sale>(data, { method: "POST", path: `${path}/${action}` });
+  return [sale, headline(sale)];
+}
+
+export async function run(flags: Flags, operands: readonly string[]): Promise<ExitCode> {
+  const [data, text] = await perform(flags, operands);
+  process.stdout.write(`${flags.json ? JSON.stringify(data) : text}\n`);
+  return exitCodes.ok;
+}

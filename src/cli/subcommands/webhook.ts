@@ -1,0 +1,71 @@
+/** `webhook`: adds, lists, removes and resumes webhooks, and rotates their secrets, over the API of the running market. */
+
+import type { webhookSubcommands } from "../../features/webhooks/subcommands.ts";
+import { type ExitCode, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
+import type { FlagValues } from "../../lib/command-line/flags.ts";
+import { callAsOperator } from "../../processes/supervisor/control/running-market.ts";
+
+interface Webhook {
+  readonly id: number;
+  readonly url: string;
+  readonly status: string;
+  readonly error?: string;
+  readonly secret?: string;
+  readonly overlapEndsAt?: string;
+}
+
+interface Request {
+  readonly method: "GET" | "POST" | "DELETE";
+  readonly path: string;
+  readonly body?: object;
+  /** What is printed without `--json`. */
+  readonly text: (data: unknown) => string;
+}
+
+const usage =
+  "Usage: `webhook add URL`, `webhook list`, `webhook remove ID`, `webhook resume ID` or `webhook rotate ID [--overlap SECONDS]`.";
+
+function added(data: unknown): string {
+  const { id, url, secret } = data as Webhook;
+  return `webhook ${id} gets every change from now on: ${url}\nsecret (not shown again): ${secret}\n`;
+}
+
+function rotated(data: unknown): string {
+  const { id, secret, overlapEndsAt } = data as Webhook;
+  return `webhook ${id} has a new secret; the previous one also signs until ${overlapEndsAt}\nsecret (not shown again): ${secret}\n`;
+}
+
+function listed(data: unknown): string {
+  const webhooks = data as readonly Webhook[];
+  if (webhooks.length === 0) return "no webhooks\n";
+  const lines = webhooks.map(({ id, url, status, error }) => {
+    return `${String(id).padEnd(10)} ${status.padEnd(8)} ${url}${error === undefined ? "" : `  (${error})`}\n`;
+  });
+  return `${"ID".padEnd(10)} ${"STATUS".padEnd(8)} URL\n${lines.join("")}`;
+}
+
+function requestFor([action, operand]: readonly string[], overlapSeconds: number | undefined): Request {
+  if (action !== "rotate" && overlapSeconds !== undefined)
+    throw usageFailure("--overlap is for `webhook rotate`.");
+  if (action === "list" && operand === undefined) return { method: "GET", path: "webhooks", text: listed };
+  if (operand === undefined) throw usageFailure(usage);
+  if (action === "add") return { method: "POST", path: "webhooks", body: { url: operand }, text: added };
+  if (!/^\d+$/.test(operand)) throw usageFailure(usage, "`webhook list` shows the IDs.");
+  const path = `webhooks/${operand}`;
+  if (action === "remove") return { method: "DELETE", path, text: () => `webhook ${operand} is removed\n` };
+  if (action === "rotate")
+    return { method: "POST", path: `${path}/rotate`, body: { overlapSeconds }, text: rotated };
+  if (action === "resume")
+    return { method: "POST", path: `${path}/resume`, text: () => `webhook ${operand} is tried again now\n` };
+  throw usageFailure(usage);
+}
+
+export async function run(
+  flags: FlagValues<typeof webhookSubcommands.webhook.flags>,
+  operands: readonly string[],
+): Promise<ExitCode> {
+  const { text, ...request } = requestFor(operands, flags.overlap);
+  const data = await callAsOperator(flags.data, request);
+  process.stdout.write(flags.json ? `${JSON.stringify(data)}\n` : text(data));
+  return exitCodes.ok;
+}

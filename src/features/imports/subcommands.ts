@@ -1,0 +1,32 @@
+/** The command line for imports. */
+import { choice, text, texts, toggle } from "../../lib/command-line/flags.ts";
+import { data, json, type Subcommand } from "../../lib/command-line/subcommand.ts";
+
+export const importSubcommands = {
+  import: {
+    summary: "add and update items from a file, as a spreadsheet or a shop system saves it: all rows or none",
+    operands: ["FILE"],
+    flags: {
+      "dry-run": toggle("only show what would change, and every problem with its line"),
+      "set-stock": toggle("replace the stock of existing items by the file's quantities"),
+      decimal: choice(
+        ["comma", "point"],
+        "what separates the decimals of numbers, if the file does not tell",
+      ),
+      column: texts(
+        "NAME=HEADING",
+        'which column of the file is the name, sku, price, quantity and so on, such as price="Regular price"; NAME= for none; may be repeated',
+      ),
+      location: text("NAME", "where the units are of rows that do not say it; default: default"),
+      sheet: text("NAME", "which sheet of a workbook has the items, if several may"),
+      encoding: text("NAME", "encoding of the file, such as windows-1250, if it cannot be recognised"),
+      data,
+      json,
+    },
+    notes: [
+      "The market must run. FILE is text or an .xlsx workbook, or - for standard input.",
+      "Files of Shopify, WooCommerce, Magento, Square, PrestaShop and Vendure are recognised. docs/files.md has the details.",
+    ],
+    after: "log",
+  },
+} satisfies Record<string, Subcommand>;

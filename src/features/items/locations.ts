@@ -1,0 +1,155 @@
+/** Locations are added, and units are transferred between them. market/items/item-stock.ts says how an item stores its units. */
+
+import { type Described, integer, list, record, varint } from "../../lib/codec.ts";
+import { change } from "../../market/changes/change.ts";
+import { command, noItems, nothing } from "../../market/core/command.ts";
+import type { Feature } from "../../market/core/feature.ts";
+import { query } from "../../market/core/query.ts";
+import { locationFields } from "../../market/definition/definition-codec.ts";
+import { hasRepeatedName, stockSince } from "../../market/items/item-links.ts";
+import { describeReference, itemReference, referenceText } from "../../market/items/item-reference.ts";
+import { locationName } from "../../market/items/item-stock.ts";
+import { type Item, resolveItem } from "../../market/state/market.ts";
+import { reply } from "../../market/state/reply.ts";
+import { recordChange } from "../../market/state/transaction.ts";
+import { allLocations, findLocation, locationRow, locationsTable } from "../../market/stock/locations.ts";
+import { unknownItem } from "../../market/stock/stock-refusals.ts";
+import { existingItemId, itemName } from "../../market/values/field-codecs.ts";
+import { requestLimits } from "../../market/values/request-limits.ts";
+import { orderWork, smallWork } from "../../market/values/work.ts";
+import { importInProgress, isImporting } from "../imports/tables.ts";
+import { stockWork } from "../orders/order-request.ts";
+import { addLocation, locationAdded, locationRefusal, locationRefusals } from "./add-location.ts";
+import { changeStocks, movementAt, stockChangeRefusal, stockChangeRefusals } from "./stock-changes.ts";
+
+const { linesPerOrder, stockMax } = requestLimits;
+
+/** An import relies on the locations and stocks that it has checked, so both commands are refused during one. */
+const common = { since: stockSince, from: "client", loads: nothing } as const;
+const locked = { reason: "import-in-progress" } as const;
+
+const add = command({
+  ...common,
+  kind: "add-location",
+  code: 51,
+  body: locationFields,
+  affects: noItems,
+  work: smallWork,
+  replies: [
+    reply({
+      kind: "location",
+      code: 51,
+      fields: { location: locationRow },
+      remembered: "reply",
+      describe: ({ location }) => `location ${location.id}`,
+    }),
+  ],
+  refusals: [...locationRefusals, importInProgress],
+  changes: [locationAdded],
+  decide(transaction, request) {
+    if (isImporting(transaction.market)) return locked;
+    return (
+      locationRefusal(transaction.market, request.name) ??
+      ({ kind: "location", location: addLocation(transaction, request) } as const)
+    );
+  },
+  describe: ({ name }) => `add location ${name}`,
+});
+
+const units = integer(1, stockMax, "a number of units");
+
+const transferRow = record("a transfer", {
+  from: locationRow,
+  to: locationRow,
+  /** Each item once. */
+  lines: list(
+    record("a transferred item", { id: existingItemId, name: itemName, quantity: varint() }),
+    1,
+    linesPerOrder,
+  ),
+});
+
+export const renderTransfer = ({ from, to, lines }: Described<typeof transferRow>): string =>
+  JSON.stringify({ from: from.name, to: to.name, lines });
+
+const transferred = change({
+  kind: "units-transferred",
+  code: 52,
+  fields: { transfer: transferRow },
+  personal: undefined,
+  movements: ({ transfer: { from, to, lines } }) =>
+    lines.flatMap(({ id, quantity }) => [movementAt(id, from, -quantity), movementAt(id, to, quantity)]),
+  show: ({ transfer }) => ({ number: 0, details: `"transfer":${renderTransfer(transfer)}` }),
+});
+
+/** Moves the free units of all lines, or of none. */
+const transfer = command({
+  ...common,
+  kind: "transfer",
+  code: 52,
+  body: {
+    from: locationName,
+    to: locationName,
+    lines: list(
+      record("a line", { item: itemReference(1, 2), quantity: units }),
+      1,
+      linesPerOrder,
+      "a number of lines",
+    ),
+  },
+  problem: ({ from, to }) => (hasRepeatedName([from, to]) ? "a transfer within one location" : undefined),
+  affects({ lines }, writeSet) {
+    for (const { item } of lines) writeSet.addItem(item);
+  },
+  work: orderWork,
+  workIn: stockWork,
+  replies: [
+    reply({
+      kind: "transferred",
+      code: 52,
+      fields: { transfer: transferRow },
+      remembered: "reply",
+      describe: () => "transferred",
+    }),
+  ],
+  refusals: [...stockChangeRefusals, unknownItem, importInProgress],
+  changes: [transferred],
+  decide(transaction, request) {
+    const { market } = transaction;
+    if (isImporting(market)) return locked;
+    const [from, to] = [findLocation(market, request.from), findLocation(market, request.to)];
+    if (from === undefined || to === undefined)
+      return {
+        reason: "location-not-found",
+        location: from === undefined ? request.from : request.to,
+      } as const;
+    const sums = new Map<Item, number>();
+    for (const [line, { item: reference, quantity }] of request.lines.entries()) {
+      const item = resolveItem(market, reference);
+      if (item === undefined)
+        return { reason: "item-not-found", line, item: referenceText(reference) } as const;
+      sums.set(item, (sums.get(item) ?? 0) + quantity);
+    }
+    const changesOf = (delta: number) => [
+      { location: from.name, delta: -delta },
+      { location: to.name, delta },
+    ];
+    for (const [item, quantity] of sums) {
+      const refused = stockChangeRefusal(market, item, changesOf(quantity));
+      if (refused !== undefined) return refused;
+    }
+    for (const [item, quantity] of sums) changeStocks(transaction, item, changesOf(quantity));
+    const row = { from, to, lines: Array.from(sums, ([{ id, name }, quantity]) => ({ id, name, quantity })) };
+    recordChange(transaction, transferred, { transfer: row });
+    return { kind: "transferred", transfer: row } as const;
+  },
+  describe: ({ from, to, lines }) =>
+    `transfer ${lines.map(({ item, quantity }) => `${quantity} ${describeReference(item)}`).join(", ")} from ${from} to ${to}`,
+});
+
+export const locations = {
+  name: "locations",
+  tables: [locationsTable],
+  commands: [add, transfer],
+  queries: [query({ kind: "locations", code: 53, fields: {}, row: locationRow, run: allLocations })],
+} as const satisfies Feature;

@@ -1,0 +1,230 @@
+/**
+ * A sale puts a waiting room before some items. Waiting buyers are not on the log: front-ends sign their tickets
+ * (api/routes/waiting-room/ticket.ts), the leader logs up to which rank they are admitted (pace.ts), and guards compare the two (gate.ts).
+ *
+ * Each front-end remembers who has asked lately (api/routes/waiting-room/room.ts), and reports their ranks to the leader (census.ts). A buyer who
+ * stops asking counts as gone, but keeps their place. The leader passes as many present buyers as there are free units, less
+ * the admitted buyers who may still take some. Its threshold travels in the log entry of its tick.
+ */
+
+import { list, optional, varint } from "../../lib/codec.ts";
+import { shellWord } from "../../lib/shell-word.ts";
+import { ticks } from "../../lib/units.ts";
+import { command, noItems, nothing, outsideBody } from "../../market/core/command.ts";
+import type { Feature } from "../../market/core/feature.ts";
+import { variantsOf } from "../../market/items/item-table.ts";
+import { type Item, indexOf, type Market, resolveItem, rowsOf } from "../../market/state/market.ts";
+import { putRow, recordChange, removeRows, type Transaction } from "../../market/state/transaction.ts";
+import { unknownItem } from "../../market/stock/stock-refusals.ts";
+import { itemName } from "../../market/values/field-codecs.ts";
+import { foldName } from "../../market/values/names.ts";
+import { unknownLinesWork, workPerTurn } from "../../market/values/work.ts";
+import { partialTick } from "../holds/tables.ts";
+import { unknownProduct } from "../items/products.ts";
+import { salesSince } from "./admission.ts";
+import { saleGuards, salesTaken } from "./gate.ts";
+import { nextSteps, step } from "./pace.ts";
+import { saleQueries } from "./queries.ts";
+import { changeRefusals, creationRefusals, saleChanged, saleReply } from "./replies.ts";
+import { itemsOf } from "./stock.ts";
+import { saleSubcommands } from "./subcommands.ts";
+import {
+  factsOf,
+  findSale,
+  type SaleRow,
+  saleFacts,
+  saleLimits,
+  salesTable,
+  thresholdOf,
+  usesTable,
+} from "./tables.ts";
+
+const common = { since: salesSince, loads: nothing, affects: noItems } as const;
+
+function answer(market: Market, sale: SaleRow) {
+  return { kind: "sale", sale: factsOf(market, sale), time: market.time } as const;
+}
+
+function store(transaction: Transaction, sale: SaleRow): ReturnType<typeof answer> {
+  const { kind, ...fields } = answer(transaction.market, sale);
+  putRow(transaction, salesTable, sale);
+  recordChange(transaction, saleChanged, fields);
+  return { kind, ...fields };
+}
+
+/** An earlier opening counts as now, because ranks count only the seconds of a year. */
+const pastMsMax = 24 * 3_600_000;
+
+/** A running sale with which the items would share an item. One request has only one ticket. */
+function overlapOf(
+  market: Market,
+  items: readonly Item[],
+): { readonly sale: string; readonly name: string } | undefined {
+  for (const item of items) {
+    const [other] = salesTaken(market, item);
+    if (other !== undefined) return { sale: other.name, name: item.name };
+  }
+  const used = new Set(items.flatMap(({ id }) => (market.users.has(id) ? id : [])));
+  for (const other of used.size === 0
+    ? []
+    : rowsOf(market, salesTable).all(({ state }) => state !== "ended")) {
+    const user = itemsOf(market, other).find(({ links }) => links?.uses?.some(({ id }) => used.has(id)));
+    if (user !== undefined) return { sale: other.name, name: user.name };
+  }
+  return undefined;
+}
+
+const create = command({
+  ...common,
+  kind: "create-sale",
+  code: 100,
+  from: "client",
+  body: {
+    name: saleFacts.name,
+    items: list(itemName, 0, saleLimits.items, "a number of items"),
+    products: saleFacts.products,
+    /** Absent: now. */
+    opensAt: optional(1, varint()),
+    admissionSeconds: saleFacts.admissionSeconds,
+    nonce: outsideBody(saleFacts.nonce),
+    seedHash: outsideBody(saleFacts.seedHash),
+  },
+  work: workPerTurn,
+  replies: [saleReply],
+  refusals: [...creationRefusals, unknownItem, unknownProduct],
+  changes: [saleChanged],
+  decide(transaction, { name, admissionSeconds, nonce, seedHash, ...request }) {
+    const { market } = transaction;
+    const { byName } = indexOf(market, salesTable);
+    if (byName.has(foldName(name))) return { reason: "sale-exists", sale: name } as const;
+    if (byName.size >= saleLimits.running) return { reason: "too-many-sales" } as const;
+    const found = new Set<Item>();
+    for (const given of request.items) {
+      const item = resolveItem(market, { kind: "name", name: given });
+      if (item === undefined) return { reason: "item-not-found", item: given } as const;
+      found.add(item);
+    }
+    const products = new Set<string>();
+    for (const given of request.products) {
+      const product = variantsOf(market, given)[0]?.links?.product;
+      if (product === undefined) return { reason: "product-not-found", product: given } as const;
+      products.add(product.name);
+    }
+    const goods = {
+      items: Array.from(found, (item) => ({ id: item.id, name: item.name })),
+      products: [...products],
+    };
+    const overlap = overlapOf(market, itemsOf(market, goods));
+    if (overlap !== undefined) return { reason: "sale-overlaps", ...overlap } as const;
+    const { opensAt = 0 } = request;
+    const all = rowsOf(market, salesTable);
+    const [oldest] = all.size < saleLimits.kept ? [] : all.all(({ state }) => state === "ended");
+    if (oldest !== undefined) removeRows(transaction, salesTable, oldest.id);
+    return store(transaction, {
+      ...{
+        id: market.position,
+        name,
+        state: "running",
+        ...goods,
+        opensAt: opensAt < market.time - pastMsMax ? market.time : opensAt,
+      },
+      ...{
+        admissionSeconds,
+        nonce,
+        seedHash,
+        admitted: 0,
+        buyers: 0,
+        waves: [],
+        hasQueue: true,
+        frontends: [],
+      },
+    });
+  },
+  describe: ({ name, items, products }) => `create sale ${name} of ${[...items, ...products].join(", ")}`,
+});
+
+const verbs = { running: "resume", paused: "pause", ended: "end" } as const;
+
+const change = command({
+  ...common,
+  kind: "change-sale",
+  code: 101,
+  from: "client",
+  body: { name: saleFacts.name, state: saleFacts.state },
+  work: workPerTurn,
+  replies: [saleReply],
+  refusals: changeRefusals,
+  changes: [saleChanged],
+  decide(transaction, { name, state }) {
+    const { market } = transaction;
+    const sale = findSale(market, name);
+    if (sale === undefined) return { reason: "sale-not-found", sale: name } as const;
+    if (sale.state === state) return answer(market, sale);
+    if (sale.state === "ended") return { reason: "sale-ended", sale: sale.name } as const;
+    if (state !== "ended") return store(transaction, { ...sale, state });
+    const facts = factsOf(market, sale);
+    if (facts.buyers > 0) removeRows(transaction, usesTable, sale.id);
+    return store(transaction, { ...facts, state, waves: [], hasQueue: false, frontends: [] });
+  },
+  describe: ({ name, state }) => `${verbs[state]} sale ${name}`,
+});
+
+/** The leader decided it on an earlier state, so a step may come too late. */
+const admit = command({
+  ...common,
+  kind: "admit",
+  code: 102,
+  from: "leader",
+  body: { steps: list(step, 1, saleLimits.running, "a number of sales") },
+  propose(market) {
+    const steps = nextSteps(market);
+    return steps.length === 0 ? undefined : { steps };
+  },
+  work: ({ steps }) => unknownLinesWork * steps.length,
+  replies: [],
+  refusals: [],
+  changes: [],
+  decide(transaction, { steps }) {
+    const { market } = transaction;
+    for (const { sale: id, below, count, hasQueue, frontends } of steps) {
+      const sale = rowsOf(market, salesTable).get(id);
+      if (sale === undefined || sale.state === "ended") continue;
+      const rises = sale.state === "running" && market.time >= sale.opensAt && below > thresholdOf(sale);
+      const expires = ticks(market.ticks + sale.admissionSeconds + partialTick);
+      // Of the waves that have expired, the last one tells who has missed their admission.
+      const kept = sale.waves.slice(
+        Math.max(
+          0,
+          sale.waves.findLastIndex((wave) => wave.expires <= market.ticks),
+        ),
+      );
+      const raised = rises && { waves: [...kept, { below, expires }], admitted: sale.admitted + count };
+      putRow(transaction, salesTable, { ...sale, ...raised, hasQueue, frontends });
+    }
+  },
+  describe: ({ steps }) =>
+    steps
+      .map(({ sale, below, count, hasQueue, frontends }) =>
+        count > 0
+          ? `sale ${sale}: admit ${count}, ranks below ${below}`
+          : `sale ${sale}: ${hasQueue ? "a queue" : "no queue"}, front-ends reporting: ${frontends.length}`,
+      )
+      .join("; "),
+});
+
+export const sales = {
+  name: "sales",
+  tables: [salesTable, usesTable],
+  commands: [create, change, admit],
+  queries: saleQueries,
+  guards: saleGuards,
+  subcommands: saleSubcommands,
+  paused: (market) =>
+    rowsOf(market, salesTable)
+      .all(({ state }) => state === "paused")
+      .map(({ name }) => ({
+        title: `The sale ${name} is paused`,
+        meaning: "No further buyers are admitted. A restore pauses every sale.",
+        advice: `Run \`bazaar sale resume ${shellWord(name)}\`, or \`bazaar sale end ${shellWord(name)}\`.`,
+      })),
+} as const satisfies Feature;

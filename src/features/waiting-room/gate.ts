@@ -1,0 +1,102 @@
+/** Who may take the units of a sale: an admitted customer, once, and the market's administrators. */
+import { choice, type ValueOf } from "../../lib/codec.ts";
+import { equalHash } from "../../lib/hash128.ts";
+import { type Item, indexOf, itemWithId, type Market, rowsOf } from "../../market/state/market.ts";
+import { refusal } from "../../market/state/reply.ts";
+import { putRow, type Transaction } from "../../market/state/transaction.ts";
+import { outOfRange } from "../../market/stock/stock-refusals.ts";
+import { isSameCustomer } from "../../market/values/customer-key.ts";
+import { keysTable } from "../access/tables.ts";
+import { type TakenLine, type Taking, takenLines, takingGuards } from "../holds/taking-guards.ts";
+import { arrivalAt, clockLagMs, rankOf } from "./admission.ts";
+import {
+  type SaleRow,
+  saleFacts,
+  saleLimits,
+  saleOfItem,
+  salesTable,
+  standingOf,
+  usesTable,
+} from "./tables.ts";
+
+const notAdmitted = refusal(
+  "not-admitted",
+  100,
+  { sale: saleFacts.name, why: choice(["no-ticket", "other-customer", "waiting", "missed", "used"]) },
+  ({ sale, why }) => `${sale}, ${why}`,
+);
+
+/** The sales of which one unit of the item takes units. */
+export function salesTaken(market: Market, item: Item): readonly SaleRow[] {
+  const used = (item.links?.uses ?? []).map(({ id }) => itemWithId(market, id));
+  return [item, ...used].flatMap((each) => saleOfItem(market, each) ?? []);
+}
+
+/** Whether the item's free units belong to the buyers in a sale's queue. */
+export function isQueuedFor(market: Market, item: Item): boolean {
+  return salesTaken(market, item).some(({ state, hasQueue }) => state === "paused" || hasQueue);
+}
+
+/** How many units of the sale's items the lines take. */
+function unitsOfSale(market: Market, sale: SaleRow, lines: readonly Omit<TakenLine, "line">[]): number {
+  const isOfSale = (item: Item): boolean => saleOfItem(market, item) === sale;
+  let sum = 0;
+  for (const { item, quantity } of lines) {
+    if (isOfSale(item)) sum += quantity;
+    else
+      for (const { id, units } of item.links?.uses ?? [])
+        sum += isOfSale(itemWithId(market, id)) ? units * quantity : 0;
+  }
+  return sum;
+}
+
+function isAdministrator({ market, actor }: Transaction): boolean {
+  if (actor?.key === undefined || actor.buyer !== undefined) return false;
+  return actor.key.id === 0 || rowsOf(market, keysTable).get(actor.key.id)?.scopes.includes("admin") === true;
+}
+
+/** `kept`: the hold that is changed is the one for which the admission was used. Its units of the sale can grow only while the admission lasts. */
+function verdictOf(
+  market: Market,
+  sale: SaleRow,
+  { admission, customer, hold, requested }: Taking,
+): ValueOf<typeof notAdmitted>["why"] | "admitted" | "kept" {
+  if (admission === undefined || !equalHash(admission.sale, sale.nonce)) return "no-ticket";
+  if (!isSameCustomer(customer, admission.customer)) return "other-customer";
+  const use = rowsOf(market, usesTable).get(sale.id, admission.lot);
+  const standing = standingOf(sale, rankOf(admission), market.ticks);
+  if (hold !== undefined && use?.position === hold.position) {
+    const held = hold.lines.map(({ id, quantity }) => ({ item: itemWithId(market, id), quantity }));
+    const grows = unitsOfSale(market, sale, takenLines(market, requested)) > unitsOfSale(market, sale, held);
+    if (!grows || typeof standing === "number") return "kept";
+  }
+  if (use !== undefined && admission.arrival < use.validFrom) return "used";
+  return typeof standing === "number" ? "admitted" : standing;
+}
+
+export const saleGuards = takingGuards<typeof notAdmitted | typeof outOfRange>({
+  refusals: [notAdmitted, outOfRange],
+  applies: (market) => indexOf(market, salesTable).byName.size > 0,
+  decide(transaction, taking, decide) {
+    const { market } = transaction;
+    if (isAdministrator(transaction)) return decide();
+    let spent: SaleRow | undefined;
+    for (const sale of new Set(taking.lines.flatMap(({ item }) => salesTaken(market, item)))) {
+      const why = verdictOf(market, sale, taking);
+      if (why === "admitted") spent = sale;
+      else if (why !== "kept") return { reason: "not-admitted", sale: sale.name, why };
+    }
+    const { admission, hold } = taking;
+    if (spent === undefined || admission === undefined) return decide();
+    if (rowsOf(market, usesTable).size >= saleLimits.uses)
+      return { reason: "out-of-range", what: "the number of customers" };
+    const result = decide();
+    if ("reason" in result) return result;
+    // A ticket from just after the use must be valid.
+    const validFrom = Math.max(admission.arrival + 1, arrivalAt(market.time - clockLagMs, spent.opensAt));
+    const units = unitsOfSale(market, spent, taking.lines);
+    const use = { sale: spent.id, lot: admission.lot, rank: rankOf(admission), validFrom, units };
+    putRow(transaction, usesTable, { ...use, position: hold?.position ?? market.position });
+    return result;
+  },
+});

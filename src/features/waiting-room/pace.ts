@@ -1,0 +1,175 @@
+/**
+ * The leader decides how many buyers to let in, from the free stock and from the front-ends' reports. The reports are not
+ * on the log, so a new leader starts without them. Only the resulting threshold is.
+ */
+import { boolean, type Described, record, varint } from "../../lib/codec.ts";
+import { hintsOf, indexOf, type Market } from "../../market/state/market.ts";
+import { commandPosition } from "../../market/values/field-codecs.ts";
+import { arrivalAt, clockLagMs, rankOf } from "./admission.ts";
+import { type Census, countBelow, mergeCensuses } from "./census.ts";
+import { stockOf, unitsAwaited, unitsOnSale } from "./stock.ts";
+import {
+  factsOf,
+  frontendIds,
+  missedBelow,
+  type SaleRow,
+  saleLimits,
+  salesTable,
+  thresholdOf,
+  usesTable,
+} from "./tables.ts";
+
+const admittedPerTickMax = 2_000;
+/** Admitted buyers who have taken nothing yet. */
+const shoppersMax = 5_000;
+/** The share of admitted buyers who buy is estimated as if so many more had all bought. */
+const assumedBuyers = 5;
+/** Front-ends report twice a tick. */
+const freshTicks = 2;
+
+/** The longest time, in seconds, after which a buyer is told to ask again. Most of an admission is left after it. */
+export const longestPause = ({ admissionSeconds }: SaleRow): number => Math.min(30, admissionSeconds / 4);
+
+/** By then, the buyers of a front-end that has died have asked at another. */
+const reportTicks = (sale: SaleRow): number => longestPause(sale) + 5;
+
+export const step = record("a step of a sale", {
+  sale: commandPosition,
+  /** The new threshold, and how many buyers it passes. */
+  below: varint(),
+  count: varint(),
+  hasQueue: boolean,
+  frontends: frontendIds,
+});
+type Step = Described<typeof step>;
+
+/** What the leader knows about one sale. Times are in ticks. */
+interface Watch {
+  /** By the front-end's id. */
+  readonly reports: Map<number, { readonly tick: number; readonly census: Census }>;
+  /** Who waits. It is kept until the next report or tick, because anybody may ask for it. */
+  queue: Census | undefined;
+  /** Since when this replica has led, and since when reports have come, both without a break. */
+  ledSince: number;
+  reportedSince: number;
+  lastStep: number;
+  /** Since when admitted buyers have left free units untouched, and the units that had been taken by then. */
+  idleSince: number;
+  taken: number;
+}
+
+/** By the sale's id. */
+const newWatches = (): Map<number, Watch> => new Map();
+
+function watchOf(market: Market, sale: SaleRow): Watch {
+  const watches = hintsOf(market, newWatches);
+  const { ticks } = market;
+  const since = { ledSince: ticks, reportedSince: ticks, lastStep: ticks, idleSince: ticks };
+  const watch: Watch = watches.get(sale.id) ?? { reports: new Map(), queue: undefined, taken: 0, ...since };
+  if (sale.state !== "ended") watches.set(sale.id, watch);
+  for (const [id, { tick }] of watch.reports) if (ticks - tick > reportTicks(sale)) watch.reports.delete(id);
+  return watch;
+}
+
+export function noteReport(market: Market, sale: SaleRow, frontend: number, census: Census): void {
+  const watch = watchOf(market, sale);
+  if (watch.reports.size >= saleLimits.frontends && !watch.reports.has(frontend)) return;
+  watch.reports.set(frontend, { tick: market.ticks, census });
+  watch.queue = undefined;
+}
+
+/** All buyers whom a front-end has seen lately, from the rank `from` on. */
+function censusOf({ reports }: Watch, sale: SaleRow, from: number): Census {
+  return mergeCensuses(
+    Array.from(reports.values(), ({ census }) => census),
+    from,
+    thresholdOf(sale),
+  );
+}
+
+export function queueOf(market: Market, sale: SaleRow): Census {
+  const watch = watchOf(market, sale);
+  watch.queue ??= censusOf(watch, sale, thresholdOf(sale));
+  return watch.queue;
+}
+
+/**
+ * How many buyers should be shopping for the free units. If many of the admitted have bought nothing, more are let in. That
+ * factor grows only slowly with the sale's age, because buyers who are still choosing look the same at first. Units that
+ * nobody has wanted for a whole admission, such as a rare size, double it again and again.
+ */
+function shoppersWanted(market: Market, sale: SaleRow, watch: Watch, shoppers: number): number {
+  const { buyers, admitted, opensAt, admissionSeconds } = factsOf(market, sale);
+  const available = unitsOnSale(market, sale);
+  const taken = indexOf(market, usesTable).bySale.get(sale.id)?.units ?? 0;
+  if (available === 0 || taken !== watch.taken) Object.assign(watch, { idleSince: market.ticks, taken });
+  if (available === 0) return 0;
+  const perPurchase = (admitted - shoppers + assumedBuyers) / (buyers + assumedBuyers);
+  const learned = Math.min(perPurchase, 1 + (market.time - opensAt) / 1_000 / admissionSeconds);
+  const idle = 2 ** Math.floor((2 * (market.ticks - watch.idleSince)) / admissionSeconds - 1);
+  const fitting = Math.max(1, buyers === 0 ? available : (available * buyers) / taken);
+  return Math.min(shoppersMax, Math.round(fitting * Math.max(1, learned, idle)));
+}
+
+/**
+ * How many of the ranks can be passed. Those of the last seconds cannot: tickets of these seconds are still being issued, and
+ * would be admitted without being counted. Ranks far in the future come from a wrong clock, and must not wait for it.
+ */
+function countSettled({ time }: Market, { opensAt }: SaleRow, ranks: readonly number[]): number {
+  const countBefore = (ms: number): number =>
+    countBelow(ranks, rankOf({ arrival: arrivalAt(ms, opensAt), lot: 0 }));
+  const settled = countBefore(time - clockLagMs);
+  return countBefore(time + 2 * clockLagMs) > settled ? settled : ranks.length;
+}
+
+function nextStep(market: Market, sale: SaleRow): Step | undefined {
+  const { ticks, time } = market;
+  const watch = watchOf(market, sale);
+  const reports = [...watch.reports];
+  const hasFreshReport = reports.some(([, { tick }]) => ticks - tick <= freshTicks);
+  if (ticks - watch.lastStep > freshTicks) Object.assign(watch, { ledSince: ticks, reportedSince: ticks });
+  if (!hasFreshReport) watch.reportedSince = ticks;
+  Object.assign(watch, { lastStep: ticks, queue: undefined });
+  // The threshold would pass the buyers of a missing front-end without counting them, until they have asked at another.
+  const isIncomplete =
+    ticks - watch.reportedSince <= reportTicks(sale) && sale.frontends.some((id) => !watch.reports.has(id));
+  const isDeserted = reports.length === 0 && ticks - watch.ledSince > reportTicks(sale);
+  const threshold = thresholdOf(sale);
+  const { near } = censusOf(watch, sale, missedBelow(sale, ticks));
+  const first = countBelow(near, threshold);
+  const used = indexOf(market, usesTable).bySale.get(sale.id)?.ranks;
+  const shoppers = near.slice(0, first).filter((rank) => used?.has(rank) !== true).length;
+  const waiting = near.slice(first);
+  const isOpen = time >= sale.opensAt;
+  const admits = isOpen && sale.state === "running" && hasFreshReport && !isIncomplete && waiting.length > 0;
+  if (!admits) watch.idleSince = ticks;
+  const wanted = admits ? shoppersWanted(market, sale, watch, shoppers) - shoppers : 0;
+  const count = Math.max(0, Math.min(wanted, countSettled(market, sale, waiting), admittedPerTickMax));
+  const { available, held } = stockOf(market, sale);
+  const isShort =
+    (isIncomplete && !isDeserted && sale.hasQueue) ||
+    waiting.length > 0 ||
+    (shoppers > 0 && available - unitsAwaited(market, sale) < shoppers);
+  const hasQueue = !isOpen || (isShort && available + held > 0);
+  const reporting = reports
+    .flatMap(([id, { census }]) => (census.near.length > 0 ? [id] : []))
+    .sort((a, b) => a - b);
+  const frontends = isIncomplete ? sale.frontends : reporting;
+  if (count === 0 && hasQueue === sale.hasQueue && frontends.join() === sale.frontends.join())
+    return undefined;
+  return {
+    sale: sale.id,
+    below: count === 0 ? threshold : (waiting[count - 1] as number) + 1,
+    count,
+    hasQueue,
+    frontends,
+  };
+}
+
+/** Called at every tick while this replica leads. */
+export function nextSteps(market: Market): readonly Step[] {
+  const watches = hintsOf(market, newWatches);
+  const running = [...indexOf(market, salesTable).byName.values()];
+  for (const id of watches.keys()) if (!running.some((sale) => sale.id === id)) watches.delete(id);
+  return running.flatMap((sale) => nextStep(market, sale) ?? []);
+}

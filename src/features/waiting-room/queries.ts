@@ -1,0 +1,65 @@
+/** What front-ends ask the leader about sales. */
+import { type Described, flag, optional, record, varint } from "../../lib/codec.ts";
+import { query } from "../../market/core/query.ts";
+import { type Market, rowsOf } from "../../market/state/market.ts";
+import { commandPosition } from "../../market/values/field-codecs.ts";
+import { census, waitingAhead } from "./census.ts";
+import { noteReport, queueOf } from "./pace.ts";
+import { stockOf } from "./stock.ts";
+import { factsOf, findSale, type SaleRow, saleFacts, saleRow, salesTable, thresholdOf } from "./tables.ts";
+
+/** A sale as it is now. `waiting` is known only to the leader. */
+export const saleView = record("a sale's state", {
+  sale: saleRow,
+  time: varint(),
+  ticks: varint(),
+  available: varint(),
+  held: varint(),
+  waiting: varint(),
+  /** Of those who wait. */
+  census: optional(1, census),
+});
+export type SaleView = Described<typeof saleView>;
+
+function viewOf(market: Market, sale: SaleRow, withCensus: boolean): SaleView {
+  const threshold = thresholdOf(sale);
+  const queue = queueOf(market, sale);
+  return {
+    ...{ sale: { ...sale, ...factsOf(market, sale) }, time: market.time, ticks: market.ticks },
+    ...{ ...stockOf(market, sale), waiting: waitingAhead(queue, threshold, Number.MAX_SAFE_INTEGER) },
+    ...(withCensus && { census: queue }),
+  };
+}
+
+/** With `report`, a front-end also tells the leader whom it has seen. */
+const saleQuery = query({
+  kind: "sale",
+  code: 100,
+  fields: {
+    name: saleFacts.name,
+    withCensus: flag(2),
+    report: optional(1, record("a report", { sale: commandPosition, frontend: varint(), census })),
+  },
+  row: saleView,
+  run(market, { name, report, withCensus }) {
+    const sale = findSale(market, name);
+    if (sale === undefined) return [];
+    if (report?.sale === sale.id) noteReport(market, sale, report.frontend, report.census);
+    return [viewOf(market, sale, withCensus)];
+  },
+});
+
+/** Those with a higher id, oldest first. */
+const listQuery = query({
+  kind: "sales",
+  code: 101,
+  fields: { after: varint(), limit: varint() },
+  row: saleView,
+  run: (market, { after, limit }) =>
+    rowsOf(market, salesTable)
+      .all(({ id }) => id > after)
+      .slice(0, limit)
+      .map((sale) => viewOf(market, sale, false)),
+});
+
+export const saleQueries = [saleQuery, listQuery] as const;

@@ -1,0 +1,56 @@
+/** What the commands on sales answer, and show in the feed of changes. */
+import { record, varint } from "../../lib/codec.ts";
+import { change } from "../../market/changes/change.ts";
+import { refusal, reply } from "../../market/state/reply.ts";
+import { itemName } from "../../market/values/field-codecs.ts";
+import { type SaleFacts, saleFacts } from "./tables.ts";
+
+/** `time`: the market's, in Unix milliseconds. */
+export const statusOf = (
+  { state, opensAt }: SaleFacts,
+  time: number,
+): "scheduled" | "open" | "paused" | "ended" =>
+  state !== "running" ? state : time < opensAt ? "scheduled" : "open";
+
+/** The sale as the API's JSON. */
+export function renderSale(sale: SaleFacts, time: number, more: object = {}): string {
+  const { name, items, products, opensAt, admissionSeconds, seedHash, admitted, buyers } = sale;
+  return JSON.stringify({
+    ...{ name, status: statusOf(sale, time), items: items.map((item) => item.name), products },
+    ...{ opensAt: new Date(opensAt).toISOString(), admissionSeconds, seedHash, admitted, buyers, ...more },
+  });
+}
+
+/** `time`: the market's. */
+const fields = { sale: record("a sale", saleFacts), time: varint() };
+
+export const saleReply = reply({
+  kind: "sale",
+  code: 100,
+  fields,
+  remembered: "reply",
+  describe: ({ sale, time }) => `sale ${sale.name} is ${statusOf(sale, time)}`,
+});
+
+export const saleChanged = change({
+  kind: "sale-changed",
+  code: 100,
+  fields,
+  personal: undefined,
+  movements: () => [],
+  show: ({ sale, time }) => ({ number: sale.id, details: `"sale":${renderSale(sale, time)}` }),
+});
+
+const ofSale = { sale: saleFacts.name };
+const nameOf = ({ sale }: { readonly sale: string }): string => sale;
+
+export const creationRefusals = [
+  refusal("sale-exists", 101, ofSale, nameOf),
+  refusal("sale-overlaps", 102, { ...ofSale, name: itemName }, ({ sale, name }) => `${name} is in ${sale}`),
+  refusal("too-many-sales", 103, {}),
+] as const;
+
+export const changeRefusals = [
+  refusal("sale-not-found", 104, ofSale, nameOf),
+  refusal("sale-ended", 105, ofSale, nameOf),
+] as const;

@@ -1,0 +1,73 @@
+/** How many units a sale has left. A stock that several of its items share counts once. */
+import type { ItemId } from "../../lib/units.ts";
+import { availableUnits, stocksTaken } from "../../market/items/item-stock.ts";
+import { isOnSale, variantsOf } from "../../market/items/item-table.ts";
+import { stricterTerms } from "../../market/items/item-terms.ts";
+import { type Item, indexOf, itemWithId, type Market } from "../../market/state/market.ts";
+import { holdsTable } from "../holds/tables.ts";
+import { awaitedItems } from "../waiting-lists/offers.ts";
+import { entriesTable } from "../waiting-lists/tables.ts";
+import type { SaleRow } from "./tables.ts";
+
+type Goods = Pick<SaleRow, "items" | "products">;
+
+export function itemsOf(market: Market, { items, products }: Goods): readonly Item[] {
+  const variants = products.flatMap((name) => variantsOf(market, name));
+  return [...new Set([...items.map(({ id }) => itemWithId(market, id)), ...variants])];
+}
+
+/** A quota is not sold by itself. It counts for its users, unless some of these are in the sale. */
+function countedItems(market: Market, sale: Goods, isSold: (item: Item) => boolean): readonly Item[] {
+  const all = itemsOf(market, sale);
+  const used = new Set(all.flatMap(({ links }) => links?.uses?.map(({ id }) => id) ?? []));
+  return all.filter((item) => isSold(item) || (market.users.has(item.id) && !used.has(item.id)));
+}
+
+/** How many units of the items can be taken together, if each stock has `unitsOf` it. */
+function countUnits(market: Market, items: readonly Item[], unitsOf: (stock: Item) => number): number {
+  const left = new Map<ItemId, number>();
+  const leftOf = (id: ItemId): number => left.get(id) ?? unitsOf(itemWithId(market, id));
+  let sum = 0;
+  for (const stocks of items.map(stocksTaken)) {
+    const taken = Math.min(...stocks.map(({ id, units }) => Math.floor(leftOf(id) / units)));
+    for (const { id, units } of stocks) left.set(id, leftOf(id) - taken * units);
+    sum += taken;
+  }
+  return Math.min(sum, Number.MAX_SAFE_INTEGER);
+}
+
+const freeUnits = ({ quantity }: Item): number => quantity;
+
+/** What an admitted buyer could take now. */
+export const unitsOnSale = (market: Market, sale: Goods): number =>
+  countUnits(
+    market,
+    countedItems(market, sale, (item) => isOnSale(item, market.time)),
+    freeUnits,
+  );
+
+/** What buyers can still hope for, also of items whose sale dates begin later. Offers are the waiting list's, and do not count. */
+export function stockOf(market: Market, sale: Goods): { readonly available: number; readonly held: number } {
+  const items = countedItems(market, sale, (item) => {
+    const { availableFrom = 0 } = stricterTerms(item.terms, item.links?.product?.terms ?? {});
+    return isOnSale(item, Math.max(market.time, availableFrom));
+  });
+  const { offered } = indexOf(market, holdsTable);
+  const available = countUnits(market, items, freeUnits);
+  const all = countUnits(market, items, ({ id, quantity, held }) => quantity + held - (offered.get(id) ?? 0));
+  return { available, held: Math.max(0, all - available) };
+}
+
+/** At most so many of the free units would go to waiting lists, if no queue came first. */
+export function unitsAwaited(market: Market, sale: Goods): number {
+  const { byItem } = indexOf(market, entriesTable);
+  if (byItem.size === 0) return 0;
+  const stocks = new Set(itemsOf(market, sale).flatMap((item) => stocksTaken(item).map(({ id }) => id)));
+  let sum = 0;
+  for (const item of awaitedItems(market, stocks)) {
+    const groups = [...(byItem.get(item.id) ?? [])];
+    const wanted = groups.reduce((units, [quantity, entries]) => units + quantity * entries.length, 0);
+    sum += Math.min(wanted, availableUnits(market.items, item));
+  }
+  return sum;
+}

@@ -1,0 +1,35 @@
+/** The command line for sales. */
+import { usageFailure } from "../../lib/command-line/command-failure.ts";
+import { integer, shown, text, texts } from "../../lib/command-line/flags.ts";
+import { data, json, type Subcommand } from "../../lib/command-line/subcommand.ts";
+import { isoTimeAdvice, parseIsoTime } from "../../lib/iso-time.ts";
+import { saleLimits } from "./tables.ts";
+
+export const saleSubcommands = {
+  sale: {
+    summary: "sell items through a waiting room, see docs/waiting-room.md",
+    operands: ["create|list|show|pause|resume|end", "[NAME]"],
+    flags: {
+      item: texts("NAME", "for `create`: an item of the sale; may be repeated"),
+      product: texts("NAME", "for `create`: a product whose variants are in the sale; may be repeated"),
+      "opens-at": {
+        ...text("TIME", "for `create`: when admissions begin, such as 2027-03-01T09:00:00Z (default: now)"),
+        parse(name: string, given: string): string | undefined {
+          if (parseIsoTime(given) !== undefined) return given;
+          throw usageFailure(`--${name} ${isoTimeAdvice}, not ${shown(given)}.`);
+        },
+      },
+      "admission-seconds": integer(
+        "S",
+        [saleLimits.admissionSecondsMin, saleLimits.admissionSecondsMax],
+        "for `create`: how long an admitted buyer has to take units (default 120)",
+      ),
+      data,
+      json,
+    },
+    notes: [
+      "From `create` until `end`, only buyers whom the queue has admitted can take units of the items.",
+      "`pause` stops new admissions, and `resume` continues them. Buyers keep their places.",
+    ],
+  },
+} satisfies Record<string, Subcommand>;

@@ -1,0 +1,193 @@
+/** Sales with their thresholds, and the admissions that were used. A waiting buyer has no row. */
+import {
+  boolean,
+  choice,
+  type Described,
+  integer,
+  list,
+  type RecordOf,
+  record,
+  varint,
+} from "../../lib/codec.ts";
+import type { ItemId, Ticks } from "../../lib/units.ts";
+import { productName } from "../../market/items/item-links.ts";
+import { type Item, indexOf, type Market, rowsOf } from "../../market/state/market.ts";
+import { type TableIndex, table } from "../../market/tables/table.ts";
+import { commandPosition, existingItemId, hash, itemName, text } from "../../market/values/field-codecs.ts";
+import { foldName } from "../../market/values/names.ts";
+import { salesSince } from "./admission.ts";
+
+export const saleLimits = {
+  /** Sales that have not ended. */
+  running: 100,
+  /** Beyond this, the oldest ended sale is forgotten. */
+  kept: 500,
+  /** Of one sale. */
+  items: 200,
+  products: 200,
+  admissionSecondsMin: 10,
+  admissionSecondsMax: 900,
+  /** Front-ends whose reports count. */
+  frontends: 256,
+  /** Used admissions of all running sales. */
+  uses: 1_000_000,
+} as const;
+
+/** What the API and the feed show of a sale. */
+export const saleFacts = {
+  /** The position of the command that created it. */
+  id: commandPosition,
+  name: text("a sale's name"),
+  state: choice(["running", "paused", "ended"]),
+  /** With the names that they had then. */
+  items: list(
+    record("an item", { id: existingItemId, name: itemName }),
+    0,
+    saleLimits.items,
+    "a number of items",
+  ),
+  products: list(productName, 0, saleLimits.products, "a number of products"),
+  /** Unix milliseconds. */
+  opensAt: varint(),
+  admissionSeconds: integer(
+    saleLimits.admissionSecondsMin,
+    saleLimits.admissionSecondsMax,
+    "an admission's length",
+  ),
+  /** Random. The seed follows from it and the market's secret. */
+  nonce: hash,
+  seedHash: text("a hash"),
+  /** How many waiting buyers the threshold has passed. */
+  admitted: varint(),
+  /** How many have used an admission. A running sale's row has 0; see `factsOf`. */
+  buyers: varint(),
+};
+export type SaleFacts = RecordOf<typeof saleFacts>;
+
+export const frontendIds = list(varint(), 0, saleLimits.frontends, "a number of front-ends");
+
+export const saleRow = record("a sale", {
+  ...saleFacts,
+  /** Ascending. Ranks below `below` that no earlier wave has are admitted until the tick `expires`. */
+  waves: list(record("a wave", { below: varint(), expires: varint<Ticks>() })),
+  /** Whether buyers wait, or admitted ones need the free units, as the leader last saw it. */
+  hasQueue: boolean,
+  /** Those that reported buyers then. A new leader knows from this whose reports it lacks. */
+  frontends: frontendIds,
+});
+export type SaleRow = Described<typeof saleRow>;
+
+/** Ranks below this have been admitted at some time. */
+export const thresholdOf = ({ waves }: SaleRow): number => waves.at(-1)?.below ?? 0;
+
+/** Ranks below this have missed their admission. */
+export const missedBelow = ({ waves }: SaleRow, ticks: number): number =>
+  waves.findLast(({ expires }) => expires <= ticks)?.below ?? 0;
+
+/** For how many more ticks the rank is admitted, unless it is not yet or no longer. */
+export function standingOf({ waves }: SaleRow, rank: number, ticks: number): number | "waiting" | "missed" {
+  const wave = waves.find(({ below }) => rank < below);
+  if (wave === undefined) return "waiting";
+  return wave.expires > ticks ? wave.expires - ticks : "missed";
+}
+
+/** The sales that have not ended. */
+class SaleIndex implements TableIndex<SaleRow> {
+  readonly byName = new Map<string, SaleRow>();
+  /** By an item's id, or by a product's folded name. */
+  readonly byGoods = new Map<ItemId | string, SaleRow>();
+
+  constructor(rows: readonly SaleRow[]) {
+    for (const row of rows) this.replace(undefined, row);
+  }
+
+  replace(before: SaleRow | undefined, after: SaleRow | undefined): void {
+    if (before !== undefined && before.state !== "ended") {
+      this.byName.delete(foldName(before.name));
+      for (const key of goodsOf(before)) this.byGoods.delete(key);
+    }
+    if (after === undefined || after.state === "ended") return;
+    this.byName.set(foldName(after.name), after);
+    for (const key of goodsOf(after)) this.byGoods.set(key, after);
+  }
+}
+
+const goodsOf = ({ items, products }: SaleRow) => [...items.map(({ id }) => id), ...products.map(foldName)];
+
+export const salesTable = table({
+  name: "sales",
+  since: salesSince,
+  code: 100,
+  row: saleRow,
+  key: ["id"],
+  index: (rows) => new SaleIndex(rows),
+  weight: ({ items, waves }) => 1 + (items.length + waves.length) / 10,
+  // Admissions that were used after the backup are open again, and the operator may have ended the sale since.
+  restored: (sale): SaleRow => (sale.state === "running" ? { ...sale, state: "paused" } : sale),
+});
+
+/** The running sale of this name, or else the newest that has ended. */
+export function findSale(market: Market, name: string): SaleRow | undefined {
+  const folded = foldName(name);
+  const running = indexOf(market, salesTable).byName.get(folded);
+  return (
+    running ??
+    rowsOf(market, salesTable)
+      .all((sale) => foldName(sale.name) === folded)
+      .at(-1)
+  );
+}
+
+/** The running sale that has the item, by itself or through its product. */
+export function saleOfItem(market: Market, { id, links }: Item): SaleRow | undefined {
+  const { byGoods } = indexOf(market, salesTable);
+  return byGoods.get(id) ?? (links?.product && byGoods.get(foldName(links.product.name)));
+}
+
+const useRow = record("a used admission", {
+  sale: commandPosition,
+  lot: varint(),
+  rank: varint(),
+  /** The customer's tickets with an earlier arrival are void. */
+  validFrom: varint(),
+  /** The position of the order or the hold. */
+  position: commandPosition,
+  units: varint(),
+});
+type UseRow = Described<typeof useRow>;
+
+/** For the leader's estimates, by the sale's id. */
+class UseIndex implements TableIndex<UseRow> {
+  readonly bySale = new Map<number, { readonly ranks: Set<number>; units: number }>();
+
+  constructor(rows: readonly UseRow[]) {
+    for (const row of rows) this.replace(undefined, row);
+  }
+
+  replace(before: UseRow | undefined, after: UseRow | undefined): void {
+    // Rows are removed only when their sale ends.
+    if (after === undefined) return void this.bySale.delete(before?.sale ?? 0);
+    const used = this.bySale.get(after.sale) ?? { ranks: new Set<number>(), units: 0 };
+    used.ranks.add(after.rank);
+    used.units += after.units - (before?.units ?? 0);
+    this.bySale.set(after.sale, used);
+    return undefined;
+  }
+}
+
+/** Each customer's last use. */
+export const usesTable = table({
+  name: "admissions",
+  since: salesSince,
+  code: 101,
+  row: useRow,
+  key: ["sale", "lot"],
+  index: (rows) => new UseIndex(rows),
+});
+
+export function factsOf(
+  market: Market,
+  { waves: _, hasQueue: __, frontends: ___, ...facts }: SaleRow,
+): SaleFacts {
+  return { ...facts, buyers: rowsOf(market, usesTable).groups.get(facts.id)?.size ?? facts.buyers };
+}

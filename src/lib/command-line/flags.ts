@@ -1,0 +1,103 @@
+/** The kinds of flags that a subcommand can have. Each knows how to parse its value. */
+
+import { nearest } from "../nearest.ts";
+import { usageFailure } from "./command-failure.ts";
+
+export interface Flag<Value = unknown> {
+  /** A phrase for `--help`, without a capital letter or a full stop. */
+  readonly help: string;
+  /**
+   * What stands for the value in `--help`, such as `N`; `undefined`: the flag is a switch, which takes none.
+   * With `FILE` or `DIR` in it, a relative path in a settings file starts at that file's directory.
+   */
+  readonly placeholder?: string;
+  /** May be given several times. The value is then a list. */
+  readonly isRepeatable?: true;
+  /** For a number. */
+  readonly range?: Range;
+  /** The value if the flag is not given. */
+  readonly default: Value;
+  /** How `config` shows a default that is an object. */
+  readonly defaultText?: string;
+  /** Throws `CommandFailure` if the text is not a value of the flag `name`. */
+  readonly parse: (name: string, text: string) => Value;
+}
+
+export type Flags = Readonly<Record<string, Flag>>;
+
+export type FlagValues<Given extends Flags> = { readonly [Name in keyof Given]: Given[Name]["default"] };
+
+export const shown = (word: string): string => JSON.stringify(word.slice(0, 80));
+
+function parseText(name: string, text: string): string {
+  if (text === "") throw usageFailure(`--${name} must not be empty.`);
+  return text;
+}
+
+export function toggle(help: string): Flag<boolean> {
+  return { help, default: false, parse: () => true };
+}
+
+export function text<Default extends string | undefined = undefined>(
+  placeholder: string,
+  help: string,
+  byDefault?: Default,
+): Flag<string | Default> {
+  return { help, placeholder, default: byDefault as Default, parse: parseText };
+}
+
+/** A text that may be given several times. */
+export function texts(placeholder: string, help: string): Flag<readonly string[]> {
+  return {
+    help,
+    placeholder,
+    isRepeatable: true,
+    default: [],
+    parse: (name, value) => [parseText(name, value)],
+  };
+}
+
+export function choice<const Choice extends string, Default extends Choice | undefined = undefined>(
+  choices: readonly Choice[],
+  help: string,
+  byDefault?: Default,
+): Flag<Choice | Default> {
+  const parse = (name: string, given: string): Choice => {
+    const chosen = choices.find((one) => one === given);
+    if (chosen !== undefined) return chosen;
+    const meant = nearest(given, choices);
+    throw usageFailure(
+      `--${name} must be one of ${choices.join(", ")}, not ${shown(given)}.`,
+      ...(meant === undefined ? [] : [`Did you mean --${name} ${meant}?`]),
+    );
+  };
+  return { help, placeholder: choices.join("|"), default: byDefault as Default, parse };
+}
+
+/** The lowest and the highest value. */
+type Range = readonly [min: number, max: number];
+
+/** With a placeholder that ends with `|off`, the word `off` stands for 0. */
+function numeric(kind: "whole number" | "number") {
+  return <Default extends number | undefined = undefined>(
+    placeholder: string,
+    [min, max]: Range,
+    help: string,
+    byDefault?: Default,
+  ): Flag<number | Default> => {
+    const mayBeOff = placeholder.endsWith("|off");
+    const parse = (name: string, given: string): number => {
+      // YAML reads `off` as false.
+      if (mayBeOff && (given === "off" || given === "false")) return 0;
+      const value = /^-?\d+(\.\d+)?$/.test(given) ? Number(given) : Number.NaN;
+      const isOfKind = kind === "number" || Number.isSafeInteger(value);
+      if (isOfKind && value >= min && value <= max) return value;
+      const off = mayBeOff ? ", or off" : "";
+      throw usageFailure(`--${name} must be a ${kind} from ${min} to ${max}${off}, not ${shown(given)}.`);
+    };
+    return { help, placeholder, range: [min, max], default: byDefault as Default, parse };
+  };
+}
+
+export const integer = numeric("whole number");
+export const number = numeric("number");

@@ -1,0 +1,59 @@
+/**
+ * Settings: the flags of `up`, which the operator may also give as variables or in a file (cli/arguments/settings.ts).
+ *
+ * Every front-end gets the settings of features in its configuration. The name of such a setting is its key there. It never
+ * changes, because a supervisor may start front-ends of an older or a newer version.
+ */
+import type { Flag, FlagValues } from "./flags.ts";
+
+export interface Setting<Value = unknown> extends Flag<Value> {
+  /** The name of the flag, without dashes at its beginning. */
+  readonly flag: string;
+  /** `up --log course` has no features. It ignores such a setting, and refuses any other. */
+  readonly isIgnorable?: true;
+}
+
+export type Settings = Readonly<Record<string, Setting>>;
+
+/** The values of these settings in a front-end's configuration. A missing one has the default of its flag. */
+export function settingsOf<Own extends Settings>(settings: Own, config: object): FlagValues<Own> {
+  const values = Object.entries(settings).map(([key, flag]) => [
+    key,
+    Reflect.get(config, key) ?? flag.default,
+  ]);
+  return Object.fromEntries(values);
+}
+
+/** The environment variable for a flag of `up`. */
+export const variableOf = (flag: string): string => `BAZAAR_${flag.toUpperCase().replaceAll("-", "_")}`;
+
+/** These have no flag. Each may also be in the file that the variable `NAME_FILE` names. */
+export const secretVariables: readonly string[] = [
+  "BAZAAR_TOKEN",
+  "BAZAAR_SECRET",
+  "BAZAAR_LOG_PASSWORD",
+  "AWS_ACCESS_KEY_ID",
+  "AWS_SECRET_ACCESS_KEY",
+  "AWS_SESSION_TOKEN",
+];
+
+/** The variable that tells child processes from which file they may read the secret `name` again. */
+export const sourceFileVariable = (name: string): string => `${name}_SOURCE_FILE`;
+
+/** Shown in the place of a secret. */
+export const hidden = "(hidden)";
+
+/** A setting as `config` shows it. It contains no secret and no password. */
+export interface SettingInForce {
+  /** A flag without its dashes, or a variable that has no flag. */
+  readonly name: string;
+  /** `null`: not set. */
+  readonly value: string | number | boolean | readonly string[] | null;
+  readonly source: "flag" | "variable" | "file" | "stored" | "default";
+  /** Which flag, variable or file. */
+  readonly origin?: string;
+}
+
+/** Whether a variable belongs to an operator's market. A market that a test or a subcommand starts for itself must not get it. */
+export const isOperatorsVariable = (name: string): boolean =>
+  /^BAZAAR_(?!TEST_|SIM_)|^AWS_\w+_FILE$/.test(name);

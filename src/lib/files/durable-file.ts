@@ -1,0 +1,15 @@
+/**
+ * Writes files atomically and durably: after a power cut a file has either its old or its new content. The content is
+ * written to a temporary file and synced, the file is renamed, and the directory is synced.
+ */
+import { renameSync, writeFileSync } from "node:fs";
+import { dirname } from "node:path";
+import { syncDirectory } from "./sync-directory.ts";
+
+/** The file has `mode` from its creation, so that others can never read a secret. */
+export function writeDurably(path: string, content: string | Uint8Array, mode = 0o600): void {
+  const temporary = `${path}.tmp`;
+  writeFileSync(temporary, content, { mode, flush: true });
+  renameSync(temporary, path);
+  syncDirectory(dirname(path));
+}

@@ -1,0 +1,50 @@
+/**
+ * Makes directory entries durable. After a file or directory is created, renamed or removed, its parent directory
+ * must be synced.
+ */
+import { closeSync, existsSync, fsyncSync, mkdirSync, openSync } from "node:fs";
+import { dirname, resolve } from "node:path";
+import { systemCode } from "../failure.ts";
+
+export function syncDirectory(dir: string): void {
+  const handle = openSync(dir, "r");
+  try {
+    fsyncSync(handle);
+  } finally {
+    closeSync(handle);
+  }
+}
+
+/**
+ * Create the directory and its parents, durably. Returns the directories that have a new entry, the outermost
+ * first.
+ */
+export function makeDirectory(dir: string, mode?: number): readonly string[] {
+  const missing: string[] = [];
+  for (let level = resolve(dir); !existsSync(level); level = dirname(level)) missing.unshift(level);
+  // Node's recursive `mkdir` never returns if a file system refuses a new directory with ENOENT, as /proc does.
+  for (const level of missing) makeLevel(level, mode);
+  // Throws if something else than a directory is there.
+  mkdirSync(dir, { recursive: true });
+  const parents = missing.map((level) => dirname(level));
+  for (const parent of parents) syncReadable(parent);
+  return parents;
+}
+
+/** Another process may create it at the same time. */
+function makeLevel(level: string, mode: number | undefined): void {
+  try {
+    mkdirSync(level, mode);
+  } catch (error) {
+    if (systemCode(error) !== "EEXIST") throw error;
+  }
+}
+
+/** A directory may be writable but not readable, and can then not be synced. */
+function syncReadable(dir: string): void {
+  try {
+    syncDirectory(dir);
+  } catch (error) {
+    if (systemCode(error) !== "EACCES") throw error;
+  }
+}

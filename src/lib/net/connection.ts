@@ -1,0 +1,253 @@
+/**
+ * A framed TCP connection between two processes of a market.
+ *
+ * A frame consists of the length of its body (u32), its kind (u8) and its body. All frames that are sent in one
+ * callback go out in one write, in the microtask after it. Callers that serve many sockets combine the requests of
+ * one turn of the event loop themselves; waiting for the end of the turn here too would delay every hop by a whole
+ * turn.
+ *
+ * If the name of the peer is known, injected faults apply to the connection (link-faults.ts). Without faults, each
+ * read and write costs only the check of one flag.
+ */
+import type { Socket } from "node:net";
+import { assert } from "../assert.ts";
+import { ByteReader, ByteWriter, DecodeError } from "../bytes.ts";
+import { FaultQueue } from "./fault-queue.ts";
+import type { Outgoing } from "./frame.ts";
+import { wireLimits } from "./frame-limits.ts";
+import { type FaultyLink, type LinkFault, linkFaults } from "./link-faults.ts";
+
+export interface ConnectionEvents {
+  /**
+   * Called for each frame. If this throws a `DecodeError`, the connection is closed, because the peer violates the
+   * protocol.
+   */
+  frame(kind: number, body: ByteReader): void;
+  /** Called once, when the connection has ended for any reason. */
+  closed(error: Error | undefined): void;
+}
+
+const headerBytes = 5;
+/** For a copy of up to this size, Node uses its buffer pool. */
+const pooledBytes = 2_048;
+/** The limit for received data that injected faults hold back. Beyond it the socket is paused. */
+const heldReceivedBytes = 8 * 1024 * 1024;
+
+/** The queues that apply injected faults to a connection, one for each direction. */
+interface FaultQueues extends FaultyLink {
+  readonly sending: FaultQueue;
+  readonly receiving: FaultQueue;
+}
+
+export class Connection {
+  readonly #socket: Socket;
+  readonly #events: ConnectionEvents;
+  readonly #out = new ByteWriter(16 * 1024);
+  #flushScheduled = false;
+  /** The chunks of an incomplete frame, their size, and the size of the complete frame. */
+  #partial: Buffer[] = [];
+  #partialBytes = 0;
+  #frameBytes = 0;
+  #error: Error | undefined;
+  #closing = false;
+  #closed = false;
+  #peer: string | undefined;
+  #queues: FaultQueues | undefined;
+  /** The socket was closed, but a cut link hides that from the owner of the connection. */
+  #endHidden = false;
+
+  /** `peer`: the name of the process at the other end, if already known. */
+  constructor(socket: Socket, events: ConnectionEvents, peer?: string) {
+    this.#socket = socket;
+    this.#events = events;
+    this.#peer = peer;
+    socket.setNoDelay(true);
+    // A machine that loses power does not close its connections. Without keep-alive, a side that only reads would
+    // wait forever.
+    socket.setKeepAlive(true, wireLimits.keepAliveMs);
+    socket.on("data", (chunk: Buffer) => {
+      const queues = linkFaults.active ? this.#activeQueues() : undefined;
+      if (queues === undefined) this.#receive(chunk);
+      else this.#receiveDelayed(queues, chunk);
+    });
+    socket.on("error", (error) => {
+      this.#error ??= error;
+    });
+    socket.on("close", () => {
+      if (this.#closing || !linkFaults.active || this.#activeQueues()?.receiving.isCut !== true) this.#end();
+      else this.#hideEnd();
+    });
+  }
+
+  get closed(): boolean {
+    return this.#closed;
+  }
+
+  /** The number of bytes that wait to be sent. */
+  get queuedBytes(): number {
+    const held = this.#queues === undefined ? 0 : this.#queues.sending.heldBytes;
+    return this.#out.length + this.#socket.writableLength + held;
+  }
+
+  /** Set the name of the process at the other end. */
+  identify(peer: string): void {
+    this.#peer = peer;
+  }
+
+  /**
+   * Send one frame. Returns false and sends nothing if the connection is closed or more than
+   * `wireLimits.queuedBytes` wait to be sent. Then the peer does not read, and the caller must stop sending.
+   */
+  send<T>(frame: Outgoing<T>, value: T): boolean {
+    if (!this.sendWithNext(frame, value)) return false;
+    if (!this.#flushScheduled) {
+      this.#flushScheduled = true;
+      queueMicrotask(() => this.#flush());
+    }
+    return true;
+  }
+
+  /** Like `send`, but the frame waits for the next one that is sent, so that it does not wake the peer by itself. */
+  sendWithNext<T>({ kind, write }: Outgoing<T>, value: T): boolean {
+    if (this.#closed || this.#socket.destroyed || this.queuedBytes > wireLimits.queuedBytes) {
+      // If a cut hides the end of the connection, pretend that the frame was sent.
+      return this.#endHidden;
+    }
+    const out = this.#out;
+    const start = out.length;
+    out.u32(0);
+    out.u8(kind);
+    write(out, value);
+    const length = out.length - start - headerBytes;
+    assert(length <= wireLimits.frameBytes, () => `a frame of ${length} bytes exceeds the limit`);
+    out.patchU32(start, length);
+    return true;
+  }
+
+  close(error?: Error): void {
+    if (this.#closed) return;
+    this.#closing = true;
+    this.#error ??= error;
+    if (this.#endHidden) queueMicrotask(() => this.#end());
+    else this.#socket.destroy();
+  }
+
+  #end(): void {
+    if (this.#closed) return;
+    this.#closed = true;
+    this.#endHidden = false;
+    if (this.#queues !== undefined) {
+      linkFaults.leave(this.#queues);
+      this.#queues.sending.clear();
+      this.#queues.receiving.clear();
+    }
+    this.#events.closed(this.#error);
+  }
+
+  #flush(): void {
+    this.#flushScheduled = false;
+    const out = this.#out;
+    const queues = linkFaults.active ? this.#activeQueues() : undefined;
+    if (this.#closed || this.#socket.destroyed) {
+      out.reset();
+    } else if (queues !== undefined) {
+      queues.sending.push(Buffer.from(out.peek()));
+      out.reset();
+    } else if (out.length <= pooledBytes) {
+      // Most writes are small. Copying them is cheaper than allocating a new buffer for the writer each time.
+      this.#socket.write(Buffer.from(out.peek()));
+      out.reset();
+    } else {
+      this.#socket.write(out.finish());
+    }
+  }
+
+  #receive(chunk: Buffer): void {
+    let bytes = chunk;
+    if (this.#partial.length > 0) {
+      this.#partial.push(chunk);
+      this.#partialBytes += chunk.length;
+      // Concatenate once, when the frame is complete. Doing so for every chunk would take quadratic time.
+      if (this.#partialBytes < this.#frameBytes) return;
+      bytes = Buffer.concat(this.#partial, this.#partialBytes);
+    }
+    try {
+      const at = this.#dispatch(bytes);
+      if (this.#socket.destroyed) return;
+      this.#partial = at === bytes.length ? [] : [bytes.subarray(at)];
+      this.#partialBytes = bytes.length - at;
+    } catch (error) {
+      if (!(error instanceof DecodeError)) throw error;
+      this.close(error);
+    }
+  }
+
+  /** Deliver all complete frames. Returns the offset of the first incomplete one. */
+  #dispatch(bytes: Buffer): number {
+    // Parts of a plain array are cheaper to create than those of a `Buffer`, and V8 optimises readers for one type.
+    const plain = new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);
+    let at = 0;
+    while (bytes.length - at >= headerBytes) {
+      const length = bytes.readUInt32LE(at);
+      if (length > wireLimits.frameBytes) throw new DecodeError(`a frame of ${length} bytes`);
+      const start = at + headerBytes;
+      if (bytes.length < start + length) {
+        this.#frameBytes = headerBytes + length;
+        return at;
+      }
+      at = start + length;
+      this.#events.frame(bytes[start - 1] as number, new ByteReader(plain, start, at));
+      if (this.#socket.destroyed) return at;
+    }
+    this.#frameBytes = headerBytes;
+    return at;
+  }
+
+  /** The queues of this connection if a fault applies to it; `undefined`: none does. */
+  #activeQueues(): FaultQueues | undefined {
+    if (this.#queues !== undefined || this.#peer === undefined) return this.#queues;
+    const fault = linkFaults.of(this.#peer);
+    if (fault === undefined) return undefined;
+    const socket = this.#socket;
+    const send = (bytes: Buffer): void => {
+      if (!socket.destroyed) socket.write(bytes);
+    };
+    const receive = (bytes: Buffer): void => {
+      if (socket.destroyed) return;
+      if (socket.isPaused() && receiving.heldBytes <= heldReceivedBytes) socket.resume();
+      this.#receive(bytes);
+    };
+    const receiving = new FaultQueue(fault.receiving, receive, linkFaults.random);
+    const sending = new FaultQueue(fault.sending, send, linkFaults.random);
+    const setFault = (changed: LinkFault | undefined): void => this.#setFault(changed);
+    this.#queues = { peer: this.#peer, sending, receiving, setFault };
+    linkFaults.join(this.#queues);
+    return this.#queues;
+  }
+
+  #setFault(fault: LinkFault | undefined): void {
+    const queues = this.#queues;
+    if (queues === undefined) return;
+    if (fault === undefined) {
+      linkFaults.leave(queues);
+      this.#queues = undefined;
+    }
+    queues.sending.setFault(fault?.sending);
+    queues.receiving.setFault(fault?.receiving);
+    if (this.#endHidden && !queues.receiving.isCut) this.#end();
+  }
+
+  #receiveDelayed({ receiving }: FaultQueues, chunk: Buffer): void {
+    receiving.push(chunk);
+    if (receiving.heldBytes > heldReceivedBytes) this.#socket.pause();
+  }
+
+  /**
+   * A cut link hides that the peer has closed the connection. When the end is reported after `heal`, the original
+   * error is omitted too.
+   */
+  #hideEnd(): void {
+    this.#endHidden = true;
+    this.#error = undefined;
+  }
+}

@@ -1,0 +1,102 @@
+/**
+ * Keeps one connection to an address open: connects, and reconnects with a short back-off when the connection is
+ * lost. Reports refused connections separately, because they show within milliseconds that no process listens there
+ * any more. A peer that does not respond can be detected only by a timeout.
+ */
+
+import type { ByteReader } from "../bytes.ts";
+import { systemCode } from "../failure.ts";
+import type { Address } from "./address.ts";
+import { Connection } from "./connection.ts";
+import type { Outgoing } from "./frame.ts";
+import { linkFaults } from "./link-faults.ts";
+import { connectTo } from "./secure-link.ts";
+
+/** The address of a process. Injected faults (link-faults.ts) apply if its name is given. */
+export interface DialedAddress extends Address {
+  readonly name?: string;
+}
+
+export interface DialerEvents {
+  /** The connection was established. Frames that are sent during this call go out first. */
+  connected(connection: Connection): void;
+  frame(kind: number, body: ByteReader): void;
+  /** An established connection ended. */
+  lost(): void;
+  /** The connection was refused: no process listens at the address. */
+  refused(): void;
+}
+
+const backoffFirstMs = 10;
+const backoffMaxMs = 200;
+/** How long to wait for a peer that neither accepts nor refuses a connection, because it is paused or cut off. */
+const dialTimeoutMs = 1_000;
+
+export class Dialer {
+  readonly #address: DialedAddress;
+  readonly #events: DialerEvents;
+  #connection: Connection | undefined;
+  #established = false;
+  #backoffMs = backoffFirstMs;
+  #timer: NodeJS.Timeout | undefined;
+  #closed = false;
+
+  constructor(address: DialedAddress, events: DialerEvents) {
+    this.#address = address;
+    this.#events = events;
+    this.#dial();
+  }
+
+  get connected(): boolean {
+    return this.#established;
+  }
+
+  /** Returns false and sends nothing if there is no connection or its queue is full. */
+  send<T>(frame: Outgoing<T>, value: T): boolean {
+    return this.#established && this.#connection?.send(frame, value) === true;
+  }
+
+  /** Close the connection and reconnect, because the peer does not respond or sent an invalid reply. */
+  reset(): void {
+    this.#connection?.close();
+  }
+
+  close(): void {
+    this.#closed = true;
+    clearTimeout(this.#timer);
+    this.#connection?.close();
+  }
+
+  #dial(): void {
+    const { name } = this.#address;
+    if (name !== undefined && linkFaults.hangs(name)) {
+      this.#timer = setTimeout(() => this.#ended(undefined), dialTimeoutMs);
+      return;
+    }
+    const socket = connectTo(this.#address, () => {
+      clearTimeout(timeout);
+      this.#established = true;
+      this.#backoffMs = backoffFirstMs;
+      this.#events.connected(connection);
+    });
+    const timeout = setTimeout(() => connection.close(), dialTimeoutMs);
+    const frame = (kind: number, body: ByteReader): void => this.#events.frame(kind, body);
+    const closed = (error: Error | undefined): void => {
+      clearTimeout(timeout);
+      this.#ended(error);
+    };
+    const connection = new Connection(socket, { frame, closed }, name);
+    this.#connection = connection;
+  }
+
+  #ended(error: Error | undefined): void {
+    const wasEstablished = this.#established;
+    this.#established = false;
+    this.#connection = undefined;
+    if (this.#closed) return;
+    this.#timer = setTimeout(() => this.#dial(), this.#backoffMs);
+    this.#backoffMs = Math.min(this.#backoffMs * 2, backoffMaxMs);
+    if (wasEstablished) this.#events.lost();
+    else if (systemCode(error) === "ECONNREFUSED") this.#events.refused();
+  }
+}

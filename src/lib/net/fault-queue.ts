@@ -1,0 +1,102 @@
+/**
+ * Applies injected faults to one direction of a connection: holds chunks back until their delay is over, and while
+ * the link is cut. The order is preserved, so a chunk that was "lost" delays all chunks after it, as in TCP.
+ */
+import type { Random } from "../random.ts";
+import type { DirectionFault } from "./link-faults.ts";
+
+/** The extra delay of a lost packet: the minimum retransmission timeout of Linux. */
+const resendMs = 200;
+/** The memory for each held chunk besides its bytes, so that many small chunks also reach the limit. */
+const chunkOverheadBytes = 256;
+/** Delivered chunks are removed from the array in groups of this size. */
+const removedAtOnce = 1_024;
+
+const noFault: DirectionFault = { cut: false, delayMs: 0, loss: 0 };
+
+interface Held {
+  readonly bytes: Buffer;
+  readonly dueMs: number;
+}
+
+/** Has no limit of its own: the caller of `push` must check `heldBytes`. */
+export class FaultQueue {
+  readonly #deliver: (bytes: Buffer) => void;
+  readonly #random: Random;
+  #fault: DirectionFault;
+  #held: Held[] = [];
+  /** How many elements of `#held` were delivered. */
+  #delivered = 0;
+  #heldBytes = 0;
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(fault: DirectionFault, deliver: (bytes: Buffer) => void, random: Random) {
+    this.#fault = fault;
+    this.#deliver = deliver;
+    this.#random = random;
+  }
+
+  get isCut(): boolean {
+    return this.#fault.cut;
+  }
+
+  get heldBytes(): number {
+    return this.#heldBytes;
+  }
+
+  /** The queue keeps a reference to `bytes`. */
+  push(bytes: Buffer): void {
+    const { delayMs, loss } = this.#fault;
+    const lateMs = delayMs + (loss > 0 && this.#random() < loss ? resendMs : 0);
+    this.#held.push({ bytes, dueMs: performance.now() + lateMs });
+    this.#heldBytes += bytes.length + chunkOverheadBytes;
+    this.#run();
+  }
+
+  /** Replace the fault. `undefined`: there is none any more, and all held chunks are delivered at once. */
+  setFault(fault: DirectionFault | undefined): void {
+    this.#fault = fault ?? noFault;
+    if (fault !== undefined) this.#run();
+    else this.#deliverUntil(Number.POSITIVE_INFINITY);
+  }
+
+  /** Discard all held chunks, because the connection has ended. */
+  clear(): void {
+    clearTimeout(this.#timer);
+    this.#timer = undefined;
+    this.#held = [];
+    this.#delivered = 0;
+    this.#heldBytes = 0;
+  }
+
+  #run(): void {
+    if (this.#fault.cut) return;
+    const nowMs = performance.now();
+    this.#deliverUntil(nowMs);
+    const next = this.#held[this.#delivered];
+    if (next === undefined || this.#timer !== undefined) return;
+    this.#timer = setTimeout(
+      () => {
+        this.#timer = undefined;
+        this.#run();
+      },
+      Math.ceil(next.dueMs - nowMs),
+    );
+  }
+
+  #deliverUntil(dueMs: number): void {
+    for (let next = this.#held[this.#delivered]; next !== undefined && next.dueMs <= dueMs; ) {
+      this.#delivered++;
+      this.#heldBytes -= next.bytes.length + chunkOverheadBytes;
+      this.#removeDelivered();
+      this.#deliver(next.bytes);
+      next = this.#held[this.#delivered];
+    }
+  }
+
+  #removeDelivered(): void {
+    if (this.#delivered < this.#held.length && this.#delivered < removedAtOnce) return;
+    this.#held.splice(0, this.#delivered);
+    this.#delivered = 0;
+  }
+}

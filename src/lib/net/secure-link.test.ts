@@ -1,0 +1,62 @@
+import assert from "node:assert/strict";
+import { connect } from "node:net";
+import { test } from "node:test";
+import { helloFrame, readHello } from "../../protocol/hello.ts";
+import { Dialer } from "./dialer.ts";
+import { Listener } from "./listener.ts";
+import { connectTo } from "./secure-link.ts";
+
+const [key, other] = ["ab".repeat(32), "cd".repeat(32)];
+const hello = { cluster: "c", role: "frontend", name: "frontend-1", id: 0, incarnation: 1 } as const;
+
+/** A listener with the key, and the names of those whose hello it read. */
+async function listening(t: { after(act: () => Promise<void>): void }) {
+  const names: string[] = [];
+  const heard = Promise.withResolvers<void>();
+  const listener = await Listener.open({ host: "127.0.0.1", port: 0, key }, () => ({
+    frame: (_kind, body) => {
+      names.push(readHello(body, "c").name);
+      heard.resolve();
+    },
+    closed: () => {},
+  }));
+  t.after(() => listener.close());
+  return { port: listener.port, names, heard: heard.promise };
+}
+
+test("a peer with the key exchanges frames", async (t) => {
+  const { port, names, heard } = await listening(t);
+  const dialer = new Dialer(
+    { host: "127.0.0.1", port, key },
+    {
+      connected: (connection) => void connection.send(helloFrame, hello),
+      frame: () => {},
+      lost: () => {},
+      refused: () => {},
+    },
+  );
+  await heard;
+  dialer.close();
+  assert.deepEqual(names, ["frontend-1"]);
+});
+
+test("a peer with another key, or without TLS, learns nothing and is not heard", async (t) => {
+  const { port, names } = await listening(t);
+  const stranger = connectTo({ host: "127.0.0.1", port, key: other }, () => assert.fail("it has connected"));
+  const plain = connect({ host: "127.0.0.1", port });
+  plain.end("GET / HTTP/1.1\r\n\r\n");
+  const heard = await Promise.all(
+    [stranger, plain].map(async (socket) => {
+      let bytes = 0;
+      socket.on("data", (data: Buffer) => {
+        bytes += data.length;
+      });
+      socket.on("error", () => {});
+      await new Promise((resolve) => socket.once("close", resolve));
+      return bytes;
+    }),
+  );
+  // At most a TLS alert.
+  assert.ok(Math.max(...heard) <= 7);
+  assert.deepEqual(names, []);
+});

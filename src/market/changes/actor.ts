@@ -1,0 +1,70 @@
+/**
+ * Who made a command, and why. Any command may be wrapped in this. If it changes something, the journal records the actor
+ * at the same position, and the feed shows it with each of these changes.
+ */
+import type { ByteWriter } from "../../lib/bytes.ts";
+import { type Codec, type Described, flag, optional, record, varint } from "../../lib/codec.ts";
+import { commandPosition, orderFields, text } from "../values/field-codecs.ts";
+import { change } from "./change.ts";
+
+/** The first version of the rules whose commands may have an actor. */
+export const actorsSince = 6;
+
+/** `id` is 0 for a credential that the market does not store. */
+const actingKey = record("a key", { id: varint(), name: text("a key's name") });
+
+export const actor = record("an actor", {
+  key: optional(1, actingKey),
+  /** The customer who acted with a token that this key has signed. */
+  buyer: optional(2, text("a buyer")),
+  note: optional(4, text("a note")),
+});
+export type Actor = Described<typeof actor>;
+
+/** No command has this code. */
+export const actorCode = 0xff;
+
+/** What goes before the command's own bytes. */
+export function writeActor(writer: ByteWriter, by: Actor | undefined): void {
+  if (by === undefined) return;
+  writer.u8(actorCode);
+  actor.write(writer, by);
+}
+
+/** Commands with or without an actor. */
+export function withActors<C extends { readonly by?: Actor }>(command: Codec<C>): Codec<C> {
+  return {
+    write(writer, value) {
+      writeActor(writer, value.by);
+      command.write(writer, value);
+    },
+    read(reader) {
+      if (!reader.skipIf(actorCode)) return command.read(reader);
+      const by = actor.read(reader);
+      return Object.assign(command.read(reader), { by });
+    },
+  };
+}
+
+/** Accompanies the other changes of its position, and is not shown as a change of its own. */
+export const acted = change({
+  kind: "acted",
+  code: 11,
+  fields: {
+    key: optional(1, actingKey),
+    /** The buyer is the customer of the other changes, and is erased there. */
+    isBuyer: flag(2),
+    /** `reference` is the note. `customer` is that of the order that it is about, and erasing the customer erases both. */
+    note: optional(
+      4,
+      record("a note", {
+        position: commandPosition,
+        reference: orderFields.reference,
+        customer: orderFields.customer,
+      }),
+    ),
+  },
+  personal: "note",
+  movements: () => [],
+  show: () => ({ number: 0 }),
+});

@@ -1,0 +1,73 @@
+/** Rows without a customer's name and references, and the change from which every store learns what to erase. */
+import { list, type ValueOf, varint } from "../../lib/codec.ts";
+import type { OrderNumber, Position } from "../../lib/units.ts";
+import { type AnyChange, change, changesIn, type JournalRow, type PersonalRow } from "./change.ts";
+
+export const customerErased = change({
+  kind: "customer-erased",
+  code: 10,
+  fields: {
+    orders: list(varint<OrderNumber>()),
+    /** The positions of the erased rows of all personal tables, not only of holds. */
+    holds: list(varint<Position>()),
+    /** The positions of the rows of the journal that show these rows. */
+    changes: list(varint<Position>()),
+  },
+  personal: undefined,
+  movements: () => [],
+  show: ({ orders, changes }) => ({
+    number: orders[0] ?? 0,
+    details: `"orders":${JSON.stringify(orders)},"changes":${JSON.stringify(changes)}`,
+  }),
+});
+
+export interface Erasure {
+  readonly orders: readonly OrderNumber[];
+  /** See `customerErased`. */
+  readonly rows: ReadonlySet<Position>;
+  readonly changes: readonly Position[];
+}
+
+export const erasureFields = ({
+  orders,
+  rows,
+  changes,
+}: Erasure): Omit<ValueOf<typeof customerErased>, "kind"> => {
+  return { orders, holds: [...rows], changes };
+};
+
+export function* erasuresIn(journal: readonly JournalRow[]): Iterable<Erasure> {
+  for (const [{ orders, holds, changes }] of changesIn(journal, customerErased))
+    yield { orders, rows: new Set(holds), changes };
+}
+
+export function withoutCustomer<Row extends Omit<PersonalRow, "position">>(
+  row: Row,
+): Omit<Row, "customer" | "reference"> {
+  const { customer: _, reference: __, ...others } = row;
+  return others;
+}
+
+/** Knows which changes may name a customer. */
+export interface PersonalFields {
+  personalField(change: AnyChange): string | undefined;
+}
+
+export function personalRow(schema: PersonalFields, of: AnyChange): PersonalRow | undefined {
+  const field = schema.personalField(of);
+  return field === undefined ? undefined : Reflect.get(of, field);
+}
+
+/** The row of the journal without the texts of the personal rows at these positions. */
+export function journalWithout(
+  schema: PersonalFields,
+  row: JournalRow,
+  erased: ReadonlySet<Position>,
+): JournalRow {
+  const entries = row.entries.map((entry) => {
+    const personal = personalRow(schema, entry);
+    if (personal === undefined || !erased.has(personal.position)) return entry;
+    return { ...entry, [schema.personalField(entry) as string]: withoutCustomer(personal) };
+  });
+  return { ...row, entries };
+}

@@ -1,0 +1,18 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import fc from "fast-check";
+import { itemId } from "../../lib/units.ts";
+import { linesJson } from "./lines-json.ts";
+
+test("a line never gets the cached text of one that differs in any field", () => {
+  // Numbers that differ by a large power of two share a slot.
+  const number = fc.constantFrom(1, 1 + 2 ** 16);
+  const line = fc.record({
+    id: number.map(itemId),
+    name: fc.constantFrom("a", "b"),
+    quantity: number,
+    priceMinor: number,
+  });
+  const toJson = linesJson((each) => [JSON.stringify(each)]);
+  fc.assert(fc.property(fc.array(line), (lines) => assert.equal(toJson(lines), JSON.stringify(lines))));
+});

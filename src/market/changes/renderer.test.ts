@@ -1,0 +1,93 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import fc from "fast-check";
+import { anyCharacter } from "../../lib/characters.test-support.ts";
+import { itemId, orderNumber, position } from "../../lib/units.ts";
+import type { OrderRow } from "../tables/rows.ts";
+import { decimal } from "../values/money.ts";
+import { createRenderer } from "./renderer.ts";
+
+test("a decimal is exact and has no trailing zeros", () => {
+  const cases = [
+    [1799, 2, "17.99"],
+    [1500, 2, "15"],
+    [1510, 2, "15.1"],
+    [5, 2, "0.05"],
+    [0, 2, "0"],
+    [100, 0, "100"],
+    [1001, 3, "1.001"],
+    [Number.MAX_SAFE_INTEGER, 2, "90071992547409.91"],
+  ] as const;
+  for (const [minor, decimals, text] of cases) assert.equal(decimal(minor, decimals), text);
+});
+
+test("a decimal can be converted back to the amount", () => {
+  fc.assert(
+    fc.property(fc.maxSafeNat(), fc.integer({ min: 0, max: 4 }), (minor, decimals) => {
+      const [whole, fraction = ""] = decimal(minor, decimals).split(".");
+      assert.equal(BigInt(`${whole}${fraction.padEnd(decimals, "0")}`), BigInt(minor));
+    }),
+  );
+});
+
+const single: OrderRow = {
+  number: orderNumber(7),
+  position: position(12),
+  side: "buy",
+  shape: "single",
+  lines: [{ id: itemId(1), name: "tux", quantity: 2, priceMinor: 2599 }],
+  totalMinor: 5198,
+  at: Date.UTC(2026, 0, 2, 3, 4, 5, 6),
+};
+
+test("an order of one item also shows its name, quantity and price at the top level", () => {
+  const line = { id: 1, name: "tux", quantity: 2, price: 25.99, priceMinor: 2599 };
+  assert.deepEqual(JSON.parse(createRenderer("USD").placed(single)), {
+    number: 7,
+    order_number: 7,
+    transaction_number: 7,
+    type: "buy",
+    status: "filled",
+    lines: [line],
+    name: "tux",
+    quantity: 2,
+    price: 25.99,
+    total: 51.98,
+    totalMinor: 5198,
+    currency: "USD",
+    at: "2026-01-02T03:04:05.006Z",
+  });
+});
+
+test("an order of lines shows them only as lines, and its reference and customer", () => {
+  const row: OrderRow = { ...single, shape: "lines", reference: 'r"1\\', customer: "🦊\u2028" };
+  const state = { order: row, cancellation: undefined };
+  const shown = JSON.parse(createRenderer("JPY").order(state)) as Record<string, unknown>;
+  assert.deepEqual([shown.number, shown.order_number], [7, 7]);
+  assert.equal(shown.total, 5198);
+  assert.equal(shown.reference, 'r"1\\');
+  assert.equal(shown.customer, "🦊\u2028");
+  for (const field of ["name", "quantity", "price"]) assert.ok(!(field in shown));
+});
+
+test("a cancelled order says so and when; the reply to a repeated order does not", () => {
+  const renderer = createRenderer("USD");
+  const cancellation = { order: single.number, position: position(90), at: single.at + 1_000 };
+  const shown = JSON.parse(renderer.order({ order: single, cancellation })) as Record<string, unknown>;
+  assert.deepEqual(
+    [shown.status, shown.at, shown.cancelledAt],
+    ["cancelled", "2026-01-02T03:04:05.006Z", "2026-01-02T03:04:06.006Z"],
+  );
+  const placed = JSON.parse(renderer.placed(single)) as Record<string, unknown>;
+  assert.deepEqual([placed.status, "cancelledAt" in placed], ["filled", false]);
+});
+
+test("every name can be read back from an item's JSON", () => {
+  const item = { id: itemId(1), priceMinor: 1, quantity: 1, volume: 0, supplied: 1, changed: position(1) };
+  fc.assert(
+    fc.property(fc.string({ unit: anyCharacter }), (name) => {
+      const shown = JSON.parse(createRenderer("USD").item({ ...item, name })) as { name: string };
+      assert.equal(shown.name, name);
+    }),
+  );
+});

@@ -1,0 +1,133 @@
+/**
+ * Renders items and orders as the API's JSON. The JSON is built by hand, because it is needed for every order, and
+ * because the fields and their order are the API's, not those of our rows.
+ */
+import { currencyDecimals } from "../definition/currency.ts";
+import { ownQuantity, stocksOf, unitsSold } from "../items/item-stock.ts";
+import { type StoredTerms, stricterTerms } from "../items/item-terms.ts";
+import type { OrderLine } from "../tables/order-line.ts";
+import type { ItemRow, OrderRow, OrderState, ReturnRow } from "../tables/rows.ts";
+import { decimal } from "../values/money.ts";
+import { linesJson } from "./lines-json.ts";
+
+type Purchase = Pick<OrderRow, "shape" | "lines" | "totalMinor" | "reference" | "customer" | "at">;
+
+/** Renders for one market. */
+export interface Renderer {
+  /** The currency of all prices. */
+  readonly currency: string;
+  /** Its decimals. */
+  readonly digits: number;
+  /** The value of `data` for an order that was placed. */
+  placed(order: OrderRow, secret?: string): string;
+  /** The value of `data` for an order that was looked up or cancelled. */
+  order(state: OrderState): string;
+  /** The value of `data` for an item. */
+  item(item: ItemRow): string;
+  /** The fields that orders share with what may become one, without braces. */
+  purchase(purchase: Purchase): string;
+}
+
+const plainText = /^[\x20\x21\x23-\x5b\x5d-\x7e]*$/;
+
+/** A JSON string. Most texts need no escaping, and testing for that is faster than the serialiser. */
+function quoted(text: string): string {
+  return plainText.test(text) ? `"${text}"` : JSON.stringify(text);
+}
+
+/** The object's fields as JSON, each after a comma. */
+function furtherFields(fields: object): string {
+  const text = JSON.stringify(fields).slice(1, -1);
+  return text === "" ? "" : `,${text}`;
+}
+
+/** `countedSince` is for the market alone. */
+export function shownTerms({ countedSince: _, ...terms }: StoredTerms = {}): object {
+  const shown = Object.entries(terms).map(([name, value]) => [
+    name,
+    name.startsWith("available") ? new Date(value as number).toISOString() : value,
+  ]);
+  return Object.fromEntries(shown);
+}
+
+/** The fields that only some items have. Those that are undefined are left out. */
+function itemDetails(item: ItemRow): object {
+  const { product, uses, hasNoStock } = item.links ?? {};
+  return {
+    ...shownTerms(product?.terms === undefined ? item.terms : stricterTerms(item.terms, product.terms)),
+    product: product?.name,
+    options: product && Object.fromEntries(product.options.map(({ name, value }) => [name, value])),
+    productTerms: product?.terms && shownTerms(product.terms),
+    uses: uses?.map(({ id, name, units }) => ({ id, name, units })),
+    ownQuantity: uses === undefined || hasNoStock ? undefined : ownQuantity(item),
+    locations:
+      item.places &&
+      stocksOf(item).map(({ location: name, quantity, held, isAside }) => ({
+        ...{ name, quantity, held },
+        ...(isAside && { sells: false }),
+      })),
+  };
+}
+
+export function shownReturn({ lines, restocked }: Pick<ReturnRow, "lines" | "restocked">): object {
+  const location = lines[0]?.location;
+  return { lines: lines.map(({ line, quantity }) => ({ line, quantity })), restocked, location };
+}
+
+export function createRenderer(currency: string, digits = currencyDecimals(currency)): Renderer {
+  const money = quoted(currency);
+  let lastAt = Number.NaN;
+  let lastIso = "";
+  // Everything that one log entry did has the same time.
+  const iso = (at: number): string => {
+    if (at !== lastAt) {
+      lastAt = at;
+      lastIso = new Date(at).toISOString();
+    }
+    return lastIso;
+  };
+  const lineFacts = ({ name, quantity, priceMinor }: OrderLine): string =>
+    `,"name":${quoted(name)},"quantity":${quantity},"price":${decimal(priceMinor, digits)}`;
+  const lines = linesJson((line) => [
+    `{"id":${line.id}`,
+    lineFacts(line),
+    `,"priceMinor":${line.priceMinor}`,
+    line.from === undefined ? "" : `,"from":${JSON.stringify(line.from)}`,
+    line.uses === undefined ? "}" : `,"uses":${JSON.stringify(line.uses)}}`,
+  ]);
+  const purchase = (order: Purchase): string => {
+    const line = order.shape === "single" ? order.lines.at(-1) : undefined;
+    const single = line === undefined ? "" : lineFacts(line);
+    const reference = order.reference === undefined ? "" : `,"reference":${quoted(order.reference)}`;
+    const customer = order.customer === undefined ? "" : `,"customer":${quoted(order.customer)}`;
+    return `"lines":${lines(order.lines)}${single},"total":${decimal(order.totalMinor, digits)},"totalMinor":${order.totalMinor},"currency":${money}${reference}${customer},"at":"${iso(order.at)}"`;
+  };
+  const returned = (returns: readonly ReturnRow[]): string => {
+    const rows = returns.map((row) => ({ at: iso(row.at), ...shownReturn(row) }));
+    return `,"returns":${JSON.stringify(rows)}`;
+  };
+  const orderFacts = (order: OrderRow, cancelledAt?: number, returns?: readonly ReturnRow[]): string => {
+    const status = cancelledAt === undefined ? "filled" : "cancelled";
+    const cancelled = cancelledAt === undefined ? "" : `,"cancelledAt":"${iso(cancelledAt)}"`;
+    return `"type":"${order.side}","status":"${status}",${purchase(order)}${cancelled}${returns === undefined || returns.length === 0 ? "" : returned(returns)}}`;
+  };
+  return {
+    currency,
+    digits,
+    placed: (order, secret) => {
+      const proof = secret === undefined ? "" : `"secret":"${secret}",`;
+      return `{"number":${order.number},"order_number":${order.number},"transaction_number":${order.number},${proof}${orderFacts(order)}`;
+    },
+    order: ({ order, cancellation, returns }) =>
+      `{"number":${order.number},"order_number":${order.number},${orderFacts(order, cancellation?.at, returns)}`,
+    purchase,
+    item: (item) => {
+      const title = item.title === undefined ? "" : `,"title":${quoted(item.title)}`;
+      const topic = item.topic === undefined ? "" : `,"topic":${quoted(item.topic)}`;
+      const sku = item.sku === undefined ? "" : `,"sku":${quoted(item.sku)}`;
+      const isPlain = (item.terms ?? item.links ?? item.places) === undefined;
+      const more = isPlain ? "" : furtherFields(itemDetails(item));
+      return `{"id":${item.id},"name":${quoted(item.name)}${title}${topic}${sku},"price":${decimal(item.priceMinor, digits)},"priceMinor":${item.priceMinor},"currency":${money}${more},"quantity":${item.quantity},"held":${item.held ?? 0},"volume":${item.volume},"unitsSold":${unitsSold(item)}}`;
+    },
+  };
+}

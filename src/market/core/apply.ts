@@ -1,0 +1,211 @@
+/**
+ * Applies one committed log entry to the market.
+ *
+ * Every replica runs this over the same entries and must reach the same state. So the result depends only on the
+ * entry and the market: no clock, no random numbers, no I/O. The caller reads the stored answers and orders that
+ * the entry refers to beforehand and passes them in. A refusal is an ordinary reply. Only a broken invariant
+ * throws, because a replica that has diverged must stop.
+ */
+
+import { assert } from "../../lib/assert.ts";
+import type { ValueOf } from "../../lib/codec.ts";
+import type { Hash128 } from "../../lib/hash128.ts";
+import type { ItemId, OrderNumber } from "../../lib/units.ts";
+import { position } from "../../lib/units.ts";
+import type { Actor } from "../changes/actor.ts";
+import { acted } from "../changes/actor.ts";
+import { withoutCustomer } from "../changes/erased-rows.ts";
+import type { StockMovement } from "../items/item-stock.ts";
+import type { Market } from "../state/market.ts";
+import type { AnyReply, Outcome, Refused, StoredReply } from "../state/reply.ts";
+import { findAnswer } from "../state/session-answers.ts";
+import type { RowChanges } from "../state/state.ts";
+import type { StoredRows } from "../state/stored-rows.ts";
+import {
+  beginTransaction,
+  endTransaction,
+  orderState,
+  publishHash,
+  recordChange,
+  rememberInSession,
+  rememberKey,
+  type Transaction,
+} from "../state/transaction.ts";
+import type { ItemRow, Mutable } from "../tables/rows.ts";
+import type { AnswerId, ClientKeyId, KeyId, SequenceId } from "../values/request-id.ts";
+import type { AnyCommand } from "./command.ts";
+import { deduplicate, replay } from "./idempotency-keys.ts";
+import type { Schema } from "./schema.ts";
+import { limitAnswers, touchSession } from "./sessions.ts";
+
+/** The decoded payload of a log entry. */
+export interface Batch<Command = AnyCommand> {
+  /** The leader's wall clock when it created the entry, in Unix milliseconds. Only sale dates depend on it. */
+  readonly at: number;
+  readonly commands: readonly Command[];
+}
+
+export interface ApplyResult<Reply = AnyReply> {
+  /** One per command, in order. */
+  readonly replies: readonly Reply[];
+  readonly rows: RowChanges;
+  /** Each changed item once, in its state after the entry. */
+  readonly items: readonly ItemRow[];
+  /** What the ledger has moved, in order. */
+  readonly movements: readonly StockMovement[];
+}
+
+/**
+ * Apply every command of `batch` in order. Each command sees the changes of those before it. Changes `market` in
+ * place; if this throws, the market must not be used again.
+ */
+export function applyBatch(schema: Schema, market: Market, batch: Batch, stored: StoredRows): ApplyResult {
+  const transaction = beginTransaction(market, batch.at, stored);
+  const replies: AnyReply[] = [];
+  const { gate } = schema;
+  for (const command of batch.commands) {
+    market.position = position(market.position + 1);
+    assert(
+      market.definition !== undefined || command.kind === "found",
+      () => `${command.kind} before the market is bootstrapped`,
+    );
+    const { id } = command;
+    if (gate?.admits(market, command) === false) {
+      const refused: Refused = {
+        kind: "refused",
+        position: market.position,
+        refusal: { reason: gate.refusal.name },
+      };
+      replies.push(refused);
+    } else if (id === undefined) replies.push(decide(schema, transaction, command));
+    else if (id.kind === "session") replies.push(applyInSession(schema, transaction, command, id));
+    else replies.push(applyWithKey(schema, transaction, command, id));
+    if (market.position % market.rules.hashEveryCommands === 0) publishHash(transaction);
+  }
+  return { replies, ...endTransaction(transaction), movements: transaction.movements };
+}
+
+function applyInSession(
+  schema: Schema,
+  transaction: Transaction,
+  command: AnyCommand,
+  id: SequenceId,
+): AnyReply {
+  const { market } = transaction;
+  const session = market.sessions.get(id.session);
+  if (session === undefined) return { kind: "too-old", position: market.position };
+  touchSession(transaction, session);
+  const body = schema.bodyHash(command);
+  const held = findAnswer(session.answers, id.sequence);
+  if (held !== undefined) return replay(market, held.answer, body);
+  if (id.sequence < session.below && !session.open.includes(id.sequence)) {
+    return { kind: "too-old", position: market.position };
+  }
+  const reply = decide(schema, transaction, command);
+  if (schema.isTransient(reply)) return reply;
+  rememberInSession(transaction, session, id.sequence, makeAnswer(schema, market, id, body, reply));
+  limitAnswers(transaction, session);
+  return reply;
+}
+
+function applyWithKey(
+  schema: Schema,
+  transaction: Transaction,
+  command: AnyCommand,
+  id: ClientKeyId | KeyId,
+): AnyReply {
+  const request = deduplicate(transaction, id, schema.bodyHash(command));
+  if (request.kind !== "fresh") return request;
+  const reply = decide(schema, transaction, command);
+  if (!schema.isTransient(reply))
+    rememberKey(transaction, makeAnswer(schema, transaction.market, request.id, request.body, reply));
+  return reply;
+}
+
+function decide(schema: Schema, transaction: Transaction, command: AnyCommand): AnyReply {
+  const kind = schema.kindOf(command);
+  const cancellations = transaction.cancellations.size;
+  const movements = transaction.movements.length;
+  transaction.actor = command.by;
+  const result = (kind.decide(transaction, command) ?? { kind: "done" }) as object;
+  if (
+    transaction.actor !== undefined &&
+    (hasRows(transaction) || transaction.cancellations.size > cancellations)
+  )
+    recordActor(transaction, transaction.actor, command, kind.loads(command).orders?.[0]);
+  runOnStockReleased(schema, transaction, movements);
+  const reply = ("kind" in result ? result : { kind: "refused", refusal: result }) as Mutable<AnyReply>;
+  reply.position = transaction.market.position;
+  return reply;
+}
+
+/** `from`: the current command's first movement. */
+function runOnStockReleased({ features }: Schema, transaction: Transaction, from: number): void {
+  let freed: Set<ItemId> | undefined;
+  for (let i = from; i < transaction.movements.length; i++) {
+    const { id, quantity } = transaction.movements[i] as StockMovement;
+    if (quantity > 0) freed = (freed ?? new Set<ItemId>()).add(id);
+  }
+  if (freed !== undefined)
+    for (const { onStockReleased } of features) onStockReleased?.run(transaction, freed);
+}
+
+/** Whether the current command has placed an order, or recorded a change in the journal. */
+function hasRows({ market: { position }, orders, journal }: Transaction): boolean {
+  return orders.at(-1)?.position === position || journal.at(-1)?.position === position;
+}
+
+/** A note is erased with the customer of `order`, which the command is about, or with the one that the command names. */
+function recordActor(
+  transaction: Transaction,
+  { key, buyer, note: reference }: Actor,
+  command: AnyCommand & { readonly customer?: string },
+  order: OrderNumber | undefined,
+): void {
+  if (key !== undefined && buyer === undefined && reference === undefined && repeatActor(transaction, key))
+    return;
+  const change: Mutable<Omit<ValueOf<typeof acted>, "kind">> = { isBuyer: buyer !== undefined };
+  if (key !== undefined) change.key = key;
+  if (reference !== undefined) {
+    const named = transaction.market.rules.erasesNotesOfCommands ? command.customer : undefined;
+    const customer = order === undefined ? named : orderState(transaction, order)?.order.customer;
+    change.note = {
+      position: transaction.market.position,
+      reference,
+      ...(customer !== undefined && { customer }),
+    };
+  }
+  recordChange(transaction, acted, change);
+}
+
+/**
+ * If the journal's last row says nothing but that this key has acted, the current command shares its entries. The store
+ * then copies and serialises them once for all orders of a batch.
+ */
+function repeatActor({ market, at, journal }: Transaction, key: NonNullable<Actor["key"]>): boolean {
+  const { entries = [] } = journal.at(-1) ?? {};
+  if (entries.length !== 1 || entries[0]?.kind !== acted.name) return false;
+  const last = entries[0] as ValueOf<typeof acted>;
+  const isSame =
+    last.key?.id === key.id && last.key.name === key.name && !last.isBuyer && last.note === undefined;
+  if (isSame) journal.push({ position: market.position, at, entries });
+  return isSame;
+}
+
+function makeAnswer(
+  schema: Schema,
+  market: Market,
+  id: AnswerId,
+  body: Hash128,
+  reply: AnyReply,
+): StoredReply {
+  return { id, body, tick: market.ticks, position: market.position, outcome: outcomeOf(schema, reply) };
+}
+
+function outcomeOf(schema: Schema, reply: AnyReply): Outcome {
+  const { remembered: kind, personal } = schema.kindOfReply(reply);
+  assert(kind !== "never", () => `a request cannot be answered with ${reply.kind}, which is not remembered`);
+  if (kind !== "reply") return { kind, number: Reflect.get(reply, "order").number };
+  if (personal === undefined) return { kind, reply };
+  return { kind, reply: { ...reply, [personal]: withoutCustomer(Reflect.get(reply, personal)) } };
+}

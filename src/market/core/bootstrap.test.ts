@@ -1,0 +1,71 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { goods, inSession, named, order, Shop } from "../../app/fixture.test-support.ts";
+import { decodeCommand, encodeCommand, latestRules, restoreMarket } from "../../app/schema.ts";
+import type { MarketDefinition } from "../definition/definition.ts";
+import { validateDefinition } from "../definition/definition-validation.ts";
+import { isBootstrapped, marketState } from "../state/market.ts";
+import { bootstrapCommand } from "./bootstrap.ts";
+
+const large: MarketDefinition = {
+  ...goods,
+  items: Array.from({ length: 7 }, (_, i) => ({ name: `item ${i}.`, priceMinor: i, quantity: i })),
+};
+
+const command = (there?: number) =>
+  decodeCommand(encodeCommand(bootstrapCommand(latestRules, large, there, 3)));
+
+test("a market bootstrapped by several commands has the items of the definition, in the same order", () => {
+  const shop = new Shop();
+  const bootstrapped: boolean[] = [];
+  for (const there of [undefined, 3, 6]) {
+    shop.runOne(command(there));
+    bootstrapped.push(isBootstrapped(shop.market));
+  }
+  assert.deepEqual(bootstrapped, [false, false, true]);
+  const items = shop.market.items.map(({ id, name, priceMinor, quantity }) => ({
+    id,
+    name,
+    priceMinor,
+    quantity,
+  }));
+  assert.deepEqual(
+    items,
+    large.items.map((item, i) => ({ id: i + 1, ...item })),
+  );
+  assert.equal(shop.market.definition?.itemCount, 7);
+  assert.deepEqual(validateDefinition(shop.market.definition), []);
+});
+
+test("items that the market already has, or that would leave a gap, are ignored", () => {
+  const shop = new Shop();
+  shop.runOne(command());
+  const counts = [6, 3, 3, 0, 6, 6, 7].map((there) => {
+    shop.runOne(command(there));
+    return shop.market.items.length;
+  });
+  assert.deepEqual(counts, [3, 6, 6, 6, 7, 7, 7]);
+});
+
+test("a state saved during the bootstrap says that more items will follow", () => {
+  const shop = new Shop();
+  shop.runOne(command());
+  const restored = restoreMarket(marketState(shop.market));
+  assert.equal(isBootstrapped(restored), false);
+  const next = new Shop(restored);
+  next.runOne(command(3));
+  next.runOne(command(6));
+  assert.ok(isBootstrapped(restored));
+});
+
+test("a small definition needs a single command", () => {
+  assert.deepEqual(bootstrapCommand(latestRules, large, undefined), {
+    kind: "found",
+    rules: latestRules,
+    definition: large,
+  });
+  const shop = new Shop();
+  shop.run([bootstrapCommand(latestRules, large, undefined), { kind: "open-session" }]);
+  const reply = shop.runOne(order(inSession(0), "buy", named("item 6.", 6)));
+  assert.equal(reply.kind, "placed");
+});

@@ -1,0 +1,280 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import fc from "fast-check";
+import { someCommand } from "../../../lab/features/commands.test-support.ts";
+import { importPart } from "../../../lab/features/imports/generator.test-support.ts";
+import { at, goods, inSession, named, openShop, order, underKey } from "../../app/fixture.test-support.ts";
+import type { Command } from "../../app/schema.ts";
+import {
+  decodeBatch,
+  decodeCommand,
+  decodeReply,
+  encodeBatch,
+  encodeCommand,
+  encodeReply,
+  latestRules,
+  schema,
+} from "../../app/schema.ts";
+import { holdRow, holdsTable } from "../../features/holds/tables.ts";
+import { partsTable } from "../../features/imports/tables.ts";
+import { webhookRow, webhooksTable } from "../../features/webhooks/tables.ts";
+import { ByteReader, ByteWriter, DecodeError } from "../../lib/bytes.ts";
+import { byDepth } from "../../lib/depth.test-support.ts";
+import { equalHash } from "../../lib/hash128.ts";
+import { orderNumber, position } from "../../lib/units.ts";
+import { builtinMarkets } from "../definition/builtin-markets.ts";
+import { definitionHash } from "../definition/definition-codec.ts";
+import { cancellationRow, itemsTable, orderRow, orderStateRow } from "../tables/rows.ts";
+
+const commands = fc.array(someCommand, { minLength: 1, maxLength: 40 });
+const found: Command = { kind: "found", rules: latestRules, definition: goods };
+
+function throughBytes<T>(
+  row: T,
+  write: (writer: ByteWriter, row: T) => void,
+  read: (reader: ByteReader) => T,
+): T {
+  const writer = new ByteWriter(4);
+  write(writer, row);
+  const reader = new ByteReader(writer.finish());
+  const copy = read(reader);
+  reader.end();
+  return copy;
+}
+
+/** Decode the bytes. Returns whether they were refused with a `DecodeError`; any other error fails the test. */
+function refused(decode: () => unknown): boolean {
+  try {
+    decode();
+    return false;
+  } catch (error) {
+    assert.ok(error instanceof DecodeError, String(error));
+    return true;
+  }
+}
+
+test("a batch of commands is the same after encoding and decoding", () => {
+  fc.assert(
+    fc.property(commands, fc.maxSafeNat(), (list, when) => {
+      const batch = { at: when, commands: [found, ...list] };
+      assert.deepEqual(decodeBatch(encodeBatch(when, batch.commands.map(encodeCommand))), batch);
+    }),
+  );
+});
+
+test("replies and rows of every kind are the same after encoding and decoding", () => {
+  const kinds = new Set<string>();
+  fc.assert(
+    fc.property(commands, (list) => {
+      const shop = openShop();
+      // Most generated cancellations refer to no existing order.
+      const first = order(inSession(40), "buy", named("Rope", 1));
+      const cancel: Command = { kind: "cancel", id: inSession(41), order: orderNumber(0) };
+      const second = order(inSession(48), "buy", named("Rope", 1));
+      const giveBack: Command = {
+        kind: "return-units",
+        id: inSession(49),
+        order: orderNumber(1),
+        lines: [{ line: 0, quantity: 1 }],
+        restock: true,
+      };
+      // Most generated items have a name that is taken.
+      const item = { name: "Never drawn", priceMinor: 1, quantity: 1 };
+      const add: Command = { kind: "add-item", id: inSession(42), item };
+      const change: Command = {
+        kind: "change-item",
+        id: inSession(43),
+        item: named("Rope", 1).item,
+        priceMinor: 7,
+      };
+      // Most generated holds are too large.
+      const hold: Command = {
+        kind: "hold",
+        id: inSession(44),
+        shape: "single",
+        lines: [named("Rope", 1)],
+        hold: [1, 2, 3, 4],
+        ...{ ticks: 1, ticksMax: 1, unitsMax: 1 },
+      };
+      const part = importPart(inSession(45), 0, [{ kind: "add-item", item }]);
+      const url = "https://shop.example/";
+      const webhooks: readonly Command[] = [
+        { kind: "add-webhook", id: inSession(46), url },
+        { kind: "resume-webhook", id: inSession(47), webhook: position(11) },
+      ];
+      const all = [first, second, cancel, giveBack, add, change, hold, part, ...webhooks, ...list, ...list];
+      for (const reply of shop.run(all).replies) {
+        kinds.add(reply.kind);
+        assert.deepEqual(decodeReply(encodeReply(reply)), reply);
+      }
+      for (const item of shop.rowsOf(itemsTable).values())
+        assert.deepEqual(throughBytes(item, itemsTable.row.write, itemsTable.row.read), item);
+      for (const row of shop.orders) assert.deepEqual(throughBytes(row, orderRow.write, orderRow.read), row);
+      for (const row of shop.cancellations) {
+        assert.deepEqual(throughBytes(row, cancellationRow.write, cancellationRow.read), row);
+        const order = shop.orders[row.order];
+        assert.ok(order !== undefined);
+        const state = { order, cancellation: row };
+        assert.deepEqual(throughBytes(state, orderStateRow.write, orderStateRow.read), state);
+      }
+      for (const row of shop.rowsOf(holdsTable).values())
+        assert.deepEqual(throughBytes(row, holdRow.write, holdRow.read), row);
+      for (const row of shop.rowsOf(partsTable).values())
+        assert.deepEqual(throughBytes(row, partsTable.row.write, partsTable.row.read), row);
+      for (const row of shop.rowsOf(webhooksTable).values())
+        assert.deepEqual(throughBytes(row, webhookRow.write, webhookRow.read), row);
+      for (const row of shop.journal)
+        assert.deepEqual(throughBytes(row, schema.journalRow.write, schema.journalRow.read), row);
+      for (const answer of shop.keyAnswers) {
+        assert.deepEqual(throughBytes(answer, schema.answer.write, schema.answer.read), answer);
+      }
+    }),
+  );
+  assert.ok(kinds.size >= 17, [...kinds].join());
+});
+
+test("a refusal keeps the order of its fields, because the store writes it as JSON", () => {
+  const refusal = { reason: "item-not-found", line: 0, item: "Nix" } as const;
+  const reply = { kind: "refused", position: position(1), refusal } as const;
+  assert.equal(JSON.stringify(decodeReply(encodeReply(reply))), JSON.stringify(reply));
+});
+
+test("every built-in market is the same after encoding and decoding, and has its own hash", () => {
+  const hashes = new Set<string>();
+  for (const definition of builtinMarkets.values()) {
+    const command: Command = { kind: "found", rules: latestRules, definition };
+    assert.deepEqual(decodeCommand(encodeCommand(command)), command);
+    hashes.add(definitionHash(definition).join());
+  }
+  assert.equal(hashes.size, builtinMarkets.size);
+});
+
+test("decoding random bytes throws nothing but DecodeError", () => {
+  fc.assert(
+    fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
+      refused(() => decodeBatch(bytes));
+      refused(() => decodeBatch(Uint8Array.of(2, ...bytes)));
+      refused(() => decodeReply(bytes));
+      refused(() => decodeCommand(bytes));
+    }),
+    { numRuns: byDepth(200, 2_000) },
+  );
+});
+
+test("an entry with flipped bits is refused, or a market can apply it", () => {
+  fc.assert(
+    fc.property(commands, fc.nat(), fc.integer({ min: 0, max: 7 }), (list, where, bit) => {
+      const bytes = encodeBatch(at, list.map(encodeCommand));
+      bytes[where % bytes.length] = (bytes[where % bytes.length] ?? 0) ^ (1 << bit);
+      let batch: ReturnType<typeof decodeBatch> | undefined;
+      if (refused(() => (batch = decodeBatch(bytes))) || batch === undefined) return;
+      if (batch.commands.some((command) => command.kind === "found")) return;
+      openShop().run(batch.commands);
+    }),
+    { numRuns: byDepth(100, 1_000) },
+  );
+});
+
+test("decoding damaged or truncated replies throws nothing but DecodeError", () => {
+  fc.assert(
+    fc.property(commands, fc.nat(), fc.integer({ min: 0, max: 7 }), (list, where, bit) => {
+      for (const reply of openShop().run(list).replies) {
+        const bytes = encodeReply(reply);
+        assert.ok(refused(() => decodeReply(bytes.subarray(0, where % bytes.length))));
+        bytes[where % bytes.length] = (bytes[where % bytes.length] ?? 0) ^ (1 << bit);
+        refused(() => decodeReply(bytes));
+      }
+    }),
+  );
+});
+
+const tick = [6];
+for (const [what, bytes] of [
+  ["no bytes", []],
+  ["another version", [3, 0, 0]],
+  ["an unknown command", [2, 0, 1, 99]],
+  ["a byte too many", [2, 0, 1, ...tick, 0]],
+  ["a command too few", [2, 0, 2, ...tick]],
+  ["more commands than bytes", [2, 0, 200, 1, ...tick]],
+  ["an order without lines", [2, 0, 1, 1, 0, 0, 0, 2, 0]],
+  ["a quantity of 0", [2, 0, 1, 1, 0, 1, 1, 1, 0, 0, 2, 0]],
+  ["two lines in an order of one", [2, 0, 1, 1, 0, 2, 1, 1, 1, 1, 1, 1, 0, 2, 0]],
+  ["unknown flags of an order", [2, 0, 1, 1, 16, 1, 1, 1, 1, 0, 2, 0]],
+  ["unknown flags of a change", [2, 0, 1, 7, 65, 1, 0, 2, 0]],
+  ["the sign of nothing", [2, 0, 1, 7, 9, 1, 0, 2, 0]],
+  ["a change by minus nothing", [2, 0, 1, 7, 13, 1, 0, 0, 2, 0]],
+  ["a title with a control character", [2, 0, 1, 7, 17, 1, 1, 7, 0, 2, 0]],
+  ["an unknown kind of request id", [2, 0, 1, 1, 0, 1, 1, 1, 1, 9, 2, 0]],
+  ["an open sequence that is not below", [2, 0, 1, 5, 2, 3, 1, 3]],
+  ["open sequences that do not ascend", [2, 0, 1, 5, 2, 9, 2, 3, 3]],
+] as const) {
+  test(`an entry with ${what} is refused`, () => {
+    assert.ok(refused(() => decodeBatch(Uint8Array.from(bytes))));
+  });
+}
+
+for (const [what, command] of [
+  [
+    "an item's name of digits",
+    { ...found, definition: { ...goods, items: [{ name: "12", priceMinor: 1, quantity: 1 }] } },
+  ],
+  ["a name of 129 code points", order(inSession(0), "buy", named("x".repeat(129), 1))],
+  ["a quantity beyond the bound", order(inSession(0), "buy", named("Lamp", 1_000_001))],
+  [
+    "a restock beyond maxQuantity",
+    { ...found, definition: { ...goods, maxQuantity: 60, restock: { everyTicks: 1, when: 0, to: 61 } } },
+  ],
+  [
+    "a price beyond the bound",
+    { kind: "add-item", id: underKey(1), item: { name: "K", priceMinor: 1e12 + 1, quantity: 0 } },
+  ],
+] as const) {
+  test(`a command with ${what} is refused`, () => {
+    assert.ok(refused(() => decodeCommand(encodeCommand(command))));
+  });
+}
+
+test("names of 128 code points outside the basic plane are within the limit", () => {
+  const command = order(inSession(0), "buy", named("😀".repeat(128), 1));
+  assert.deepEqual(decodeCommand(encodeCommand(command)), command);
+});
+
+test("names in the log are accepted even if they break the rules for new names", () => {
+  // A later version of Unicode may compose characters that an earlier one did not.
+  const item = { name: "A\u0308pfel ", title: "fo\u200bx", topic: "..", priceMinor: 1, quantity: 1 };
+  for (const command of [
+    { ...found, definition: { ...goods, name: "A\u0308", currency: "EUE", items: [item] } },
+    { kind: "add-item", id: underKey(1), item },
+    { kind: "change-item", id: underKey(1), item: { kind: "name", name: item.name }, title: item.name },
+  ] as const)
+    assert.deepEqual(decodeCommand(encodeCommand(command)), command);
+});
+
+test("an answer cannot contain a replayed reply, so the nesting is bounded", () => {
+  const shop = openShop();
+  const command = order(underKey(1), "buy", named("Nix", 1));
+  shop.runOne(command);
+  const bytes = encodeReply(shop.runOne(command));
+  // The offset of the stored reply's kind, after the outer kind and position, the id, the body's hash, the tick and
+  // the position.
+  const outcome = 2 + 17 + 16 + 2;
+  assert.equal(bytes[outcome], 3);
+  bytes[outcome] = 4;
+  assert.ok(refused(() => decodeReply(bytes)));
+});
+
+test("the body's hash depends on everything but the id", () => {
+  const command = order(inSession(0), "buy", named("Lamp", 1));
+  assert.ok(equalHash(schema.bodyHash(command), schema.bodyHash({ ...command, id: underKey(5) })));
+  const others = [
+    order(inSession(0), "sell", named("Lamp", 1)),
+    order(inSession(0), "buy", named("lamp", 1)),
+    order(inSession(0), "buy", named("Lamp", 2)),
+    order(inSession(0), "buy", named("Lamp", 1, 0)),
+    { ...command, shape: "lines" } as const,
+    { ...command, reference: "Lamp" },
+    { ...command, customer: "Lamp" },
+  ];
+  const hashes = new Set([command, ...others].map((other) => schema.bodyHash(other).join()));
+  assert.equal(hashes.size, others.length + 1);
+});

@@ -1,0 +1,155 @@
+/**
+ * The description of a command. Every change of the market is one command, at one position of a totally ordered log.
+ * From the description follow its type, its bytes, and how every reader of the log treats it.
+ */
+
+import {
+  type AnyFields,
+  type Codec,
+  checked,
+  type Flat,
+  later,
+  type Member,
+  member,
+  type OptionalCodec,
+  type RecordOf,
+  type ValueOf,
+} from "../../lib/codec.ts";
+import type { Actor } from "../changes/actor.ts";
+import type { AnyChange, ChangeKind } from "../changes/change.ts";
+import type { ItemReference } from "../items/item-reference.ts";
+import type { Market } from "../state/market.ts";
+import type { AnyRefusal, AnyReply, RefusalKind, ReplyKind } from "../state/reply.ts";
+import type { Loads } from "../state/stored-rows.ts";
+import type { Transaction } from "../state/transaction.ts";
+import { type RequestId, requestId } from "../values/request-id.ts";
+import type { WriteSet } from "./write-set.ts";
+
+export interface AnyCommand {
+  readonly kind: string;
+  readonly id?: RequestId;
+  readonly by?: Actor;
+}
+
+/**
+ * `client`: a front-end submits it with a request id, and a repeated request gets the first answer. `frontend`: it has no
+ * id, so repeating it must do no harm. `leader`: only the leader proposes it.
+ */
+type Sender = "client" | "frontend" | "leader";
+
+type WithoutPosition<Reply> = Reply extends unknown ? Omit<Reply, "position"> : never;
+
+interface Behaviour<C, Replies, Refusals, Changes> {
+  /** The first version of the rules that has it. It enters the log only when the market has adopted that version. */
+  readonly since: number | { of(command: C): number }["of"];
+  /** The stored rows that `decide` reads. */
+  loads(command: C): Loads;
+  /** Adds the items that it may change, and what later commands must expect of it. */
+  affects(command: C, writeSet: WriteSet): void;
+  /** The items for its front-end to claim (docs/design/caches.md), if it names all that it usually changes. */
+  claims?(command: C): readonly ItemReference[];
+  /** See work.ts. */
+  readonly work: number | { of(command: C): number }["of"];
+  readonly replies: readonly Replies[];
+  readonly refusals: readonly Refusals[];
+  /** What it may show in the feed of changes. */
+  readonly changes: readonly Changes[];
+  /**
+   * Changes the market, or refuses without any change. It must be deterministic: no clock, no random numbers, no I/O.
+   * Returns a new object; a command without replies returns nothing, and is answered `done`.
+   */
+  decide(
+    transaction: Transaction,
+    command: C,
+  ): NoInfer<[Replies] extends [never] ? void : WithoutPosition<ValueOf<Replies>> | ValueOf<Refusals>>;
+  /** Its line in `log show`. */
+  describe(command: C): string;
+}
+
+interface Description<Kind, From, Body, Later, C> {
+  readonly kind: Kind;
+  /** Its first byte. */
+  readonly code: number;
+  readonly from: From;
+  /** What was requested. Its hash tells whether two requests with the same id are the same request. */
+  readonly body: Body;
+  /** For fields that are added after a release, if `body` has no flag for them (see `later` in codec.ts). */
+  readonly later?: { readonly code: number; readonly body: Later };
+  /** What is wrong with a command whose fields are valid one by one. Reading refuses it. */
+  problem?(command: C): string | undefined;
+  /** Work besides `work` that only the market tells, such as that for used items. The leader keeps entries small by it. */
+  workIn?(market: Market, command: C): number;
+  /** For a command without a body: how many of them the leader proposes after a tick. */
+  due?(market: Market): number;
+  /** The body of one command that the leader proposes with a tick, in the same log entry, if any. */
+  propose?(market: Market): Omit<C, "kind"> | undefined;
+}
+
+export interface CommandKind<
+  C = AnyCommand,
+  Replies = ReplyKind<AnyReply>,
+  Refusals = RefusalKind<AnyRefusal>,
+  Changes = ChangeKind<AnyChange>,
+> extends Member<C>,
+    Omit<Behaviour<C, Replies, Refusals, Changes>, "decide"> {
+  readonly from: Sender;
+  /** Writes only what belongs to the body. */
+  readonly body: Member<C>;
+  decide(transaction: Transaction, command: C): unknown;
+  workIn?(market: Market, command: C): number;
+  due?(market: Market): number;
+  propose?(market: Market): object | undefined;
+}
+
+const outside = new WeakSet<Codec<unknown>>();
+
+/** For a field that a repeated request need not repeat, such as a random id, or a limit that the operator may change. */
+export function outsideBody<T>(codec: Codec<T>): Codec<T> {
+  const marked = { ...codec };
+  outside.add(marked);
+  return marked;
+}
+
+const idField = { id: outsideBody(requestId) };
+
+type CommandOf<Kind, From, Fields> = Flat<
+  { readonly kind: Kind } & RecordOf<Fields> & (From extends "client" ? { readonly id: RequestId } : unknown)
+>;
+
+export function command<
+  const Kind extends string,
+  From extends Sender,
+  Body extends AnyFields,
+  Later extends Readonly<Record<string, OptionalCodec<unknown>>> = Record<never, never>,
+  Replies extends ReplyKind<unknown> = never,
+  Refusals extends RefusalKind<unknown> = never,
+  Changes extends ChangeKind<unknown> = never,
+>(
+  description: Description<Kind, From, Body, Later, NoInfer<CommandOf<Kind, From, Body & Later>>> &
+    Behaviour<NoInfer<CommandOf<Kind, From, Body & Later>>, Replies, Refusals, Changes>,
+): CommandKind<CommandOf<Kind, From, Body & Later>, NoInfer<Replies>, NoInfer<Refusals>, NoInfer<Changes>> {
+  const { kind, code, body, later: more, problem, ...behaviour } = description;
+  const fields: AnyFields = description.from === "client" ? { ...body, ...idField } : body;
+  const bodyOnly = Object.entries(fields).map(([name, codec]) => [
+    name,
+    outside.has(codec) ? { ...codec, write() {} } : codec,
+  ]);
+  const encoding = (of: AnyFields): Member<never> => {
+    const base = member("kind", kind, code, of) as Member<never>;
+    const valid = problem === undefined ? base : { ...base, codec: checked(base.codec, problem) };
+    return (more === undefined ? valid : later(valid, more.code, more.body)) as Member<never>;
+  };
+  return { ...behaviour, ...encoding(fields), body: encoding(Object.fromEntries(bodyOnly)) };
+}
+
+const noLoads: Loads = {};
+
+/** For `loads`. */
+export const nothing = (): Loads => noLoads;
+
+/** For `affects`. */
+export const noItems = (): void => {};
+
+export function allItemsAffected(_: unknown, writeSet: WriteSet): void {
+  writeSet.all = true;
+}

@@ -1,0 +1,126 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { named, openShop, order, type Shop, tick } from "../../app/fixture.test-support.ts";
+import type { CommandOf } from "../../app/schema.ts";
+import { latestRules, restoreMarket, rulesOf } from "../../app/schema.ts";
+import { EncodedOrders } from "../../features/orders/encoded-orders.ts";
+import type { LineRequest } from "../../features/orders/order-request.ts";
+import type { Hash128 } from "../../lib/hash128.ts";
+import { marketState } from "../state/market.ts";
+import type { BatchMember } from "../values/request-id.ts";
+
+const key: Hash128 = [7, 1, 2, 3];
+const earlierKey = (place: number): Hash128 => [8, place, 0, 0];
+const lamp = named("Lamp", 1);
+const rope = named("Rope", 2);
+
+/** The commands that a front-end creates for a batch. */
+function batch(lines: readonly LineRequest[], earlier: (place: number) => readonly Hash128[] = () => []) {
+  const orders = lines.map((line) => ({ side: "buy", shape: "single", lines: [line] }) as const);
+  const encoded = new EncodedOrders();
+  for (const order of orders) encoded.add(order);
+  const content = encoded.contentHash();
+  return orders.map((each, place): CommandOf<"place"> => {
+    const within: BatchMember = { place, content };
+    return { kind: "place", id: { kind: "client", key, batch: within, earlier: earlier(place) }, ...each };
+  });
+}
+
+const single = (line: LineRequest): CommandOf<"place"> =>
+  order({ kind: "client", key, earlier: [] }, "buy", line);
+
+/** Each command as a separate entry. */
+const outcomes = (shop: Shop, commands: readonly CommandOf<"place">[]): readonly string[] =>
+  commands.map((command) => shop.runOne(command).kind);
+
+test("a repeated batch gets the same answers, whether it is in one entry or in several", () => {
+  for (const alone of [true, false]) {
+    const shop = openShop();
+    const commands = batch([lamp, rope, lamp]);
+    const run = (): readonly string[] =>
+      alone ? outcomes(shop, commands) : shop.run(commands).replies.map(({ kind }) => kind);
+    assert.deepEqual(run(), ["placed", "placed", "placed"]);
+    assert.deepEqual(run(), ["replayed", "replayed", "replayed"]);
+    assert.equal(shop.orders.length, 3);
+  }
+});
+
+test("a partially decided batch is completed by a retry, whichever of its orders were decided", () => {
+  const [first, second, third] = batch([lamp, rope, lamp]) as [
+    CommandOf<"place">,
+    CommandOf<"place">,
+    CommandOf<"place">,
+  ];
+  const shop = openShop();
+  assert.deepEqual(outcomes(shop, [second, third]), ["placed", "placed"]);
+  shop.run([tick]);
+  assert.deepEqual(outcomes(shop, [first, second, third]), ["placed", "replayed", "replayed"]);
+  assert.deepEqual(
+    shop.orders.map(({ lines }) => lines[0]?.name),
+    ["Rope", "Lamp", "Lamp"],
+  );
+});
+
+test("a batch's key is refused for any other request: longer, shorter, in another order, or a single order", () => {
+  const shop = openShop();
+  outcomes(shop, batch([lamp, rope]));
+  const others = [
+    batch([lamp, rope, lamp]),
+    batch([lamp]),
+    batch([rope, lamp]),
+    [single(lamp)],
+    [single(rope)],
+  ];
+  for (const other of others)
+    for (const outcome of outcomes(shop, other)) assert.equal(outcome, "key-reused", JSON.stringify(other));
+  assert.equal(shop.orders.length, 2);
+});
+
+test("a batch with a single order's key is refused", () => {
+  const shop = openShop();
+  shop.runOne(single(lamp));
+  assert.deepEqual(outcomes(shop, batch([lamp])), ["key-reused"]);
+  assert.equal(shop.runOne(single(lamp)).kind, "replayed");
+});
+
+test("a batch's key can be reused, for all of its places, once the first decided order's answer has expired", () => {
+  const shop = openShop();
+  const [first, second] = batch([lamp, rope]) as [CommandOf<"place">, CommandOf<"place">];
+  shop.runOne(first);
+  shop.run([tick, tick]);
+  shop.runOne(second);
+  shop.run(Array.from({ length: 30 }, () => tick));
+  // Set the time directly instead of applying 30 days of ticks.
+  shop.market.ticks = (rulesOf(latestRules).answerLifetimeTicks + 1) as typeof shop.market.ticks;
+  const other = batch([rope, rope]);
+  assert.deepEqual(outcomes(shop, other), ["placed", "placed"]);
+  assert.deepEqual(outcomes(shop, other), ["replayed", "replayed"]);
+});
+
+test("answers of rules version 1 are replayed under later versions, and match no other request", () => {
+  const shop = openShop(undefined, 1);
+  const stored = batch([lamp, rope]).map(
+    (command, place): CommandOf<"place"> => ({ ...command, id: { kind: "key", key: earlierKey(place) } }),
+  );
+  assert.deepEqual(outcomes(shop, stored), ["placed", "placed"]);
+  shop.runOne({ kind: "adopt-rules", version: 2 });
+  const again = batch([lamp, rope], (place) => [earlierKey(place)]);
+  assert.deepEqual(outcomes(shop, again), ["replayed", "replayed"]);
+  assert.deepEqual(outcomes(shop, stored), ["replayed", "replayed"]);
+  // A new request in the form of rules version 1 is refused: it may already have arrived in the new form.
+  const late = order({ kind: "key", key: earlierKey(9) }, "buy", lamp);
+  assert.deepEqual(outcomes(shop, [late]), ["too-old"]);
+  assert.equal(shop.orders.length, 2);
+});
+
+test("a restored market has the same rules and recognises the same keys", () => {
+  const shop = openShop(undefined, 1);
+  shop.run([tick, { kind: "adopt-rules", version: 2 }, { kind: "adopt-rules", version: 2 }]);
+  const { rules, earlierKeysUntil } = shop.market;
+  assert.equal(rules.version, 2);
+  assert.equal(earlierKeysUntil, 1 + rulesOf(1).answerLifetimeTicks);
+  const state = marketState(shop.market);
+  assert.deepEqual([state.counters.rules, state.counters.earlierKeysUntil], [2, earlierKeysUntil]);
+  const restored = restoreMarket(state);
+  assert.deepEqual([restored.rules, restored.earlierKeysUntil], [rules, earlierKeysUntil]);
+});

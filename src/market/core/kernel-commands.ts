@@ -1,0 +1,144 @@
+/** The commands that every market has: its bootstrap, new rules, the sessions of front-ends, and the passing of time. */
+import { assert } from "../../lib/assert.ts";
+import { constant, member, type ValueOf, varint } from "../../lib/codec.ts";
+import { type SessionId, ticks } from "../../lib/units.ts";
+import { itemDefinitions, marketDefinition } from "../definition/definition-codec.ts";
+import { isBootstrapped } from "../state/market.ts";
+import { sessionOpened } from "../state/reply.ts";
+import { createItem } from "../stock/ledger.ts";
+import { createLocation } from "../stock/locations.ts";
+import { openProblem, openSequences } from "../tables/rows.ts";
+import { rulesVersion } from "../values/field-codecs.ts";
+import { smallWork } from "../values/work.ts";
+import { allItemsAffected, command, noItems, nothing } from "./command.ts";
+import type { Feature } from "./feature.ts";
+import { acknowledge, closeIdleSessions, openSession } from "./sessions.ts";
+import type { WriteSet } from "./write-set.ts";
+
+/** Decoding an item's texts, checking its name, and hashing and storing its row. */
+const workPerItem = 5;
+
+const common = { since: 1, loads: nothing, replies: [], refusals: [], changes: [] } as const;
+
+function addsItems(_: unknown, writeSet: WriteSet): void {
+  allItemsAffected(_, writeSet);
+  writeSet.forecast.additions++;
+}
+
+export function kernelCommands(features: readonly Feature[], latestRules: number) {
+  /** The first command of every log. It occurs nowhere else. */
+  const found = command({
+    ...common,
+    kind: "found",
+    code: 10,
+    from: "leader",
+    body: { rules: rulesVersion(2, latestRules), definition: marketDefinition },
+    affects: addsItems,
+    work: ({ definition }) => workPerItem * definition.items.length,
+    decide(transaction, { rules, definition }) {
+      const { market } = transaction;
+      assert(
+        market.definition === undefined && market.position === 1,
+        "a market is bootstrapped once, at position 1",
+      );
+      market.rules = market.schema.rulesOf(rules);
+      market.definition = definition;
+      transaction.definition = definition;
+      for (const location of definition.locations ?? []) createLocation(transaction, location);
+      for (const item of definition.items) createItem(transaction, item);
+    },
+    describe: ({ definition: { name, items, itemCount } }) =>
+      `create market ${name}${itemCount === undefined ? "" : `, items 1 to ${items.length} of ${itemCount}`}`,
+  });
+  const underFirstRules = member("kind", "found", 3, {
+    rules: constant<number>(1),
+    definition: marketDefinition,
+  });
+  return [
+    { ...found, other: { ...underFirstRules, applies: ({ rules }: ValueOf<typeof found>) => rules === 1 } },
+    /** More items of a large market (bootstrap.ts). After a change of leader it may be repeated, and then has no effect. */
+    command({
+      ...common,
+      kind: "found-items",
+      code: 11,
+      from: "leader",
+      body: { after: varint(), items: itemDefinitions },
+      affects: addsItems,
+      work: ({ items }) => workPerItem * items.length,
+      decide(transaction, { after, items }) {
+        const isNext = transaction.market.items.length === after && !isBootstrapped(transaction.market);
+        if (isNext) for (const item of items) createItem(transaction, item);
+      },
+      describe: ({ after, items }) => `create items ${after + 1} to ${after + items.length}`,
+    }),
+    /** Every replica must know the version. A new leader may repeat the command, which then changes nothing. */
+    command({
+      ...common,
+      kind: "adopt-rules",
+      code: 9,
+      from: "leader",
+      body: { version: rulesVersion(1, latestRules) },
+      affects: noItems,
+      work: smallWork,
+      decide(transaction, { version }) {
+        const { market } = transaction;
+        const before = market.rules;
+        if (version <= before.version) return;
+        market.rules = market.schema.rulesOf(version);
+        if (market.rules.keysCoverBatches && !before.keysCoverBatches)
+          market.earlierKeysUntil = ticks(market.ticks + before.answerLifetimeTicks);
+        for (const feature of features) feature.adopted?.(transaction, before);
+      },
+      describe: ({ version }) => `adopt version ${version} of the rules`,
+    }),
+    command({
+      ...common,
+      kind: "open-session",
+      code: 4,
+      from: "frontend",
+      body: {},
+      affects: noItems,
+      work: smallWork,
+      replies: [sessionOpened],
+      decide: (transaction) => ({ kind: "session-opened", session: openSession(transaction) }) as const,
+      describe: () => "open session",
+    }),
+    /**
+     * The front-end has delivered every answer with a sequence number below `below`, except those in `open`. The market
+     * keeps those, because their clients were told "outcome unknown" and may retry.
+     */
+    command({
+      ...common,
+      kind: "acknowledge",
+      code: 5,
+      from: "frontend",
+      body: { session: varint<SessionId>(), below: varint(), open: openSequences },
+      problem: openProblem,
+      affects: noItems,
+      work: smallWork,
+      decide: acknowledge,
+      describe: ({ session, below }) => `acknowledge session ${session} below ${below}`,
+    }),
+    /** One second has passed on the leader's monotonic clock. */
+    command({
+      ...common,
+      kind: "tick",
+      code: 6,
+      from: "leader",
+      body: {},
+      affects(_, writeSet) {
+        writeSet.forecast.ticks++;
+        for (const { tick } of features) tick?.affects(writeSet);
+      },
+      work: smallWork,
+      decide(transaction) {
+        transaction.market.ticks = ticks(transaction.market.ticks + 1);
+        closeIdleSessions(transaction);
+        for (const { tick } of features) tick?.run(transaction);
+      },
+      describe: () => "tick",
+    }),
+  ] as const;
+}
+
+export type KernelCommand = ValueOf<ReturnType<typeof kernelCommands>[number]>;

@@ -1,0 +1,33 @@
+/** The description of a feature's query, which order replicas answer from their memory. */
+import {
+  type AnyFields,
+  type Codec,
+  type Flat,
+  type Member,
+  member,
+  type RecordOf,
+} from "../../lib/codec.ts";
+import type { Market } from "../state/market.ts";
+
+interface QueryBehaviour<Query, Row> {
+  readonly row: Codec<Row>;
+  /** The rows must fit into one reply. */
+  run(market: Market, query: Query): readonly Row[];
+}
+
+export interface QueryKind<Query = { readonly kind: string }, Row = unknown>
+  extends Member<Query>,
+    QueryBehaviour<Query, Row> {}
+
+type QueryOf<Kind, F> = Flat<{ readonly kind: Kind } & RecordOf<F>>;
+
+/** Send it only to a market that has adopted the feature's rules: older replicas cannot read it. */
+export function query<const Kind extends string, F extends AnyFields, Row>(
+  description: { readonly kind: Kind; readonly code: number; readonly fields: F } & QueryBehaviour<
+    QueryOf<Kind, F>,
+    Row
+  >,
+): QueryKind<QueryOf<Kind, F>, Row> {
+  const { kind, code, fields, row, run } = description;
+  return { ...(member("kind", kind, code, fields) as Member<never>), row, run };
+}

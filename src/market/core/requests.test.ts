@@ -1,0 +1,239 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import {
+  acknowledgement,
+  goods,
+  inSession,
+  named,
+  openShop,
+  order,
+  Shop,
+  tick,
+  underKey,
+} from "../../app/fixture.test-support.ts";
+import { latestRules, restoreMarket, rulesOf } from "../../app/schema.ts";
+import { sessionId, ticks } from "../../lib/units.ts";
+import { marketState } from "../state/market.ts";
+import type { RequestId } from "../values/request-id.ts";
+
+const { answerLifetimeTicks, sessionsMax } = rulesOf(latestRules);
+
+/** The same market, `byTicks` ticks later, without applying them. */
+function later(shop: Shop, byTicks: number): Shop {
+  const state = marketState(shop.market);
+  const counters = { ...state.counters, ticks: ticks(state.counters.ticks + byTicks) };
+  return new Shop(restoreMarket({ ...state, counters }), shop);
+}
+
+for (const [what, id] of [
+  ["a session's sequence", inSession(0)],
+  ["a client's key", underKey(7)],
+] as const) {
+  test(`${what} that is repeated with the same body is replayed`, () => {
+    const shop = openShop();
+    const first = shop.runOne(order(id, "buy", named("Lamp", 1)));
+    const again = shop.runOne(order(id, "buy", named("Lamp", 1)));
+    assert.ok(first.kind === "placed" && again.kind === "replayed");
+    assert.deepEqual(again.answer.outcome, { kind: "order", number: first.order.number });
+    assert.equal(again.position, 4);
+    assert.equal(again.answer.position, 3);
+    assert.equal(shop.orders.length, 1);
+  });
+
+  test(`${what} that is repeated within one entry is replayed`, () => {
+    const shop = openShop();
+    const command = order(id, "buy", named("Lamp", 1));
+    assert.deepEqual(
+      shop.run([command, command]).replies.map((reply) => reply.kind),
+      ["placed", "replayed"],
+    );
+    assert.equal(shop.lastRows?.answers.length, 1);
+  });
+
+  test(`${what} that is repeated with another body is refused, and the refusal is not stored`, () => {
+    const shop = openShop();
+    shop.runOne(order(id, "buy", named("Lamp", 1)));
+    assert.deepEqual(shop.runOne(order(id, "buy", named("Lamp", 2))), { kind: "key-reused", position: 4 });
+    assert.equal(shop.runOne(order(id, "buy", named("Lamp", 1))).kind, "replayed");
+    assert.equal(shop.lastRows?.answers.length, 0);
+  });
+
+  test(`${what} replays a refusal even when the order would now succeed`, () => {
+    const shop = openShop();
+    const command = order(id, "buy", named("Lamp", 12));
+    const refused = shop.runOne(command);
+    shop.runOne(order(inSession(9), "sell", named("Lamp", 20)));
+    const again = shop.runOne(command);
+    assert.ok(again.kind === "replayed");
+    assert.deepEqual(again.answer.outcome, { kind: "reply", reply: refused });
+  });
+
+  test(`${what} replays an added item as it was when it was added`, () => {
+    const shop = openShop();
+    const command = { kind: "add-item", id, item: { name: "Kite", priceMinor: 5, quantity: 1 } } as const;
+    const added = shop.runOne(command);
+    assert.ok(added.kind === "item-added");
+    assert.equal(added.item.id, 4);
+    shop.runOne(order(inSession(9), "buy", named("Kite", 1)));
+    const again = shop.runOne(command);
+    assert.deepEqual(again.kind === "replayed" && again.answer.outcome, { kind: "reply", reply: added });
+  });
+}
+
+test("two keys with the same first word are distinguished", () => {
+  const shop = openShop();
+  const other: RequestId = { kind: "client", key: [7, 1, 2, 4], earlier: [] };
+  const { replies } = shop.run([
+    order(underKey(7), "buy", named("Lamp", 1)),
+    order(other, "buy", named("Lamp", 2)),
+    order(underKey(7), "buy", named("Lamp", 1)),
+  ]);
+  assert.deepEqual(
+    replies.map((reply) => reply.kind),
+    ["placed", "placed", "replayed"],
+  );
+});
+
+test("a key is remembered for its lifetime and can be reused one tick later", () => {
+  const shop = openShop();
+  const command = order(underKey(1), "buy", named("Lamp", 1));
+  shop.runOne(command);
+  assert.equal(later(shop, answerLifetimeTicks).runOne(command).kind, "replayed");
+  const next = later(shop, answerLifetimeTicks + 1);
+  assert.equal(next.runOne(command).kind, "placed");
+  assert.equal(next.runOne(command).kind, "replayed");
+});
+
+test("an unknown session is too old", () => {
+  const shop = openShop();
+  assert.deepEqual(shop.runOne(order(inSession(0, 77), "buy", named("Lamp", 1))), {
+    kind: "too-old",
+    position: 3,
+  });
+});
+
+test("an acknowledged sequence is too old, and its answer is forgotten", () => {
+  const shop = openShop();
+  const command = order(inSession(0), "buy", named("Lamp", 1));
+  shop.runOne(command);
+  assert.equal(shop.runOne(acknowledgement(1)).kind, "done");
+  assert.deepEqual(shop.lastRows?.forgotten, [{ session: 2, sequence: 0 }]);
+  assert.equal(shop.runOne(command).kind, "too-old");
+  assert.equal(shop.orders.length, 1);
+});
+
+test("a sequence left open keeps its answer", () => {
+  const shop = openShop();
+  shop.run([0, 1, 2].map((i) => order(inSession(i), "buy", named("Lamp", 1))));
+  shop.runOne(acknowledgement(3, [1]));
+  assert.deepEqual(
+    shop.lastRows?.forgotten.map((row) => row.sequence),
+    [0, 2],
+  );
+  assert.equal(shop.runOne(order(inSession(1), "buy", named("Lamp", 1))).kind, "replayed");
+  shop.runOne(acknowledgement(3, []));
+  assert.equal(shop.runOne(order(inSession(1), "buy", named("Lamp", 1))).kind, "too-old");
+});
+
+test("an open sequence that had not arrived is applied when it arrives", () => {
+  const shop = openShop();
+  shop.runOne(acknowledgement(5, [3]));
+  assert.equal(shop.runOne(order(inSession(3), "buy", named("Lamp", 1))).kind, "placed");
+  assert.equal(shop.runOne(order(inSession(3), "buy", named("Lamp", 1))).kind, "replayed");
+  assert.equal(shop.runOne(order(inSession(2), "buy", named("Lamp", 1))).kind, "too-old");
+});
+
+test("a delayed acknowledgement does not reopen a sequence", () => {
+  const shop = openShop();
+  const command = order(inSession(3), "buy", named("Lamp", 1));
+  shop.runOne(command);
+  shop.runOne(acknowledgement(5, []));
+  shop.runOne(acknowledgement(4, [3]));
+  shop.runOne(acknowledgement(5, [3]));
+  shop.runOne(acknowledgement(6, [3]));
+  assert.equal(shop.runOne(command).kind, "too-old");
+});
+
+test("an older acknowledgement does not undo a newer one", () => {
+  const shop = openShop();
+  shop.run([acknowledgement(5), acknowledgement(2)]);
+  assert.equal(shop.runOne(order(inSession(4), "buy", named("Lamp", 1))).kind, "too-old");
+  assert.equal(shop.runOne(order(inSession(5), "buy", named("Lamp", 1))).kind, "placed");
+});
+
+test("an acknowledgement of an unknown session is harmless", () => {
+  const shop = openShop();
+  assert.equal(shop.runOne(acknowledgement(9, [], 50)).kind, "done");
+});
+
+test("an acknowledgement far beyond every sequence is as cheap as a close one", () => {
+  const shop = openShop();
+  shop.runOne(order(inSession(0), "buy", named("Lamp", 1)));
+  shop.runOne(acknowledgement(Number.MAX_SAFE_INTEGER));
+  assert.equal(shop.sessionAnswers.size, 0);
+});
+
+test("an answer that an entry both creates and forgets is in neither list", () => {
+  const shop = openShop();
+  const { rows } = shop.run([
+    order(inSession(0), "buy", named("Lamp", 1)),
+    order(inSession(1), "buy", named("Lamp", 1)),
+    acknowledgement(1),
+  ]);
+  assert.deepEqual(rows.forgotten, []);
+  assert.deepEqual(
+    rows.answers.map((answer) => answer.position),
+    [4],
+  );
+  assert.equal(shop.recomputedHash(), openHash(shop));
+});
+
+function openHash(shop: Shop): string {
+  const { hash } = marketState(shop.market).counters;
+  return [...hash]
+    .reverse()
+    .map((word) => word.toString(16).padStart(8, "0"))
+    .join("");
+}
+
+test("a session idle for longer than the lifetime is closed at a tick, with its answers", () => {
+  const shop = openShop();
+  shop.run([order(inSession(0), "buy", named("Lamp", 1)), { kind: "open-session" }]);
+  const next = later(shop, answerLifetimeTicks + 3_600 - (answerLifetimeTicks % 3_600) - 1);
+  next.run([order(inSession(0, 4), "buy", named("Lamp", 1)), tick]);
+  assert.deepEqual(next.closed, [2]);
+  assert.deepEqual(next.lastRows?.forgotten, [{ session: 2, sequence: 0 }]);
+  assert.equal(next.runOne(order(inSession(1), "buy", named("Lamp", 1))).kind, "too-old");
+  assert.equal(next.runOne(order(inSession(1, 4), "buy", named("Lamp", 1))).kind, "placed");
+});
+
+test("a session idle for exactly the lifetime stays open", () => {
+  const next = later(openShop(), answerLifetimeTicks - 1);
+  next.runOne(tick);
+  assert.deepEqual(next.closed, []);
+});
+
+test("at the limit on sessions, the one idle for longest is closed", () => {
+  const shop = openShop();
+  shop.run(Array.from({ length: sessionsMax - 1 }, () => ({ kind: "open-session" }) as const));
+  assert.deepEqual(shop.closed, []);
+  shop.run([tick, acknowledgement(0, [], 2), { kind: "open-session" }]);
+  assert.deepEqual(shop.closed, [3]);
+  assert.equal(shop.market.sessions.size, sessionsMax);
+  assert.ok(shop.market.sessions.has(sessionId(2)));
+});
+
+test("an item whose name is taken in any spelling, or whose stock is beyond the market's, is refused", () => {
+  const shop = openShop(goods);
+  const { replies } = shop.run([
+    { kind: "add-item", id: underKey(1), item: { name: "lAMP", priceMinor: 1, quantity: 1 } },
+    { kind: "add-item", id: underKey(2), item: { name: "Kite", priceMinor: 1, quantity: 101 } },
+  ]);
+  assert.deepEqual(
+    replies.map((reply) => reply.kind === "refused" && reply.refusal),
+    [
+      { reason: "name-taken", name: "lAMP" },
+      { reason: "out-of-range", what: "quantity" },
+    ],
+  );
+});

@@ -1,0 +1,185 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { ByteReader, ByteWriter, DecodeError } from "../../lib/bytes.ts";
+import { type Codec, optional, string, varint } from "../../lib/codec.ts";
+import { position, ticks } from "../../lib/units.ts";
+import { change } from "../changes/change.ts";
+import { ruleSet } from "../rules.ts";
+import { type Outcome, type ReplyKind, refusal, reply, type StoredReply } from "../state/reply.ts";
+import { cells, values } from "../tables/sample-tables.test-support.ts";
+import { type CommandKind, command, noItems, nothing, outsideBody } from "./command.ts";
+import type { Feature } from "./feature.ts";
+import { query } from "./query.ts";
+import { assemble } from "./schema.ts";
+
+const replyOf = (kind: string, code: number): ReplyKind =>
+  reply({ kind, code, fields: {}, remembered: "reply", describe: () => kind });
+const changeOf = (kind: string, code: number) =>
+  change({ kind, code, fields: {}, personal: undefined, movements: () => [], show: () => ({ number: 0 }) });
+const queryOf = (kind: string, code: number) => query({ kind, code, fields: {}, row: string, run: () => [] });
+
+function commandOf(kind: string, code: number, more: Partial<CommandKind> = {}): CommandKind {
+  const described = command({
+    ...{ kind, code, since: 1, from: "frontend", loads: nothing, affects: noItems, work: 1 },
+    body: { text: string, limit: outsideBody(varint()) },
+    later: { code: code + 100, body: { author: optional(1, string) } },
+    ...{ replies: [], refusals: [], changes: [], decide() {}, describe: () => kind },
+  });
+  return { ...described, ...more };
+}
+
+function featureOf(name: string, parts: Partial<Feature>): Feature {
+  return { name, tables: [], commands: [], queries: [], ...parts };
+}
+
+const noted = replyOf("noted", 50);
+const tooLong = refusal("too-long", 50, { length: varint() }, ({ length }) => `${length} letters`);
+const noteAdded = changeOf("note-added", 50);
+const gauge = { help: "", of: () => 0 };
+const notes = featureOf("notes", {
+  rules: ruleSet({ notesMax: 1 }, { 3: { notesMax: 2 } }),
+  tables: [{ ...values, since: 2, later: { column: ["note_columns", "line", "column"] } }],
+  commands: [commandOf("note", 50, { replies: [noted], refusals: [tooLong], changes: [noteAdded] })],
+  queries: [queryOf("notes", 50)],
+  gauges: { bazaar_notes: gauge },
+});
+const schema = assemble([notes]);
+
+/** A second feature with one command. */
+const commanding = (more: Partial<CommandKind>): Partial<Feature> => ({
+  commands: [commandOf("other", 51, more)],
+});
+const assembleWith = (parts: Partial<Feature>) => assemble([notes, featureOf("others", parts)]);
+
+function bytesOf<T>(codec: Codec<T>, value: T): Uint8Array {
+  const writer = new ByteWriter(64);
+  codec.write(writer, value);
+  const bytes = writer.copy();
+  const reader = new ByteReader(bytes);
+  assert.deepEqual(codec.read(reader), value);
+  reader.end();
+  return bytes;
+}
+
+const note = { kind: "note", text: "a", limit: 7 };
+const signedNote = { ...note, author: "b" };
+
+test("a command begins with its code, or with that of its later fields if it has any", () => {
+  assert.deepEqual([...bytesOf(schema.command, note)], [50, 1, 97, 7]);
+  assert.deepEqual([...bytesOf(schema.command, signedNote)], [150, 1, 97, 7, 1, 1, 98]);
+  assert.equal(schema.kindOf(signedNote), notes.commands[0]);
+});
+
+test("what no feature describes is refused", () => {
+  for (const codec of [schema.command, schema.reply])
+    assert.throws(() => codec.read(new ByteReader(Uint8Array.of(51, 0, 0))), DecodeError);
+  assert.throws(() => schema.kindOf({ kind: "other" }), /other/);
+  assert.throws(() => schema.tableNamed("cells"), /cells/);
+});
+
+test("a body's hash covers the kind and later fields, and nothing outside the body", () => {
+  const both = assembleWith(commanding({}));
+  const hashWith = (fields: object) => both.bodyHash({ ...note, ...fields });
+  assert.deepEqual(hashWith({ limit: 8 }), hashWith({}));
+  for (const fields of [{ text: "b" }, { author: "b" }, { kind: "other" }])
+    assert.notDeepEqual(hashWith(fields), hashWith({}));
+});
+
+test("every outcome can be remembered and replayed", () => {
+  const refused = { kind: "refused", position: position(3), refusal: { reason: "too-long", length: 9 } };
+  const outcomes = [
+    { kind: "order", number: 4 },
+    { kind: "cancellation", number: 4 },
+    { kind: "reply", reply: { kind: "noted", position: 3 } },
+    { kind: "reply", reply: refused },
+  ] as Outcome[];
+  const hashes = outcomes.map((outcome) => {
+    const id = { kind: "key", key: [1, 2, 3, 4] } as const;
+    const answer: StoredReply = { id, body: [5, 6, 7, 8], tick: ticks(2), position: position(3), outcome };
+    const replayed = { kind: "replayed", position: position(4), answer };
+    bytesOf(schema.reply, replayed);
+    return schema.answerHash(answer).join();
+  });
+  assert.equal(new Set(hashes).size, outcomes.length);
+  assert.equal(schema.kindOfReply(refused).describe(refused), "refused, too-long: 9 letters");
+});
+
+test("the journal can hold the changes of commands and of ticks", () => {
+  const tick = { changes: [changeOf("ticked", 51)], affects: noItems, run() {} };
+  const entries = [{ kind: "note-added" }, { kind: "ticked" }];
+  bytesOf(assembleWith({ tick }).journalRow, { position: position(1), at: 0, entries });
+});
+
+test("the latest version of the rules is the newest that a table, a command or a set of rules names", () => {
+  const next = schema.latestRules + 1;
+  const newer = [
+    { tables: [{ ...cells, since: next }] },
+    commanding({ since: next }),
+    { rules: ruleSet({}, { [next]: {} }) },
+  ];
+  for (const parts of newer) assert.equal(assembleWith(parts).rulesOf(next).version, next);
+  for (const version of [0, next]) assert.throws(() => schema.rulesOf(version), /unknown rules version/);
+});
+
+test("a rule keeps its value until a version changes it", () => {
+  const limits = [1, 2, 3, 4].map((version) => Reflect.get(schema.rulesOf(version), "notesMax"));
+  assert.deepEqual(limits, [1, 1, 2, 2]);
+});
+
+test("the kernel's tables come first, then older tables before newer ones", () => {
+  const names = assembleWith({ tables: [cells] }).tables.map(({ name }) => name);
+  assert.deepEqual(names, ["items", "sessions", "cells", "values"]);
+});
+
+test("commands may share a reply, a refusal and a change", () => {
+  const shared = assembleWith(commanding({ replies: [noted], refusals: [tooLong], changes: [noteAdded] }));
+  assert.equal(shared.kindOfReply({ kind: "noted", position: position(1) }), noted);
+});
+
+const conflicts: readonly (readonly [what: string, parts: Partial<Feature>, message: RegExp])[] = [
+  ["the name of another feature", { name: "notes" }, /feature notes is taken/],
+  ["a table's code", { tables: [{ ...cells, code: values.code }] }, /code 201 is taken/],
+  ["the code of the journal's hashes", { tables: [{ ...cells, code: 6 }] }, /code 6 is taken/],
+  ["a table's code above 255", { tables: [{ ...cells, code: 256 + 201 }] }, /457 of cells is above 255/],
+  ["a table's name", { tables: [{ ...cells, name: "items" }] }, /table items is taken/],
+  [
+    "a table named like a part of the state",
+    { tables: [{ ...cells, name: "counters" }] },
+    /counters is taken/,
+  ],
+  [
+    "the SQL table of a later field",
+    { tables: [{ ...cells, later: { value: ["note_columns", "line", "value"] } }] },
+    /table note_columns is taken/,
+  ],
+  ["a rule's name", { rules: ruleSet({ notesMax: 5 }) }, /notesMax is taken/],
+  ["a rule named `version`", { rules: ruleSet({ version: 5 }) }, /version is taken/],
+  ["a gauge's name", { gauges: { bazaar_notes: gauge } }, /bazaar_notes is taken/],
+  ["a command's code", { commands: [commandOf("other", 50)] }, /command: the code 50 of other/],
+  [
+    "the code of a command's later fields",
+    commanding({ code: 150, body: commandOf("other", 51).body }),
+    /code 150/,
+  ],
+  ["a command's name", { commands: [commandOf("note", 51)] }, /note is described twice/],
+  ["the name of a kernel's command", { commands: [commandOf("tick", 51)] }, /tick is described twice/],
+  ["a reply's code", commanding({ replies: [replyOf("other", 50)] }), /code 50 of other/],
+  ["the code of a kernel's reply", commanding({ replies: [replyOf("other", 4)] }), /code 4 of replayed/],
+  ["the code of a remembered order", commanding({ replies: [replyOf("other", 0)] }), /code 0 of other/],
+  [
+    "the code of a remembered cancellation",
+    commanding({ replies: [replyOf("other", 9)] }),
+    /code 9 of other/,
+  ],
+  ["a reply's name", commanding({ replies: [replyOf("noted", 51)] }), /noted is described twice/],
+  ["a refusal's code", commanding({ refusals: [refusal("other", 50, {})] }), /refusal: the code 50 of other/],
+  ["a change's code", commanding({ changes: [changeOf("other", 50)] }), /change: the code 50 of other/],
+  ["a query's code", { queries: [queryOf("other", 50)] }, /query: the code 50 of other/],
+  ["a query's name", { queries: [queryOf("notes", 51)] }, /notes is described twice/],
+];
+
+for (const [what, parts, message] of conflicts) {
+  test(`a second feature cannot have ${what}`, () => {
+    assert.throws(() => assembleWith(parts), message);
+  });
+}

@@ -1,0 +1,277 @@
+/** Joins the descriptions of the kernel and of all features into the codecs and look-ups that processes use. */
+
+import { assert, present } from "../../lib/assert.ts";
+import { ByteWriter, DecodeError } from "../../lib/bytes.ts";
+import { type Codec, list, type Member, record, union, varint } from "../../lib/codec.ts";
+import type { Hash128 } from "../../lib/hash128.ts";
+import { orderNumber, type Position, type Ticks } from "../../lib/units.ts";
+import type { Actor } from "../changes/actor.ts";
+import { acted, actor, actorCode, withActors } from "../changes/actor.ts";
+import type { AnyChange, ChangeKind } from "../changes/change.ts";
+import { orderCancelled, orderPlaced } from "../changes/order-changes.ts";
+import { kernelRules, type RuleSet, ruleVersions } from "../rules.ts";
+import type { Refused } from "../state/reply.ts";
+import {
+  type AnyRefusal,
+  type AnyReply,
+  type Outcome,
+  plainReplies,
+  type ReplyKind,
+  refusedReply,
+  reply,
+  type StoredReply,
+} from "../state/reply.ts";
+import type { MarketState } from "../state/state.ts";
+import type { StateSchema } from "../state/state-schema.ts";
+import { itemsTable, sessionsTable } from "../tables/rows.ts";
+import { rowHash, type Table } from "../tables/table.ts";
+import { commandPosition, hash } from "../values/field-codecs.ts";
+import { answerId } from "../values/request-id.ts";
+import type { AnyCommand, CommandKind } from "./command.ts";
+import type { Feature, GateRules } from "./feature.ts";
+import { kernelCommands } from "./kernel-commands.ts";
+import type { QueryKind } from "./query.ts";
+
+export interface Schema extends StateSchema {
+  readonly features: readonly Feature[];
+  readonly commands: readonly CommandKind[];
+  readonly queries: readonly QueryKind[];
+  /** Self-delimiting. Reading throws `DecodeError` for anything that `apply` cannot process. */
+  readonly command: Codec<AnyCommand>;
+  readonly reply: Codec<AnyReply>;
+  kindOf(command: AnyCommand): CommandKind;
+  kindOfReply(reply: AnyReply): ReplyKind;
+  readonly gate: GateRules | undefined;
+  /** Whether it is a refusal that is not remembered. */
+  isTransient(reply: AnyReply): boolean;
+  /** The hash of what the client requested. */
+  bodyHash(command: AnyCommand): Hash128;
+}
+
+const byKind = ({ kind }: { readonly kind: string }): string => kind;
+
+/** Returns a function that finds a description by its name. */
+function finder<T extends { readonly name: string }>(described: readonly T[]): (name: string) => T {
+  const byName = new Map(described.map((each) => [each.name, each]));
+  return (name) => present(byName.get(name), name);
+}
+
+/** The newest version that any description names. A `since` that is a function names none, so a set of rules must. */
+function latestRulesOf(features: readonly Feature[]): number {
+  const versions = [kernelRules, ...features.flatMap(({ rules }) => rules ?? [])].flatMap(({ changes }) =>
+    Object.keys(changes),
+  );
+  const parts = features.flatMap(({ tables, commands }) => [...tables, ...commands]);
+  return Math.max(
+    ...versions.map(Number),
+    ...parts.map(({ since }) => (typeof since === "number" ? since : 1)),
+  );
+}
+
+/** The first byte of an outcome that is an order's number. Replies use the other codes. */
+const numberCodes = { order: 0, cancellation: 9 } as const;
+
+function answerCodec(replies: readonly ReplyKind[]): Codec<StoredReply> {
+  const remembered = replies.filter((each) => each.remembered === "reply");
+  for (const { name, code } of remembered)
+    assert(
+      code !== numberCodes.order && code !== numberCodes.cancellation,
+      `an answer: the code ${code} of ${name} is taken`,
+    );
+  const written = union("an answer", byKind, remembered);
+  const outcome: Codec<Outcome> = {
+    write(writer, value) {
+      if (value.kind === "reply") return written.write(writer, value.reply);
+      writer.u8(numberCodes[value.kind]);
+      writer.varint(value.number);
+    },
+    read(reader) {
+      const code = reader.u8();
+      if (code === numberCodes.order) return { kind: "order", number: orderNumber(reader.varint()) };
+      if (code === numberCodes.cancellation)
+        return { kind: "cancellation", number: orderNumber(reader.varint()) };
+      const found = remembered.find((each) => each.code === code);
+      if (found === undefined) throw new DecodeError(`an answer of unknown kind ${code}`);
+      return { kind: "reply", reply: found.codec.read(reader) };
+    },
+  };
+  return record("an answer", {
+    id: answerId,
+    body: hash,
+    tick: varint<Ticks>(),
+    position: varint<Position>(),
+    outcome,
+  });
+}
+
+function replyParts(
+  commands: readonly CommandKind[],
+  gate: GateRules | undefined,
+): Pick<Schema, "answer" | "answerHash" | "reply" | "kindOfReply" | "isTransient"> {
+  const refusals = [...commands.flatMap((each) => each.refusals), ...(gate ? [gate.refusal] : [])];
+  const refusalNamed = finder(refusals);
+  const describe = (refusal: AnyRefusal): string => {
+    const detail = refusalNamed(refusal.reason).describe?.(refusal);
+    return detail === undefined ? refusal.reason : `${refusal.reason}: ${detail}`;
+  };
+  const refused = refusedReply(
+    union("a refusal", ({ reason }) => reason, refusals),
+    describe,
+  );
+  const decided: readonly ReplyKind[] = [refused, ...commands.flatMap((each) => each.replies)];
+  const answer = answerCodec(decided);
+  const replayed = reply({
+    kind: "replayed",
+    code: 4,
+    fields: { answer },
+    remembered: "never",
+    describe: (each) => `answered before, at position ${each.answer.position}`,
+  });
+  const replies: readonly ReplyKind[] = [...decided, replayed, ...plainReplies];
+  const replyNamed = finder(replies);
+  const kindOfReply = ({ kind }: AnyReply): ReplyKind => replyNamed(kind);
+  const isTransient = (reply: AnyReply): boolean =>
+    reply.kind === "refused" && refusalNamed((reply as Refused).refusal.reason).isTransient === true;
+  return {
+    answer,
+    answerHash: rowHash(3, answer),
+    reply: union("a reply", byKind, replies),
+    kindOfReply,
+    isTransient,
+  };
+}
+
+function changeParts(
+  changes: readonly ChangeKind[],
+): Pick<Schema, "journalRow" | "journalHash" | "changeRow" | "movements" | "personalField" | "kindOfChange"> {
+  const listOf = (kinds: readonly Member<AnyChange>[]) => list(union("a change", byKind, kinds), 1);
+  const recorded = changes.filter((each) => each !== orderPlaced && each !== orderCancelled);
+  const journalRow = record("a row of the journal", {
+    position: commandPosition,
+    at: varint(),
+    entries: listOf(recorded),
+  });
+  const changeNamed = finder(changes);
+  return {
+    journalRow,
+    journalHash: rowHash(6, journalRow),
+    changeRow: record("a row of the feed", {
+      position: varint<Position>(),
+      at: varint(),
+      changes: listOf(changes),
+    }),
+    movements: (change) => changeNamed(change.kind).movements(change),
+    kindOfChange: (change) => changeNamed(change.kind),
+    personalField: (change) => changeNamed(change.kind).personal,
+  };
+}
+
+/** The hashes of orders, answers, cancellations and the journal begin with these. */
+const appendOnlyCodes = [2, 3, 4, 6];
+
+/** A `MarketState` has these fields beside one for each table. */
+const stateFields = ["definition", "sessionAnswers", "counters"] satisfies (keyof MarketState)[];
+
+/** Checks the names and codes that no `union` checks. */
+function assertDistinct(
+  features: readonly Feature[],
+  tables: readonly Table[],
+  ruleSets: readonly RuleSet[],
+): void {
+  for (const { name, code = 0 } of tables) assert(code <= 0xff, `the code ${code} of ${name} is above 255`);
+  const namesByKind: Readonly<Record<string, readonly (string | number)[]>> = {
+    feature: features.map(({ name }) => name),
+    "table code": [...appendOnlyCodes, ...tables.flatMap(({ code }) => code ?? [])],
+    table: [
+      ...stateFields,
+      ...tables.flatMap(({ name, later = {} }) => [name, ...Object.values(later).map(([own]) => own)]),
+    ],
+    rule: ["version", ...ruleSets.flatMap(({ first }) => Object.keys(first))],
+    subcommand: features.flatMap(({ subcommands = {} }) => Object.keys(subcommands)),
+    setting: features.flatMap(({ settings = {} }) => Object.keys(settings)),
+    event: features.flatMap(({ events = {} }) => Object.keys(events)),
+    gauge: features.flatMap(({ gauges = {} }) => Object.keys(gauges)),
+  };
+  for (const [kind, names] of Object.entries(namesByKind)) {
+    const repeated = names.find((each, i) => names.indexOf(each) < i);
+    assert(repeated === undefined, `the ${kind} ${repeated} is taken`);
+  }
+}
+
+function guarded(kind: CommandKind, { guards }: Feature): CommandKind {
+  const guard = guards?.[kind.name];
+  if (guard === undefined) return kind;
+  return {
+    ...kind,
+    refusals: [...kind.refusals, ...guard.refusals],
+    decide: (transaction, command) =>
+      guard.decide(transaction, command, (passed) => kind.decide(transaction, passed) as object),
+  };
+}
+
+/** Throws if two descriptions have the same name or code. */
+export function assemble(features: readonly Feature[]): Schema {
+  const latestRules = latestRulesOf(features);
+  const ruleSets = [kernelRules, ...features.flatMap(({ rules }) => rules ?? [])];
+  const versions = ruleVersions(ruleSets, latestRules);
+  const featureTables = features.flatMap((feature) => feature.tables).sort((a, b) => a.since - b.since);
+  const tables = [itemsTable, sessionsTable, ...featureTables];
+  assertDistinct(features, tables, ruleSets);
+  const queries = features.flatMap((each) => each.queries);
+  // Built only for its checks: protocol/reads/read-request.ts encodes these queries together with the kernel's.
+  union("a query", byKind, queries);
+  const commands: readonly CommandKind[] = [
+    ...kernelCommands(features, latestRules),
+    ...features.flatMap((each) => each.commands).map((kind) => features.reduce(guarded, kind)),
+  ];
+  assert(
+    commands.every(({ code, other }) => code !== actorCode && other?.code !== actorCode),
+    `a command: the code ${actorCode} is taken`,
+  );
+  const gate = features.find((feature) => feature.gate !== undefined)?.gate;
+  const commandNamed = finder(commands);
+  const body = union(
+    "a command",
+    byKind,
+    commands.map((each) => each.body),
+  );
+  const scratch = new ByteWriter(4_096);
+  return {
+    features,
+    latestRules,
+    rulesOf(version) {
+      const rules = versions[version - 1];
+      assert(
+        rules !== undefined,
+        () => `unknown rules version ${version}: this program knows versions 1 to ${latestRules}`,
+      );
+      return rules;
+    },
+    tables,
+    featureTables,
+    tableNamed: finder(tables),
+    commands,
+    queries,
+    command: withActors(union("a command", byKind, commands)),
+    kindOf: ({ kind }) => commandNamed(kind),
+    bodyHash(command) {
+      scratch.reset();
+      body.write(scratch, command);
+      // The key is left out, so that a request can be repeated with another one.
+      if ((command.by?.buyer ?? command.by?.note) !== undefined) {
+        const { key: _, ...others } = command.by as Actor;
+        actor.write(scratch, others);
+      }
+      return scratch.hash();
+    },
+    gate,
+    ...replyParts(commands, gate),
+    ...changeParts(
+      [
+        ...commands,
+        ...features.flatMap(({ tick, onStockReleased }) => [tick ?? [], onStockReleased ?? []].flat()),
+        { changes: [acted] },
+      ].flatMap((each) => each.changes),
+    ),
+  };
+}

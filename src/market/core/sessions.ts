@@ -1,0 +1,99 @@
+/**
+ * Sessions of front-ends: opening, acknowledging, and closing when idle. Their answers are kept in memory, so every
+ * part of a session is bounded, and the oldest part is dropped at the limit. A request whose answer was dropped
+ * gets `too-old`. It is never applied a second time.
+ */
+import type { SessionId } from "../../lib/units.ts";
+import { sessionId } from "../../lib/units.ts";
+import type { Session } from "../state/market.ts";
+import { allAnswers, emptyAnswers } from "../state/session-answers.ts";
+import type { Transaction } from "../state/transaction.ts";
+import { closeSession, forgetInSession, recordSessionChange } from "../state/transaction.ts";
+import type { SessionRow } from "../tables/rows.ts";
+
+/** The session's id is the command's position. */
+export function openSession(transaction: Transaction): SessionId {
+  const { market } = transaction;
+  if (market.sessions.size >= market.rules.sessionsMax) closeLongestIdle(transaction);
+  const id = sessionId(market.position);
+  const session: Session = {
+    id,
+    below: 0,
+    open: [],
+    tick: market.ticks,
+    answers: emptyAnswers(),
+    inTransaction: false,
+  };
+  market.sessions.set(id, session);
+  recordSessionChange(transaction, session);
+  return id;
+}
+
+function closeLongestIdle(transaction: Transaction): void {
+  let idlest: Session | undefined;
+  // Ids ascend, so the oldest of equally idle sessions is found first.
+  for (const session of transaction.market.sessions.values()) {
+    if (idlest === undefined || session.tick < idlest.tick) idlest = session;
+  }
+  if (idlest !== undefined) closeSession(transaction, idlest);
+}
+
+export function closeIdleSessions(transaction: Transaction): void {
+  const { market } = transaction;
+  if (market.ticks % market.rules.idleCheckTicks !== 0) return;
+  for (const session of [...market.sessions.values()]) {
+    if (market.ticks - session.tick > market.rules.answerLifetimeTicks) closeSession(transaction, session);
+  }
+}
+
+/** Record that the session is in use. */
+export function touchSession(transaction: Transaction, session: Session): void {
+  if (session.tick === transaction.market.ticks) return;
+  session.tick = transaction.market.ticks;
+  recordSessionChange(transaction, session);
+}
+
+export function acknowledge(transaction: Transaction, command: Omit<SessionRow, "tick">): void {
+  const session = transaction.market.sessions.get(command.session);
+  if (session === undefined) return;
+  touchSession(transaction, session);
+  if (command.below >= session.below) acknowledgeBelow(transaction, session, command.below, command.open);
+}
+
+/** Enforce the limit on the session's answers. */
+export function limitAnswers(transaction: Transaction, session: Session): void {
+  if (session.answers.size <= transaction.market.rules.sessionAnswersMax) return;
+  const held = allAnswers(session.answers);
+  const below = held[Math.floor(held.length / 4)]?.sequence ?? session.below;
+  if (below > session.below) acknowledgeBelow(transaction, session, below, session.open);
+}
+
+/**
+ * Forget every answer below `below`, except those in `open`. A sequence that was acknowledged stays acknowledged:
+ * if a delayed acknowledgement reopened it, its request could be applied twice.
+ */
+function acknowledgeBelow(
+  transaction: Transaction,
+  session: Session,
+  below: number,
+  open: readonly number[],
+): void {
+  const wasOpen = new Set(session.open);
+  const stillOpen = open.filter((sequence) => sequence >= session.below || wasOpen.has(sequence));
+  const kept = new Set(stillOpen);
+  if (below - session.below <= session.answers.size) {
+    for (const sequence of session.open)
+      if (!kept.has(sequence)) forgetInSession(transaction, session, sequence);
+    for (let sequence = session.below; sequence < below; sequence++) {
+      if (!kept.has(sequence)) forgetInSession(transaction, session, sequence);
+    }
+  } else {
+    // The range is larger than the number of answers, so iterate over the answers.
+    for (const { sequence } of allAnswers(session.answers)) {
+      if (sequence < below && !kept.has(sequence)) forgetInSession(transaction, session, sequence);
+    }
+  }
+  session.below = below;
+  session.open = stillOpen;
+  recordSessionChange(transaction, session);
+}

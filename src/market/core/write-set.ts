@@ -1,0 +1,114 @@
+/**
+ * The items that a log entry may change, determined before it is applied. Lease holders must drop these items from their
+ * caches before the entry is committed. So a write set may include too much, but never too little.
+ */
+import type { ItemId, OrderNumber } from "../../lib/units.ts";
+import type { ItemReference } from "../items/item-reference.ts";
+import { lookUpByCleanName, lookUpItem } from "../items/item-table.ts";
+import type { Market } from "../state/market.ts";
+import { newOrderNumber } from "../state/order-numbers.ts";
+
+/** What commands will do that are appended and not yet applied. The market does not show their effects yet. */
+export interface Forecast {
+  ticks: number;
+  /** Commands that may add items, or give an item a sku. */
+  additions: number;
+  /** Commands that may rename an item. */
+  renames: number;
+  /** Commands after which a change of one item may change others than now, such as a change of its `uses`. */
+  relinks: number;
+  /** Reservations whose items these commands may replace, each by the first word of its id. */
+  readonly revised: number[];
+  /** Commands that may create an order. */
+  orders: number;
+  /** The ticks until the first timer that these commands set moves units, as an expiry does; infinite if they set none. */
+  shortestTimer: number;
+}
+
+export function sumForecasts(forecasts: Iterable<Readonly<Forecast>>): Forecast {
+  const counts = { ticks: 0, additions: 0, renames: 0, relinks: 0, orders: 0 };
+  const sum: Forecast = { ...counts, revised: [], shortestTimer: Number.POSITIVE_INFINITY };
+  for (const { ticks, additions, renames, relinks, revised, orders, shortestTimer } of forecasts) {
+    sum.relinks += relinks;
+    for (const row of revised) sum.revised.push(row);
+    sum.ticks += ticks;
+    sum.additions += additions;
+    sum.renames += renames;
+    sum.orders += orders;
+    sum.shortestTimer = Math.min(sum.shortestTimer, shortestTimer);
+  }
+  return sum;
+}
+
+export class WriteSet {
+  /** Before the entry, and before the other unapplied ones. */
+  readonly market: Market;
+  /** Of this entry's commands so far. */
+  readonly forecast: Forecast = sumForecasts([]);
+  readonly items = new Set<ItemId>();
+  /** Whether lists of items may change, and which items exist. */
+  lists = false;
+  /** Whether anything may change. */
+  all = false;
+  readonly #earlier: Readonly<Forecast>;
+  readonly #itemsOfOrder: (order: OrderNumber) => readonly ItemId[] | undefined;
+
+  /** `itemsOfOrder` returns `undefined` if they are unknown. */
+  constructor(
+    market: Market,
+    earlier: Forecast,
+    itemsOfOrder: (order: OrderNumber) => readonly ItemId[] | undefined,
+  ) {
+    this.market = market;
+    this.#earlier = earlier;
+    this.#itemsOfOrder = itemsOfOrder;
+  }
+
+  /** The market's tick when the current command is applied. */
+  get tick(): number {
+    return this.market.ticks + this.#earlier.ticks + this.forecast.ticks;
+  }
+
+  /** Of all unapplied commands before the current one. */
+  get shortestTimer(): number {
+    return Math.min(this.#earlier.shortestTimer, this.forecast.shortestTimer);
+  }
+
+  /** Whether any unapplied command before the current one may do this. */
+  isPending(what: "additions" | "renames" | "relinks"): boolean {
+    return this.#earlier[what] + this.forecast[what] > 0;
+  }
+
+  /** Whether an unapplied command before the current one may replace the items of this reservation. */
+  isRevised(row: number): boolean {
+    return this.#earlier.revised.includes(row) || this.forecast.revised.includes(row);
+  }
+
+  /**
+   * Adds the item and those that it uses. An item that is not found now does not exist, and then nothing changes, or it is being added. While items are being
+   * added, only an exact name is certain, because a new item may match better, or take the sku. While items are being
+   * renamed, only ids are certain.
+   */
+  addItem(reference: ItemReference): void {
+    if (this.isPending("relinks")) this.all = true;
+    if (this.all) return;
+    const mayBeRenamed = this.isPending("renames");
+    const mayBeNew = mayBeRenamed || this.#earlier.additions + this.forecast.additions > 0;
+    const isUncertain = reference.kind === "sku" ? mayBeNew : reference.kind === "name" && mayBeRenamed;
+    const item = isUncertain
+      ? undefined
+      : (mayBeNew ? lookUpItem : lookUpByCleanName)(this.market, reference);
+    if (item !== undefined) this.items.add(item.id);
+    else if (mayBeNew) this.all = true;
+    if (item?.links?.uses !== undefined) for (const { id } of item.links.uses) this.items.add(id);
+  }
+
+  /** The order must be the first that the command loads. */
+  addItemsOfOrder(order: OrderNumber): void {
+    // No such order can exist yet, so the command changes nothing.
+    if (order >= newOrderNumber(this.market) + this.#earlier.orders + this.forecast.orders) return;
+    const items = this.#itemsOfOrder(order);
+    if (items === undefined) this.all = true;
+    else for (const item of items) this.items.add(item);
+  }
+}

@@ -1,0 +1,117 @@
+/** Encodings of market definitions. They are canonical, because `definitionHash` is computed over them. */
+
+import { ByteWriter, DecodeError } from "../../lib/bytes.ts";
+import type { Fields } from "../../lib/codec.ts";
+import {
+  type Codec,
+  checked,
+  constant,
+  flag,
+  integer,
+  list,
+  optional,
+  record,
+  varint,
+} from "../../lib/codec.ts";
+import type { Hash128 } from "../../lib/hash128.ts";
+import { productRequest, usesRequest } from "../items/item-links.ts";
+import { locationName, perLocation } from "../items/item-stock.ts";
+import { itemTerms } from "../items/item-terms.ts";
+import { itemName, price, text } from "../values/field-codecs.ts";
+import { requestLimits } from "../values/request-limits.ts";
+import { decimalsMax } from "./currency.ts";
+import type { ItemDefinition, LocationDefinition, MarketDefinition, Side } from "./definition.ts";
+import { type DefinitionProblem, validateDefinition, validateItem } from "./definition-validation.ts";
+
+function firstProblem([first]: readonly DefinitionProblem[]): string | undefined {
+  return first && `a definition whose ${first.path} ${first.problem}`;
+}
+
+const stock = integer(0, requestLimits.stockMax, "a stock");
+
+export const locationFields = { name: locationName, sells: flag(1) } satisfies Fields<LocationDefinition>;
+
+const uncheckedItem = record("an item", {
+  name: itemName,
+  title: optional(1, text("a title")),
+  topic: optional(2, text("a topic")),
+  sku: optional(4, text("a sku")),
+  terms: optional(8, itemTerms),
+  priceMinor: price,
+  quantity: stock,
+  product: optional(16, productRequest),
+  uses: optional(32, usesRequest),
+  hasNoStock: optional(64, constant(true)),
+  stocks: optional(128, perLocation(record("a stock", { location: locationName, quantity: stock }))),
+} satisfies Fields<ItemDefinition>);
+
+export const itemDefinition: Codec<ItemDefinition> = checked(uncheckedItem, (item) =>
+  firstProblem(validateItem(item)),
+);
+
+const itemsOf = (codec: Codec<ItemDefinition>): Codec<readonly ItemDefinition[]> =>
+  list(codec, 0, requestLimits.itemsMax, "a number of items");
+
+/** Each item is valid, but they are not checked against each other. */
+export const itemDefinitions = itemsOf(itemDefinition);
+
+const canBuy = 1;
+const canSell = 2;
+const sellFirst = 4;
+
+const sides: Codec<readonly Side[]> = {
+  flags: canBuy | canSell | sellFirst,
+  flagsOf: (value) =>
+    (value.includes("buy") ? canBuy : 0) |
+    (value.includes("sell") ? canSell : 0) |
+    (value.length === 2 && value[0] === "sell" ? sellFirst : 0),
+  write() {},
+  read(_, flags = 0) {
+    const buy: readonly Side[] = flags & canBuy ? ["buy"] : [];
+    const sell: readonly Side[] = flags & canSell ? ["sell"] : [];
+    if ((flags & sellFirst) === 0) return [...buy, ...sell];
+    if (buy.length + sell.length < 2)
+      throw new DecodeError("a flag for the order of sides, but fewer than two sides");
+    return ["sell", "buy"];
+  },
+};
+
+const withoutLocations = record("a definition", {
+  name: text("a market's name"),
+  resource: text("a resource"),
+  currency: text("a currency"),
+  sides,
+  decimals: optional(64, integer(0, decimalsMax, "a number of decimals")),
+  restock: optional(8, record("a restock rule", { everyTicks: varint(), when: varint(), to: varint() })),
+  maxQuantity: optional(16, varint()),
+  maxPerOrder: optional(32, varint()),
+  itemCount: optional(128, varint()),
+  items: itemsOf(uncheckedItem),
+} satisfies Fields<Omit<MarketDefinition, "locations">>);
+
+const locations = perLocation(record("a location", locationFields));
+
+/** All flags are taken. So locations come first, after a 0: no definition has those flags, because it has a side. */
+export const marketDefinition: Codec<MarketDefinition> = checked<MarketDefinition>(
+  {
+    write(writer, definition) {
+      if (definition.locations !== undefined) {
+        writer.u8(0);
+        locations.write(writer, definition.locations);
+      }
+      withoutLocations.write(writer, definition);
+    },
+    read: (reader) => ({
+      ...(reader.skipIf(0) && { locations: locations.read(reader) }),
+      ...withoutLocations.read(reader),
+    }),
+  },
+  (definition) => firstProblem(validateDefinition(definition)),
+);
+
+/** Identifies a definition. Two replicas with equal hashes were given the same one. */
+export function definitionHash(definition: MarketDefinition): Hash128 {
+  const writer = new ByteWriter();
+  marketDefinition.write(writer, definition);
+  return writer.hash();
+}

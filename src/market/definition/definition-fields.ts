@@ -1,0 +1,139 @@
+/** Reads the fields of a market file's objects, and collects what is wrong with them. */
+import { isoTimeAdvice, parseIsoTime } from "../../lib/iso-time.ts";
+import type { ItemTerms } from "../items/item-terms.ts";
+import type { Mutable } from "../tables/rows.ts";
+import { cleanName, newTextProblem, textProblem } from "../values/names.ts";
+import { requestLimits } from "../values/request-limits.ts";
+import type { DefinitionProblem } from "./definition-validation.ts";
+
+/**
+ * The fields of one object of the file. A problem is added for each unknown field, and for each value of a wrong
+ * type, which is replaced by an empty one.
+ */
+export class Fields {
+  readonly #values: Readonly<Record<string, unknown>> = {};
+  readonly #path: string;
+  readonly #problems: DefinitionProblem[];
+
+  constructor(value: unknown, path: string, known: readonly string[], problems: DefinitionProblem[]) {
+    this.#path = path;
+    this.#problems = problems;
+    if (typeof value !== "object" || value === null || Array.isArray(value)) {
+      problems.push({ path, problem: "must be an object" });
+      return;
+    }
+    this.#values = value as Readonly<Record<string, unknown>>;
+    for (const name of Object.keys(value)) {
+      if (known.includes(name)) continue;
+      const list = known.join(", ");
+      this.add(name, `is not a known field; leave it out or correct its spelling (known: ${list})`);
+    }
+  }
+
+  add(name: string, problem: string): void {
+    this.#problems.push({ path: this.#pathOf(name), problem });
+  }
+
+  #pathOf(name: string): string {
+    return this.#path === "" ? name : `${this.#path}.${name}`;
+  }
+
+  /** The fields of an object within this one. */
+  child(name: string, value: unknown, known: readonly string[]): Fields {
+    return new Fields(value, this.#pathOf(name), known, this.#problems);
+  }
+
+  /** The members of an optional list of objects. */
+  objects(name: string, known: readonly string[], most: number): readonly Fields[] {
+    const values = this.has(name) ? this.list(name, "objects") : [];
+    if (values.length <= most) return values.map((value, i) => this.child(`${name}[${i}]`, value, known));
+    this.add(name, `has ${values.length} entries, and may have ${most}; leave some out`);
+    return [];
+  }
+
+  /** A text that will be stored. */
+  newText(name: string): string {
+    const text = this.text(name);
+    return typeof this.get(name) === "string" ? this.checkedText(name, text) : text;
+  }
+
+  checkedText(name: string, text: string): string {
+    const problem = textProblem(text) ?? newTextProblem(text);
+    if (problem !== undefined) this.add(name, problem);
+    return text;
+  }
+
+  get(name: string): unknown {
+    return this.#values[name];
+  }
+
+  has(name: string): boolean {
+    return this.#values[name] !== undefined;
+  }
+
+  text(name: string): string {
+    const value = this.#values[name];
+    if (typeof value === "string") return cleanText(value);
+    this.add(name, value === undefined ? "is missing; give a text" : "must be a text");
+    return "";
+  }
+
+  number(name: string): number {
+    const value = this.#values[name];
+    if (typeof value === "number" && Number.isSafeInteger(value) && value >= 0) return value;
+    const meant = numberInText(value);
+    const advice = Number.isSafeInteger(meant) ? `; write ${meant} without quotes` : "";
+    const problem = `${value === undefined ? "is missing; it " : ""}must be a whole number, not negative`;
+    this.add(name, problem + advice);
+    return 0;
+  }
+
+  /** The members of a list, or none. */
+  list(name: string, expected: string): readonly unknown[] {
+    const value = this.#values[name];
+    if (Array.isArray(value)) return value;
+    this.add(name, `must be a list of ${expected}`);
+    return [];
+  }
+}
+
+/** Remove superfluous white space and normalise to NFC, because editors and file systems differ. */
+export function cleanText(text: string): string {
+  return cleanName(text).normalize("NFC");
+}
+
+export const saleTerms = ["retired", "maxPerOrder", "maxPerCustomer", "availableFrom", "availableUntil"];
+
+export function readTerms(fields: Fields): ItemTerms {
+  const terms: Mutable<ItemTerms> = {};
+  const retired = fields.get("retired") ?? false;
+  if (typeof retired !== "boolean") fields.add("retired", "must be true or false");
+  if (retired === true) terms.retired = true;
+  for (const name of ["maxPerOrder", "maxPerCustomer"] as const) {
+    if (!fields.has(name)) continue;
+    const units = fields.number(name);
+    if (units >= 1 && units <= requestLimits.stockMax) terms[name] = units;
+    else fields.add(name, `must be from 1 to ${requestLimits.stockMax}`);
+  }
+  for (const name of ["availableFrom", "availableUntil"] as const) {
+    if (!fields.has(name)) continue;
+    const value = fields.get(name);
+    const time = typeof value === "string" ? parseIsoTime(value) : undefined;
+    if (time === undefined) fields.add(name, isoTimeAdvice);
+    else terms[name] = time;
+  }
+  if (fields.has("unit")) terms.unit = fields.newText("unit");
+  return terms;
+}
+
+/**
+ * The number that a text contains, if it is unambiguous. `4,50` is 4.5, but `1,234` and `1.234` may mean more than
+ * a thousand. A currency symbol or code may precede or follow it.
+ */
+export function numberInText(value: unknown): number | undefined {
+  if (typeof value !== "string" || value.length > 40) return undefined;
+  const parts = /^(?:\p{Sc}|[A-Z]{3})?\s*(\d+)(?:([.,])(\d+))?\s*(?:\p{Sc}|[A-Z]{3})?$/u.exec(value.trim());
+  if (parts === null) return undefined;
+  const [, whole, mark, fraction = "0"] = parts;
+  return mark !== undefined && fraction.length === 3 ? undefined : Number(`${whole}.${fraction}`);
+}

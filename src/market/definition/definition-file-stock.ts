@@ -1,0 +1,138 @@
+/** The parts of a market file that describe locations, products and uses. */
+
+import { hasRepeatedName, type ProductRequest, type UsesRequest } from "../items/item-links.ts";
+import { defaultLocation } from "../items/item-stock.ts";
+import type { ItemTerms } from "../items/item-terms.ts";
+import { foldName } from "../values/names.ts";
+import { requestLimits } from "../values/request-limits.ts";
+import { definedStocks, type ItemDefinition, type LocationDefinition } from "./definition.ts";
+import { cleanText, type Fields, readTerms, saleTerms } from "./definition-fields.ts";
+
+const { locationsMax, usesPerItem, optionsPerItem, variantsPerProduct, quantityMax, stockMax, itemsMax } =
+  requestLimits;
+
+export const stockFields = ["product", "options", "uses", "locations"];
+
+type StockPart = Pick<ItemDefinition, "quantity" | "stocks" | "hasNoStock" | "product" | "uses">;
+
+/** Reads the items' fields one item after another, and checks them against what came before. */
+export class StockReader {
+  readonly locations: readonly LocationDefinition[];
+  readonly #market: Fields;
+  /** By folded names, like the following. */
+  readonly #products = new Map<
+    string,
+    { readonly terms: ItemTerms; readonly fields?: Fields; variants: number }
+  >();
+  /** The items so far, and whether each uses others. */
+  readonly #items = new Map<string, boolean>();
+  /** The names of items that use none. They enter `#items` when it is next needed, which in most files is never. */
+  readonly #plainItems: string[] = [];
+
+  constructor(market: Fields) {
+    this.#market = market;
+    this.locations = market.objects("locations", ["name", "sells"], locationsMax - 1).map((fields) => {
+      const sells = fields.get("sells") ?? true;
+      if (typeof sells !== "boolean") fields.add("sells", "must be true or false");
+      return { name: fields.newText("name"), sells: sells === true };
+    });
+    for (const fields of market.objects("products", ["name", ...saleTerms], itemsMax)) {
+      const name = foldName(fields.newText("name"));
+      if (this.#products.has(name)) fields.add("name", "is that of an earlier product; list each once");
+      this.#products.set(name, { terms: readTerms(fields), fields, variants: 0 });
+    }
+  }
+
+  read(item: Fields, name: string): StockPart {
+    const product = this.#product(item);
+    if (!item.has("uses")) {
+      this.#plainItems.push(name);
+      return product === undefined ? this.#stocks(item) : { ...this.#stocks(item), product };
+    }
+    for (const plain of this.#plainItems.splice(0)) this.#items.set(foldName(plain), false);
+    const uses = this.#uses(item);
+    this.#items.set(foldName(name), uses.length > 0);
+    const hasNoStock = uses.length > 0 && !item.has("quantity") && !item.has("locations");
+    return {
+      ...(hasNoStock ? { quantity: 0, hasNoStock } : this.#stocks(item)),
+      ...(product && { product }),
+      ...(uses.length > 0 && { uses }),
+    };
+  }
+
+  /** To be called after the last item. */
+  end(): void {
+    for (const { fields, variants } of this.#products.values())
+      if (variants === 0)
+        fields?.add("name", "is the product of no item; correct it, or give it to its variants");
+  }
+
+  #stocks(item: Fields): Pick<ItemDefinition, "quantity" | "stocks"> {
+    if (!item.has("locations")) return { quantity: item.number("quantity") };
+    if (item.has("quantity")) item.add("quantity", "is given together with locations; give only one of them");
+    const known = [defaultLocation, ...this.locations.map((location) => foldName(location.name))];
+    const stocks = item.objects("locations", ["name", "quantity"], locationsMax).map((fields) => {
+      const name = fields.text("name");
+      if (!known.includes(foldName(name)))
+        fields.add("name", "is no location of the market; add it to the file's locations");
+      return { name, quantity: fields.number("quantity") };
+    });
+    const most = this.#market.get("maxQuantity");
+    if (
+      stocks.reduce((sum, { quantity }) => sum + quantity, 0) > (typeof most === "number" ? most : stockMax)
+    )
+      item.add("locations", "have more units together than the market allows of one item; lower them");
+    return definedStocks(stocks);
+  }
+
+  #product(item: Fields): ProductRequest | undefined {
+    if (!item.has("product")) {
+      if (item.has("options")) item.add("options", "tell the variants of a product apart; add product");
+      return undefined;
+    }
+    const name = item.newText("product");
+    const product = this.#products.get(foldName(name)) ?? { terms: {}, variants: 0 };
+    this.#products.set(foldName(name), product);
+    if (++product.variants === variantsPerProduct + 1)
+      item.add("product", `has more than ${variantsPerProduct} variants; split it into several products`);
+    const bringsTerms = product.variants === 1 && Object.keys(product.terms).length > 0;
+    return {
+      name,
+      ...(item.has("options") && { options: readOptions(item) }),
+      ...(bringsTerms && { terms: product.terms }),
+    };
+  }
+
+  #uses(item: Fields): UsesRequest {
+    const names: string[] = [];
+    const uses = item.objects("uses", ["name", "units"], usesPerItem).map((fields) => {
+      const name = fields.text("name");
+      const units = fields.has("units") ? fields.number("units") : 1;
+      const usesOthers = this.#items.get(foldName(name));
+      if (usesOthers === undefined)
+        fields.add("name", "is no earlier item; list a used item before those that use it");
+      if (usesOthers) fields.add("name", "uses other items itself; name those instead");
+      if (units < 1 || units > quantityMax) fields.add("units", `must be from 1 to ${quantityMax}`);
+      names.push(name);
+      return { item: { kind: "name", name }, units } as const;
+    });
+    if (hasRepeatedName(names)) item.add("uses", "has an item twice; add its units up");
+    return uses;
+  }
+}
+
+function readOptions(item: Fields): Required<ProductRequest>["options"] {
+  const names = Object.keys(item.get("options") ?? {});
+  if (names.length > optionsPerItem || hasRepeatedName(names.map(cleanText))) {
+    item.add(
+      "options",
+      `must be an object of at most ${optionsPerItem} different names, such as {"size": "42"}`,
+    );
+    return [];
+  }
+  const fields = item.child("options", item.get("options"), names);
+  return names.map((name) => ({
+    name: fields.checkedText(name, cleanText(name)),
+    value: fields.newText(name),
+  }));
+}

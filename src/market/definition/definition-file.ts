@@ -1,0 +1,178 @@
+/**
+ * Parses market files, which operators write by hand. Parsing collects all problems instead of stopping at the
+ * first. An unknown field is a problem too: it is most likely misspelt.
+ */
+
+import { equalHash, type Hash128 } from "../../lib/hash128.ts";
+import type { Mutable } from "../tables/rows.ts";
+import { requestLimits } from "../values/request-limits.ts";
+import { type Money, marketDecimals, moneyIn, toMinor } from "./currency.ts";
+import type { ItemDefinition, MarketDefinition, RestockRule, Side } from "./definition.ts";
+import { definitionHash } from "./definition-codec.ts";
+import { cleanText, Fields, numberInText, readTerms, saleTerms } from "./definition-fields.ts";
+import { StockReader, stockFields } from "./definition-file-stock.ts";
+import type { DefinitionProblem } from "./definition-validation.ts";
+import {
+  problemsMax,
+  tooManyItems,
+  validateDefinition,
+  validateNewDefinition,
+} from "./definition-validation.ts";
+
+export type ParsedDefinition =
+  | { readonly ok: true; readonly definition: MarketDefinition }
+  | { readonly ok: false; readonly problems: readonly DefinitionProblem[] };
+
+/** Parse the definition of a new market. `value` is parsed JSON. */
+export function parseDefinition(value: unknown): ParsedDefinition {
+  const problems: DefinitionProblem[] = [];
+  const definition = readMarket(value, moneyIn, problems);
+  // Validation expects correct types. The placeholder for a value of the wrong type must not be reported a second
+  // time.
+  if (problems.length === 0)
+    problems.push(...validateDefinition(definition), ...validateNewDefinition(definition));
+  return problems.length === 0 ? { ok: true, definition } : { ok: false, problems };
+}
+
+/**
+ * Whether the market was bootstrapped with the file `value` (parsed JSON). An earlier version may have stored texts that
+ * were not cleaned, or an unknown currency; the same file must still match. Pass `hash`, the hash of the whole
+ * definition, if `market` has only the first items.
+ */
+export function isDefinitionOf(market: MarketDefinition, value: unknown, hash?: Hash128): boolean {
+  const problems: DefinitionProblem[] = [];
+  const { decimals } = market;
+  const money = (currency: string): Money => ({ currency, ...(decimals !== undefined && { decimals }) });
+  const definition = readMarket(value, money, problems);
+  return (
+    problems.length === 0 &&
+    equalHash(definitionHash(definition), hash ?? definitionHash(cleanedDefinition(market)))
+  );
+}
+
+function cleanedDefinition(market: MarketDefinition): MarketDefinition {
+  const items = market.items.map((item) => ({
+    ...item,
+    name: cleanText(item.name),
+    ...(item.title !== undefined && { title: cleanText(item.title) }),
+    ...(item.topic !== undefined && { topic: cleanText(item.topic) }),
+  }));
+  return { ...market, name: cleanText(market.name), items };
+}
+
+const marketFields = [
+  "name",
+  "resource",
+  "currency",
+  "sides",
+  "items",
+  "restock",
+  "maxQuantity",
+  "maxPerOrder",
+  "locations",
+  "products",
+];
+
+function readMarket(
+  value: unknown,
+  moneyOf: (currency: string) => Money,
+  problems: DefinitionProblem[],
+): MarketDefinition {
+  const fields = new Fields(value, "", marketFields, problems);
+  const money = moneyOf(fields.has("currency") ? fields.text("currency") : "USD");
+  const stock = new StockReader(fields);
+  const definition: Mutable<MarketDefinition> = {
+    name: fields.text("name"),
+    resource: fields.text("resource"),
+    ...money,
+    sides: readSides(fields),
+    items: readItems(fields, money, stock, problems),
+  };
+  stock.end();
+  if (stock.locations.length > 0) definition.locations = stock.locations;
+  if (fields.has("restock")) definition.restock = readRestock(fields.get("restock"), problems);
+  for (const name of ["maxQuantity", "maxPerOrder"] as const)
+    if (fields.has(name)) definition[name] = fields.number(name);
+  return definition;
+}
+
+function readSides(fields: Fields): readonly Side[] {
+  if (!fields.has("sides")) return ["buy"];
+  return fields.list("sides", '"buy" and "sell"').flatMap((side, i): Side[] => {
+    if (side === "buy" || side === "sell") return [side];
+    fields.add(`sides[${i}]`, 'must be "buy" or "sell"');
+    return [];
+  });
+}
+
+function readItems(
+  fields: Fields,
+  money: Money,
+  stock: StockReader,
+  problems: DefinitionProblem[],
+): readonly ItemDefinition[] {
+  const values = fields.list("items", "items");
+  if (values.length > requestLimits.itemsMax) {
+    fields.add("items", tooManyItems(values.length));
+    return [];
+  }
+  const items: ItemDefinition[] = [];
+  for (const [i, item] of values.entries()) {
+    if (problems.length >= problemsMax) break;
+    items.push(readItem(new Fields(item, `items[${i}]`, itemFields, problems), money, stock));
+  }
+  return items;
+}
+
+const itemFields = [
+  ...["name", "title", "topic", "sku", "price", "priceMinor", "quantity"],
+  ...[...saleTerms, "unit", ...stockFields],
+];
+
+function readItem(fields: Fields, money: Money, stock: StockReader): ItemDefinition {
+  const name = fields.text("name");
+  const item: Mutable<ItemDefinition> = {
+    name,
+    priceMinor: readPrice(fields, money),
+    ...stock.read(fields, name),
+  };
+  for (const text of ["title", "topic"] as const) if (fields.has(text)) item[text] = fields.text(text);
+  if (fields.has("sku")) item.sku = readSku(fields);
+  const terms = readTerms(fields);
+  return Object.keys(terms).length === 0 ? item : { ...item, terms };
+}
+
+/** Not trimmed: spaces in a code may be significant. */
+function readSku(fields: Fields): string {
+  const value = fields.get("sku");
+  if (typeof value === "string") return value.normalize("NFC");
+  fields.add(
+    "sku",
+    `must be a text${typeof value === "number" ? ": write it in quotes, with all its zeros" : ""}`,
+  );
+  return "";
+}
+
+function readPrice(fields: Fields, money: Money): number {
+  const price = fields.get("price");
+  if (price === undefined && fields.has("priceMinor")) return fields.number("priceMinor");
+  const { currency } = money;
+  const decimals = marketDecimals(money);
+  const minor = typeof price === "number" ? toMinor(price, currency, decimals) : undefined;
+  const expected = `must be an amount of ${currency}, such as ${decimals === 0 ? 1799 : 17.99}`;
+  if (price === undefined) fields.add("price", `is missing; it ${expected}`);
+  else if (fields.has("priceMinor"))
+    fields.add("price", "is given together with priceMinor; give only one of them");
+  else if (minor === undefined) {
+    const meant = numberInText(price);
+    const isAmount = meant !== undefined && toMinor(meant, currency, decimals) !== undefined;
+    fields.add("price", isAmount ? `is a text; write ${meant} without quotes` : expected);
+  } else if (minor > requestLimits.priceMinorMax)
+    fields.add("price", `must be at most ${requestLimits.priceMinorMax} minor units`);
+  return minor ?? 0;
+}
+
+function readRestock(value: unknown, problems: DefinitionProblem[]): RestockRule {
+  const fields = new Fields(value, "restock", ["every", "when", "to"], problems);
+  return { everyTicks: fields.number("every"), when: fields.number("when"), to: fields.number("to") };
+}

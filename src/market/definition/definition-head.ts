@@ -1,0 +1,18 @@
+/**
+ * The head of a large definition: all fields, the first items, and the total number of items. Most components need
+ * no more. The log's first command contains the head, and the commands of bootstrap.ts add the other items.
+ */
+import type { MarketDefinition } from "./definition.ts";
+
+/** Items per bootstrap command. With the longest texts they take 2 MB. */
+export const itemsPerBootstrapCommand = 1_000;
+
+/** Returns the definition itself if it has at most `itemsMax` items. */
+export function definitionHead(
+  definition: MarketDefinition,
+  itemsMax: number = itemsPerBootstrapCommand,
+): MarketDefinition {
+  const { items } = definition;
+  if (items.length <= itemsMax) return definition;
+  return { ...definition, items: items.slice(0, itemsMax), itemCount: items.length };
+}

@@ -1,0 +1,214 @@
+/**
+ * Validates market definitions beyond their types. The same rules apply to market files, where each problem is
+ * reported with its path, and to log entries, where any problem means that the entry is damaged. So these rules
+ * must never become stricter, nor depend on the version of Node. Rules for new markets only are in
+ * `validateNewDefinition`.
+ */
+
+import { hasRepeatedName } from "../items/item-links.ts";
+import { referenceText } from "../items/item-reference.ts";
+import { defaultLocation } from "../items/item-stock.ts";
+import {
+  foldName,
+  nameProblem,
+  newNameProblem,
+  newTextProblem,
+  skuProblem,
+  textProblem,
+} from "../values/names.ts";
+import { requestLimits } from "../values/request-limits.ts";
+import { isCurrency } from "./currency.ts";
+import type { ItemDefinition, MarketDefinition } from "./definition.ts";
+import { itemsPerBootstrapCommand } from "./definition-head.ts";
+
+/** A problem and its path, such as `items[3].priceMinor`. */
+export interface DefinitionProblem {
+  readonly path: string;
+  readonly problem: string;
+}
+
+/** Validation stops after this many problems, since a wrong file may have millions. */
+export const problemsMax = 1_000;
+
+export function tooManyItems(count: number): string {
+  return `has ${count} items, and a market begins with at most ${requestLimits.itemsMax}; leave some out`;
+}
+
+/** Resource names that would collide with the API's own URLs. */
+const reservedResources: ReadonlySet<string> = new Set([
+  "orders",
+  "leader",
+  "cluster",
+  "livez",
+  "readyz",
+  "metrics",
+  "api",
+  "openapi.json",
+]);
+
+/** The same for URLs that came later. An older market may have such a name; there it stands for the items. */
+const laterResources: ReadonlySet<string> = new Set(["changes", "holds", "webhooks", "customers", "docs"]);
+
+const reserved = "is reserved by the API; choose another name";
+const resourceCharacters = 32;
+const restockTicksMax = 30 * 24 * 60 * 60;
+/**
+ * A restock may change every item in one command. With ten times as many items, replicas are busy for so long that
+ * they miss heartbeats, and elections follow one another.
+ */
+const restockedItemsMax = 100_000;
+
+/** Of the items of one bootstrap command, which must fit into a log entry: about 25 locations for each item. */
+const stockCharactersMax = 600_000;
+
+function stockCharacters(items: readonly ItemDefinition[]): number {
+  const texts = items.flatMap(({ stocks = [], uses = [], product }) => [
+    ...stocks.map(({ location }) => location),
+    ...uses.map(({ item }) => referenceText(item)),
+    ...(product?.options ?? []).map(({ name, value }) => name + value),
+  ]);
+  return texts.reduce((sum, text) => sum + text.length + 12, 0);
+}
+
+/** Collects the problems found. */
+class Problems {
+  readonly found: DefinitionProblem[] = [];
+
+  add(path: string, problem: string | undefined): void {
+    if (problem !== undefined) this.found.push({ path, problem });
+  }
+
+  range(path: string, value: number, low: number, high: number): void {
+    if (!Number.isSafeInteger(value) || value < low || value > high) {
+      this.add(path, `must be a whole number from ${low} to ${high}`);
+    }
+  }
+}
+
+function resourceProblem(resource: string): string | undefined {
+  if (reservedResources.has(resource)) return reserved;
+  if (!/^[a-z]+$/.test(resource) || resource.length > resourceCharacters) {
+    return `must be a word of 1 to ${resourceCharacters} letters a to z`;
+  }
+  return undefined;
+}
+
+/** Add to a text's problem what a valid text is. */
+function withAdvice(problem: string | undefined): string | undefined {
+  return problem && `${problem}; it must be a text of 1 to ${requestLimits.nameCodePoints} characters`;
+}
+
+function checkItem(problems: Problems, path: string, item: ItemDefinition): void {
+  const { name, title, topic } = item;
+  problems.add(`${path}.name`, withAdvice(textProblem(name)) ?? nameProblem(name));
+  if (title !== undefined) problems.add(`${path}.title`, withAdvice(textProblem(title)));
+  if (topic !== undefined) problems.add(`${path}.topic`, withAdvice(textProblem(topic)));
+  if (item.sku !== undefined) problems.add(`${path}.sku`, skuProblem(item.sku));
+  problems.range(`${path}.priceMinor`, item.priceMinor, 0, requestLimits.priceMinorMax);
+  problems.range(`${path}.quantity`, item.quantity, 0, requestLimits.stockMax);
+  if (item.hasNoStock && (!item.uses?.length || item.quantity > 0 || item.stocks !== undefined))
+    problems.add(
+      `${path}.uses`,
+      "must not be empty for an item without a stock of its own, which has no units",
+    );
+  const locations = item.stocks?.map(({ location }) => location);
+  if (locations !== undefined && hasRepeatedName([defaultLocation, ...locations]))
+    problems.add(`${path}.locations`, "has a location twice; add its quantities up");
+}
+
+function checkItems(problems: Problems, definition: MarketDefinition): void {
+  if (definition.items.length > requestLimits.itemsMax) {
+    problems.add("items", tooManyItems(definition.items.length));
+    return;
+  }
+  const firstPaths = new Map<string, string>();
+  const skus = new Map<string, string>();
+  const most = definition.maxQuantity ?? requestLimits.stockMax;
+  for (const [i, item] of definition.items.entries()) {
+    if (problems.found.length >= problemsMax) return;
+    const path = `items[${i}]`;
+    checkItem(problems, path, item);
+    if (item.quantity > most)
+      problems.add(`${path}.quantity`, `is more than maxQuantity, ${most}; lower the one or raise the other`);
+    const folded = foldName(item.name);
+    const first = firstPaths.get(folded);
+    if (first === undefined) firstPaths.set(folded, path);
+    else problems.add(`${path}.name`, `is the name of ${first} too (A–Z and a–z count as equal); rename one`);
+    if (item.sku === undefined) continue;
+    const owner = skus.get(item.sku);
+    if (owner === undefined) skus.set(item.sku, path);
+    else problems.add(`${path}.sku`, `is the sku of ${owner} too; each item has its own`);
+  }
+}
+
+function checkLimits(problems: Problems, definition: MarketDefinition): void {
+  const { restock, maxQuantity, maxPerOrder, itemCount, items } = definition;
+  if (itemCount !== undefined)
+    problems.range("itemCount", itemCount, items.length + 1, requestLimits.itemsMax);
+  if (maxQuantity !== undefined) problems.range("maxQuantity", maxQuantity, 1, requestLimits.stockMax);
+  if (maxPerOrder !== undefined) {
+    const most = requestLimits.quantityMax * requestLimits.linesPerOrder;
+    problems.range("maxPerOrder", maxPerOrder, 1, most);
+  }
+  if (restock === undefined) return;
+  problems.range("restock.every", restock.everyTicks, 1, restockTicksMax);
+  problems.range("restock.to", restock.to, 1, maxQuantity ?? requestLimits.stockMax);
+  problems.range("restock.when", restock.when, 0, requestLimits.stockMax);
+  if (restock.when >= restock.to)
+    problems.add("restock.when", "must be less than restock.to, or nothing is ever filled up");
+}
+
+/** All problems of a definition; empty if it is valid. */
+export function validateDefinition(definition: MarketDefinition): readonly DefinitionProblem[] {
+  const problems = new Problems();
+  problems.add("name", withAdvice(textProblem(definition.name)));
+  problems.add("resource", resourceProblem(definition.resource));
+  if (!/^[A-Z]{3}$/.test(definition.currency))
+    problems.add("currency", "must be three letters A to Z, such as USD");
+  if (definition.sides.length === 0) problems.add("sides", 'is empty; name "buy", "sell" or both');
+  if (new Set(definition.sides).size !== definition.sides.length)
+    problems.add("sides", "names a side twice; name each side once");
+  checkItems(problems, definition);
+  checkLimits(problems, definition);
+  if (hasRepeatedName([defaultLocation, ...(definition.locations ?? []).map(({ name }) => name)]))
+    problems.add(
+      "locations",
+      `has a name twice, or "${defaultLocation}", which every market has; name each once`,
+    );
+  return problems.found;
+}
+
+/** Additional problems that only a new market's definition is checked for. */
+export function validateNewDefinition(definition: MarketDefinition): readonly DefinitionProblem[] {
+  const { name, resource, currency, items, restock } = definition;
+  const problems = new Problems();
+  if (laterResources.has(resource)) problems.add("resource", reserved);
+  if (restock !== undefined && items.length > restockedItemsMax)
+    problems.add(
+      "restock",
+      `is for markets that begin with at most ${restockedItemsMax} items, and this one has ${items.length}; leave it out`,
+    );
+  if (/^[A-Z]{3}$/.test(currency) && !isCurrency(currency))
+    problems.add("currency", "is not a current ISO 4217 code, such as USD, EUR or JPY");
+  problems.add("name", newTextProblem(name));
+  for (let first = 0; first < items.length; first += itemsPerBootstrapCommand)
+    if (stockCharacters(items.slice(first, first + itemsPerBootstrapCommand)) > stockCharactersMax)
+      problems.add(
+        `items[${first}]`,
+        `and the next ${itemsPerBootstrapCommand - 1} items have too many locations, uses and options for a market file; leave them out, and add them with \`bazaar import\``,
+      );
+  for (const [i, item] of items.entries()) {
+    if (problems.found.length >= problemsMax) break;
+    problems.add(`items[${i}].name`, newNameProblem(item.name));
+    if (item.title !== undefined) problems.add(`items[${i}].title`, newTextProblem(item.title));
+    if (item.topic !== undefined) problems.add(`items[${i}].topic`, newTextProblem(item.topic));
+  }
+  return problems.found;
+}
+
+/** All problems of a single item; empty if it is valid. */
+export function validateItem(item: ItemDefinition): readonly DefinitionProblem[] {
+  const problems = new Problems();
+  checkItem(problems, "item", item);
+  return problems.found;
+}

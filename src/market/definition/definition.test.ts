@@ -1,0 +1,370 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { decodeCommand, encodeCommand } from "../../app/schema.ts";
+import { foldName, nameProblem } from "../values/names.ts";
+import { requestLimits } from "../values/request-limits.ts";
+import { builtinMarkets } from "./builtin-markets.ts";
+import { fromMinor, marketDecimals, toMinor } from "./currency.ts";
+import type { MarketDefinition } from "./definition.ts";
+import { isDefinitionOf, parseDefinition } from "./definition-file.ts";
+import { validateDefinition } from "./definition-validation.ts";
+
+const file = {
+  name: "garden",
+  resource: "plants",
+  items: [
+    { name: "Rose", price: 4.5, quantity: 10 },
+    { name: "Fern/tall", priceMinor: 725, quantity: 0, title: "A fern", topic: "green" },
+  ],
+};
+
+test("a market file becomes a definition, with defaults and decimal prices", () => {
+  const parsed = parseDefinition({ ...file, restock: { every: 10, when: 0, to: 5 }, maxPerOrder: 3 });
+  assert.deepEqual(parsed, {
+    ok: true,
+    definition: {
+      name: "garden",
+      resource: "plants",
+      currency: "USD",
+      sides: ["buy"],
+      items: [
+        { name: "Rose", priceMinor: 450, quantity: 10 },
+        { name: "Fern/tall", title: "A fern", topic: "green", priceMinor: 725, quantity: 0 },
+      ],
+      restock: { everyTicks: 10, when: 0, to: 5 },
+      maxPerOrder: 3,
+    },
+  });
+});
+
+test("an item may have the terms of its sale, each of which must be possible", () => {
+  const terms = { maxPerOrder: 4, maxPerCustomer: 2, availableFrom: "2027-03-01T10:00+01:00", unit: "box" };
+  const parsed = parseDefinition({ ...file, items: [{ ...file.items[0], ...terms }] });
+  assert.ok(parsed.ok);
+  assert.deepEqual(parsed.definition.items[0]?.terms, {
+    ...terms,
+    availableFrom: Date.UTC(2027, 2, 1, 9),
+  });
+  const wrong = { maxPerOrder: 0, maxPerCustomer: 2_000_000_000_000, availableUntil: "2027-03-01", unit: "" };
+  const refused = parseDefinition({ ...file, items: [{ ...file.items[0], ...wrong }] });
+  assert.ok(!refused.ok);
+  assert.deepEqual(
+    refused.problems.map(({ path }) => path),
+    Object.keys(wrong).map((field) => `items[0].${field}`),
+  );
+});
+
+test("a new market's path must not be one of the API's", () => {
+  for (const resource of ["orders", "holds", "changes"]) {
+    const parsed = parseDefinition({ ...file, resource });
+    assert.ok(!parsed.ok && parsed.problems[0]?.path === "resource", resource);
+  }
+});
+
+test("an item may have a sku, which is not cleaned", () => {
+  const parsed = parseDefinition({ ...file, items: [{ ...file.items[0], sku: " 0042  7" }] });
+  assert.ok(parsed.ok);
+  assert.equal(parsed.definition.items[0]?.sku, " 0042  7");
+});
+
+test("names and titles of a market file are cleaned and normalised", () => {
+  const items = [{ name: " A\u0308pfel  rot\n", title: "Rote\u00a0A\u0308pfel", priceMinor: 1, quantity: 1 }];
+  const parsed = parseDefinition({ ...file, items });
+  assert.ok(parsed.ok);
+  assert.deepEqual(parsed.definition.items, [
+    { name: "Äpfel rot", title: "Rote Äpfel", priceMinor: 1, quantity: 1 },
+  ]);
+});
+
+const rose = file.items[0];
+const aText = "it must be a text of 1 to 128 characters";
+const aCount = "must be a whole number, not negative";
+const marketFields =
+  "name, resource, currency, sides, items, restock, maxQuantity, maxPerOrder, locations, products";
+const itemFields =
+  "name, title, topic, sku, price, priceMinor, quantity, retired, maxPerOrder, maxPerCustomer, availableFrom, availableUntil, unit, product, options, uses, locations";
+
+/** Every kind of mistake. The message says where it is, what is wrong, and what is right. */
+const mistakes: Readonly<Record<string, readonly [value: unknown, ...problems: string[]]>> = {
+  "no object": [
+    7,
+    " must be an object",
+    "name is missing; give a text",
+    "resource is missing; give a text",
+    "items must be a list of items",
+  ],
+  "an unknown field": [
+    { ...file, itmes: [] },
+    `itmes is not a known field; leave it out or correct its spelling (known: ${marketFields})`,
+  ],
+  "an unknown field of an item": [
+    { ...file, items: [{ ...rose, prise: 1 }] },
+    `items[0].prise is not a known field; leave it out or correct its spelling (known: ${itemFields})`,
+  ],
+  "an unknown field of the restock rule": [
+    { ...file, restock: { every: 1, when: 0, to: 5, at: 1 } },
+    "restock.at is not a known field; leave it out or correct its spelling (known: every, when, to)",
+  ],
+  "a number for a text": [{ ...file, name: 7 }, "name must be a text"],
+  "a text for a number": [
+    { ...file, items: [{ ...rose, quantity: "3" }] },
+    `items[0].quantity ${aCount}; write 3 without quotes`,
+  ],
+  "an item that is none": [
+    { ...file, items: ["Rose"] },
+    "items[0] must be an object",
+    "items[0].name is missing; give a text",
+    "items[0].price is missing; it must be an amount of USD, such as 17.99",
+    `items[0].quantity is missing; it ${aCount}`,
+  ],
+  "an empty name": [{ ...file, name: "" }, `name is empty; ${aText}`],
+  "a name that is too long": [
+    { ...file, items: [{ ...rose, name: "x".repeat(129) }] },
+    `items[0].name is longer than 128 code points; ${aText}`,
+  ],
+  "a control character": [
+    { ...file, items: [{ ...rose, title: "a\nb" }] },
+    `items[0].title has a control character; ${aText}`,
+  ],
+  "half a character": [
+    { ...file, items: [{ ...rose, topic: "\ud800" }] },
+    `items[0].topic has half of a surrogate pair; ${aText}`,
+  ],
+  "a name of nothing but a space": [
+    { ...file, items: [{ ...rose, name: "\u00a0 " }] },
+    `items[0].name is empty; ${aText}`,
+  ],
+  "invisible characters": [
+    {
+      ...file,
+      items: [
+        { ...rose, name: "Ro\u200bse", title: "\ufeffRose" },
+        { ...rose, name: ".." },
+      ],
+    },
+    "items[0].name has the invisible character U+200B ZERO WIDTH SPACE; delete it",
+    "items[0].title has the invisible character U+FEFF ZERO WIDTH NO-BREAK SPACE; delete it",
+    "items[1].name cannot stand in a URL; choose a name with another character",
+  ],
+  "a name that differs in white space only": [
+    { ...file, items: [rose, { ...rose, name: " Rose" }] },
+    "items[1].name is the name of items[0] too (A–Z and a–z count as equal); rename one",
+  ],
+  "a name of digits": [
+    { ...file, items: [{ ...rose, name: "42" }] },
+    "items[0].name is all digits, which would be an item's id; choose a name with another character",
+  ],
+  "skus that are none": [
+    {
+      ...file,
+      items: [
+        { ...rose, sku: "0".repeat(65) },
+        { ...rose, name: "b", sku: "0\n" },
+        { ...rose, name: "c", sku: "" },
+      ],
+    },
+    "items[0].sku is longer than 64 code points",
+    "items[1].sku has a control character",
+    "items[2].sku is empty",
+  ],
+  "a sku without quotes": [
+    { ...file, items: [{ ...rose, sku: 4006381333931 }] },
+    "items[0].sku must be a text: write it in quotes, with all its zeros",
+  ],
+  "a sku twice": [
+    {
+      ...file,
+      items: [
+        { ...rose, sku: "0042" },
+        { ...rose, name: "b", sku: "0042" },
+      ],
+    },
+    "items[1].sku is the sku of items[0] too; each item has its own",
+  ],
+  "a name twice": [
+    { ...file, items: [rose, { ...rose, name: "ROSE" }] },
+    "items[1].name is the name of items[0] too (A–Z and a–z count as equal); rename one",
+  ],
+  "prices that are texts": [
+    { ...file, items: ["4.50", "4,50", "€ 4,50", "1,234", "cheap"].map((price) => ({ ...rose, price })) },
+    "items[0].price is a text; write 4.5 without quotes",
+    "items[1].price is a text; write 4.5 without quotes",
+    "items[2].price is a text; write 4.5 without quotes",
+    "items[3].price must be an amount of USD, such as 17.99",
+    "items[4].price must be an amount of USD, such as 17.99",
+  ],
+  "a price with decimals in a currency that has none": [
+    { ...file, currency: "JPY", items: [{ ...rose, price: 17.99 }] },
+    "items[0].price must be an amount of JPY, such as 1799",
+  ],
+  "a currency that there is not": [
+    { ...file, currency: "EUE" },
+    "currency is not a current ISO 4217 code, such as USD, EUR or JPY",
+  ],
+  "too fine a price": [
+    { ...file, items: [{ ...rose, price: 1.234 }] },
+    "items[0].price must be an amount of USD, such as 17.99",
+  ],
+  "a negative price": [
+    { ...file, items: [{ ...rose, price: -1 }] },
+    "items[0].price must be an amount of USD, such as 17.99",
+  ],
+  "too high a price": [
+    { ...file, items: [{ ...rose, price: 1e11 }] },
+    "items[0].price must be at most 1000000000000 minor units",
+  ],
+  "too high a price in minor units": [
+    { ...file, items: [{ name: "Rose", priceMinor: 1e13, quantity: 1 }] },
+    "items[0].priceMinor must be a whole number from 0 to 1000000000000",
+  ],
+  "both prices": [
+    { ...file, items: [{ ...rose, priceMinor: 450 }] },
+    "items[0].price is given together with priceMinor; give only one of them",
+  ],
+  "no price": [
+    { ...file, items: [{ name: "Rose", quantity: 1 }] },
+    "items[0].price is missing; it must be an amount of USD, such as 17.99",
+  ],
+  "sides that are no list": [{ ...file, sides: "buy" }, 'sides must be a list of "buy" and "sell"'],
+  "a side that is none": [{ ...file, sides: ["buy", "rent"] }, 'sides[1] must be "buy" or "sell"'],
+  "a side twice": [{ ...file, sides: ["buy", "buy"] }, "sides names a side twice; name each side once"],
+  "no side": [{ ...file, sides: [] }, 'sides is empty; name "buy", "sell" or both'],
+  "a word of the API's own": [
+    { ...file, resource: "orders" },
+    "resource is reserved by the API; choose another name",
+  ],
+  "a resource that is no plain word": [
+    { ...file, resource: "Plants" },
+    "resource must be a word of 1 to 32 letters a to z",
+  ],
+  "a currency that is none": [
+    { ...file, currency: "dollars" },
+    "currency must be three letters A to Z, such as USD",
+  ],
+  "a bound of nothing": [
+    { ...file, maxPerOrder: 0 },
+    "maxPerOrder must be a whole number from 1 to 100000000",
+  ],
+  "a stock beyond maxQuantity": [
+    { ...file, maxQuantity: 9 },
+    "items[0].quantity is more than maxQuantity, 9; lower the one or raise the other",
+  ],
+  "a restock that ends where it starts": [
+    { ...file, restock: { every: 1, when: 5, to: 5 } },
+    "restock.when must be less than restock.to, or nothing is ever filled up",
+  ],
+  "a restock that never comes": [
+    { ...file, restock: { every: 0, when: 0, to: 5 } },
+    "restock.every must be a whole number from 1 to 2592000",
+  ],
+  "a restock beyond maxQuantity": [
+    { ...file, maxQuantity: 10, restock: { every: 1, when: 0, to: 11 } },
+    "restock.to must be a whole number from 1 to 10",
+  ],
+  "a restock without its parts": [
+    { ...file, restock: {} },
+    `restock.every is missing; it ${aCount}`,
+    `restock.when is missing; it ${aCount}`,
+    `restock.to is missing; it ${aCount}`,
+  ],
+  "too many items": [
+    { ...file, items: new Array(requestLimits.itemsMax + 1).fill(rose) },
+    "items has 1000001 items, and a market begins with at most 1000000; leave some out",
+  ],
+  "a restock rule for too many items": [
+    {
+      ...file,
+      restock: { every: 10, when: 0, to: 10 },
+      items: Array.from({ length: 100_001 }, (_, i) => ({ ...rose, name: `rose ${i}.` })),
+    },
+    "restock is for markets that begin with at most 100000 items, and this one has 100001; leave it out",
+  ],
+  "nothing but mistakes": [
+    { ...file, items: new Array(2_000).fill({ ...rose, quantity: "many" }) },
+    ...Array.from({ length: 1_000 }, (_, i) => `items[${i}].quantity ${aCount}`),
+  ],
+};
+
+for (const [what, [value, ...expected]] of Object.entries(mistakes)) {
+  test(`the error for a market file with ${what} says where, what is wrong and what is right`, () => {
+    const parsed = parseDefinition(value);
+    assert.ok(!parsed.ok);
+    assert.deepEqual(
+      parsed.problems.map(({ path, problem }) => `${path} ${problem}`),
+      expected,
+    );
+  });
+}
+
+test("the file of a market that an earlier version bootstrapped still matches it", () => {
+  const item = { priceMinor: 1_799, quantity: 1 };
+  const bootstrapped: MarketDefinition = {
+    name: "old  shop",
+    resource: "things",
+    currency: "EUE",
+    sides: ["buy"],
+    items: [
+      { ...item, name: "FishCo" },
+      { ...item, name: "FishCo ", title: "fi\u200bsh" },
+    ],
+  };
+  const { items: _, ...head } = bootstrapped;
+  const items = bootstrapped.items.map(({ priceMinor: _, ...rest }) => ({ ...rest, price: 17.99 }));
+  assert.ok(isDefinitionOf(bootstrapped, { ...head, items }));
+  assert.ok(isDefinitionOf({ ...bootstrapped, currency: "CLF" }, { ...head, currency: "CLF", items }));
+  assert.ok(!isDefinitionOf(bootstrapped, { ...head, items: items.slice(1) }));
+  assert.ok(!isDefinitionOf(bootstrapped, { ...head, items: [{ ...items[0], price: "17.99" }, items[1]] }));
+  assert.ok(!parseDefinition({ ...head, items }).ok);
+});
+
+test("amounts of a new market have the decimals of its currency; older markets keep theirs", () => {
+  const parsed = parseDefinition({ ...file, currency: "CLF", items: [{ ...rose, price: 1.2345 }] });
+  assert.ok(parsed.ok);
+  assert.equal(parsed.definition.items[0]?.priceMinor, 12_345);
+  assert.equal(marketDecimals(parsed.definition), 4);
+  assert.deepEqual(decodeCommand(encodeCommand({ kind: "found", rules: 2, definition: parsed.definition })), {
+    kind: "found",
+    rules: 2,
+    definition: parsed.definition,
+  });
+  assert.equal(marketDecimals({ currency: "CLF" }), 2);
+  assert.equal(marketDecimals({ currency: "KWD" }), 3);
+});
+
+test("the built-in markets are valid", () => {
+  assert.deepEqual([...builtinMarkets.keys()], ["stocks", "numbered-stocks", "toys", "books"]);
+  for (const definition of builtinMarkets.values()) assert.deepEqual(validateDefinition(definition), []);
+});
+
+test("names fold A to Z and nothing else", () => {
+  assert.equal(foldName("FishCo ÄÉ İ"), "fishco ÄÉ İ");
+});
+
+for (const [name, good] of [
+  ["a", true],
+  ["x".repeat(128), true],
+  ["AC/DC", true],
+  ["1a", true],
+  ["", false],
+  ["x".repeat(129), false],
+  ["12", false],
+  ["a\u0000b", false],
+  ["a\nb", false],
+  ["\ud800", false],
+] as const) {
+  test(`${JSON.stringify(name.slice(0, 12))} of ${name.length} is ${good ? "a" : "no"} name`, () => {
+    assert.equal(nameProblem(name) === undefined, good);
+  });
+}
+
+test("prices are converted to minor units and back exactly", () => {
+  assert.equal(toMinor(17.99, "USD"), 1_799);
+  assert.equal(toMinor(0.07, "USD"), 7);
+  assert.equal(toMinor(1_500, "JPY"), 1_500);
+  assert.equal(toMinor(1.5, "JPY"), undefined);
+  assert.equal(toMinor(1.234, "KWD"), 1_234);
+  assert.equal(toMinor(1.2345, "UYW"), 12_345);
+  assert.equal(toMinor(1.5, "UYI"), undefined);
+  assert.equal(toMinor(1e21, "USD"), undefined);
+  assert.equal(fromMinor(1_799, "USD"), 17.99);
+});

@@ -1,0 +1,84 @@
+/**
+ * The definition of a market: its name, its rules and its initial items. The definition is in the log's first
+ * command, so every replica bootstraps the same market. Later starts compare its hash with that of the file they were
+ * given.
+ */
+
+import type { ProductRequest, UsesRequest } from "../items/item-links.ts";
+import { defaultLocation } from "../items/item-stock.ts";
+import type { ItemTerms } from "../items/item-terms.ts";
+import { foldName } from "../values/names.ts";
+
+/** The customer's side: a buy takes stock out of the market, a sell adds to it. */
+export type Side = "buy" | "sell";
+
+export interface ItemDefinition {
+  /** Unique, in NFC, and not all digits. */
+  readonly name: string;
+  readonly title?: string;
+  readonly topic?: string;
+  /** Stock-keeping unit: the code on the goods, such as the digits of a barcode. Unique. */
+  readonly sku?: string;
+  /** In minor units of the currency. */
+  readonly priceMinor: number;
+  /** At the location `default`. */
+  readonly quantity: number;
+  /** Supported since rules version 4. */
+  readonly terms?: ItemTerms;
+  /** This and the following fields are supported since rules version 7. */
+  readonly product?: ProductRequest;
+  readonly uses?: UsesRequest;
+  /** Only with `uses`, and without any units. */
+  readonly hasNoStock?: true;
+  /** The units at other locations. */
+  readonly stocks?: readonly { readonly location: string; readonly quantity: number }[];
+}
+
+/** The units at these locations, in the form of an item's definition. */
+export function definedStocks(
+  all: readonly { readonly name: string; readonly quantity: number }[],
+): Pick<ItemDefinition, "quantity" | "stocks"> {
+  const first = all.find(({ name }) => foldName(name) === defaultLocation);
+  const stocks = all
+    .filter((each) => each !== first)
+    .map(({ name, quantity }) => ({ location: name, quantity }));
+  return { quantity: first?.quantity ?? 0, ...(stocks.length > 0 && { stocks }) };
+}
+
+/** Whether it needs rules version 7. */
+export const hasStockFields = ({ product, uses, stocks }: ItemDefinition): boolean =>
+  (product ?? uses ?? stocks) !== undefined;
+
+export interface LocationDefinition {
+  readonly name: string;
+  readonly sells: boolean;
+}
+
+/** Every `everyTicks` ticks, items with a stock of at most `when` are filled up to `to`. */
+export interface RestockRule {
+  readonly everyTicks: number;
+  readonly when: number;
+  readonly to: number;
+}
+
+export interface MarketDefinition {
+  /** `stocks`, `toys`, `books`, or a name that the operator chose. */
+  readonly name: string;
+  /** The path segment in URLs: `GET /<resource>/<name>`. */
+  readonly resource: string;
+  /** An ISO 4217 code. */
+  readonly currency: string;
+  /** Decimals of amounts. If unset, `marketDecimals` in currency.ts derives them from the currency. */
+  readonly decimals?: number;
+  readonly sides: readonly Side[];
+  /** Those besides `default`. */
+  readonly locations?: readonly LocationDefinition[];
+  readonly items: readonly ItemDefinition[];
+  /** The total number of initial items, if `items` has only the first of them (bootstrap.ts). */
+  readonly itemCount?: number;
+  readonly restock?: RestockRule;
+  /** The maximum stock of one item. A sale that would exceed it is refused. */
+  readonly maxQuantity?: number;
+  /** The maximum number of units of one item in one order. */
+  readonly maxPerOrder?: number;
+}

@@ -1,0 +1,73 @@
+/** What links an item to others: the product of which it is a variant, and the items whose units it uses. */
+import type { Described } from "../../lib/codec.ts";
+import { checked, constant, integer, list, optional, record, varint } from "../../lib/codec.ts";
+import { existingItemId, itemName, itemText } from "../values/field-codecs.ts";
+import { foldName } from "../values/names.ts";
+import { requestLimits } from "../values/request-limits.ts";
+import { itemReference } from "./item-reference.ts";
+import { itemTerms, storedTerms } from "./item-terms.ts";
+
+/** The first version of the rules that has products, `uses`, locations and changes of a hold's lines. */
+export const stockSince = 7;
+
+const { optionsPerItem, usesPerItem, quantityMax } = requestLimits;
+
+/** Names compare without the case of A–Z. */
+export const hasRepeatedName = (names: readonly string[]): boolean =>
+  new Set(names.map(foldName)).size < names.length;
+
+const options = checked(
+  list(
+    record("an option", { name: itemText("an option's name"), value: itemText("an option's value") }),
+    0,
+    optionsPerItem,
+    "a number of options",
+  ),
+  (all) => (hasRepeatedName(all.map(({ name }) => name)) ? "an option that is given twice" : undefined),
+);
+
+export const productName = itemText("a product");
+
+/** The product that an item is to join. */
+export const productRequest = record("a product", {
+  name: productName,
+  /** Absent: the item keeps those that it has. */
+  options: optional(1, options),
+  /** They apply only if the item is the product's first variant. */
+  terms: optional(2, itemTerms),
+});
+export type ProductRequest = Described<typeof productRequest>;
+
+/** How many units of the used item each unit takes. */
+export const usedUnits = integer(1, quantityMax, "a number of used units");
+
+export const usesRequest = list(
+  record("a use", { item: itemReference(1, 2), units: usedUnits }),
+  0,
+  usesPerItem,
+  "a number of uses",
+);
+export type UsesRequest = Described<typeof usesRequest>;
+
+/**
+ * `own` and the names in `uses` are only in rows that are shown (`shownRow` in item-stock.ts). Stored rows lack them, so
+ * a change of a used item changes no other row.
+ */
+export const itemLinks = record("an item's links", {
+  /** Each variant has a copy of its product's terms, because catalogs and caches know only items. */
+  product: optional(1, record("a product", { name: productName, options, terms: optional(1, storedTerms) })),
+  uses: optional(
+    2,
+    list(
+      record("a use", { id: existingItemId, units: usedUnits, name: optional(1, itemName) }),
+      1,
+      usesPerItem,
+      "a number of uses",
+    ),
+  ),
+  /** Only the items that it uses limit it. */
+  hasNoStock: optional(4, constant(true)),
+  /** The free units of its own stock. */
+  own: optional(8, varint()),
+});
+export type ItemLinks = Described<typeof itemLinks>;

@@ -1,0 +1,99 @@
+/**
+ * Lists items by name, stock or sales. No index is kept for this: a page takes one pass over all items, which is done in
+ * short steps. Stocks change meanwhile, so a page may mix values of different moments.
+ */
+import type { ItemId } from "../../lib/units.ts";
+import { type ItemFilter, ItemSearch } from "./item-search.ts";
+import { availableUnits, type StockedItem } from "./item-stock.ts";
+import { type ItemTable, isRetired, type NamedItem } from "./item-table.ts";
+
+export type ItemOrder = "id" | "name" | "stock" | "sales";
+
+export interface ItemRankingQuery extends Omit<ItemFilter, "after"> {
+  /** `stock`: the lowest first; `sales`: the most traded first. */
+  readonly sort: ItemOrder;
+  /** Only items with at most so many units that can be bought. */
+  readonly maxQuantity?: number;
+  /** Only items after this one in the same order. */
+  readonly after?: ItemRank;
+}
+
+/** An item's place in a list: the value by which it is sorted, then its id. */
+export interface ItemRank {
+  readonly value: string | number;
+  readonly id: ItemId;
+}
+
+export type RankedItem = NamedItem & StockedItem & { readonly volume: number };
+
+export function rankOf(
+  sort: ItemOrder,
+  item: Pick<RankedItem, "id" | "name" | "quantity" | "volume">,
+): ItemRank {
+  const values = { id: item.id, name: item.name.toLowerCase(), stock: item.quantity, sales: -item.volume };
+  return { value: values[sort], id: item.id };
+}
+
+function isBefore(a: ItemRank, b: ItemRank): boolean {
+  return a.value === b.value ? a.id < b.id : a.value < b.value;
+}
+
+/** Items examined between two calls of `isTimeUp`. */
+const itemsPerTimeCheck = 1_000;
+
+interface Found<I> {
+  readonly rank: ItemRank;
+  readonly item: I;
+}
+
+/** A list that can pause while the table changes. */
+export class ItemRanking<I extends RankedItem> {
+  readonly table: ItemTable<I>;
+  readonly #query: ItemRankingQuery;
+  readonly #search: ItemSearch<I> | undefined;
+  #candidates: readonly I[] | undefined;
+  #next = 0;
+  /** The first items of the list so far. */
+  readonly #found: Found<I>[] = [];
+
+  constructor(table: ItemTable<I>, query: ItemRankingQuery) {
+    this.table = table;
+    this.#query = query;
+    const { after: _, ...filter } = query;
+    if ((filter.topic ?? filter.q ?? filter.product) !== undefined)
+      this.#search = new ItemSearch(table, { ...filter, limit: Number.POSITIVE_INFINITY });
+  }
+
+  /** Returns `undefined` if it paused because `isTimeUp` returned true; call it again to continue. */
+  run(isTimeUp: () => boolean = () => false): I[] | undefined {
+    this.#candidates ??= this.#search === undefined ? this.table.items : this.#search.run(isTimeUp);
+    if (this.#candidates === undefined) return undefined;
+    while (this.#next < this.#candidates.length) {
+      const end = Math.min(this.#candidates.length, this.#next + itemsPerTimeCheck);
+      for (; this.#next < end; this.#next++) this.#consider(this.#candidates[this.#next] as I);
+      if (end < this.#candidates.length && isTimeUp()) return undefined;
+    }
+    return this.#found.map(({ item }) => item);
+  }
+
+  #consider(item: I): void {
+    const { sort, maxQuantity, retired = false, after, limit } = this.#query;
+    if (isRetired(item) !== retired) return;
+    const quantity = availableUnits(this.table.items, item);
+    if (maxQuantity !== undefined && quantity > maxQuantity) return;
+    const rank = rankOf(sort, quantity === item.quantity ? item : { ...item, quantity });
+    if (after !== undefined && !isBefore(after, rank)) return;
+    const last = this.#found.at(-1);
+    const isFull = this.#found.length >= limit;
+    if (isFull && last !== undefined && !isBefore(rank, last.rank)) return;
+    let low = 0;
+    let high = this.#found.length;
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if (isBefore((this.#found[middle] as Found<I>).rank, rank)) low = middle + 1;
+      else high = middle;
+    }
+    if (isFull) this.#found.pop();
+    this.#found.splice(low, 0, { rank, item });
+  }
+}

@@ -1,0 +1,144 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import fc from "fast-check";
+import { byDepth } from "../../lib/depth.test-support.ts";
+import { itemId } from "../../lib/units.ts";
+import { searchForm } from "../values/search-text.ts";
+import { type ItemFilter, ItemSearch, selectItems } from "./item-search.ts";
+import {
+  addToItemTable,
+  clearItemTable,
+  emptyItemTable,
+  type ItemTable,
+  type NamedItem,
+  setTexts,
+} from "./item-table.ts";
+import { blockItems } from "./text-block.ts";
+
+type Texts = Partial<Pick<NamedItem, "title" | "topic">>;
+
+function add(table: ItemTable<NamedItem>, name: string, { title, topic }: Texts = {}) {
+  const id = itemId(table.items.length + 1);
+  addToItemTable(table, {
+    id,
+    name,
+    title,
+    topic,
+    sku: undefined,
+    terms: undefined,
+    links: undefined,
+  });
+}
+
+test("a search ignores case in every script, and sees changes", () => {
+  const table = emptyItemTable<NamedItem>();
+  const find = (filter: Partial<ItemFilter>) =>
+    selectItems(table, { limit: 9, ...filter }).map(({ name }) => name);
+  add(table, "Чай", { title: "Индийский чай", topic: "Напитки" });
+  add(table, "Käse", { topic: "Käse" });
+  const [tea] = table.items;
+  assert.ok(tea !== undefined);
+  assert.deepEqual(find({ q: "чай" }), ["Чай"]);
+  assert.deepEqual(find({ q: "ИНДИЙ" }), ["Чай"]);
+  assert.deepEqual(find({ q: "KÄS" }), ["Käse"]);
+  assert.deepEqual(find({ topic: "напитки" }), ["Чай"]);
+  assert.deepEqual(find({ topic: "напит" }), []);
+  assert.deepEqual(find({ q: "чайиндийский" }), []);
+  setTexts(table, tea, { title: "Grüner Tee", topic: undefined });
+  assert.deepEqual(find({ q: "ИНДИЙ" }), []);
+  assert.deepEqual(find({ topic: "напитки" }), []);
+  assert.deepEqual(find({ q: "GRÜN" }), ["Чай"]);
+  add(table, "Grünkohl");
+  assert.deepEqual(find({ q: "grün", after: itemId(1) }), ["Grünkohl"]);
+  assert.deepEqual(find({ after: itemId(1), limit: 1 }), ["Käse"]);
+  clearItemTable(table);
+  assert.deepEqual(find({ q: "grün" }), []);
+});
+
+/** A reference implementation of the search, as simple as possible. */
+function fits({ name, title, topic }: NamedItem, filter: ItemFilter): boolean {
+  if (filter.topic !== undefined && (topic === undefined || searchForm(topic) !== searchForm(filter.topic)))
+    return false;
+  if (filter.q === undefined) return true;
+  const part = searchForm(filter.q);
+  return part !== "" && [name, title].some((text) => text !== undefined && searchForm(text).includes(part));
+}
+
+function plainly(table: ItemTable<NamedItem>, filter: ItemFilter): NamedItem[] {
+  const { after = 0, limit } = filter;
+  return table.items.filter((item) => item.id > after && fits(item, filter)).slice(0, limit);
+}
+
+/**
+ * Few characters, so that there are many matches: of one, two and three bytes, a surrogate pair, and some with
+ * another normal form.
+ */
+const text = (maxLength: number) =>
+  fc
+    .array(fc.constantFrom("a", "B", "b", " ", "c", "é", "ß", "я", "Я", "茶", "🍎", "\u200d"), {
+      minLength: 1,
+      maxLength,
+    })
+    .map((characters) => characters.join(""));
+const texts = fc.record(
+  { title: text(12), topic: fc.constantFrom("a", "A", "ab", "茶", " ") },
+  { requiredKeys: [] },
+);
+const filters = fc
+  .record(
+    { q: text(4), topic: fc.constantFrom("a", "AB", "茶", "b"), after: fc.nat(3 * blockItems) },
+    { requiredKeys: [] },
+  )
+  .chain((filter) => fc.record({ filter: fc.constant(filter), limit: fc.constantFrom(1, 5, 1_000) }))
+  .map(({ filter: { after, ...filter }, limit }): ItemFilter => {
+    return { ...filter, ...(after !== undefined && { after: itemId(after) }), limit };
+  });
+const item = fc.record({ name: text(8), texts });
+
+function fill(table: ItemTable<NamedItem>, items: readonly { name: string; texts: Texts }[]) {
+  for (const { name, texts } of items) add(table, `${name}${table.items.length}`, texts);
+}
+
+test("a search finds the same items as a simple reference implementation", () => {
+  fc.assert(
+    fc.property(
+      fc.array(item, { maxLength: 3 * blockItems, size: "max" }),
+      fc.array(filters, { minLength: 1, maxLength: 20 }),
+      (items, asked) => {
+        const table = emptyItemTable<NamedItem>();
+        fill(table, items);
+        for (const filter of asked) assert.deepEqual(selectItems(table, filter), plainly(table, filter));
+      },
+    ),
+  );
+});
+
+test("the result of a paused search is consistent with its end, whatever changed meanwhile", () => {
+  const manyBlocks = 40;
+  const change = fc.record({ at: fc.nat(manyBlocks * blockItems - 1), texts });
+  fc.assert(
+    fc.property(
+      fc.array(item, { minLength: 1, maxLength: 9 }),
+      filters,
+      fc.array(fc.array(change, { maxLength: 4 }), { minLength: 3, maxLength: 8 }),
+      (some, filter, pauses) => {
+        const table = emptyItemTable<NamedItem>();
+        while (table.items.length < manyBlocks * blockItems) fill(table, some);
+        const search = new ItemSearch(table, filter);
+        for (const changes of pauses) {
+          const found = search.run(() => true);
+          if (found !== undefined) assert.deepEqual(found, plainly(table, filter));
+          for (const {
+            at,
+            texts: { title, topic },
+          } of changes) {
+            setTexts(table, table.items[at] as NamedItem, { title, topic });
+          }
+          fill(table, some.slice(0, 1));
+        }
+        assert.deepEqual(search.run(), plainly(table, filter));
+      },
+    ),
+    { numRuns: byDepth(10, 50) },
+  );
+});

@@ -1,0 +1,115 @@
+/** Searches items by topic and by a part of their name or title, ignoring case (search-text.ts). */
+import { present } from "../../lib/assert.ts";
+import type { ItemId } from "../../lib/units.ts";
+import { type ItemTable, isRetired, type NamedItem, variantsOf } from "./item-table.ts";
+import {
+  blockItems,
+  makeTextBlock,
+  matchingItems,
+  type TextBlock,
+  type TextQuery,
+  textQuery,
+} from "./text-block.ts";
+
+/** All given conditions must hold. */
+export interface ItemFilter {
+  readonly topic?: string;
+  readonly product?: string;
+  /** A part of the name or of the title. */
+  readonly q?: string;
+  /** Only items with a higher id. */
+  readonly after?: ItemId;
+  readonly limit: number;
+  /** List retired items instead of the others. */
+  readonly retired?: boolean;
+}
+
+/** Blocks searched between two calls of `isTimeUp`: half a millisecond if all of them must be built first. */
+const blocksPerTimeCheck = 16;
+
+/**
+ * A search that can pause while the table changes. The result is still consistent with the moment in which the
+ * search ends, because blocks that changed in the meantime are searched again.
+ */
+export class ItemSearch<I extends NamedItem> {
+  readonly table: ItemTable<I>;
+  readonly #filter: ItemFilter;
+  readonly #query: TextQuery | undefined;
+  /**
+   * The blocks searched so far and the matching items of each, starting with the block that has the first item
+   * after `after`.
+   */
+  readonly #blocks: TextBlock[] = [];
+  readonly #matches: number[] = [];
+
+  constructor(table: ItemTable<I>, filter: ItemFilter) {
+    this.table = table;
+    this.#filter = filter;
+    const { topic, q } = filter;
+    this.#query = topic === undefined && q === undefined ? undefined : textQuery(q, topic);
+  }
+
+  /**
+   * The first matching items, ascending by id, in their current state. Returns `undefined` if the search paused
+   * because `isTimeUp` returned true; call it again to continue.
+   */
+  run(isTimeUp: () => boolean = () => false): I[] | undefined {
+    const { items, textBlocks } = this.table;
+    const { after = 0, limit, topic, q, product, retired = false } = this.#filter;
+    const isListed = (item: NamedItem): boolean => isRetired(item) === retired;
+    if (product !== undefined) {
+      const isFound = (item: I): boolean => item.id > after && isListed(item) && this.#hasTexts(item);
+      return firstWhere(variantsOf(this.table, product), isFound, 0, limit);
+    }
+    if (topic === undefined && q === undefined) return firstWhere(items, isListed, after, limit);
+    const query = this.#query;
+    if (query === undefined) return [];
+    const found: I[] = [];
+    const first = Math.floor(after / blockItems);
+    let searched = 0;
+    for (let i = 0; (first + i) * blockItems < items.length && found.length < limit; i++) {
+      const start = (first + i) * blockItems;
+      let block = textBlocks[first + i];
+      if (block === undefined || block !== this.#blocks[i]) {
+        if (searched === blocksPerTimeCheck) {
+          if (isTimeUp()) return undefined;
+          searched = 0;
+        }
+        searched++;
+        block ??= makeTextBlock(items.slice(start, start + blockItems));
+        textBlocks[first + i] = block;
+        this.#blocks[i] = block;
+        this.#matches[i] = matchingItems(block, query);
+      }
+      for (let matches = this.#matches[i] as number; matches !== 0; matches &= matches - 1) {
+        const item = present(items[start + 31 - Math.clz32(matches & -matches)], "an item of a block");
+        if (item.id > after && found.length < limit && isListed(item)) found.push(item);
+      }
+    }
+    return found;
+  }
+
+  #hasTexts(item: I): boolean {
+    if ((this.#filter.topic ?? this.#filter.q) === undefined) return true;
+    return this.#query !== undefined && matchingItems(makeTextBlock([item]), this.#query) !== 0;
+  }
+}
+
+function firstWhere<I>(
+  items: readonly I[],
+  isListed: (item: I) => boolean,
+  after: number,
+  limit: number,
+): I[] {
+  const found: I[] = [];
+  for (let i = after; i < items.length && found.length < limit; i++) {
+    const item = items[i] as I;
+    if (isListed(item)) found.push(item);
+  }
+  return found;
+}
+
+/** The first matching items, ascending by id. */
+export function selectItems<I extends NamedItem>(table: ItemTable<I>, filter: ItemFilter): I[] {
+  return present(new ItemSearch(table, filter).run(), "the items of a search that does not pause");
+}

@@ -1,0 +1,125 @@
+/**
+ * Where an item's units are, and how many of them can be bought.
+ *
+ * An item's `quantity`, `held` and `supplied` are sums over the locations that sell. Its `places` list the locations other
+ * than `default`, which has the rest. So an item that is only at `default` stores nothing about locations.
+ */
+import { present } from "../../lib/assert.ts";
+import { type Codec, type Described, flag, list, record, signed, varint } from "../../lib/codec.ts";
+import type { ItemId, Position } from "../../lib/units.ts";
+import { itemText } from "../values/field-codecs.ts";
+import { requestLimits } from "../values/request-limits.ts";
+import type { ItemLinks } from "./item-links.ts";
+
+export const defaultLocation = "default";
+
+export const locationName = itemText("a location");
+
+/** A list with at most one element for each location. */
+export const perLocation = <T>(codec: Codec<T>, least = 1): Codec<readonly T[]> =>
+  list(codec, least, requestLimits.locationsMax, "a number of locations");
+
+const place = record("an item's units at a location", {
+  location: locationName,
+  /** The location does not sell, so the item's sums leave it out. */
+  isAside: flag(1),
+  quantity: varint(),
+  held: varint(),
+  /** As the item's `supplied`. Units that move between locations count as supplied to one, and removed from the other. */
+  supplied: signed(2),
+});
+export type Place = Described<typeof place>;
+
+/** In the order in which the locations were created. */
+export const itemPlaces = perLocation(place);
+
+/** Starting from an item's first supply, its movements add up to what it has. */
+export interface StockMovement {
+  readonly id: ItemId;
+  /** The change of the units that can be bought. */
+  readonly quantity: number;
+  /** The change of the units that are reserved. */
+  readonly held: number;
+  /** Absent: `default`. */
+  readonly location?: string;
+  /** The change of the units at a location that does not sell. */
+  readonly aside?: number;
+}
+
+/** An item in any of its forms. */
+export interface StockedItem {
+  readonly name: string;
+  readonly quantity: number;
+  readonly held?: number | undefined;
+  readonly supplied: number;
+  readonly changed: Position;
+  readonly links?: ItemLinks | undefined;
+  readonly places?: readonly Place[] | undefined;
+}
+
+/** The free units of the item's own stock. In a row that is shown, `quantity` may be less, or more. */
+export const ownQuantity = ({ links, quantity }: StockedItem): number => links?.own ?? quantity;
+
+/** The units that customers have: those bought, less cancellations, returns and units that were sold to the market. */
+export const unitsSold = (item: StockedItem): number => item.supplied - ownQuantity(item) - (item.held ?? 0);
+
+/** `location` must be spelt as it was created. Where the item never was, it has zeros. */
+export function stockAt(item: StockedItem, location: string = defaultLocation): Place {
+  const { places = [] } = item;
+  if (location !== defaultLocation) {
+    const found = places.find((each) => each.location === location);
+    return found ?? { location, isAside: false, quantity: 0, held: 0, supplied: 0 };
+  }
+  const rest = {
+    location,
+    isAside: false,
+    quantity: ownQuantity(item),
+    held: item.held ?? 0,
+    supplied: item.supplied,
+  };
+  for (const { isAside, quantity, held, supplied } of places) {
+    if (isAside) continue;
+    rest.quantity -= quantity;
+    rest.held -= held;
+    rest.supplied -= supplied;
+  }
+  return rest;
+}
+
+/** The locations at which the item is or was, `default` first. */
+export function stocksOf(item: StockedItem): readonly Place[] {
+  const first = stockAt(item);
+  const isUsed = first.quantity !== 0 || first.held !== 0 || first.supplied !== 0;
+  return [...(isUsed ? [first] : []), ...(item.places ?? [])];
+}
+
+const usedItem = (items: readonly StockedItem[], id: number): StockedItem =>
+  present(items[id - 1], "a used item");
+
+/** The stocks from which one unit of the item takes, each with its units. */
+export function stocksTaken({ id, links }: Pick<StockedItem, "links"> & { readonly id: ItemId }): readonly {
+  readonly id: ItemId;
+  readonly units: number;
+}[] {
+  return [...(links?.hasNoStock ? [] : [{ id, units: 1 }]), ...(links?.uses ?? [])];
+}
+
+/** The units that can be bought. `items`: all stored ones, in the order of their ids. */
+export function availableUnits(items: readonly StockedItem[], { links, quantity }: StockedItem): number {
+  if (links?.uses === undefined) return quantity;
+  const allowed = links.uses.map(({ id, units }) => Math.floor(usedItem(items, id).quantity / units));
+  return Math.min(...allowed, ...(links.hasNoStock ? [] : [quantity]));
+}
+
+/** A stored row as readers get it: its `quantity` and `changed` include the items that it uses. */
+export function shownRow<Row extends StockedItem>(items: readonly StockedItem[], row: Row): Row {
+  const { links } = row;
+  if (links?.uses === undefined) return row;
+  const uses = links.uses.map((use) => ({ ...use, name: usedItem(items, use.id).name }));
+  return {
+    ...row,
+    quantity: availableUnits(items, row),
+    changed: Math.max(row.changed, ...uses.map(({ id }) => usedItem(items, id).changed)),
+    links: { ...links, uses, own: row.quantity },
+  };
+}

@@ -1,0 +1,186 @@
+/**
+ * Items indexed by id, name and sku. The market uses this table, and so do processes that hold a copy of its items.
+ */
+import { assert } from "../../lib/assert.ts";
+import type { ItemId } from "../../lib/units.ts";
+import { cleanName, foldName } from "../values/names.ts";
+import type { ItemLinks } from "./item-links.ts";
+import type { ItemReference } from "./item-reference.ts";
+import { type StoredTerms, stricterTerms } from "./item-terms.ts";
+import { NameIndex } from "./name-index.ts";
+import { blockItems, type TextBlock } from "./text-block.ts";
+
+/** The fields by which an item is found. */
+export interface NamedItem {
+  readonly id: ItemId;
+  /** The canonical spelling. Only `setName` may change it, only `setTexts` the title and the topic, only `setSku` the sku. */
+  name: string;
+  title: string | undefined;
+  topic: string | undefined;
+  sku: string | undefined;
+  terms: StoredTerms | undefined;
+  /** Only `setLinks` may change them. */
+  links: ItemLinks | undefined;
+}
+
+/** By its own terms or by those of its product. */
+export const isRetired = ({ terms, links }: Partial<NamedItem>): boolean =>
+  (terms?.retired ?? links?.product?.terms?.retired) === true;
+
+/** Whether it is not retired, and `time` is within its sale dates and those of its product. */
+export function isOnSale({ terms, links }: NamedItem, time: number): boolean {
+  const { retired, availableFrom = 0, availableUntil } = stricterTerms(terms, links?.product?.terms ?? {});
+  return retired !== true && time >= availableFrom && (availableUntil === undefined || time < availableUntil);
+}
+
+/** Ids are dense from 1, and names are unique. Items are never removed. */
+export interface ItemTable<I extends NamedItem> {
+  /** The item with id `i` is at index `i - 1`. */
+  readonly items: I[];
+  readonly itemsByName: NameIndex<I>;
+  readonly itemsBySku: Map<string, I>;
+  /** By the folded name of their product, ascending by id. A product exists while it has variants. */
+  readonly variants: Map<string, I[]>;
+  /** For each item that others use: how many do. */
+  readonly users: Map<ItemId, number>;
+  /**
+   * Search blocks of 32 items each (item-search.ts). A block is built when it is first searched, and again after
+   * one of its texts has changed. Changes of price or stock do not affect it.
+   */
+  readonly textBlocks: (TextBlock | undefined)[];
+}
+
+export function emptyItemTable<I extends NamedItem>(): ItemTable<I> {
+  const items: I[] = [];
+  return {
+    items,
+    itemsByName: new NameIndex(items),
+    itemsBySku: new Map(),
+    variants: new Map(),
+    users: new Map(),
+    textBlocks: [],
+  };
+}
+
+/** `expected`: how many items will be added. */
+export function clearItemTable<I extends NamedItem>(table: ItemTable<I>, expected = 0): void {
+  table.items.length = 0;
+  table.itemsByName.clear(expected);
+  table.itemsBySku.clear();
+  table.variants.clear();
+  table.users.clear();
+  table.textBlocks.length = 0;
+}
+
+function invalidateTextBlock<I extends NamedItem>({ textBlocks }: ItemTable<I>, id: ItemId): void {
+  textBlocks[Math.floor((id - 1) / blockItems)] = undefined;
+}
+
+/** Add an item with the next id. The caller must ensure that its name is free. */
+export function addToItemTable<I extends NamedItem>(table: ItemTable<I>, item: I): void {
+  assert(
+    item.id === table.items.length + 1,
+    () => `item ${item.id} does not follow the last of ${table.items.length} items`,
+  );
+  assert(!table.itemsByName.has(item.name), () => `the name of item ${item.id} is taken`);
+  table.items.push(item);
+  table.itemsByName.add(item);
+  if (item.sku !== undefined) table.itemsBySku.set(item.sku, item);
+  if (item.links !== undefined) indexLinks(table, item, undefined);
+  invalidateTextBlock(table, item.id);
+}
+
+/** The product's variants, in any spelling of its name. */
+export const variantsOf = <I extends NamedItem>({ variants }: ItemTable<I>, product: string): readonly I[] =>
+  variants.get(foldName(product)) ?? [];
+
+export function setLinks<I extends NamedItem>(
+  table: ItemTable<I>,
+  item: I,
+  links: ItemLinks | undefined,
+): void {
+  const before = item.links;
+  item.links = links;
+  if (before !== links) indexLinks(table, item, before);
+}
+
+function indexLinks<I extends NamedItem>(
+  { variants, users }: ItemTable<I>,
+  item: I,
+  before: ItemLinks | undefined,
+): void {
+  for (const { id } of item.links?.uses ?? []) users.set(id, (users.get(id) ?? 0) + 1);
+  for (const { id } of before?.uses ?? []) {
+    const left = (users.get(id) ?? 0) - 1;
+    if (left > 0) users.set(id, left);
+    else users.delete(id);
+  }
+  const [left, joined] = [before, item.links].map((links) => links?.product && foldName(links.product.name));
+  if (left === joined) return;
+  if (left !== undefined) {
+    const others = variants.get(left)?.filter((each) => each !== item) ?? [];
+    if (others.length > 0) variants.set(left, others);
+    else variants.delete(left);
+  }
+  if (joined === undefined) return;
+  const siblings = variants.get(joined) ?? [];
+  siblings.splice(siblings.findLastIndex(({ id }) => id < item.id) + 1, 0, item);
+  variants.set(joined, siblings);
+}
+
+/** Rename the item. The caller must ensure that no other item keeps this name. */
+export function setName<I extends NamedItem>(table: ItemTable<I>, item: I, name: string): void {
+  if (item.name === name) return;
+  table.itemsByName.delete(item);
+  item.name = name;
+  table.itemsByName.add(item);
+  invalidateTextBlock(table, item.id);
+}
+
+/** Set the item's title and topic. */
+export function setTexts<I extends NamedItem>(
+  table: ItemTable<I>,
+  item: I,
+  { title, topic }: Pick<NamedItem, "title" | "topic">,
+): void {
+  if (item.title === title && item.topic === topic) return;
+  item.title = title;
+  item.topic = topic;
+  invalidateTextBlock(table, item.id);
+}
+
+/** Set the item's sku. The caller must ensure that no other item keeps it. */
+export function setSku<I extends NamedItem>(table: ItemTable<I>, item: I, sku: string | undefined): void {
+  if (item.sku === sku) return;
+  // When several changes are applied in a row, another item may already have this sku.
+  if (item.sku !== undefined && table.itemsBySku.get(item.sku) === item) table.itemsBySku.delete(item.sku);
+  item.sku = sku;
+  if (sku !== undefined) table.itemsBySku.set(sku, item);
+}
+
+/**
+ * Find an item by id, sku, or name, ignoring the case of A–Z. Orders in the log depend on this function, so its
+ * results must never change.
+ */
+export function lookUpItem<I extends NamedItem>(
+  table: ItemTable<I>,
+  reference: ItemReference,
+): I | undefined {
+  if (reference.kind === "id") return table.items[reference.id - 1];
+  if (reference.kind === "sku") return table.itemsBySku.get(reference.sku);
+  return table.itemsByName.get(reference.name);
+}
+
+/**
+ * Find an item by its exact name, or else by the name without superfluous white space. The exact name comes first,
+ * because items from before names were cleaned may contain such white space and would otherwise be unreachable.
+ */
+export function lookUpByCleanName<I extends NamedItem>(
+  table: ItemTable<I>,
+  reference: ItemReference,
+): I | undefined {
+  const item = lookUpItem(table, reference);
+  if (item !== undefined || reference.kind !== "name") return item;
+  const name = cleanName(reference.name);
+  return name === reference.name ? undefined : lookUpItem(table, { kind: "name", name });
+}

@@ -1,0 +1,91 @@
+/** The terms on which items are sold: their encoding, and how they change. */
+import type { Described, Fields } from "../../lib/codec.ts";
+import { checked, constant, integer, nullable, optional, record, varint } from "../../lib/codec.ts";
+import type { Position } from "../../lib/units.ts";
+import { itemText } from "../values/field-codecs.ts";
+import { requestLimits } from "../values/request-limits.ts";
+
+/** The terms on which an item is sold. Those that are absent do not apply. */
+export interface ItemTerms {
+  /** The item cannot be ordered, and is missing from lists. */
+  readonly retired?: true;
+  /** Units that one order may have. */
+  readonly maxPerOrder?: number;
+  /** Units that one customer may buy or hold, over all orders that are not cancelled. */
+  readonly maxPerCustomer?: number;
+  /** When it can be bought, in Unix milliseconds: from the first, and until just before the second. */
+  readonly availableFrom?: number;
+  readonly availableUntil?: number;
+  /** What one unit is, such as `g` or `bottle`. Only a label. */
+  readonly unit?: string;
+}
+
+const limit = integer(1, requestLimits.stockMax, "a limit on units");
+const time = integer(0, requestLimits.timeMax, "a time");
+const unit = itemText("a unit");
+
+const fields = {
+  retired: optional(1, constant(true)),
+  maxPerOrder: optional(2, limit),
+  maxPerCustomer: optional(4, limit),
+  availableFrom: optional(8, time),
+  availableUntil: optional(16, time),
+  unit: optional(32, unit),
+} satisfies Fields<ItemTerms>;
+
+const notEmpty = (terms: object): string | undefined =>
+  Object.keys(terms).length === 0 ? "terms without any content" : undefined;
+
+export const itemTerms = checked(record("terms", fields), notEmpty);
+
+export const storedTerms = checked(
+  record("terms", {
+    ...fields,
+    /** The position since which the units of each customer are counted: when the item first had `maxPerCustomer`. */
+    countedSince: optional(64, varint<Position>()),
+  }),
+  notEmpty,
+);
+export type StoredTerms = Described<typeof storedTerms>;
+
+/** `null` removes a term. */
+export const termsChange = record("a change of terms", {
+  retired: optional(1, nullable(constant(true))),
+  maxPerOrder: optional(2, nullable(limit)),
+  maxPerCustomer: optional(4, nullable(limit)),
+  availableFrom: optional(8, nullable(time)),
+  availableUntil: optional(16, nullable(time)),
+  unit: optional(32, nullable(unit)),
+});
+
+export type TermsChange = Described<typeof termsChange>;
+
+/** The item's terms after the change; undefined if there are none. */
+export function changedTerms(
+  terms: StoredTerms | undefined,
+  change: TermsChange & { readonly countedSince?: null },
+  at: Position,
+): StoredTerms | undefined {
+  const changed: Record<string, unknown> = { ...terms };
+  for (const [name, value] of Object.entries(change)) {
+    if (value === null) delete changed[name];
+    else changed[name] = value;
+  }
+  // In the order of the codec, so that equal terms are equal texts in the store, too.
+  const next: { maxPerCustomer?: number; countedSince?: Position } = {};
+  for (const name of [...Object.keys(fields), "countedSince"])
+    if (changed[name] !== undefined) Object.assign(next, { [name]: changed[name] });
+  if (next.maxPerCustomer !== undefined) next.countedSince ??= at;
+  return Object.keys(next).length === 0 ? undefined : next;
+}
+
+/** The terms that hold when both an item's and its product's apply. */
+export function stricterTerms(own: ItemTerms = {}, shared: ItemTerms): ItemTerms {
+  const terms = { ...shared, ...own };
+  for (const name of ["maxPerOrder", "maxPerCustomer", "availableFrom", "availableUntil"] as const) {
+    const [first, second] = [own[name], shared[name]];
+    if (first !== undefined && second !== undefined)
+      terms[name] = (name === "availableFrom" ? Math.max : Math.min)(first, second);
+  }
+  return terms;
+}

@@ -1,0 +1,126 @@
+/**
+ * Finds items by name, ignoring the case of A–Z: a hash table with linear probing in one typed array. With a million
+ * items a `Map` takes several times as long to fill, and needs a folded copy of each name that has a capital.
+ */
+import { foldName } from "../values/names.ts";
+
+interface Named {
+  readonly id: number;
+  readonly name: string;
+}
+
+/** Equal for names with the same `foldName`. */
+function hashOf(name: string): number {
+  let hash = 1;
+  for (let i = 0; i < name.length; i++) {
+    const code = name.charCodeAt(i);
+    hash = Math.imul(hash ^ (code >= 0x41 && code <= 0x5a ? code + 0x20 : code), 0x9e37_79b1);
+    hash ^= hash >>> 15;
+  }
+  return hash;
+}
+
+const slotsAtFirst = 16;
+
+export class NameIndex<I extends Named> {
+  readonly #items: readonly I[];
+  /** Two numbers for each slot: an item's id, or 0, and the hash of its name. At most half of the slots are used. */
+  #slots = new Int32Array(2 * slotsAtFirst);
+  #size = 0;
+  readonly #probesMax: number;
+  /** By folded name, the items that found no slot within `probesMax`. So names that were chosen to collide cost little. */
+  readonly #overflow = new Map<string, readonly I[]>();
+
+  /** `items`: the item with id `i` is at index `i - 1`. */
+  constructor(items: readonly I[], probesMax = 128) {
+    this.#probesMax = probesMax;
+    this.#items = items;
+  }
+
+  get(name: string): I | undefined {
+    const slots = this.#slots;
+    const hash = hashOf(name);
+    let at = this.#home(hash);
+    for (let left = this.#probesMax; left > 0 && slots[at] !== 0; left--, at = this.#next(at)) {
+      if (slots[at + 1] !== hash) continue;
+      const item = this.#items[(slots[at] as number) - 1] as I;
+      if (item.name === name || foldName(item.name) === foldName(name)) return item;
+    }
+    return this.#overflow.size === 0 ? undefined : this.#overflow.get(foldName(name))?.[0];
+  }
+
+  has(name: string): boolean {
+    return this.get(name) !== undefined;
+  }
+
+  /** The item must be in `items`. Two items may have the same name for a while. `get` then returns either. */
+  add({ id, name }: I): void {
+    if (4 * ++this.#size > this.#slots.length) this.#grow();
+    this.#put(id, hashOf(name));
+  }
+
+  /** The item must still have the name with which it was added. */
+  delete({ id, name }: I): void {
+    const slots = this.#slots;
+    let at = this.#find(id, hashOf(name));
+    this.#size--;
+    if (at === undefined) {
+      const folded = foldName(name);
+      const others = this.#overflow.get(folded)?.filter((each) => each.id !== id) ?? [];
+      if (others.length > 0) this.#overflow.set(folded, others);
+      else this.#overflow.delete(folded);
+      return;
+    }
+    slots[at] = 0;
+    // A search ends at an empty slot, so the entries behind it are placed anew.
+    for (at = this.#next(at); slots[at] !== 0; at = this.#next(at)) {
+      const moved = slots[at] as number;
+      slots[at] = 0;
+      this.#put(moved, slots[at + 1] as number);
+    }
+  }
+
+  /** `expected`: how many items will be added. */
+  clear(expected = 0): void {
+    let slots = slotsAtFirst;
+    while (slots < 2 * expected) slots *= 2;
+    this.#slots = new Int32Array(2 * slots);
+    this.#overflow.clear();
+    this.#size = 0;
+  }
+
+  #home(hash: number): number {
+    return (hash << 1) & (this.#slots.length - 1);
+  }
+
+  #next(at: number): number {
+    return (at + 2) & (this.#slots.length - 1);
+  }
+
+  /** The first slot for this hash that has `id`. */
+  #find(id: number, hash: number): number | undefined {
+    let at = this.#home(hash);
+    for (let left = this.#probesMax; left > 0; left--, at = this.#next(at))
+      if (this.#slots[at] === id) return at;
+    return undefined;
+  }
+
+  #put(id: number, hash: number): void {
+    const at = this.#find(0, hash);
+    if (at === undefined) {
+      const item = this.#items[id - 1] as I;
+      const folded = foldName(item.name);
+      this.#overflow.set(folded, [...(this.#overflow.get(folded) ?? []), item]);
+      return;
+    }
+    this.#slots[at] = id;
+    this.#slots[at + 1] = hash;
+  }
+
+  #grow(): void {
+    const old = this.#slots;
+    this.#slots = new Int32Array(2 * old.length);
+    for (let at = 0; at < old.length; at += 2)
+      if (old[at] !== 0) this.#put(old[at] as number, old[at + 1] as number);
+  }
+}

@@ -1,0 +1,154 @@
+/**
+ * A search index over up to 32 consecutive items: their texts, joined, and a *signature*, which is a Bloom filter
+ * of all sequences of one to three characters in them. A few bits of the signature rule out nearly all blocks that
+ * lack a text. So a search of 100,000 names takes a tenth of a millisecond, or a few milliseconds if most blocks
+ * have all of the sequences but not the text. An inverted index would be no faster for rare texts. It would take
+ * several times the memory, and each change would update many lists.
+ *
+ * Memory: one byte per character of names, titles and topics (two in a block with characters beyond Latin-1), and
+ * half a byte to one byte for its signature. With ordinary texts that is 12 MB for 100,000 items.
+ */
+import { searchForm } from "../values/search-text.ts";
+
+/** Equals the number of bits in the result of `matchingItems`. */
+export const blockItems = 32;
+
+/** The texts by which an item is found. */
+export interface SearchedTexts {
+  readonly name: string;
+  readonly title: string | undefined;
+  readonly topic: string | undefined;
+}
+
+/** Immutable: a change of a text replaces the block. */
+export interface TextBlock {
+  /** Each item's name and title, in their search form. */
+  readonly texts: string;
+  readonly topics: string;
+  /** The number of bits is a power of two. */
+  readonly signature: Uint32Array;
+}
+
+/** The conditions of a search, prepared once. */
+export interface TextQuery {
+  /** A part of the name or title. */
+  readonly part: string | undefined;
+  /** The topic, enclosed in separators. */
+  readonly topic: string | undefined;
+  /** Hashes whose bits must all be set in the signature. */
+  readonly hashes: readonly number[];
+}
+
+/** Before, between and after the items of a block. Texts contain no control characters. */
+const separator = "\0";
+/** Between an item's name and its title. */
+const lineBreak = "\n";
+/** Stands for a missing topic. */
+const noTopic = "\n";
+const separating = /[\0\n]/;
+
+const signatureBitsPerCharacter = 4;
+const signatureBitsMin = 256;
+
+/**
+ * The hash of a character sequence, computed from its first character and the hash of the rest (0 if there is
+ * none). The upper bits are the well-mixed ones.
+ */
+function hashRun(rest: number, first: number): number {
+  return Math.imul((rest ^ (rest >>> 15)) + first + 1, 0x9e37_79b1);
+}
+
+function addToSignature(signature: Uint32Array, shift: number, text: string): void {
+  const add = (hash: number): void => {
+    const bit = hash >>> shift;
+    signature[bit >>> 5] = (signature[bit >>> 5] as number) | (1 << (bit & 31));
+  };
+  let first = 0;
+  let second = 0;
+  for (let i = 0; i < text.length; i++) {
+    const third = text.charCodeAt(i);
+    const one = hashRun(0, third);
+    const two = hashRun(one, second);
+    add(one);
+    add(two);
+    add(hashRun(two, first));
+    first = second;
+    second = third;
+  }
+}
+
+/** Accepts up to `blockItems` items. */
+export function makeTextBlock(items: readonly SearchedTexts[]): TextBlock {
+  let texts = separator;
+  let topics = separator;
+  for (const { name, title, topic } of items) {
+    texts += searchForm(name);
+    if (title !== undefined && title !== name) texts += lineBreak + searchForm(title);
+    texts += separator;
+    topics += (topic === undefined ? noTopic : searchForm(topic)) + separator;
+  }
+  let bits = signatureBitsMin;
+  while (bits < (texts.length + topics.length) * signatureBitsPerCharacter) bits *= 2;
+  const signature = new Uint32Array(bits / 32);
+  const shift = shiftOf(signature);
+  addToSignature(signature, shift, texts);
+  addToSignature(signature, shift, topics);
+  return { texts, topics, signature };
+}
+
+/** The shift that leaves as many upper bits of a hash as the signature's bit numbers have. */
+function shiftOf(signature: Uint32Array): number {
+  return Math.clz32(signature.length * 32 - 1);
+}
+
+/** The hashes of all three-character sequences of a text, or of the whole text if it is shorter. */
+function hashesOf(text: string): number[] {
+  const hashes: number[] = [];
+  const length = Math.min(3, text.length);
+  for (let end = length; end <= text.length; end++) {
+    let hash = 0;
+    for (let i = end - 1; i >= end - length; i--) hash = hashRun(hash, text.charCodeAt(i));
+    hashes.push(hash);
+  }
+  return hashes;
+}
+
+/** Returns `undefined` if no item can match. At least one argument must be given. */
+export function textQuery(q: string | undefined, topic: string | undefined): TextQuery | undefined {
+  const part = q === undefined ? undefined : searchForm(q);
+  const form = topic === undefined ? undefined : searchForm(topic);
+  // No text contains only white space or invisible characters.
+  if (part === "" || separating.test(part ?? "") || separating.test(form ?? "")) return undefined;
+  const line = form === undefined ? undefined : separator + form + separator;
+  return {
+    part,
+    topic: line,
+    hashes: [part, line].flatMap((text) => (text === undefined ? [] : hashesOf(text))),
+  };
+}
+
+/** Bit `i` of the result tells whether item `i` of the block matches. */
+export function matchingItems(block: TextBlock, { part, topic, hashes }: TextQuery): number {
+  const { signature } = block;
+  const shift = shiftOf(signature);
+  for (const hash of hashes) {
+    const bit = hash >>> shift;
+    if (((signature[bit >>> 5] as number) & (1 << (bit & 31))) === 0) return 0;
+  }
+  const topicMatches = topic === undefined ? -1 : itemsContaining(block.topics, topic);
+  if (part === undefined || topicMatches === 0) return topicMatches;
+  return topicMatches & itemsContaining(block.texts, part);
+}
+
+/** Bit `i` tells whether text `i` of `joined` contains `part`, which may begin and end with separators. */
+function itemsContaining(joined: string, part: string): number {
+  let items = 0;
+  let item = -1;
+  /** The first separator not yet counted. */
+  let next = 0;
+  for (let at = joined.indexOf(part); at !== -1; at = joined.indexOf(part, next)) {
+    for (; next <= at; next = joined.indexOf(separator, next + 1)) item++;
+    items |= 1 << item;
+  }
+  return items;
+}

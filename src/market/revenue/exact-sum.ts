@@ -1,0 +1,42 @@
+/**
+ * Sums that stay exact. One order may be worth 2^53 − 1 minor units, so two of them would round a sum of numbers, and the
+ * error would remain after both are cancelled.
+ */
+
+import { DecodeError } from "../../lib/bytes.ts";
+import type { Codec } from "../../lib/codec.ts";
+
+/** A `bigint` only if it is no safe integer. */
+export type ExactSum = number | bigint;
+
+/** Throws if `value` is no integer. */
+export function toExactSum(value: bigint | string): ExactSum {
+  const exact = BigInt(value);
+  return Number.isSafeInteger(Number(exact)) ? Number(exact) : exact;
+}
+
+export function plus(a: ExactSum, b: ExactSum): ExactSum {
+  if (typeof a === "number" && typeof b === "number" && Number.isSafeInteger(a + b)) return a + b;
+  return toExactSum(BigInt(a) + BigInt(b));
+}
+
+/** It would mean −0. */
+const digitsFollow = 1;
+
+/** Twice the magnitude, plus 1 if the sum is negative. Sums that are too large for that are written as digits. */
+export const exactSum: Codec<ExactSum> = {
+  write(writer, sum) {
+    if (typeof sum === "number" && Math.abs(sum) < 2 ** 52) writer.varint(sum < 0 ? 1 - 2 * sum : 2 * sum);
+    else {
+      writer.varint(digitsFollow);
+      writer.string(`${sum}`);
+    }
+  },
+  read(reader) {
+    const code = reader.varint();
+    if (code !== digitsFollow) return (code & 1) === 0 ? code / 2 : (1 - code) / 2;
+    const digits = reader.string();
+    if (!/^-?\d+$/.test(digits)) throw new DecodeError("a sum is no integer");
+    return toExactSum(digits);
+  },
+};

@@ -1,0 +1,80 @@
+/** Net sales by item. They are passed on and stored as *pieces*: bytes with entries of an item's id, units and revenue. */
+import { ByteReader, ByteWriter, DecodeError } from "../../lib/bytes.ts";
+import { type ExactSum, exactSum, plus } from "./exact-sum.ts";
+
+export interface ItemSum {
+  readonly id: number;
+  readonly units: ExactSum;
+  readonly revenueMinor: ExactSum;
+}
+
+/** An item may have several entries in a piece. Databases have these bytes, so they must never change. */
+export function writeItemSum(piece: ByteWriter, id: number, units: ExactSum, revenueMinor: ExactSum): void {
+  piece.varint(id);
+  exactSum.write(piece, units);
+  exactSum.write(piece, revenueMinor);
+}
+
+/** Far above any item's id. It keeps a damaged piece from taking all memory. */
+const idLimit = 2 ** 24;
+
+/** Adds up pieces. Ids are dense, and an array is several times faster than a map of 100,000 items. */
+export class ItemSums {
+  /** Two places for each id: its units and its revenue. */
+  #sums = new Float64Array(0);
+  /** By the same places: what was not added there, because the result would be no safe integer. */
+  readonly #excess = new Map<number, ExactSum>();
+  /** An id may be listed again after its sums were 0. */
+  #ids: number[] = [];
+
+  /** Throws `DecodeError`. */
+  add(piece: Uint8Array): void {
+    for (const reader = new ByteReader(piece); reader.remaining > 0; ) {
+      const id = reader.varint();
+      if (2 * id >= this.#sums.length) this.#grow(id);
+      if (this.#sums[2 * id] === 0) this.#ids.push(id);
+      this.#addAt(2 * id, exactSum.read(reader));
+      this.#addAt(2 * id + 1, exactSum.read(reader));
+    }
+  }
+
+  /** Visits each item whose sums are not both 0, and removes all sums. */
+  drain(visit: (id: number, units: ExactSum, revenueMinor: ExactSum) => void): void {
+    for (const id of this.#ids) {
+      const units = this.#takeAt(2 * id);
+      const revenueMinor = this.#takeAt(2 * id + 1);
+      if (units !== 0 || revenueMinor !== 0) visit(id, units, revenueMinor);
+    }
+    this.#ids = [];
+  }
+
+  /** One piece with the sums of these, and of what was added before. Removes all sums. */
+  merge(pieces: readonly Uint8Array[]): Uint8Array {
+    for (const piece of pieces) this.add(piece);
+    const merged = new ByteWriter(8 * this.#ids.length + 8);
+    this.drain((id, units, revenueMinor) => writeItemSum(merged, id, units, revenueMinor));
+    return merged.finish();
+  }
+
+  #grow(id: number): void {
+    if (id >= idLimit) throw new DecodeError(`sums of an item with the id ${id}`);
+    const larger = new Float64Array(4 * (id + 1));
+    larger.set(this.#sums);
+    this.#sums = larger;
+  }
+
+  #addAt(place: number, more: ExactSum): void {
+    const sum = plus(this.#sums[place] as number, more);
+    if (typeof sum === "number") this.#sums[place] = sum;
+    else this.#excess.set(place, plus(this.#excess.get(place) ?? 0, more));
+  }
+
+  #takeAt(place: number): ExactSum {
+    const sum = this.#sums[place] as number;
+    this.#sums[place] = 0;
+    if (this.#excess.size === 0) return sum;
+    const excess = this.#excess.get(place) ?? 0;
+    this.#excess.delete(place);
+    return plus(sum, excess);
+  }
+}

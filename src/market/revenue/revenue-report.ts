@@ -1,0 +1,80 @@
+/** Builds a revenue report from sums by quarters of an hour (revenue-sums.ts). */
+import { present } from "../../lib/assert.ts";
+import { firstWhere } from "../../lib/binary-search.ts";
+import { checked, type Described, list, record, string, varint } from "../../lib/codec.ts";
+import type { Position } from "../../lib/units.ts";
+import { exactSum } from "./exact-sum.ts";
+import { type ItemSum, ItemSums } from "./item-sums.ts";
+import { addTotals, noRevenue, type RevenueSums, type RevenueTotals, revenueTotals } from "./revenue-sums.ts";
+
+const periodsMax = 10_000;
+const bestSellersMax = 10;
+
+/** The first quarter of each period, and then the quarter after the last period. */
+export const periodBounds = checked(list(varint(), 1, periodsMax + 1, "a number of bounds"), (bounds) =>
+  bounds.every((bound, i) => bound > (bounds[i - 1] ?? -1)) ? undefined : "bounds that do not ascend",
+);
+export type PeriodBounds = Described<typeof periodBounds>;
+
+export const revenueReport = record("a report of sales", {
+  /** Of the state that was summed. */
+  position: varint<Position>(),
+  periods: list(revenueTotals),
+  /** The items with the most revenue, then with the most units, then with the lowest id. Each has its current name. */
+  bestSellers: list(
+    record("a best seller", { id: varint(), name: string, units: exactSum, revenueMinor: exactSum }),
+  ),
+});
+export type RevenueReport = Described<typeof revenueReport>;
+
+export class RevenueReportBuilder {
+  /** The report's first quarter, and the one after its last. */
+  readonly first: number;
+  readonly end: number;
+  readonly #bounds: PeriodBounds;
+  readonly #periods: readonly RevenueTotals[];
+  readonly #items = new ItemSums();
+
+  constructor(bounds: PeriodBounds) {
+    this.first = present(bounds[0], "a bound");
+    this.end = present(bounds.at(-1), "a bound");
+    this.#bounds = bounds;
+    this.#periods = bounds.slice(1).map(noRevenue);
+  }
+
+  /** The quarter must be one of the report's. */
+  addTotals(quarter: number, totals: RevenueTotals): void {
+    const next = firstWhere(0, this.#bounds.length, (i) => (this.#bounds[i] as number) > quarter);
+    addTotals(present(this.#periods[next - 1], "a quarter's period"), totals);
+  }
+
+  addItems(piece: Uint8Array): void {
+    this.#items.add(piece);
+  }
+
+  /** Ignores the quarters outside the report. */
+  add({ quarters }: RevenueSums): void {
+    for (const [quarter, { totals, items }] of quarters) {
+      if (quarter < this.first || quarter >= this.end) continue;
+      this.addTotals(quarter, totals);
+      this.addItems(items.peek());
+    }
+  }
+
+  finish(position: Position, nameOf: (id: number) => string): RevenueReport {
+    const best: ItemSum[] = [];
+    this.#items.drain((id, units, revenueMinor) => {
+      const sum = { id, units, revenueMinor };
+      const place = best.findLastIndex((other) => sellsBetter(other, sum)) + 1;
+      if (place < bestSellersMax) best.splice(place, 0, sum);
+      if (best.length > bestSellersMax) best.pop();
+    });
+    const bestSellers = best.map((sum) => ({ ...sum, name: nameOf(sum.id) }));
+    return { position, periods: this.#periods, bestSellers };
+  }
+}
+
+function sellsBetter(a: ItemSum, b: ItemSum): boolean {
+  if (a.revenueMinor !== b.revenueMinor) return a.revenueMinor > b.revenueMinor;
+  return a.units === b.units ? a.id < b.id : a.units > b.units;
+}

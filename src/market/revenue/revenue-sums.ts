@@ -1,0 +1,105 @@
+/**
+ * What was sold, summed by the quarter of an hour in which each order was placed. In every time zone, hours and days
+ * consist of whole quarters. Returns and cancellations are subtracted from the quarter of their order, so sums of any
+ * parts of the history can be added up, and the sums of a part may be negative.
+ */
+import { present } from "../../lib/assert.ts";
+import { ByteWriter } from "../../lib/bytes.ts";
+import { type Described, record } from "../../lib/codec.ts";
+import { remainingUnits } from "../changes/order-changes.ts";
+import type { Mutable, OrderRow, OrderState, ReturnRow } from "../tables/rows.ts";
+import { exactSum, plus } from "./exact-sum.ts";
+import { writeItemSum } from "./item-sums.ts";
+
+/** Quarters are counted from the Unix epoch. */
+export const quarterMs = 15 * 60_000;
+
+export const revenueTotals = record("totals of sales", {
+  revenueMinor: exactSum,
+  /** Without the cancelled ones. */
+  orders: exactSum,
+  units: exactSum,
+  /** What was returned or cancelled. It is not part of the revenue and the units. */
+  returnedMinor: exactSum,
+  returnedUnits: exactSum,
+});
+export type RevenueTotals = Mutable<Described<typeof revenueTotals>>;
+
+export function noRevenue(): RevenueTotals {
+  return { revenueMinor: 0, orders: 0, units: 0, returnedMinor: 0, returnedUnits: 0 };
+}
+
+export function addTotals(to: RevenueTotals, more: RevenueTotals): void {
+  to.revenueMinor = plus(to.revenueMinor, more.revenueMinor);
+  to.orders = plus(to.orders, more.orders);
+  to.units = plus(to.units, more.units);
+  to.returnedMinor = plus(to.returnedMinor, more.returnedMinor);
+  to.returnedUnits = plus(to.returnedUnits, more.returnedUnits);
+}
+
+export interface QuarterSums {
+  readonly totals: RevenueTotals;
+  /** A piece with an entry for each line (item-sums.ts). */
+  readonly items: ByteWriter;
+}
+
+export type SummedOrder = Pick<OrderRow, "side" | "at" | "lines">;
+
+/** Ignores orders that sell to the market. */
+export class RevenueSums {
+  readonly quarters = new Map<number, QuarterSums>();
+
+  addOrder(order: SummedOrder): void {
+    if (order.side !== "buy") return;
+    const quarter = this.#quarterOf(order);
+    quarter.totals.orders = plus(quarter.totals.orders, 1);
+    for (const line of order.lines) addUnits(quarter, line, line.quantity);
+  }
+
+  addReturn(order: SummedOrder, { lines }: Pick<ReturnRow, "lines">): void {
+    const quarter = this.#quarterOf(order);
+    for (const { line, quantity } of lines)
+      takeUnitsBack(quarter, present(order.lines[line], "a returned line"), quantity);
+  }
+
+  /** `changes`: the order's returns, which are added separately. */
+  addCancellation(order: SummedOrder, changes: Pick<OrderState, "returns">): void {
+    if (order.side !== "buy") return;
+    const quarter = this.#quarterOf(order);
+    const remaining = remainingUnits(order, changes);
+    quarter.totals.orders = plus(quarter.totals.orders, -1);
+    for (const [i, line] of order.lines.entries()) takeUnitsBack(quarter, line, remaining[i] ?? 0);
+  }
+
+  /** The order and all that has happened to it. */
+  addState(state: OrderState): void {
+    this.addOrder(state.order);
+    for (const row of state.returns ?? []) this.addReturn(state.order, row);
+    if (state.cancellation !== undefined) this.addCancellation(state.order, state);
+  }
+
+  #quarterOf({ at }: SummedOrder): QuarterSums {
+    const quarter = Math.floor(at / quarterMs);
+    let sums = this.quarters.get(quarter);
+    if (sums === undefined) {
+      sums = { totals: noRevenue(), items: new ByteWriter(32) };
+      this.quarters.set(quarter, sums);
+    }
+    return sums;
+  }
+}
+
+type Line = SummedOrder["lines"][number];
+
+function addUnits({ totals, items }: QuarterSums, { id, priceMinor }: Line, units: number): void {
+  totals.units = plus(totals.units, units);
+  totals.revenueMinor = plus(totals.revenueMinor, units * priceMinor);
+  writeItemSum(items, id, units, units * priceMinor);
+}
+
+function takeUnitsBack(quarter: QuarterSums, line: Line, units: number): void {
+  const { totals } = quarter;
+  addUnits(quarter, line, -units);
+  totals.returnedUnits = plus(totals.returnedUnits, units);
+  totals.returnedMinor = plus(totals.returnedMinor, units * line.priceMinor);
+}

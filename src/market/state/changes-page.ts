@@ -1,0 +1,184 @@
+/**
+ * Builds pages of the feed of changes. Orders, cancellations and the journal are separate tables, each ascending by
+ * position. The feed merges them, so nothing is stored twice.
+ */
+
+import { ByteWriter } from "../../lib/bytes.ts";
+import { equalHash, type Hash128 } from "../../lib/hash128.ts";
+import { type ItemId, type OrderNumber, type Position, position } from "../../lib/units.ts";
+import { acted } from "../changes/actor.ts";
+import type { AnyChange, ChangeRow, JournalRow } from "../changes/change.ts";
+import { personalRow } from "../changes/erased-rows.ts";
+import type { CancellationRow, OrderRow, OrderState } from "../tables/rows.ts";
+import { isSameCustomer } from "../values/customer-key.ts";
+import type { StateSchema } from "./state-schema.ts";
+
+/** Changes after one position and up to another, oldest first. */
+export interface ChangesFilter {
+  readonly after: Position;
+  readonly through: Position;
+  /** Only changes of this item's stock. */
+  readonly item?: ItemId;
+  /** Only this customer's changes, in any spelling. */
+  readonly customer?: string;
+  /** Only the changes with this `key` (change.ts). */
+  readonly key?: Hash128;
+  /** Only the commands that placed or cancelled this order, or returned units of it. The order must exist. */
+  readonly order?: OrderNumber;
+  /** The page ends once it has this many changes. All changes of a position are on the same page. */
+  readonly limit: number;
+}
+
+export interface ChangesPage {
+  /** The number of rows, then each as the schema's `changeRow`. */
+  readonly rows: Uint8Array;
+  /** The page has all matching changes up to this position: continue after it. */
+  readonly next: Position;
+}
+
+/** The size of encoded changes at which a page ends. */
+const pageBytes = 256 * 1024;
+
+/** A source of changes, ascending by position. */
+export interface ChangeSources {
+  readonly orders: Iterable<OrderRow>;
+  readonly cancellations: Iterable<CancellationRow>;
+  readonly journal: Iterable<JournalRow>;
+  /** The order of a cancellation, and the returns before it. */
+  orderOf(cancellation: CancellationRow): Pick<OrderState, "order" | "returns">;
+}
+
+/** The sources for a filter with `order`. They have only that order's rows after the position. */
+export function sourcesOfOrder(
+  state: OrderState,
+  after: Position,
+  journalAt: (position: Position) => JournalRow | undefined,
+): ChangeSources {
+  const isNew = (row: { readonly position: Position }): boolean => row.position > after;
+  const orders = [state.order].filter(isNew);
+  const cancellations = (state.cancellation === undefined ? [] : [state.cancellation]).filter(isNew);
+  function* journal(): Iterable<JournalRow> {
+    for (const { position } of [...orders, ...(state.returns ?? []).filter(isNew), ...cancellations]) {
+      const row = journalAt(position);
+      if (row !== undefined) yield row;
+    }
+  }
+  return { orders, cancellations, journal: journal(), orderOf: () => state };
+}
+
+/** The rows after `filter.after`. `isTimeUp` is asked after each of them. */
+export function changesPage(
+  schema: StateSchema,
+  { after, through, item, customer, key, limit }: ChangesFilter,
+  sources: ChangeSources,
+  isTimeUp: () => boolean,
+): ChangesPage {
+  const body = new ByteWriter(4_096);
+  let rows = 0;
+  let changes = 0;
+  let last = after;
+  const finish = (next: Position): ChangesPage => {
+    const page = new ByteWriter(body.length + 8);
+    page.varint(rows);
+    page.raw(body.peek());
+    return { rows: page.finish(), next };
+  };
+  const matches = (change: AnyChange): boolean =>
+    (key === undefined || hasKey(schema, change, key)) &&
+    (customer === undefined || isSameCustomer(personalRow(schema, change)?.customer, customer));
+  for (const row of merge(schema, sources)) {
+    if (row.position > through) break;
+    last = row.position;
+    const ofItem =
+      item === undefined
+        ? row
+        : withActor(
+            row,
+            matching(row, (change) => schema.movements(change).some(({ id }) => id === item)),
+          );
+    const shown = (customer ?? key) === undefined ? ofItem : matching(ofItem, matches);
+    if (shown.changes.length > 0) {
+      schema.changeRow.write(body, shown);
+      rows++;
+      changes += Math.max(1, shown.changes.filter((change) => !isActor(change)).length);
+    }
+    if (changes >= limit || body.length >= pageBytes || isTimeUp()) return finish(last);
+  }
+  return finish(position(Math.max(after, through)));
+}
+
+export function hasKey(schema: StateSchema, change: AnyChange, key: Hash128): boolean {
+  const own = schema.kindOfChange(change).key?.(change);
+  return own !== undefined && equalHash(own, key);
+}
+
+function matching(row: ChangeRow, matches: (change: AnyChange) => boolean): ChangeRow {
+  return { ...row, changes: row.changes.filter(matches) };
+}
+
+const isActor = ({ kind }: AnyChange): boolean => kind === acted.name;
+
+/** A part of the row keeps the row's actor. */
+function withActor(row: ChangeRow, part: ChangeRow): ChangeRow {
+  return part.changes.length === 0
+    ? part
+    : { ...part, changes: [...part.changes, ...row.changes.filter(isActor)] };
+}
+
+/** Each position has either an order or a cancellation at most, and one row of the journal. */
+function* merge(
+  schema: StateSchema,
+  { orders, cancellations, journal, orderOf }: ChangeSources,
+): Iterable<ChangeRow> {
+  const rank = (change: AnyChange): number => (schema.kindOfChange(change).followsStockRelease ? 1 : 0);
+  const order = peekable(orders);
+  const cancellation = peekable(cancellations);
+  const record = peekable(journal);
+  for (;;) {
+    const all = [order.next, cancellation.next, record.next];
+    const next = Math.min(...all.map((row) => row?.position ?? Number.POSITIVE_INFINITY));
+    if (next === Number.POSITIVE_INFINITY) return;
+    const changes: AnyChange[] = [];
+    let at = 0;
+    const take = <Row extends { readonly position: Position; readonly at: number }>(
+      from: Peekable<Row>,
+      changesOf: (row: Row) => readonly AnyChange[],
+    ): void => {
+      const row = from.next;
+      if (row?.position !== next) return;
+      at = row.at;
+      changes.push(...changesOf(row));
+      from.advance();
+    };
+    // Reserved units return to the stock before their order takes them.
+    take(record, ({ entries }) => entries);
+    take(order, (row) => [{ kind: "order-placed", order: row }]);
+    take(cancellation, (row) => {
+      const { order, returns } = orderOf(row);
+      return [{ kind: "order-cancelled", order, ...(returns && { returns }) }];
+    });
+    yield { position: position(next), at, changes: changes.sort((a, b) => rank(a) - rank(b)) };
+  }
+}
+
+interface Peekable<Row> {
+  readonly next: Row | undefined;
+  advance(): void;
+}
+
+function peekable<Row>(rows: Iterable<Row>): Peekable<Row> {
+  const iterator = rows[Symbol.iterator]();
+  const read = (): Row | undefined => {
+    const { done, value } = iterator.next();
+    return done === true ? undefined : value;
+  };
+  let next = read();
+  return {
+    get next() {
+      return next;
+    },
+    advance() {
+      next = read();
+    },
+  };
+}

@@ -1,0 +1,287 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import fc from "fast-check";
+import { someCommand } from "../../../lab/features/commands.test-support.ts";
+import {
+  acknowledgement,
+  at,
+  changedItems,
+  findItem,
+  goods,
+  inSession,
+  named,
+  openShop,
+  order,
+  Shop,
+  tick,
+} from "../../app/fixture.test-support.ts";
+import type { Command } from "../../app/schema.ts";
+import {
+  apply,
+  decodeBatch,
+  emptyMarket,
+  encodeBatch,
+  encodeCommand,
+  latestRules,
+  restoreMarket,
+  rulesOf,
+} from "../../app/schema.ts";
+import { present } from "../../lib/assert.ts";
+import { formatHash } from "../../lib/hash128.ts";
+import { itemId } from "../../lib/units.ts";
+import { itemsTable } from "../tables/rows.ts";
+import { listItems, marketState, replaceMarket } from "./market.ts";
+import { hasOrder } from "./order-numbers.ts";
+import { noStoredRows } from "./stored-rows.ts";
+
+const { hashEveryCommands, hashesKept } = rulesOf(latestRules);
+
+const commands = fc.array(someCommand, { minLength: 1, maxLength: 80 });
+/** Ways to divide a list of commands into entries. */
+const cuts = fc.array(fc.integer({ min: 1, max: 9 }), { minLength: 1 });
+
+function cut(list: readonly Command[], lengths: readonly number[]): Command[][] {
+  const entries: Command[][] = [];
+  for (let from = 0, i = 0; from < list.length; i++) {
+    const length = lengths[i % lengths.length] ?? 1;
+    entries.push(list.slice(from, from + length));
+    from += length;
+  }
+  return entries;
+}
+
+test("a market whose state was replaced by another's continues exactly like the other", () => {
+  fc.assert(
+    fc.property(commands, commands, commands, (own, others, further) => {
+      const replaced = openShop();
+      replaced.run(own);
+      const other = openShop();
+      other.run(others);
+      replaceMarket(replaced.market, marketState(other.market));
+      assert.deepEqual(marketState(replaced.market), marketState(other.market));
+      const goesOn = new Shop(replaced.market, other);
+      assert.deepEqual(goesOn.run(further), other.run(further));
+    }),
+  );
+});
+
+test("stock and held units are supplied − bought + sold, without what was cancelled or returned", () => {
+  fc.assert(
+    fc.property(commands, cuts, (list, lengths) => {
+      const shop = openShop();
+      for (const entry of cut(list, lengths)) shop.run(entry);
+      const traded = new Map<number, { net: number; volume: number }>();
+      const cancelled = new Set(shop.cancellations.map(({ order }) => order));
+      for (const row of shop.orders) {
+        const isCancelled = cancelled.has(row.number);
+        for (const line of row.lines) {
+          const sums = traded.get(line.id) ?? { net: 0, volume: 0 };
+          if (!isCancelled) sums.net += row.side === "buy" ? -line.quantity : line.quantity;
+          sums.volume += line.quantity;
+          traded.set(line.id, sums);
+        }
+      }
+      for (const entry of shop.journal.flatMap(({ entries }) => entries)) {
+        if (entry.kind !== "units-returned" || cancelled.has(entry.order)) continue;
+        for (const { id, quantity } of entry.lines)
+          present(traded.get(id), "a returned line").net += quantity;
+      }
+      for (const item of shop.rowsOf(itemsTable).values()) {
+        const { net, volume } = traded.get(item.id) ?? { net: 0, volume: 0 };
+        assert.equal(item.quantity + (item.held ?? 0), item.supplied + net);
+        assert.equal(item.volume, volume);
+        assert.ok(item.quantity >= 0 && item.quantity <= 100);
+      }
+      assert.deepEqual(
+        shop.orders.map((row) => row.number),
+        [...Array(shop.market.nextOrder).keys()].filter((number) => hasOrder(shop.market, number)),
+      );
+    }),
+  );
+});
+
+test("after any commands, the state hash is the sum over all rows, and the rows are the whole state", () => {
+  fc.assert(
+    fc.property(commands, cuts, (list, lengths) => {
+      const shop = openShop();
+      for (const entry of cut(list, lengths)) {
+        shop.run(entry);
+        const state = marketState(shop.market);
+        assert.equal(formatHash(state.counters.hash), shop.recomputedHash());
+        assert.deepEqual(shop.lastRows?.counters, state.counters);
+        assert.deepEqual([...shop.rowsOf(itemsTable).values()], state.items);
+        assert.equal(shop.sessionAnswers.size, state.sessionAnswers.length);
+      }
+    }),
+  );
+});
+
+test("the division of commands into entries affects neither replies nor state nor published hashes", () => {
+  // Erasing a customer depends on it: only what earlier entries stored is erased.
+  const command = someCommand.filter(({ kind }) => kind !== "forget-customer");
+  const many = fc.array(command, { minLength: 1, maxLength: 60 });
+  fc.assert(
+    fc.property(many, cuts, (list, lengths) => {
+      // Enough commands before, so that a hash is published in the middle of the list.
+      const quiet = Array.from({ length: hashEveryCommands - 5 }, () => acknowledgement(0));
+      const [whole, parts] = [openShop(), openShop()];
+      whole.run(quiet);
+      parts.run(quiet);
+      const atOnce = whole.run(list).replies;
+      const inParts = cut(list, lengths).flatMap((entry) => parts.run(entry).replies);
+      assert.deepEqual(inParts, atOnce);
+      assert.deepEqual(marketState(parts.market), marketState(whole.market));
+      assert.deepEqual(parts.orders, whole.orders);
+    }),
+  );
+});
+
+test("a restored market continues exactly like the one that was saved", () => {
+  fc.assert(
+    fc.property(commands, commands, cuts, (before, after, lengths) => {
+      const shop = openShop();
+      for (const entry of cut(before, lengths)) shop.run(entry);
+      const state = marketState(shop.market);
+      const saved = structuredClone({ ...state, items: [...state.items].reverse() });
+      const restored = restoreMarket(saved);
+      const other = new Shop(restored, shop);
+      for (const entry of cut(after, lengths)) assert.deepEqual(other.run(entry), shop.run(entry));
+      assert.deepEqual(marketState(restored), marketState(shop.market));
+    }),
+  );
+});
+
+test("an entry has the same effect after encoding and decoding", () => {
+  fc.assert(
+    fc.property(commands, (list) => {
+      const [plain, decoded] = [openShop(), openShop()];
+      const batch = decodeBatch(encodeBatch(at, list.map(encodeCommand)));
+      assert.deepEqual(decoded.run(batch.commands), plain.run(list));
+    }),
+  );
+});
+
+test("a session never fills two orders for one sequence, whatever arrives in whatever order", () => {
+  fc.assert(
+    fc.property(commands, cuts, (list, lengths) => {
+      const shop = openShop();
+      const filled = new Set<string>();
+      for (const entry of cut([...list, ...list], lengths)) {
+        for (const [i, reply] of shop.run(entry).replies.entries()) {
+          const command = entry[i];
+          if (reply.kind !== "placed" || command?.kind !== "place") continue;
+          const id = JSON.stringify(command.id);
+          assert.ok(!filled.has(id), id);
+          filled.add(id);
+        }
+      }
+    }),
+  );
+});
+
+test("state hashes are published at multiples and the last few are kept", () => {
+  const shop = openShop();
+  const count = hashEveryCommands * (hashesKept + 2);
+  const seen = new Map<number, string>();
+  for (let i = 0; shop.market.position < count; i++) {
+    shop.runOne(
+      i % 2 === 0 ? order(inSession(i), i % 4 === 0 ? "buy" : "sell", named("Rope", 1)) : acknowledgement(i),
+    );
+    if (shop.market.position % hashEveryCommands === 0) {
+      seen.set(shop.market.position, formatHash(marketState(shop.market).counters.hash));
+    }
+  }
+  const { hashes } = marketState(shop.market).counters;
+  assert.deepEqual(
+    hashes.map(({ position, hash }) => [position, formatHash(hash)]),
+    [...seen].slice(-hashesKept),
+  );
+});
+
+test("a hash published within an entry includes the items that the entry has changed so far", () => {
+  const [whole, parts] = [openShop(), openShop()];
+  for (const shop of [whole, parts]) {
+    shop.run(Array.from({ length: hashEveryCommands - 4 }, () => acknowledgement(0)));
+  }
+  const orders = [0, 1, 2, 3].map((i) => order(inSession(i), "buy", named("Lamp", 1)));
+  whole.run(orders);
+  for (const command of orders) parts.runOne(command);
+  const { hashes } = marketState(whole.market).counters;
+  assert.equal(hashes.length, 1);
+  assert.deepEqual(hashes, marketState(parts.market).counters.hashes);
+});
+
+test("the bootstrap command is accepted only as the first command", () => {
+  const shop = openShop();
+  assert.throws(
+    () => shop.runOne({ kind: "found", rules: latestRules, definition: goods }),
+    /bootstrapped once/,
+  );
+  assert.throws(() => apply(emptyMarket(), { at, commands: [tick] }, noStoredRows), /before the market/);
+});
+
+test("the bootstrap entry carries the definition and every item, and no later one does", () => {
+  const shop = new Shop();
+  const { rows } = shop.run([{ kind: "found", rules: latestRules, definition: goods }]);
+  assert.deepEqual(rows.definition, goods);
+  assert.deepEqual(
+    changedItems(rows).map((item) => [item.id, item.name, item.changed]),
+    [
+      [1, "Lamp", 1],
+      [2, "Rope", 1],
+      [3, "Äpfel", 1],
+    ],
+  );
+  assert.equal("definition" in shop.run([tick]).rows, false);
+});
+
+test("restocking fills up low stocks, only at its ticks, and counts as supply", () => {
+  const shop = openShop();
+  shop.runOne(order(inSession(0), "buy", named("Lamp", 8)));
+  shop.run([tick, tick]);
+  assert.equal(shop.lastItems.length, 0);
+  const { rows } = shop.run([tick]);
+  assert.deepEqual(
+    changedItems(rows).map((item) => [item.name, item.quantity, item.supplied, item.volume]),
+    [
+      ["Lamp", 20, 28, 8],
+      ["Äpfel", 20, 20, 0],
+    ],
+  );
+});
+
+test("an empty entry changes nothing but the time", () => {
+  const shop = openShop();
+  const before = marketState(shop.market);
+  const { replies, rows } = shop.run([]);
+  assert.deepEqual(replies, []);
+  assert.deepEqual(rows.counters, { ...before.counters, time: at });
+});
+
+test("items are found by id, and by name in any case of A to Z", () => {
+  const { market } = openShop();
+  for (const name of ["Lamp", "lamp", "LAMP"]) assert.equal(findItem(market, { kind: "name", name })?.id, 1);
+  assert.equal(findItem(market, { kind: "name", name: "ÄPFEL" })?.id, 3);
+  assert.equal(findItem(market, { kind: "name", name: "äpfel" }), undefined);
+  assert.equal(findItem(market, { kind: "id", id: itemId(2) })?.name, "Rope");
+  assert.equal(findItem(market, { kind: "id", id: itemId(4) }), undefined);
+});
+
+for (const [what, filter, ids] of [
+  ["all", { limit: 10 }, [1, 2, 3]],
+  ["as many as asked for", { limit: 2 }, [1, 2]],
+  ["those behind an id", { limit: 10, after: itemId(1) }, [2, 3]],
+  ["a topic in any spelling", { limit: 10, topic: "hOME" }, [1]],
+  ["no part of a topic", { limit: 10, topic: "Hom" }, []],
+  ["a part of a name", { limit: 10, q: "AM" }, [1]],
+  ["a part of a title", { limit: 10, q: "long R" }, [2]],
+  ["what fits all conditions", { limit: 10, q: "p", topic: "home", after: itemId(1) }, []],
+] as const) {
+  test(`a list of items can be filtered by ${what}`, () => {
+    const { market } = openShop();
+    assert.deepEqual(
+      listItems(market, filter).map((item) => item.id),
+      ids,
+    );
+  });
+}

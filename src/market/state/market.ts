@@ -1,0 +1,304 @@
+/**
+ * The market's state in memory: items, the tables of the features, sessions with their unacknowledged
+ * answers, and counters. Orders and the answers to idempotency keys are not here: `apply` returns them as rows, and
+ * the store keeps them. So memory does not grow with history.
+ *
+ * Only `apply` changes the state, in place. All other code reads it through the functions here, which return
+ * immutable rows. Many orders of one log entry may change the same item, but its row is needed only once, at the
+ * end of the entry. So a row is built on demand and cached until the next change.
+ */
+
+import { assert, present } from "../../lib/assert.ts";
+import type { Hash128 } from "../../lib/hash128.ts";
+import { HashSum } from "../../lib/hash128.ts";
+import type { ItemId, OrderNumber, Position, SessionId, Ticks } from "../../lib/units.ts";
+import { itemId, orderNumber, position, ticks } from "../../lib/units.ts";
+import type { MarketDefinition } from "../definition/definition.ts";
+import type { ItemReference } from "../items/item-reference.ts";
+import { type ItemFilter, selectItems } from "../items/item-search.ts";
+import { type Place, shownRow } from "../items/item-stock.ts";
+import type { ItemTable, NamedItem } from "../items/item-table.ts";
+import {
+  addToItemTable,
+  clearItemTable,
+  emptyItemTable,
+  lookUpByCleanName,
+  lookUpItem,
+} from "../items/item-table.ts";
+import type { Rules } from "../rules.ts";
+import type { ReadableRows } from "../tables/memory-table.ts";
+import { MemoryTable } from "../tables/memory-table.ts";
+import type { ItemRow, Mutable, SessionRow } from "../tables/rows.ts";
+import type { Table } from "../tables/table.ts";
+import { rowsIn, tablesWith } from "../tables/table.ts";
+import type { Counters, PublishedHash } from "../values/counters.ts";
+import type { StoredReply } from "./reply.ts";
+import type { SessionAnswers } from "./session-answers.ts";
+import { addAnswer, allAnswers, emptyAnswers } from "./session-answers.ts";
+import type { MarketState } from "./state.ts";
+import { heldProblem } from "./state-checks.ts";
+import type { StateSchema } from "./state-schema.ts";
+
+/** Find the item that a command refers to, under the rules in force. */
+export function resolveItem(market: Market, reference: ItemReference): Item | undefined {
+  return market.rules.cleansReferencedNames
+    ? lookUpByCleanName(market, reference)
+    : lookUpItem(market, reference);
+}
+
+/** The mutable state of an item. Only the rules see it; other code sees its row. Only ledger.ts changes its units. */
+export interface Item extends NamedItem {
+  priceMinor: number;
+  readonly quantity: number;
+  readonly held: number;
+  readonly volume: number;
+  readonly supplied: number;
+  readonly places: readonly Place[] | undefined;
+  changed: Position;
+  /** The cached row, if it has been requested since the last change. */
+  row: ItemRow | undefined;
+  /** The item's hash as included in the state hash. `undefined` stands for that of `row`: most items never change. */
+  hash: Hash128 | undefined;
+  /** Whether the item has changed since `hash` was computed. */
+  hashStale: boolean;
+  /** Whether the item is in the changed items of the entry being applied. */
+  inTransaction: boolean;
+  /** Units that the order being decided requests; 0 between orders. */
+  requested: number;
+}
+
+export interface Session {
+  readonly id: SessionId;
+  below: number;
+  open: readonly number[];
+  tick: Ticks;
+  readonly answers: SessionAnswers;
+  /** Whether the session is in the changed sessions of the entry being applied. */
+  inTransaction: boolean;
+}
+
+export interface Market extends ItemTable<Item> {
+  readonly schema: StateSchema;
+  /** Undefined only in the empty market. */
+  definition: MarketDefinition | undefined;
+  /** The rules in force. Only commands in the log change them. */
+  rules: Rules;
+  /** See `Counters`. */
+  earlierKeysUntil: Ticks;
+  /** See `Counters`. */
+  time: number;
+  position: Position;
+  ticks: Ticks;
+  nextOrder: OrderNumber;
+  /** Ascending by id, because ids are positions. */
+  readonly sessions: Map<SessionId, Session>;
+  /** See `rowsOf`. */
+  readonly tables: Map<Table, MemoryTable<unknown, unknown>>;
+  /** Does not yet include the latest changes of items with `hashStale`. */
+  readonly stateHash: HashSum;
+  /** Replaced, never modified: the rows of earlier entries refer to the old array. */
+  hashes: readonly PublishedHash[];
+  /** See `hintsOf`. */
+  readonly hints: Map<object, unknown>;
+}
+
+/** The market before its first command. */
+export function createMarket(schema: StateSchema): Market {
+  return {
+    schema,
+    definition: undefined,
+    rules: schema.rulesOf(1),
+    earlierKeysUntil: ticks(0),
+    time: 0,
+    position: position(0),
+    ticks: ticks(0),
+    nextOrder: orderNumber(0),
+    ...emptyItemTable<Item>(),
+    sessions: new Map(),
+    tables: new Map(schema.featureTables.map((table) => [table, new MemoryTable(table, [])])),
+    stateHash: new HashSum(),
+    hashes: [],
+    hints: new Map(),
+  };
+}
+
+/**
+ * What this replica has been told outside the log. It is no part of the state: queries write it, and the leader's proposals
+ * read it, but no decision may. `create` makes the first value, and identifies it.
+ */
+export function hintsOf<T>({ hints }: Market, create: () => T): T {
+  if (!hints.has(create)) hints.set(create, create());
+  return hints.get(create) as T;
+}
+
+export function memoryTable<Row, Index>(
+  { tables }: Market,
+  table: Table<Row, Index>,
+): MemoryTable<Row, Index> {
+  return present(tables.get(table), "a table of a listed feature") as MemoryTable<Row, Index>;
+}
+
+export const rowsOf = <Row>(market: Market, table: Table<Row>): ReadableRows<Row> =>
+  memoryTable(market, table).rows;
+export const indexOf = <Row, Index>(market: Market, table: Table<Row, Index>): Index =>
+  memoryTable(market, table).index;
+
+/** An item that a stored row names. */
+export function itemWithId({ items }: Market, id: ItemId): Item {
+  const item = items[id - 1];
+  assert(item !== undefined, () => `item ${id} does not exist`);
+  return item;
+}
+
+/** A market, or its state as rows. */
+interface BootstrapProgress {
+  readonly definition: MarketDefinition | undefined;
+  readonly items: readonly unknown[];
+}
+
+/** Whether the market has all of its initial items. It accepts no other commands before. */
+export function isBootstrapped({ definition, items }: BootstrapProgress): boolean {
+  return definition !== undefined && items.length >= (definition.itemCount ?? 0);
+}
+
+/**
+ * Add an item with the next id. The caller must ensure that its name is free and that the limit on items is not
+ * reached. Unless the caller sets `hash`, the state hash must include the row.
+ */
+export function insertItem(market: Market, row: ItemRow): Item {
+  const item: Item = {
+    id: row.id,
+    name: row.name,
+    title: row.title,
+    topic: row.topic,
+    sku: row.sku,
+    terms: row.terms,
+    links: row.links,
+    places: row.places,
+    priceMinor: row.priceMinor,
+    quantity: row.quantity,
+    held: row.held ?? 0,
+    volume: row.volume,
+    supplied: row.supplied,
+    changed: row.changed,
+    row,
+    hash: undefined,
+    hashStale: false,
+    inTransaction: false,
+    requested: 0,
+  };
+  addToItemTable(market, item);
+  return item;
+}
+
+/** The item's current row. Returns the same object until the item changes. */
+export function itemRow(item: Item): ItemRow {
+  if (item.row !== undefined) return item.row;
+  const row: Mutable<ItemRow> = {
+    id: item.id,
+    name: item.name,
+    priceMinor: item.priceMinor,
+    quantity: item.quantity,
+    volume: item.volume,
+    supplied: item.supplied,
+    changed: item.changed,
+  };
+  if (item.title !== undefined) row.title = item.title;
+  if (item.topic !== undefined) row.topic = item.topic;
+  if (item.sku !== undefined) row.sku = item.sku;
+  if (item.terms !== undefined) row.terms = item.terms;
+  if (item.held > 0) row.held = item.held;
+  if (item.links !== undefined) row.links = item.links;
+  if (item.places !== undefined) row.places = item.places;
+  item.row = row;
+  return row;
+}
+
+/** The item's current row as readers get it. */
+export const shownItem = ({ items }: Market, item: Item): ItemRow => shownRow(items, itemRow(item));
+
+export function sessionRow(session: Session): SessionRow {
+  return { session: session.id, below: session.below, open: session.open, tick: session.tick };
+}
+
+/**
+ * The market's counters. Correct only while the state hash is up to date: between entries, and when a hash is
+ * published.
+ */
+export function counters(market: Market): Counters {
+  return {
+    position: market.position,
+    ticks: market.ticks,
+    nextOrder: market.nextOrder,
+    nextItem: itemId(market.items.length + 1),
+    rules: market.rules.version,
+    earlierKeysUntil: market.earlierKeysUntil,
+    time: market.time,
+    hash: market.stateHash.value(),
+    hashes: market.hashes,
+  };
+}
+
+/** The state that `replaceMarket` needs. The market must be bootstrapped. */
+export function marketState(market: Market): MarketState {
+  const sessions = [...market.sessions.values()];
+  return {
+    definition: present(market.definition, "a bootstrapped market's definition"),
+    items: allItems(market),
+    sessions: sessions.map(sessionRow),
+    sessionAnswers: sessions.flatMap((session) => allAnswers(session.answers).map((held) => held.answer)),
+    ...tablesWith(market.schema.featureTables, (table) => rowsOf(market, table).all()),
+    counters: counters(market),
+  };
+}
+
+/**
+ * Replaces the state of `market` in place, so that existing references to it see the new state. It continues exactly as
+ * the original. Rows may be in any order.
+ */
+export function replaceMarket(market: Market, state: MarketState): Market {
+  const { schema } = market;
+  const problem = heldProblem(schema, state);
+  assert(problem === undefined, () => `${problem}`);
+  clearItemTable(market, state.items.length);
+  market.sessions.clear();
+  market.stateHash.subtract(market.stateHash.value());
+  market.definition = state.definition;
+  market.rules = schema.rulesOf(state.counters.rules);
+  market.earlierKeysUntil = state.counters.earlierKeysUntil;
+  market.time = state.counters.time;
+  market.position = state.counters.position;
+  market.ticks = state.counters.ticks;
+  market.nextOrder = state.counters.nextOrder;
+  market.hashes = state.counters.hashes;
+  market.stateHash.add(state.counters.hash);
+  const ascend = state.items.every(({ id }, i) => id === i + 1);
+  for (const row of ascend ? state.items : state.items.toSorted((a, b) => a.id - b.id))
+    insertItem(market, row);
+  assert(market.items.length + 1 === state.counters.nextItem, "a restored market has all of its items");
+  for (const row of [...state.sessions].sort((a, b) => a.session - b.session)) {
+    const { session: id, below, open, tick } = row;
+    market.sessions.set(id, { id, below, open, tick, answers: emptyAnswers(), inTransaction: false });
+  }
+  for (const answer of state.sessionAnswers) restoreAnswer(market, answer);
+  for (const table of schema.featureTables)
+    market.tables.set(table, new MemoryTable(table, rowsIn(state, table)));
+  return market;
+}
+
+function restoreAnswer(market: Market, answer: StoredReply): void {
+  const { id } = answer;
+  assert(id.kind === "session", "a session's answer has a session's id");
+  const session = present(market.sessions.get(id.session), `session ${id.session} of an answer`);
+  addAnswer(session.answers, { sequence: id.sequence, answer, hash: market.schema.answerHash(answer) });
+}
+
+/** Every item, retired ones included, ascending by id. */
+export function allItems({ items }: Market): ItemRow[] {
+  return items.map(itemRow);
+}
+
+/** The first matching items, ascending by id. Retired ones are not listed. */
+export function listItems(market: Market, filter: ItemFilter): ItemRow[] {
+  return selectItems(market, filter).map(itemRow);
+}

@@ -1,0 +1,25 @@
+/** Which numbers a market's orders have. They ascend, and have gaps only after a restore (skipped-orders.ts). */
+import { firstWhere } from "../../lib/binary-search.ts";
+import type { OrderNumber } from "../../lib/units.ts";
+import type { OrderRow } from "../tables/rows.ts";
+import { isSkipped, ordersBelow, skippedOrdersTable } from "../tables/skipped-orders.ts";
+import { type Market, rowsOf } from "./market.ts";
+
+export const newOrderNumber = (market: Market): OrderNumber =>
+  rowsOf(market, skippedOrdersTable).get(market.nextOrder)?.next ?? market.nextOrder;
+
+export const hasOrder = (market: Market, number: number): boolean =>
+  number < market.nextOrder && !isSkipped(rowsOf(market, skippedOrdersTable).all(), number);
+
+export const orderCount = (market: Market): number =>
+  ordersBelow(rowsOf(market, skippedOrdersTable).all(), market.nextOrder);
+
+/** The index of the first of these ascending orders that has this number or a higher one. */
+export const orderIndex = (orders: readonly OrderRow[], number: number): number =>
+  firstWhere(0, orders.length, (i) => (orders[i] as OrderRow).number >= number);
+
+/** `orders` must ascend. */
+export function findOrder(orders: readonly OrderRow[], number: number): OrderRow | undefined {
+  const order = orders[orderIndex(orders, number)];
+  return order?.number === number ? order : undefined;
+}

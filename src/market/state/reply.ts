@@ -1,0 +1,150 @@
+/**
+ * Descriptions of the market's replies and refusals, and the replies of the kernel. A refusal is an ordinary reply: the
+ * log decided it, and it is remembered like any other.
+ */
+import {
+  type AnyFields,
+  type Codec,
+  type Flat,
+  later,
+  type Member,
+  member,
+  type OptionalCodec,
+  type RecordOf,
+  type ValueOf,
+  varint,
+} from "../../lib/codec.ts";
+import type { Hash128 } from "../../lib/hash128.ts";
+import type { OrderNumber, Position, SessionId, Ticks } from "../../lib/units.ts";
+import type { AnswerId } from "../values/request-id.ts";
+
+export interface AnyReply {
+  readonly kind: string;
+  /** That of the command. */
+  readonly position: Position;
+}
+
+export interface AnyRefusal {
+  readonly reason: string;
+}
+
+interface ReplyBehaviour<T> {
+  /**
+   * What is kept for a repeated request. `order` and `cancellation`: only the number of the reply's `order`, which was placed,
+   * or cancelled or returned. `reply`: all of it. `never`: it answers no command that has a request id.
+   */
+  readonly remembered: Outcome["kind"] | "never";
+  /** A field with a row that may name a customer. The texts are not remembered, because answers are kept for long. */
+  readonly personal?: string;
+  /** Its text in `log show`. */
+  describe(reply: T): string;
+}
+
+export interface ReplyKind<T = AnyReply> extends Member<T>, ReplyBehaviour<T> {}
+
+type ReplyOf<Kind, F> = Flat<{ readonly kind: Kind; readonly position: Position } & RecordOf<F>>;
+
+export function reply<const Kind extends string, F extends AnyFields>(
+  description: { readonly kind: Kind; readonly code: number; readonly fields: F } & ReplyBehaviour<
+    ReplyOf<Kind, F>
+  >,
+): ReplyKind<ReplyOf<Kind, F>> {
+  const { kind, code, fields, ...behaviour } = description;
+  return {
+    ...(member("kind", kind, code, { position: varint(), ...fields }) as Member<never>),
+    ...behaviour,
+  };
+}
+
+export interface RefusalKind<T = AnyRefusal> extends Member<T> {
+  /** What `log show` says after the reason. */
+  describe?(refusal: T): string;
+  /** It is not remembered: a repeated request is decided anew. */
+  readonly isTransient?: true;
+}
+
+type RefusalOf<Reason, F> = Flat<{ readonly reason: Reason } & RecordOf<F>>;
+
+export function refusal<const Reason extends string, F extends AnyFields>(
+  reason: Reason,
+  code: number,
+  fields: F,
+  describe?: (refusal: RefusalOf<Reason, F>) => string,
+): RefusalKind<RefusalOf<Reason, F>> {
+  return { ...(member("reason", reason, code, fields) as Member<never>), ...(describe && { describe }) };
+}
+
+/** A refusal that has gained optional fields after a release (see `later` in codec.ts). */
+export function laterRefusal<T extends object, F extends Readonly<Record<string, OptionalCodec<unknown>>>>(
+  kind: RefusalKind<T>,
+  code: number,
+  fields: F,
+): RefusalKind<Flat<T & RecordOf<F>>> {
+  return later(kind, code, fields);
+}
+
+export const transient = <T>(kind: RefusalKind<T>): RefusalKind<T> => ({ ...kind, isTransient: true });
+
+/** Any refusal of a list. */
+export type OneOf<Kinds extends readonly unknown[]> = ValueOf<Kinds[number]>;
+
+export type Outcome<Reply = AnyReply> =
+  | { readonly kind: "order" | "cancellation"; readonly number: OrderNumber }
+  | { readonly kind: "reply"; readonly reply: Reply };
+
+/** The remembered outcome of a request, which a retry gets again. */
+export interface StoredReply<Reply = AnyReply> {
+  readonly id: AnswerId;
+  /**
+   * Hash of the command's canonical body, or of the whole batch if the answer is stored under a batch's key. A
+   * request with the same id and another body is refused.
+   */
+  readonly body: Hash128;
+  readonly tick: Ticks;
+  readonly position: Position;
+  readonly outcome: Outcome<Reply>;
+}
+
+const plain = <const Kind extends string>(kind: Kind, code: number, text: string) =>
+  reply({ kind, code, fields: {}, remembered: "never", describe: () => text });
+
+export const plainReplies = [
+  /** The request id was used before with a different body. */
+  plain("key-reused", 5, "refused, key used before with another body"),
+  /** The session is unknown or the sequence was acknowledged, so it is no longer known whether the request was applied. */
+  plain("too-old", 6, "refused, no longer known"),
+  /** For commands that have no reply of their own. */
+  plain("done", 8, "done"),
+] as const;
+
+export const sessionOpened = reply({
+  kind: "session-opened",
+  code: 7,
+  fields: { session: varint<SessionId>() },
+  remembered: "never",
+  describe: ({ session }) => `session ${session}`,
+});
+
+export function refusedReply<T>(refusals: Codec<T>, describe: (refusal: T) => string): ReplyKind<Refused<T>> {
+  return reply({
+    kind: "refused",
+    code: 3,
+    fields: { refusal: refusals as Codec<unknown> },
+    remembered: "reply",
+    describe: (refused) => `refused, ${describe(refused.refusal as T)}`,
+  }) as ReplyKind<never>;
+}
+
+export interface Refused<Refusal = AnyRefusal> extends AnyReply {
+  readonly kind: "refused";
+  readonly refusal: Refusal;
+}
+
+/** The request was answered before. If the answer is an order's number, the recipient fetches the order. */
+export interface Replayed<Reply = AnyReply> extends AnyReply {
+  readonly kind: "replayed";
+  readonly answer: StoredReply<Reply>;
+}
+
+/** What the kernel answers instead of deciding a command. */
+export type Undecided = OneOf<typeof plainReplies> | Replayed;

@@ -1,0 +1,52 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import fc from "fast-check";
+import { position, sessionId, ticks } from "../../lib/units.ts";
+import type { HashedAnswer } from "./session-answers.ts";
+import { addAnswer, allAnswers, emptyAnswers, findAnswer, removeAnswer } from "./session-answers.ts";
+
+function held(sequence: number): HashedAnswer {
+  const reply = {
+    kind: "refused",
+    position: position(1),
+    refusal: { reason: "side-not-allowed", side: "buy" },
+  } as const;
+  const outcome = { kind: "reply", reply } as const;
+  const answer = {
+    id: { kind: "session", session: sessionId(2), sequence },
+    body: [0, 0, 0, 0],
+    tick: ticks(0),
+    position: position(1),
+    outcome,
+  } as const;
+  return { sequence, answer, hash: [0, 0, 0, 0] };
+}
+
+test("a session's answers behave like a map, for dense and for arbitrary sequences", () => {
+  const sequence = fc.oneof(
+    fc.nat({ max: 600 }),
+    fc.nat({ max: 20 }).map((n) => n * 256),
+    fc.maxSafeNat(),
+  );
+  const steps = fc.array(fc.tuple(fc.boolean(), sequence), { maxLength: 600, size: "max" });
+  fc.assert(
+    fc.property(steps, (list) => {
+      const [answers, model] = [emptyAnswers(), new Map<number, HashedAnswer>()];
+      for (const [adding, at] of list) {
+        assert.equal(findAnswer(answers, at), model.get(at));
+        if (adding && !model.has(at)) {
+          const one = held(at);
+          addAnswer(answers, one);
+          model.set(at, one);
+        } else if (!adding) {
+          assert.equal(removeAnswer(answers, at), model.get(at));
+          model.delete(at);
+        }
+        assert.equal(answers.size, model.size);
+      }
+      const ascending = [...model.values()].sort((a, b) => a.sequence - b.sequence);
+      assert.deepEqual(allAnswers(answers), ascending);
+    }),
+    { numRuns: 50 },
+  );
+});

@@ -1,0 +1,84 @@
+/**
+ * The remembered answers of one session, in a ring buffer indexed by sequence modulo capacity. Sequences are used
+ * and acknowledged in order, so the ring rarely has collisions. A `Map` would work too, but one that is constantly
+ * filled and emptied keeps rebuilding its table. The old tables kept alive a quarter of all memory that orders
+ * allocate, until the next full garbage collection.
+ */
+import type { Hash128 } from "../../lib/hash128.ts";
+import type { StoredReply } from "./reply.ts";
+
+/** A remembered answer and its hash, which is subtracted from the state hash when the answer is forgotten. */
+export interface HashedAnswer {
+  readonly sequence: number;
+  readonly answer: StoredReply;
+  readonly hash: Hash128;
+}
+
+export interface SessionAnswers {
+  size: number;
+  /** The length is a power of two. */
+  slots: (HashedAnswer | undefined)[];
+  /** Answers whose slot was taken: sequences that stayed open for long, or that are out of order. */
+  readonly overflow: Map<number, HashedAnswer>;
+}
+
+const slotsMin = 256;
+const slotsMax = 2 ** 21;
+
+export function emptyAnswers(): SessionAnswers {
+  return { size: 0, slots: new Array<undefined>(slotsMin).fill(undefined), overflow: new Map() };
+}
+
+function slotOf(answers: SessionAnswers, sequence: number): number {
+  return sequence % answers.slots.length;
+}
+
+export function findAnswer(answers: SessionAnswers, sequence: number): HashedAnswer | undefined {
+  const found = answers.slots[slotOf(answers, sequence)];
+  if (found !== undefined && found.sequence === sequence) return found;
+  return answers.overflow.size === 0 ? undefined : answers.overflow.get(sequence);
+}
+
+/** The session must not have an answer for this sequence yet. */
+export function addAnswer(answers: SessionAnswers, entry: HashedAnswer): void {
+  if (answers.size * 2 >= answers.slots.length && answers.slots.length < slotsMax) grow(answers);
+  answers.size++;
+  insert(answers, entry);
+}
+
+function insert(answers: SessionAnswers, entry: HashedAnswer): void {
+  const slot = slotOf(answers, entry.sequence);
+  if (answers.slots[slot] === undefined) answers.slots[slot] = entry;
+  else answers.overflow.set(entry.sequence, entry);
+}
+
+function grow(answers: SessionAnswers): void {
+  const all = allAnswers(answers);
+  answers.slots = new Array<undefined>(answers.slots.length * 2).fill(undefined);
+  answers.overflow.clear();
+  for (const held of all) insert(answers, held);
+}
+
+/** Remove and return an answer; `undefined` if there is none. */
+export function removeAnswer(answers: SessionAnswers, sequence: number): HashedAnswer | undefined {
+  const slot = slotOf(answers, sequence);
+  const held = answers.slots[slot];
+  if (held !== undefined && held.sequence === sequence) {
+    answers.slots[slot] = undefined;
+    answers.size--;
+    return held;
+  }
+  const other = answers.overflow.get(sequence);
+  if (other !== undefined) {
+    answers.overflow.delete(sequence);
+    answers.size--;
+  }
+  return other;
+}
+
+/** All answers, ascending by sequence. */
+export function allAnswers(answers: SessionAnswers): HashedAnswer[] {
+  const all = [...answers.overflow.values()];
+  for (const held of answers.slots) if (held !== undefined) all.push(held);
+  return all.sort((a, b) => a.sequence - b.sequence);
+}

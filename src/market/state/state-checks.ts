@@ -1,0 +1,115 @@
+/** Checks a state that was loaded or copied: whether a market can continue from it, and what its rows add up to. */
+
+import type { Hash128 } from "../../lib/hash128.ts";
+import { HashSum } from "../../lib/hash128.ts";
+import { stockAt, stocksOf } from "../items/item-stock.ts";
+import type { Rules } from "../rules.ts";
+import { KeyedRows } from "../tables/keyed-rows.ts";
+import type { ItemRow } from "../tables/rows.ts";
+import { itemsTable } from "../tables/rows.ts";
+import { ordersBelow, skippedOrdersTable } from "../tables/skipped-orders.ts";
+import type { Table } from "../tables/table.ts";
+import { rowsIn } from "../tables/table.ts";
+import { UnitSums } from "../tables/unit-sums.ts";
+import type { Counters } from "../values/counters.ts";
+import { foldName } from "../values/names.ts";
+import type { MarketState } from "./state.ts";
+import type { StateSchema } from "./state-schema.ts";
+
+/** All checks, for a state from another process. */
+export function stateProblem(schema: StateSchema, state: MarketState): string | undefined {
+  const { counters } = state;
+  const rules = schema.rulesOf(counters.rules);
+  const hasRepeatedKey = (table: Table): boolean =>
+    table !== itemsTable && new KeyedRows(table, rowsIn(state, table)).size < rowsIn(state, table).length;
+  const repeated = schema.tables.find(hasRepeatedKey);
+  return (
+    counterProblem(state, rules) ??
+    itemProblem(state.items, counters) ??
+    (repeated && `a row of ${repeated.name} occurs twice`) ??
+    schema.tables.map((table) => table.problem?.(rowsIn(state, table), counters, rules)).find(Boolean) ??
+    heldProblem(schema, state) ??
+    answerProblem(state)
+  );
+}
+
+/** Each item must have as many held units at each location as rows reserve there. */
+export function heldProblem(schema: StateSchema, state: MarketState): string | undefined {
+  const reserved = reservedUnits(schema, state);
+  for (const item of state.items) {
+    const { id, held = 0 } = item;
+    if (held !== reserved.total(id))
+      return `item ${id} has ${held} held units, but ${reserved.total(id)} are reserved`;
+    const wrong =
+      item.places && stocksOf(item).find((place) => place.held !== reserved.at(id, place.location));
+    if (wrong) return `item ${id} has other held units at ${wrong.location} than are reserved there`;
+  }
+  return reserved.ids.every((id) => id <= state.items.length)
+    ? undefined
+    : "units of an item that does not exist are reserved";
+}
+
+export function reservedUnits({ featureTables }: StateSchema, state: object): UnitSums {
+  const units = new UnitSums();
+  for (const table of featureTables)
+    for (const row of table.reserves === undefined ? [] : rowsIn(state, table))
+      units.add(table.reserves?.(row) ?? []);
+  return units;
+}
+
+/** The sum of the hashes of all rows in a state. The state hash also includes the rows that stay in the store. */
+export function hashOfRows(schema: StateSchema, state: Pick<MarketState, "sessionAnswers">): Hash128 {
+  const sum = new HashSum();
+  for (const table of schema.tables) for (const row of rowsIn(state, table)) sum.add(table.hash(row));
+  for (const answer of state.sessionAnswers) sum.add(schema.answerHash(answer));
+  return sum.value();
+}
+
+export const ordersInState = (state: MarketState): number =>
+  ordersBelow(rowsIn(state, skippedOrdersTable), state.counters.nextOrder);
+
+function counterProblem(state: MarketState, rules: Rules): string | undefined {
+  const { position, ticks, hashes } = state.counters;
+  if (ticks > position || ordersInState(state) > position) return "more ticks or orders than commands";
+  if (hashes.length > rules.hashesKept) return `${hashes.length} published hashes are too many`;
+  const ascend = hashes.every((each, i) => each.position > (hashes[i - 1]?.position ?? 0));
+  return ascend && (hashes.at(-1)?.position ?? 0) <= position
+    ? undefined
+    : "the positions of the published hashes do not ascend up to the state's position";
+}
+
+/** Ids must be 1 to the number of items, each once. Folded names and skus must be unique. */
+function itemProblem(items: readonly ItemRow[], { nextItem, position }: Counters): string | undefined {
+  const count = items.length;
+  if (count + 1 !== nextItem) return `${count} items, but the next item's id is ${nextItem}`;
+  const seen = new Uint8Array(count + 1);
+  const names = new Set<string>();
+  const skus = new Set<string>();
+  for (const item of items) {
+    const { id, name, sku, changed } = item;
+    if (item.links?.uses?.some((use) => use.id > count)) return `item ${id} uses an item that does not exist`;
+    if (item.places && stockAt(item).quantity < 0)
+      return `the locations of item ${id} have more units than it has`;
+    if (id > count || seen[id] === 1) return `item ${id} occurs twice or is out of range`;
+    if (changed > position) return `the last change of item ${id} is newer than the state`;
+    if (sku !== undefined && skus.has(sku)) return "two items have the same sku";
+    seen[id] = 1;
+    names.add(foldName(name));
+    if (sku !== undefined) skus.add(sku);
+  }
+  return names.size === count ? undefined : "two items have the same name";
+}
+
+/** Each answer must belong to an existing session, and each sequence may occur once. */
+function answerProblem({ sessions, sessionAnswers, counters }: MarketState): string | undefined {
+  const answered = new Map(sessions.map(({ session }) => [session, new Set<number>()] as const));
+  for (const { id, position } of sessionAnswers) {
+    if (id.kind !== "session") return "an answer to an idempotency key among the session answers";
+    const sequences = answered.get(id.session);
+    if (sequences === undefined) return `an answer of session ${id.session}, which does not exist`;
+    if (sequences.has(id.sequence)) return `request ${id.session}/${id.sequence} is answered twice`;
+    if (position > counters.position) return "an answer is newer than the state";
+    sequences.add(id.sequence);
+  }
+  return undefined;
+}

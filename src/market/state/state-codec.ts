@@ -1,0 +1,106 @@
+/** Encoding of the whole market state, which one replica sends to another. */
+
+import { type ByteReader, ByteWriter, DecodeError } from "../../lib/bytes.ts";
+import { integer, list, record, varint } from "../../lib/codec.ts";
+import type { ItemId, OrderNumber, Position, Ticks } from "../../lib/units.ts";
+import { ticks } from "../../lib/units.ts";
+import { marketDefinition } from "../definition/definition-codec.ts";
+import { itemsTable, sessionsTable } from "../tables/rows.ts";
+import type { Table } from "../tables/table.ts";
+import { rowsIn, tablesWith } from "../tables/table.ts";
+import { hash, rulesVersion } from "../values/field-codecs.ts";
+import { requestLimits } from "../values/request-limits.ts";
+import type { MarketState } from "./state.ts";
+import { stateProblem } from "./state-checks.ts";
+import type { StateSchema } from "./state-schema.ts";
+
+/** Far beyond any real market. A larger value would soon exceed the safe integers. */
+const positionMax = 2 ** 52;
+
+/**
+ * The first byte. A state has only the fields that its rules need, so that older programs can read it: no rules under
+ * the first version, and the time since the fourth. It has the tables that its rules know. This program refuses any
+ * other number.
+ */
+const stateVersions = { firstRules: 2, withRules: 3, withTime: 4 } as const;
+
+const rulesInForce = ({ latestRules }: StateSchema) =>
+  record("rules", { rules: rulesVersion(2, latestRules), earlierKeysUntil: varint<Ticks>() });
+
+const otherCounters = record("counters", {
+  position: integer<Position>(0, positionMax, "a position"),
+  ticks: varint<Ticks>(),
+  nextOrder: varint<OrderNumber>(),
+  nextItem: integer<ItemId>(1, requestLimits.itemsMax + 1, "the next item's id"),
+  hash,
+  hashes: list(
+    record("a published hash", { position: varint<Position>(), hash }),
+    0,
+    127,
+    "a number of hashes",
+  ),
+});
+
+/** The lists of rows in a state under these rules, in their order. */
+function listsOf(
+  { featureTables, answer }: StateSchema,
+  rules: number,
+): readonly Pick<Table, "name" | "row">[] {
+  const known = featureTables.filter(({ since }) => since <= rules);
+  return [itemsTable, sessionsTable, { name: "sessionAnswers", row: answer }, ...known];
+}
+
+/**
+ * Encode the state in parts of about `partBytes`. Their concatenation is the input of `readState`. Parts are
+ * generated on demand, because encoding a hundred thousand items at once would block the event loop.
+ */
+export function* encodeState(
+  schema: StateSchema,
+  state: MarketState,
+  partBytes: number,
+): Generator<Uint8Array, void> {
+  const writer = new ByteWriter(partBytes + 1_024);
+  const { counters } = state;
+  const { firstRules, withRules, withTime } = stateVersions;
+  const hasTime = schema.rulesOf(counters.rules).keepsJournal;
+  writer.u8(counters.rules === 1 ? firstRules : hasTime ? withTime : withRules);
+  if (counters.rules !== 1) rulesInForce(schema).write(writer, counters);
+  if (hasTime) writer.varint(counters.time);
+  marketDefinition.write(writer, state.definition);
+  otherCounters.write(writer, counters);
+  for (const table of listsOf(schema, counters.rules)) {
+    const rows = rowsIn(state, table);
+    writer.varint(rows.length);
+    for (const row of rows) {
+      if (writer.length >= partBytes) yield writer.finish();
+      table.row.write(writer, row);
+    }
+  }
+  yield writer.finish();
+}
+
+/**
+ * Throws `DecodeError` unless a market can continue from the state. So a damaged state is refused on arrival, and
+ * does not break an invariant later. Rows keep their order.
+ */
+export function readState(schema: StateSchema, reader: ByteReader): MarketState {
+  const version = reader.u8();
+  const { firstRules, withTime } = stateVersions;
+  if (version < firstRules || version > withTime) {
+    throw new DecodeError(`unknown state version ${version}; expected ${firstRules} to ${withTime}`);
+  }
+  const rules =
+    version === firstRules ? { rules: 1, earlierKeysUntil: ticks(0) } : rulesInForce(schema).read(reader);
+  const time = version === withTime ? reader.varint() : 0;
+  const definition = marketDefinition.read(reader);
+  const counters = { ...otherCounters.read(reader), ...rules, time };
+  const state = {
+    definition,
+    counters,
+    ...tablesWith(schema.featureTables, () => []),
+    ...tablesWith(listsOf(schema, counters.rules), ({ row }) => list(row).read(reader)),
+  } as MarketState;
+  const problem = stateProblem(schema, state);
+  if (problem !== undefined) throw new DecodeError(problem);
+  return state;
+}

@@ -1,0 +1,27 @@
+/** What the kernel must know about all features to keep a state. `assemble` (schema.ts) derives it from their list. */
+import type { Codec } from "../../lib/codec.ts";
+import type { Hash128 } from "../../lib/hash128.ts";
+import type { AnyChange, ChangeKind, ChangeRow, JournalRow } from "../changes/change.ts";
+import type { PersonalFields } from "../changes/erased-rows.ts";
+import type { StockMovement } from "../items/item-stock.ts";
+import type { Rules } from "../rules.ts";
+import type { Table } from "../tables/table.ts";
+import type { StoredReply } from "./reply.ts";
+
+export interface StateSchema extends PersonalFields {
+  /** The newest version of the rules that this program knows. */
+  readonly latestRules: number;
+  /** Throws for an unknown version. */
+  rulesOf(version: number): Rules;
+  /** Items, sessions, and then `featureTables`. */
+  readonly tables: readonly Table[];
+  readonly featureTables: readonly Table[];
+  tableNamed(name: string): Table;
+  readonly answer: Codec<StoredReply>;
+  answerHash(answer: StoredReply): Hash128;
+  readonly journalRow: Codec<JournalRow>;
+  journalHash(row: JournalRow): Hash128;
+  readonly changeRow: Codec<ChangeRow>;
+  movements(change: AnyChange): readonly StockMovement[];
+  kindOfChange(change: AnyChange): ChangeKind;
+}

@@ -1,0 +1,131 @@
+/**
+ * Rows of earlier entries that `apply` needs but the market does not keep in memory, because they grow with
+ * history: orders, and the answers to idempotency keys.
+ */
+
+import type { Hash128 } from "../../lib/hash128.ts";
+import type { OrderNumber, Position } from "../../lib/units.ts";
+import type { JournalRow } from "../changes/change.ts";
+import type { PersonalFields } from "../changes/erased-rows.ts";
+import { erasuresIn, journalWithout, withoutCustomer } from "../changes/erased-rows.ts";
+import { returnsIn, withLaterChanges } from "../changes/order-changes.ts";
+import type { OrderState } from "../tables/rows.ts";
+import { KeyAnswers } from "./key-answers.ts";
+import type { StoredReply } from "./reply.ts";
+import type { RowChanges } from "./state.ts";
+
+/** The stored rows that an entry refers to, as they were before the entry. */
+export interface StoredRows {
+  /** The newest answer for an idempotency key. */
+  answer(key: Hash128): StoredReply | undefined;
+  /** An order that the entry cancels. */
+  order(number: OrderNumber): OrderState | undefined;
+  /** A row of the journal from which the entry erases a customer. */
+  journalRow(position: Position): JournalRow | undefined;
+}
+
+/** The stored rows that a command reads. */
+export interface Loads {
+  readonly orders?: readonly OrderNumber[];
+  readonly journal?: readonly Position[];
+}
+
+/** The orders and the rows of the journal that some commands read. Everybody who applies a log collects them first. */
+export class NeededRows {
+  readonly orders = new Set<OrderNumber>();
+  readonly journal = new Set<Position>();
+
+  add({ orders, journal }: Loads): void {
+    if (orders !== undefined) for (const number of orders) this.orders.add(number);
+    if (journal !== undefined) for (const position of journal) this.journal.add(position);
+  }
+}
+
+/** For a market without earlier entries. */
+export const noStoredRows: StoredRows = {
+  answer: () => undefined,
+  order: () => undefined,
+  journalRow: () => undefined,
+};
+
+/** An in-memory copy of stored rows, for applying several entries without asking the store in between. */
+export class StoredRowCache implements StoredRows {
+  readonly #schema: PersonalFields;
+  readonly #orderNumbers: ReadonlySet<OrderNumber> | undefined;
+  readonly #positions: ReadonlySet<Position> | undefined;
+  readonly #answers = new KeyAnswers();
+  readonly #orders = new Map<OrderNumber, OrderState>();
+  readonly #journal = new Map<Position, JournalRow>();
+
+  /** `needed`: the only orders and rows of the journal that are kept; all if omitted. */
+  constructor(schema: PersonalFields, needed?: NeededRows) {
+    this.#schema = schema;
+    this.#orderNumbers = needed?.orders;
+    this.#positions = needed?.journal;
+  }
+
+  answer(key: Hash128): StoredReply | undefined {
+    return this.#answers.get(key);
+  }
+
+  order(number: OrderNumber): OrderState | undefined {
+    return this.#orders.get(number);
+  }
+
+  journalRow(position: Position): JournalRow | undefined {
+    return this.#journal.get(position);
+  }
+
+  rememberJournalRow(row: JournalRow): void {
+    this.#journal.set(row.position, row);
+  }
+
+  rememberAnswer(answer: StoredReply): void {
+    this.#answers.add(answer);
+  }
+
+  rememberOrder(state: OrderState): void {
+    this.#orders.set(state.order.number, state);
+  }
+
+  /** Add the changes of the entry that was just applied. */
+  remember({
+    answers,
+    orders,
+    cancellations,
+    journal,
+  }: Pick<RowChanges, "answers" | "orders" | "cancellations" | "journal">): void {
+    for (const answer of answers) this.rememberAnswer(answer);
+    this.#erase(journal);
+    if (this.#positions?.size !== 0)
+      for (const row of journal)
+        if (this.#positions?.has(row.position) !== false) this.rememberJournalRow(row);
+    if (this.#orderNumbers?.size === 0) return;
+    for (const order of orders) {
+      if (this.#orderNumbers?.has(order.number) !== false)
+        this.rememberOrder({ order, cancellation: undefined });
+    }
+    for (const cancellation of cancellations) {
+      const known = this.#orders.get(cancellation.order);
+      if (known !== undefined) this.rememberOrder({ ...known, cancellation });
+    }
+    for (const row of returnsIn(journal)) {
+      const known = this.#orders.get(row.order);
+      if (known !== undefined)
+        this.rememberOrder(withLaterChanges(known, { cancellation: undefined, returns: [row] }));
+    }
+  }
+
+  #erase(journal: readonly JournalRow[]): void {
+    for (const { orders, rows, changes } of erasuresIn(journal)) {
+      for (const number of orders) {
+        const known = this.#orders.get(number);
+        if (known !== undefined) this.rememberOrder({ ...known, order: withoutCustomer(known.order) });
+      }
+      for (const position of changes) {
+        const known = this.#journal.get(position);
+        if (known !== undefined) this.rememberJournalRow(journalWithout(this.#schema, known, rows));
+      }
+    }
+  }
+}

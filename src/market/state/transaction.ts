@@ -1,0 +1,309 @@
+/**
+ * A transaction collects the changes of one log entry while it is applied. Only the functions in this file update the
+ * state hash, so that every change is part of it.
+ */
+
+import { assert, present } from "../../lib/assert.ts";
+import type { Hash128 } from "../../lib/hash128.ts";
+import type { OrderNumber, Position, SessionId } from "../../lib/units.ts";
+import { orderNumber } from "../../lib/units.ts";
+import type { Actor } from "../changes/actor.ts";
+import type { AnyChange, ChangeKind, JournalRow } from "../changes/change.ts";
+import { unitsReturned, withLaterChanges } from "../changes/order-changes.ts";
+import type { MarketDefinition } from "../definition/definition.ts";
+import type { StockMovement } from "../items/item-stock.ts";
+import type { KeyPrefix } from "../tables/keyed-rows.ts";
+import { ChangeSet } from "../tables/keyed-rows.ts";
+import type { CancellationRow, ItemRow, Mutable, OrderRow, OrderState, ReturnRow } from "../tables/rows.ts";
+import { cancellationHash, itemsTable, orderHash, sessionsTable } from "../tables/rows.ts";
+import type { Table } from "../tables/table.ts";
+import { KeyAnswers } from "./key-answers.ts";
+import type { Item, Market, Session } from "./market.ts";
+import { counters, itemRow, memoryTable, sessionRow } from "./market.ts";
+import { findOrder, hasOrder } from "./order-numbers.ts";
+import type { StoredReply } from "./reply.ts";
+import { addAnswer, allAnswers, removeAnswer } from "./session-answers.ts";
+import type { RowChanges } from "./state.ts";
+import type { StoredRows } from "./stored-rows.ts";
+
+export interface Transaction {
+  readonly market: Market;
+  readonly at: number;
+  readonly stored: StoredRows;
+  /** The market's position before the transaction. Everything with a higher position was created by this transaction. */
+  readonly positionBefore: Position;
+  /** Set only by the transaction that bootstraps the market. */
+  definition: MarketDefinition | undefined;
+  /** Of the current command. One that continues the work of another may set it. */
+  actor: Actor | undefined;
+  readonly items: Item[];
+  readonly unhashed: Item[];
+  readonly orders: OrderRow[];
+  /** Ascending by position. */
+  readonly cancellations: Map<OrderNumber, CancellationRow>;
+  /** Returns of units by this transaction. */
+  readonly returns: Map<OrderNumber, ReturnRow[]>;
+  /** Ascending by position. */
+  readonly journal: (JournalRow & { readonly entries: AnyChange[] })[];
+  /** How many rows of the journal the state hash includes. */
+  journalHashed: number;
+  /** Earlier orders and rows of the journal from which this transaction erased a customer. */
+  readonly erasedOrders: Map<OrderNumber, OrderRow>;
+  readonly erasedChanges: Map<Position, JournalRow>;
+  /** Changes of the described tables, except that of items. */
+  readonly tables: ChangeSet;
+  /** See ledger.ts. */
+  readonly movements: StockMovement[];
+  readonly answers: StoredReply[];
+  /** The answers to idempotency keys that this transaction created. The store does not have them yet. */
+  keyAnswers: KeyAnswers | undefined;
+  readonly forgotten: { readonly session: SessionId; readonly sequence: number }[];
+  /** Answers that this transaction both created and forgot. They are in none of the lists. */
+  readonly shortLived: Set<StoredReply>;
+  readonly sessions: Session[];
+}
+
+export function beginTransaction(market: Market, at: number, stored: StoredRows): Transaction {
+  const { keepsJournal, clockStepMsMax } = market.rules;
+  if (keepsJournal && (at > market.time || market.time - at >= clockStepMsMax)) market.time = at;
+  return {
+    market,
+    at,
+    stored,
+    positionBefore: market.position,
+    definition: undefined,
+    actor: undefined,
+    items: [],
+    unhashed: [],
+    orders: [],
+    cancellations: new Map(),
+    returns: new Map(),
+    journal: [],
+    journalHashed: 0,
+    erasedOrders: new Map(),
+    erasedChanges: new Map(),
+    tables: new ChangeSet(),
+    movements: [],
+    answers: [],
+    keyAnswers: undefined,
+    forgotten: [],
+    shortLived: new Set(),
+    sessions: [],
+  };
+}
+
+/** Record that the current command changed `item`. */
+export function recordItemChange(transaction: Transaction, item: Item): void {
+  item.changed = transaction.market.position;
+  item.hash ??= itemsTable.hash(present(item.row, "the row of an unchanged item"));
+  item.row = undefined;
+  if (!item.hashStale) {
+    item.hashStale = true;
+    transaction.unhashed.push(item);
+  }
+  if (!item.inTransaction) {
+    item.inTransaction = true;
+    transaction.items.push(item);
+  }
+}
+
+/** The order must have the market's next number. */
+export function recordOrder(transaction: Transaction, order: OrderRow): void {
+  transaction.market.nextOrder = orderNumber(order.number + 1);
+  transaction.orders.push(order);
+  transaction.market.stateHash.add(orderHash(order));
+}
+
+/** The order's current state, including changes by this transaction. `undefined` if there is no such order. */
+export function orderState(transaction: Transaction, number: OrderNumber): OrderState | undefined {
+  const { market, orders, cancellations, stored } = transaction;
+  if (!hasOrder(market, number)) return undefined;
+  const own = findOrder(orders, number);
+  const before: OrderState =
+    own === undefined
+      ? present(stored.order(number), `order ${number}, which is older than the entry`)
+      : { order: own, cancellation: undefined };
+  const later = { cancellation: cancellations.get(number), returns: transaction.returns.get(number) ?? [] };
+  const erased = transaction.erasedOrders.get(number);
+  return withLaterChanges(erased === undefined ? before : { ...before, order: erased }, later);
+}
+
+/** A row of the journal from before the transaction, without what the transaction erased. */
+export function journalRow(
+  { stored, erasedChanges }: Transaction,
+  position: Position,
+): JournalRow | undefined {
+  return erasedChanges.get(position) ?? stored.journalRow(position);
+}
+
+export function eraseFromOrder(
+  { market, erasedOrders }: Transaction,
+  before: OrderRow,
+  after: OrderRow,
+): void {
+  market.stateHash.subtract(orderHash(before));
+  market.stateHash.add(orderHash(after));
+  erasedOrders.set(before.number, after);
+}
+
+export function eraseFromJournal(
+  { market, erasedChanges }: Transaction,
+  before: JournalRow,
+  after: JournalRow,
+): void {
+  market.stateHash.subtract(market.schema.journalHash(before));
+  market.stateHash.add(market.schema.journalHash(after));
+  erasedChanges.set(before.position, after);
+}
+
+export function recordReturn(transaction: Transaction, row: ReturnRow): void {
+  const { order, lines, restocked } = row;
+  const returns = transaction.returns.get(order);
+  if (returns === undefined) transaction.returns.set(order, [row]);
+  else returns.push(row);
+  recordChange(transaction, unitsReturned, { order, lines, restocked });
+}
+
+export function recordCancellation(transaction: Transaction, order: OrderNumber): void {
+  const { market, at, cancellations } = transaction;
+  const row = { order, position: market.position, at };
+  cancellations.set(order, row);
+  market.stateHash.add(cancellationHash(row));
+}
+
+/** Record in the journal what the current command did. */
+export function recordChange<T extends AnyChange>(
+  transaction: Transaction,
+  { name }: ChangeKind<T>,
+  fields: Omit<T, "kind">,
+): void {
+  const { market, at, journal } = transaction;
+  if (!market.rules.keepsJournal) return;
+  const change = { kind: name, ...fields };
+  const last = journal.at(-1);
+  if (last?.position !== market.position) journal.push({ position: market.position, at, entries: [change] });
+  else if (last.entries !== journal.at(-2)?.entries) last.entries.push(change);
+  // Rows that say only who has acted share their entries (apply.ts).
+  else journal[journal.length - 1] = { ...last, entries: [...last.entries, change] };
+}
+
+/** Add a row to a feature's table, or replace the one with its key. */
+export function putRow<Row>({ market, tables }: Transaction, table: Table<Row>, row: NoInfer<Row>): void {
+  memoryTable(market, table).put(row, market.stateHash);
+  tables.put(table, row);
+}
+
+export function removeRows({ market, tables }: Transaction, table: Table, ...key: KeyPrefix): void {
+  memoryTable(market, table).remove(key, market.stateHash);
+  tables.remove(table, key);
+}
+
+export function recordSessionChange(transaction: Transaction, session: Session): void {
+  if (session.inTransaction) return;
+  session.inTransaction = true;
+  transaction.sessions.push(session);
+}
+
+export function rememberInSession(
+  transaction: Transaction,
+  session: Session,
+  sequence: number,
+  answer: StoredReply,
+): void {
+  const hash = transaction.market.schema.answerHash(answer);
+  addAnswer(session.answers, { sequence, answer, hash });
+  transaction.answers.push(answer);
+  transaction.market.stateHash.add(hash);
+}
+
+/** Remove the answer for `sequence`, if there is one, from the session and from the state hash. */
+export function forgetInSession(transaction: Transaction, session: Session, sequence: number): void {
+  const held = removeAnswer(session.answers, sequence);
+  if (held === undefined) return;
+  transaction.market.stateHash.subtract(held.hash);
+  if (held.answer.position > transaction.positionBefore) transaction.shortLived.add(held.answer);
+  else transaction.forgotten.push({ session: session.id, sequence });
+}
+
+/** Store the answer to a request with an idempotency key. */
+export function rememberKey(transaction: Transaction, answer: StoredReply): void {
+  const { id } = answer;
+  assert(id.kind === "key", "the answer to a client's key has one");
+  transaction.answers.push(answer);
+  transaction.market.stateHash.add(transaction.market.schema.answerHash(answer));
+  transaction.keyAnswers ??= new KeyAnswers();
+  transaction.keyAnswers.add(answer);
+}
+
+/** The newest answer for the idempotency key: from this transaction if it has one, otherwise from the store. */
+export function findKeyAnswer(transaction: Transaction, key: Hash128): StoredReply | undefined {
+  return transaction.keyAnswers?.get(key) ?? transaction.stored.answer(key);
+}
+
+/** Remove the session and all of its answers. */
+export function closeSession(transaction: Transaction, session: Session): void {
+  for (const { sequence } of allAnswers(session.answers)) forgetInSession(transaction, session, sequence);
+  transaction.market.sessions.delete(session.id);
+  transaction.tables.remove(sessionsTable, [session.id]);
+}
+
+/**
+ * Include the changed items and the journal in the state hash. An item that changed several times is hashed once. To be
+ * called between commands, because a command may add several entries to its row of the journal.
+ */
+function updateStateHash(transaction: Transaction): void {
+  const { stateHash, schema } = transaction.market;
+  for (; transaction.journalHashed < transaction.journal.length; transaction.journalHashed++)
+    stateHash.add(schema.journalHash(transaction.journal[transaction.journalHashed] as JournalRow));
+  for (const item of transaction.unhashed) {
+    stateHash.subtract(present(item.hash, "the hash of a changed item"));
+    item.hash = itemsTable.hash(itemRow(item));
+    stateHash.add(item.hash);
+    item.hashStale = false;
+  }
+  transaction.unhashed.length = 0;
+}
+
+/** Publish the state hash at the market's current position. */
+export function publishHash(transaction: Transaction): void {
+  updateStateHash(transaction);
+  const { market } = transaction;
+  const published = { position: market.position, hash: market.stateHash.value() };
+  market.hashes = [...market.hashes.slice(1 - market.rules.hashesKept), published];
+}
+
+/** Finish the transaction. Returns its net effect, and the items that it changed. */
+export function endTransaction(transaction: Transaction): {
+  readonly rows: RowChanges;
+  readonly items: readonly ItemRow[];
+} {
+  updateStateHash(transaction);
+  const { market, shortLived, answers } = transaction;
+  for (const session of transaction.sessions) {
+    session.inTransaction = false;
+    if (market.sessions.has(session.id)) transaction.tables.put(sessionsTable, sessionRow(session));
+  }
+  const items = transaction.items.map(finishItem);
+  const tables = transaction.tables.list();
+  if (items.length > 0) tables.push({ table: itemsTable.name, removed: [], rows: items });
+  const rows: Mutable<RowChanges> = {
+    tables,
+    orders: transaction.orders,
+    cancellations: [...transaction.cancellations.values()],
+    journal: transaction.journal,
+    answers: shortLived.size === 0 ? answers : answers.filter((answer) => !shortLived.has(answer)),
+    forgotten: transaction.forgotten,
+    counters: counters(market),
+  };
+  if (transaction.definition !== undefined) rows.definition = transaction.definition;
+  return { rows, items };
+}
+
+function finishItem(item: Item): ItemRow {
+  assert(
+    item.inTransaction && !item.hashStale && item.requested === 0,
+    () => `item ${item.id} has unfinished changes`,
+  );
+  item.inTransaction = false;
+  return itemRow(item);
+}

@@ -1,0 +1,56 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import fc from "fast-check";
+import { someCommand } from "../../../lab/features/commands.test-support.ts";
+import { openShop } from "../../app/fixture.test-support.ts";
+import { readChangeRow, schema } from "../../app/schema.ts";
+import { ByteReader } from "../../lib/bytes.ts";
+import { position } from "../../lib/units.ts";
+import { returnsIn } from "../changes/order-changes.ts";
+import type { StockMovement } from "../items/item-stock.ts";
+import { changesPage } from "../state/changes-page.ts";
+
+/** By item; those that add up to nothing are left out. */
+function net(movements: readonly StockMovement[]): readonly string[] {
+  const sums = Array.from(
+    Map.groupBy(movements, ({ id }) => id),
+    ([id, own]) => {
+      const sum = (field: "quantity" | "held"): number => own.reduce((total, each) => total + each[field], 0);
+      return `${id}: ${sum("quantity")} ${sum("held")}`;
+    },
+  );
+  return sums.filter((line) => !line.endsWith(": 0 0")).sort();
+}
+
+test("the feed of changes shows what the ledger has moved, for every command", () => {
+  fc.assert(
+    fc.property(fc.array(someCommand, { maxLength: 80, size: "max" }), (commands) => {
+      const shop = openShop();
+      for (const command of commands) {
+        const { rows, movements } = shop.run([command]);
+        const orderOf = ({ order }: { order: number }) => ({
+          order: shop.orders[order] ?? assert.fail(),
+          returns: [...returnsIn(shop.journal)].filter((row) => row.order === order),
+        });
+        const withReturns = (row: { order: number }) => {
+          const { order, returns } = orderOf(row);
+          return returns.length === 0 ? { order } : { order, returns };
+        };
+        const filter = { after: position(0), through: shop.market.position, limit: 1_000 };
+        const page = new ByteReader(
+          changesPage(schema, filter, { ...rows, orderOf: withReturns }, () => false).rows,
+        );
+        const changes = page.varint() === 0 ? [] : readChangeRow(page).changes;
+        assert.deepEqual(net(changes.flatMap(schema.movements)), net(movements), command.kind);
+        const declared = [
+          schema.kindOf(command),
+          ...schema.features.map(({ onStockReleased }) => onStockReleased),
+          ...(command.kind === "tick" ? schema.features.map(({ tick }) => tick) : []),
+        ];
+        const kinds = declared.flatMap((each) => each?.changes ?? []).map(({ name }) => name);
+        for (const { kind } of changes)
+          assert.ok(kind === "acted" || kinds.includes(kind), `${command.kind} does not list ${kind}`);
+      }
+    }),
+  );
+});

@@ -1,0 +1,167 @@
+/**
+ * The ledger: the only code that changes an item's units. Every change moves units from one account to another, so that
+ * quantity + held = supplied − bought + sold holds by construction, for the item and at each of its locations.
+ */
+
+import { assert, present } from "../../lib/assert.ts";
+import { itemId } from "../../lib/units.ts";
+import type { ItemDefinition } from "../definition/definition.ts";
+import { defaultLocation, type Place, stockAt } from "../items/item-stock.ts";
+import { changedTerms } from "../items/item-terms.ts";
+import type { Item, Market } from "../state/market.ts";
+import { insertItem, itemWithId } from "../state/market.ts";
+import type { OneOf } from "../state/reply.ts";
+import type { Transaction } from "../state/transaction.ts";
+import { recordItemChange } from "../state/transaction.ts";
+import { isPlainLine, type OrderLine, partsOf } from "../tables/order-line.ts";
+import type { Mutable } from "../tables/rows.ts";
+import { changeLinks, joinProduct, setUses } from "./link-items.ts";
+import { findLocation, type Location } from "./locations.ts";
+import type { stockRefusals } from "./stock-refusals.ts";
+
+/** `supply`: outside the market. `free`: can be bought now. `held`: reserved for a buyer. `customers`: was traded. */
+export type Account = "supply" | "free" | "held" | "customers";
+
+const net = (account: Account, from: Account, to: Account, units: number): number =>
+  (to === account ? units : 0) - (from === account ? units : 0);
+
+/**
+ * Moves units at a location, back if they are negative. Records the movement and the changed item. The caller has checked
+ * the stock. At a location that does not sell, units move only between `supply` and `free`.
+ */
+export function moveUnits(
+  transaction: Transaction,
+  item: Item,
+  from: Account,
+  to: Account,
+  units: number,
+  location: string = defaultLocation,
+): void {
+  if (units === 0) return;
+  const { id } = item;
+  const quantity = net("free", from, to, units);
+  const held = net("held", from, to, units);
+  const supplied = -net("supply", from, to, units);
+  const place =
+    location === defaultLocation
+      ? undefined
+      : changePlace(transaction.market, item, location, { quantity, held, supplied });
+  if (place?.isAside) transaction.movements.push({ id, quantity: 0, held: 0, location, aside: quantity });
+  else {
+    const counters: Mutable<Item> = item;
+    counters.quantity += quantity;
+    counters.held += held;
+    counters.supplied += supplied;
+    transaction.movements.push(
+      place === undefined ? { id, quantity, held } : { id, quantity, held, location },
+    );
+  }
+  const left = place ?? (item.places === undefined ? item : stockAt(item));
+  assert(left.quantity >= 0 && left.held >= 0, () => `item ${id} lacks ${units} units for ${from} → ${to}`);
+  recordItemChange(transaction, item);
+}
+
+/** Rows share an item's places, so these are replaced and never modified. */
+function changePlace(
+  market: Market,
+  item: Mutable<Item>,
+  location: string,
+  change: Omit<Place, "location" | "isAside">,
+): Place {
+  const { places = [] } = item;
+  const before = stockAt(item, location);
+  const locationOf = (name: string): Location => present(findLocation(market, name), "a place's location");
+  const index = places.indexOf(before);
+  const place = {
+    location,
+    isAside: index === -1 ? !locationOf(location).sells : before.isAside,
+    quantity: before.quantity + change.quantity,
+    held: before.held + change.held,
+    supplied: before.supplied + change.supplied,
+  };
+  if (index !== -1) item.places = places.with(index, place);
+  else {
+    const { id } = locationOf(location);
+    item.places = places.toSpliced(
+      places.findLastIndex((each) => locationOf(each.location).id < id) + 1,
+      0,
+      place,
+    );
+  }
+  return place;
+}
+
+/** Moves everything that the line takes. An item without a stock of its own takes its units from `supply`. */
+export function moveLine(transaction: Transaction, line: OrderLine, from: Account, to: Account): void {
+  const { market } = transaction;
+  if (isPlainLine(line)) return moveUnits(transaction, itemWithId(market, line.id), from, to, line.quantity);
+  for (const { id, quantity, location, isUnstocked } of partsOf([line])) {
+    const actual = (account: Account): Account => (isUnstocked && account === "free" ? "supply" : account);
+    moveUnits(transaction, itemWithId(market, id), actual(from), actual(to), quantity, location);
+  }
+  return undefined;
+}
+
+/** The same for an order, whose units also count in its item's volume. Reversing an order leaves the volume as it is. */
+export function tradeLine(transaction: Transaction, line: OrderLine, from: Account, to: Account): void {
+  (itemWithId(transaction.market, line.id) as Mutable<Item>).volume += line.quantity;
+  moveLine(transaction, line, from, to);
+}
+
+/**
+ * Adds an item with the next id. The caller must ensure that its name is free, that the market has room for it, and that
+ * what it names exists.
+ */
+export function createItem(transaction: Transaction, definition: ItemDefinition): Item {
+  const { market } = transaction;
+  const { items, position } = market;
+  const { terms: given, quantity, product, uses, hasNoStock, stocks = [], ...texts } = definition;
+  const terms = given && changedTerms(undefined, given, position);
+  const empty = { id: itemId(items.length + 1), quantity: 0, volume: 0, supplied: 0, changed: position };
+  const item = insertItem(market, { ...texts, ...empty, ...(terms && { terms }) });
+  // The state hash has nothing of it yet.
+  item.hash = [0, 0, 0, 0];
+  if (product !== undefined) joinProduct(market, item, product);
+  if (uses !== undefined) setUses(market, item, uses);
+  if (hasNoStock) changeLinks(market, item, { hasNoStock });
+  recordItemChange(transaction, item);
+  moveUnits(transaction, item, "supply", "free", quantity);
+  for (const stock of stocks) {
+    const location = findLocation(market, stock.location);
+    if (location !== undefined) moveUnits(transaction, item, "supply", "free", stock.quantity, location.name);
+  }
+  return item;
+}
+
+/** The maximum stock of one item in this market, including held units. */
+export function maxStock(market: Market): number {
+  return (
+    present(market.definition, "a bootstrapped market's definition").maxQuantity ?? market.rules.stockMax
+  );
+}
+
+/**
+ * Check a change of the item's stock at `default` by `units`, which is negative for a removal. Returns `undefined` if it is
+ * possible. `line` is the index of the order's line, if an order causes the change.
+ */
+export function stockRefusal(
+  market: Market,
+  item: Item,
+  units: number,
+  line?: number,
+): OneOf<typeof stockRefusals> | undefined {
+  const { id, name, quantity, held } = item;
+  const free = item.places === undefined ? quantity : stockAt(item).quantity;
+  const available = units < 0 ? free : Math.max(0, maxStock(market) - quantity - held);
+  const requested = Math.abs(units);
+  if (requested <= available) return undefined;
+  const facts = { ...(line !== undefined && { line }), id, name, requested, available };
+  if (units > 0) return { reason: "max-quantity-exceeded", ...facts };
+  const isReported = line !== undefined && held > 0 && market.rules.reportsHeldUnits;
+  return {
+    reason: "insufficient-stock",
+    ...facts,
+    ...(isReported && { held }),
+    ...(item.places && { locations: [defaultLocation] }),
+  };
+}

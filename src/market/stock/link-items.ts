@@ -1,0 +1,37 @@
+/** Changes the links of items (item-links.ts). The caller has checked the change, and records it. */
+import type { ItemLinks, ProductRequest, UsesRequest } from "../items/item-links.ts";
+import { setLinks, variantsOf } from "../items/item-table.ts";
+import { changedTerms } from "../items/item-terms.ts";
+import { type Item, type Market, resolveItem } from "../state/market.ts";
+
+/** The item's links with these changes. `undefined` removes a field. */
+export function changeLinks(
+  market: Market,
+  item: Item,
+  change: { readonly [Name in keyof ItemLinks]?: ItemLinks[Name] | undefined },
+): void {
+  const { product, uses, hasNoStock } = { ...item.links, ...change };
+  const links = { ...(product && { product }), ...(uses && { uses, ...(hasNoStock && { hasNoStock }) }) };
+  setLinks(market, item, (product ?? uses) && links);
+}
+
+/** The item gets the spelling and the terms of the product's other variants. Its purchases count from now on. */
+export function joinProduct(market: Market, item: Item, request: ProductRequest): void {
+  const siblings = variantsOf(market, request.name);
+  const own = item.links?.product;
+  const options = request.options ?? own?.options ?? [];
+  if (own !== undefined && siblings.includes(item))
+    return changeLinks(market, item, { product: { ...own, options } });
+  const { name, terms: given } = siblings[0]?.links?.product ?? request;
+  const terms = given && changedTerms(undefined, { ...given, countedSince: null }, market.position);
+  return changeLinks(market, item, { product: { name, options, ...(terms && { terms }) } });
+}
+
+/** Without any use, the item has a stock of its own again. */
+export function setUses(market: Market, item: Item, request: UsesRequest): void {
+  const uses = request.flatMap(({ item: reference, units }) => {
+    const id = resolveItem(market, reference)?.id;
+    return id === undefined ? [] : [{ id, units }];
+  });
+  changeLinks(market, item, { uses: uses.length === 0 ? undefined : uses });
+}

@@ -1,0 +1,68 @@
+/** The market's locations. The kernel has their table, because the ledger moves units between them. */
+import { type Described, flag, integer, record } from "../../lib/codec.ts";
+import { stockSince } from "../items/item-links.ts";
+import { defaultLocation, locationName } from "../items/item-stock.ts";
+import { indexOf, type Market, rowsOf } from "../state/market.ts";
+import { putRow, type Transaction } from "../state/transaction.ts";
+import { type TableIndex, table } from "../tables/table.ts";
+import { foldName } from "../values/names.ts";
+import { requestLimits } from "../values/request-limits.ts";
+
+export const locationRow = record("a location", {
+  /** They count the locations in the order of their creation. `default` has 0, and no row. */
+  id: integer(0, requestLimits.locationsMax - 1, "a location's id"),
+  name: locationName,
+  sells: flag(1),
+});
+export type Location = Described<typeof locationRow>;
+
+/** Locations are never changed or removed, because orders name them. */
+class LocationIndex implements TableIndex<Location> {
+  /** By their folded names, in the order of their ids. */
+  readonly byName = new Map<string, Location>();
+  readonly selling: string[] = [];
+
+  constructor(rows: readonly Location[]) {
+    for (const row of [{ id: 0, name: defaultLocation, sells: true }, ...rows]) this.replace(undefined, row);
+  }
+
+  replace(_: Location | undefined, added: Location | undefined): void {
+    if (added === undefined) return;
+    this.byName.set(foldName(added.name), added);
+    if (added.sells) this.selling.push(added.name);
+  }
+}
+
+export const locationsTable = table({
+  name: "locations",
+  since: stockSince,
+  code: 16,
+  row: locationRow,
+  key: ["id"],
+  index: (rows) => new LocationIndex(rows),
+  problem(rows) {
+    const isDense = rows.every(({ id }) => id >= 1 && id <= rows.length);
+    return isDense && new LocationIndex(rows).byName.size > rows.length
+      ? undefined
+      : "the ids of the locations have a gap, or two have the same name";
+  },
+});
+
+export const allLocations = (market: Market): readonly Location[] => [
+  ...indexOf(market, locationsTable).byName.values(),
+];
+
+/** In any spelling of its name. */
+export const findLocation = (market: Market, name: string): Location | undefined =>
+  indexOf(market, locationsTable).byName.get(foldName(name));
+
+/** The caller must ensure that the name is free, and that the market has room. */
+export function createLocation(transaction: Transaction, { name, sells }: Omit<Location, "id">): Location {
+  const row = { id: indexOf(transaction.market, locationsTable).byName.size, name, sells };
+  putRow(transaction, locationsTable, row);
+  return row;
+}
+
+/** Whether a new line can have several parts (order-line.ts): an item uses others, or there are locations. */
+export const hasParts = (market: Market): boolean =>
+  market.users.size > 0 || rowsOf(market, locationsTable).size > 0;

@@ -1,0 +1,87 @@
+/** The refusals that several features give. */
+import { type Codec, constant, integer, type OptionalCodec, optional, varint } from "../../lib/codec.ts";
+import { locationName, perLocation } from "../items/item-stock.ts";
+import { laterRefusal, refusal } from "../state/reply.ts";
+import { existingItemId, itemName, text } from "../values/field-codecs.ts";
+import { requestLimits } from "../values/request-limits.ts";
+
+const lineNumber = integer(0, requestLimits.linesPerOrder, "a line");
+
+/** The index of the order's line, from 0. It is absent when an item is changed. */
+const line: OptionalCodec<number> = {
+  isOptional: true,
+  write: (writer, index) => writer.varint(index === undefined ? 0 : index + 1),
+  read(reader) {
+    const number = lineNumber.read(reader);
+    return number === 0 ? undefined : number - 1;
+  },
+};
+
+export const ofItem = { id: existingItemId, name: itemName };
+/** `requested` is summed over all lines of the item. `available` is the most that would have been accepted. */
+export const ofUnits = { requested: varint(), available: varint() };
+
+/** If a limit is that of the item's product, whose units are then summed over all variants. */
+export const ofProduct = { product: optional(1, text("a product")) };
+
+export const describeShortage = (short: { name: string; requested: number; available: number }): string =>
+  `${short.requested} ${short.name} asked, ${short.available} available`;
+
+const shortage = laterRefusal(
+  refusal("insufficient-stock", 2, { line, ...ofItem, ...ofUnits }, describeShortage),
+  50,
+  {
+    /** Units that are reserved for others, and may come back. */
+    held: optional(1, varint()),
+    /** The line's item, if it is not the one that ran out, but uses it. */
+    usedBy: optional(2, itemName),
+    /** The only locations that count. */
+    locations: optional(4, perLocation(locationName)),
+    /** The request wanted everything from one location. */
+    isWhole: optional(8, constant(true)),
+  },
+);
+
+export const stockRefusals = [
+  shortage,
+  laterRefusal(
+    refusal("max-quantity-exceeded", 3, { line, ...ofItem, ...ofUnits }, describeShortage),
+    59,
+    ofProduct,
+  ),
+] as const;
+
+export const unknownLocation = refusal(
+  "location-not-found",
+  51,
+  { location: locationName },
+  ({ location }) => location,
+);
+
+/** The item has only what it uses, so nothing can be added to it or taken from it. */
+export const noOwnStock = refusal("no-own-stock", 52, { line, ...ofItem }, ({ name }) => name);
+
+export const unknownItem = refusal("item-not-found", 1, { line, item: text("an item") }, ({ item }) => item);
+
+/** What would exceed its limit. These texts are part of remembered answers, and must stay as they are. */
+export type Range =
+  | "total"
+  | "volume"
+  | "supply"
+  | "quantity"
+  | "items"
+  | "locations"
+  | "variants"
+  | "parts"
+  | "lines"
+  | "returns"
+  | "the number of customers"
+  | "the size of the import"
+  | "the number of items whose stock one import lowers";
+
+export const outOfRange = refusal(
+  "out-of-range",
+  6,
+  { what: text("a word") as Codec<Range> },
+  ({ what }) => what,
+);

@@ -1,0 +1,72 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import fc from "fast-check";
+import { HashSum } from "../../lib/hash128.ts";
+import { MemoryTable } from "./memory-table.ts";
+import { type Cell, cell, cells, edits, expectedRows, sampleTables } from "./sample-tables.test-support.ts";
+import { type Table, type TableIndex, table } from "./table.ts";
+
+/** Knows the rows only from what the table reports. */
+class Mirror implements TableIndex<Cell> {
+  readonly rows: Set<Cell>;
+
+  constructor(rows: readonly Cell[]) {
+    this.rows = new Set(rows);
+  }
+
+  replace(before: Cell | undefined, after: Cell | undefined): void {
+    assert.ok(before === undefined ? after !== undefined : this.rows.delete(before));
+    if (after !== undefined) this.rows.add(after);
+  }
+}
+
+const mirrored = (of: Table<Cell>): Table<Cell, Mirror> => ({ ...of, index: (rows) => new Mirror(rows) });
+
+function hashOf(of: Table<Cell>, rows: readonly Cell[]): HashSum {
+  const sum = new HashSum();
+  for (const row of rows) sum.add(of.hash(row));
+  return sum;
+}
+
+for (const sample of sampleTables) {
+  test(`${sample.name}: the state hash and the index follow every edit of a loaded table`, () => {
+    fc.assert(
+      fc.property(edits(sample), edits(sample), (earlier, made) => {
+        const loaded = expectedRows(sample, earlier);
+        const memory = new MemoryTable(mirrored(sample), loaded);
+        const stateHash = hashOf(sample, loaded);
+        for (const [i, edit] of made.entries()) {
+          if ("put" in edit) memory.put(edit.put, stateHash);
+          else memory.remove(edit.remove, stateHash);
+          const expected = expectedRows(sample, [...earlier, ...made.slice(0, i + 1)]);
+          assert.deepEqual(memory.rows.all(), expected);
+          assert.deepEqual(stateHash.value(), hashOf(sample, expected).value());
+          assert.deepEqual(memory.index.rows, new Set(expected));
+        }
+      }),
+    );
+  });
+}
+
+test("the index is built from the rows in the table's order", () => {
+  const descending: Table<Cell> = { ...cells, compare: (a, b) => b.line - a.line };
+  const { index } = new MemoryTable(mirrored(descending), [cell(2, "a"), cell(1, "a"), cell(3, "a")]);
+  assert.deepEqual([...index.rows], [cell(3, "a"), cell(2, "a"), cell(1, "a")]);
+});
+
+test("a group is removed without hashing its rows again", (t) => {
+  const watched = { ...cells };
+  const rows = [cell(1, "a"), cell(1, "b")];
+  const memory = new MemoryTable(watched, rows);
+  const stateHash = hashOf(cells, rows);
+  const hash = t.mock.method(watched, "hash");
+  memory.remove([1], stateHash);
+  assert.deepEqual([stateHash.value(), hash.mock.callCount()], [[0, 0, 0, 0], 0]);
+});
+
+test("a table without a code is not in the state hash", () => {
+  const memory = new MemoryTable(table({ ...cells, code: undefined }), []);
+  const stateHash = new HashSum([1, 2, 3, 4]);
+  memory.put(cell(1, "a"), stateHash);
+  assert.deepEqual([stateHash.value(), memory.rows.size], [[1, 2, 3, 4], 1]);
+});

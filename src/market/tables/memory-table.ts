@@ -1,0 +1,62 @@
+/** A feature's table in a replica's memory. It keeps the table's index and the state hash up to date. */
+import { HashSum } from "../../lib/hash128.ts";
+import { KeyedRows, type KeyPrefix } from "./keyed-rows.ts";
+import { type KeyPart, keyOf, type Table, type TableIndex } from "./table.ts";
+
+/** What rules may use directly. They change rows with `putRow` and `removeRows` (transaction.ts). */
+export type ReadableRows<Row> = Pick<KeyedRows<Row>, "size" | "get" | "all" | "groups">;
+
+export class MemoryTable<Row, Index> {
+  readonly #rows: KeyedRows<Row>;
+  readonly #index: TableIndex<Row> | undefined;
+  /** For a key of two parts: the sum of each group's hashes, so that a large group can be removed in one step. */
+  readonly #groupHashes = new Map<KeyPart, HashSum>();
+
+  constructor(table: Table<Row, Index>, rows: readonly Row[]) {
+    this.#rows = new KeyedRows(table, rows);
+    this.#index = table.index?.(this.#rows.all());
+    if (table.key.length > 1) for (const row of rows) this.#groupHash(row)?.add(table.hash(row));
+  }
+
+  get rows(): ReadableRows<Row> {
+    return this.#rows;
+  }
+
+  get index(): Index {
+    return this.#index as Index;
+  }
+
+  put(row: Row, stateHash: HashSum): void {
+    this.#replaced(this.#rows.set(row), row, stateHash);
+  }
+
+  remove(key: KeyPrefix, stateHash: HashSum): void {
+    const [first, second] = key;
+    const before = this.#rows.get(first, second);
+    const group = second === undefined ? this.#rows.groups.get(first) : undefined;
+    this.#rows.delete(key);
+    if (before !== undefined) this.#replaced(before, undefined, stateHash);
+    else if (group !== undefined) {
+      stateHash.subtract((this.#groupHashes.get(first) as HashSum).value());
+      if (this.#index !== undefined) for (const row of group.values()) this.#index.replace(row, undefined);
+    }
+    if (!this.#rows.groups.has(first)) this.#groupHashes.delete(first);
+  }
+
+  #replaced(before: Row | undefined, after: Row | undefined, stateHash: HashSum): void {
+    const { table } = this.#rows;
+    const change = new HashSum();
+    if (before !== undefined) change.subtract(table.hash(before));
+    if (after !== undefined) change.add(table.hash(after));
+    stateHash.add(change.value());
+    this.#groupHash((after ?? before) as Row)?.add(change.value());
+    this.#index?.replace(before, after);
+  }
+
+  #groupHash(row: Row): HashSum | undefined {
+    const [first, second] = keyOf(this.#rows.table, row);
+    if (second === undefined) return undefined;
+    if (!this.#groupHashes.has(first)) this.#groupHashes.set(first, new HashSum());
+    return this.#groupHashes.get(first);
+  }
+}

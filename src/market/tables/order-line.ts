@@ -1,0 +1,177 @@
+/**
+ * A line of an order, or of what may become one. It stores which units it took, so that exactly these are given back,
+ * whatever has become of its item since.
+ */
+import type { Described } from "../../lib/codec.ts";
+import { extendedList, integer, list, optional, record } from "../../lib/codec.ts";
+import type { ItemId } from "../../lib/units.ts";
+import { usedUnits } from "../items/item-links.ts";
+import { defaultLocation, locationName, perLocation, type StockMovement } from "../items/item-stock.ts";
+import { existingItemId, itemName, price, quantity } from "../values/field-codecs.ts";
+import { requestLimits } from "../values/request-limits.ts";
+
+const { linesPerOrder, usesPerItem, stockMax } = requestLimits;
+
+const source = record("a source", {
+  location: locationName,
+  quantity: integer(1, stockMax, "a number of units"),
+});
+export type Source = Described<typeof source>;
+
+/** Where the units come from, in the order in which they were taken. Absent: all from `default`. */
+const from = (least: number) => optional(1, perLocation(source, least));
+
+const plainFields = {
+  id: existingItemId,
+  /** The item's canonical name. Under rules version 1, the caller's spelling. */
+  name: itemName,
+  quantity,
+  /** Price per unit when the order was applied. */
+  priceMinor: price,
+};
+
+const orderLine = record("an order's line", {
+  ...plainFields,
+  /** Empty: the item had no stock of its own. */
+  from: from(0),
+  uses: optional(
+    2,
+    list(
+      record("a used item", { id: existingItemId, name: itemName, units: usedUnits, from: from(1) }),
+      1,
+      usesPerItem,
+      "a number of uses",
+    ),
+  ),
+});
+export type OrderLine = Described<typeof orderLine>;
+
+export const isPlainLine = (line: OrderLine): boolean => line.from === undefined && line.uses === undefined;
+
+export const orderLines = extendedList(
+  record("an order's line", plainFields),
+  orderLine,
+  isPlainLine,
+  linesPerOrder,
+  "a number of lines",
+);
+
+/** Units of one item at one location that a line has taken. */
+export interface LinePart {
+  readonly id: ItemId;
+  readonly quantity: number;
+  /** Absent: `default`. */
+  readonly location?: string;
+  /** They came from no stock, and go back to none. */
+  readonly isUnstocked?: true;
+}
+
+function addParts(
+  parts: LinePart[],
+  id: ItemId,
+  units: number,
+  sources: readonly Source[] | undefined,
+): void {
+  if (sources === undefined) parts.push({ id, quantity: units });
+  else if (sources.length === 0) parts.push({ id, quantity: units, isUnstocked: true });
+  for (const { location, quantity } of sources ?? [])
+    parts.push(location === defaultLocation ? { id, quantity } : { id, quantity, location });
+}
+
+/** What the lines have taken of their own items, and of those that these use. */
+export function partsOf(lines: readonly OrderLine[]): readonly LinePart[] {
+  if (lines.every(isPlainLine)) return lines;
+  const parts: LinePart[] = [];
+  for (const line of lines) {
+    addParts(parts, line.id, line.quantity, line.from);
+    for (const use of line.uses ?? []) addParts(parts, use.id, use.units * line.quantity, use.from);
+  }
+  return parts;
+}
+
+/** The length of `partsOf(lines)`. */
+export function countParts(lines: readonly OrderLine[]): number {
+  let count = 0;
+  for (const { from, uses } of lines) {
+    count += from?.length || 1;
+    if (uses !== undefined) for (const use of uses) count += use.from?.length ?? 1;
+  }
+  return count;
+}
+
+/** The movements of the lines' units. `free` and `held` are 1, 0 or -1: in which direction these counts change. */
+export function lineMovements(
+  lines: readonly OrderLine[],
+  free: number,
+  held: number,
+): readonly StockMovement[] {
+  return partsOf(lines).map(({ id, quantity, location, isUnstocked }) => ({
+    id,
+    quantity: isUnstocked ? 0 : free * quantity,
+    held: held * quantity,
+    ...(location !== undefined && { location }),
+  }));
+}
+
+function sliceSources(sources: readonly Source[], start: number, end: number): readonly Source[] {
+  let before = 0;
+  return sources.flatMap(({ location, quantity: all }) => {
+    const quantity = Math.min(before + all, end) - Math.max(before, start);
+    before += all;
+    return quantity > 0 ? [{ location, quantity }] : [];
+  });
+}
+
+/** The line's units from `start` up to just before `end`, counted from 0, with what they took. */
+export function sliceLine(line: OrderLine, start: number, end: number): OrderLine {
+  const uses = line.uses?.map((use) =>
+    use.from === undefined
+      ? use
+      : { ...use, from: sliceSources(use.from, start * use.units, end * use.units) },
+  );
+  return {
+    ...line,
+    quantity: end - start,
+    ...(line.from && { from: sliceSources(line.from, start, end) }),
+    ...(uses && { uses }),
+  };
+}
+
+/** The units of both, if they say where they come from. */
+function joinSources(
+  first: readonly Source[] | undefined,
+  second: readonly Source[] | undefined,
+): { readonly from?: readonly Source[] } {
+  if (first === undefined || second === undefined) return {};
+  const units = new Map<string, number>();
+  for (const { location, quantity } of [...first, ...second])
+    units.set(location, (units.get(location) ?? 0) + quantity);
+  return { from: Array.from(units, ([location, quantity]) => ({ location, quantity })) };
+}
+
+/** Equal for lines that differ only in how many units they have, and in which locations these come from. */
+function kindOfLine({ id, priceMinor, from, uses = [] }: OrderLine): string {
+  const form = (sources: readonly Source[] | undefined): number =>
+    sources === undefined ? -1 : Math.sign(sources.length);
+  return [id, priceMinor, form(from), ...uses.flatMap((use) => [use.id, use.units, form(use.from)])].join();
+}
+
+/** Joins neighbours that have the same item, price and uses. */
+export function joinLines(lines: readonly OrderLine[]): readonly OrderLine[] {
+  const joined: OrderLine[] = [];
+  for (const line of lines) {
+    const last = joined.at(-1);
+    if (last === undefined || kindOfLine(last) !== kindOfLine(line)) joined.push(line);
+    else {
+      const uses = last.uses?.map((use, i) => ({ ...use, ...joinSources(use.from, line.uses?.[i]?.from) }));
+      const quantity = last.quantity + line.quantity;
+      joined[joined.length - 1] = {
+        ...last,
+        quantity,
+        ...joinSources(last.from, line.from),
+        ...(uses && { uses }),
+      };
+    }
+  }
+  return joined;
+}

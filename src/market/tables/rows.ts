@@ -1,0 +1,245 @@
+/** The rows that the kernel keeps itself: items, orders with what happened to them, and sessions. */
+import type { ByteReader, ByteWriter } from "../../lib/bytes.ts";
+import {
+  type Codec,
+  checked,
+  type Described,
+  extendedList,
+  flag,
+  integer,
+  list,
+  optional,
+  record,
+  signed,
+  varint,
+} from "../../lib/codec.ts";
+import { type OrderNumber, type Position, position, type SessionId, type Ticks } from "../../lib/units.ts";
+import { itemLinks } from "../items/item-links.ts";
+import { itemPlaces, locationName } from "../items/item-stock.ts";
+import { storedTerms } from "../items/item-terms.ts";
+import {
+  commandPosition,
+  existingItemId,
+  itemName,
+  lineIndex,
+  orderFields,
+  price,
+  quantity,
+  text,
+} from "../values/field-codecs.ts";
+import { requestLimits } from "../values/request-limits.ts";
+import { orderLines } from "./order-line.ts";
+import { rowHash, table } from "./table.ts";
+
+/** For building a row step by step, so that absent properties stay absent. */
+export type Mutable<T> = { -readonly [Name in keyof T]: T[Name] };
+
+/** A row of a table. */
+export type RowOf<T extends { readonly row: unknown }> = Described<T["row"]>;
+
+export const itemsTable = table({
+  name: "items",
+  since: 1,
+  code: 1,
+  key: ["id"],
+  row: record("an item", {
+    id: existingItemId,
+    /** The canonical spelling. */
+    name: itemName,
+    title: optional(1, text("a title")),
+    topic: optional(2, text("a topic")),
+    sku: optional(8, text("a sku")),
+    terms: optional(32, storedTerms),
+    priceMinor: price,
+    /** Units that can be bought now. A cancellation may have lifted them above the market's maximum. */
+    quantity: varint(),
+    /** Units that are reserved for buyers; absent if there are none. */
+    held: optional(16, integer(1, Number.MAX_SAFE_INTEGER, "a number of held units")),
+    /** Units traded so far on both sides, including cancelled orders. */
+    volume: varint(),
+    /**
+     * Net units added other than by trades: the initial quantity, all restocks and all adjustments. It may be
+     * negative in a market that buys. At any position, quantity + held = supplied − bought + sold, over the orders that
+     * are not cancelled. A check uses this to recompute the stock from the orders.
+     */
+    supplied: signed(4),
+    /** The position of the last change. */
+    changed: varint<Position>(),
+    links: optional(64, itemLinks),
+    places: optional(128, itemPlaces),
+  }),
+  later: {
+    sku: ["skus", "item", "sku"],
+    held: ["held", "item", "units"],
+    terms: ["item_terms", "item", "terms"],
+    links: ["item_links", "item", "links"],
+    places: ["item_places", "item", "places"],
+  },
+});
+export type ItemRow = RowOf<typeof itemsTable>;
+
+export const orderRow = record("an order", {
+  side: orderFields.side,
+  shape: orderFields.shape,
+  number: varint<OrderNumber>(),
+  position: varint<Position>(),
+  /** The leader's wall clock, in Unix milliseconds, like every `at`. */
+  at: varint(),
+  totalMinor: varint(),
+  lines: orderLines,
+  reference: orderFields.reference,
+  customer: orderFields.customer,
+});
+/** An order as it was filled. Orders never change: a cancellation is a separate row. */
+export type OrderRow = Described<typeof orderRow>;
+export const orderHash = rowHash(2, orderRow);
+
+export const cancellationRow = record("a cancellation", {
+  order: varint<OrderNumber>(),
+  position: commandPosition,
+  at: varint(),
+});
+/** An order has at most one cancellation. */
+export type CancellationRow = Described<typeof cancellationRow>;
+export const cancellationHash = rowHash(4, cancellationRow);
+
+const returnedLine = { line: lineIndex, id: existingItemId, quantity };
+
+/** Units that a return has put back. Those at a location that does not sell are `aside`. */
+const restocked = record("restocked units", {
+  id: existingItemId,
+  quantity: varint(),
+  location: optional(1, locationName),
+  aside: optional(2, varint()),
+});
+
+export const returnedFields = {
+  lines: extendedList(
+    record("a returned line", returnedLine),
+    record("a returned line", {
+      ...returnedLine,
+      /** Absent: the line's own units went to `default`, or were written off. */
+      moved: optional(1, list(restocked, 0, requestLimits.partsPerOrder, "a number of parts")),
+      /** Where they went, if the request named a location. */
+      location: optional(2, locationName),
+    }),
+    ({ moved, location }) => moved === undefined && location === undefined,
+    requestLimits.linesPerOrder,
+    "a number of returned lines",
+  ),
+  /** Whether the units can be bought again. */
+  restocked: flag(1),
+};
+
+const returnRow = record("a return", {
+  order: varint<OrderNumber>(),
+  position: varint<Position>(),
+  at: varint(),
+  ...returnedFields,
+});
+/** A return of some units. An order may have several. They are recorded in the journal. */
+export type ReturnRow = Described<typeof returnRow>;
+export const returnRows = list(returnRow, 1);
+
+/** What happened to an order by some position. */
+export interface OrderChanges {
+  readonly cancellation: CancellationRow | undefined;
+  /** Ascending by position; absent if there are none. */
+  readonly returns?: readonly ReturnRow[];
+}
+
+/** An order as of some position. */
+export interface OrderState extends OrderChanges {
+  readonly order: OrderRow;
+}
+
+/** No order is cancelled at this position, because the market's first command bootstraps it. */
+const returnsFollow = 1;
+
+/**
+ * What happened to the order that is encoded before it: its returns, if there are any, and the position and time of its
+ * cancellation, or 0.
+ */
+export const orderChanges = {
+  write(writer: ByteWriter, { cancellation, returns }: OrderChanges): void {
+    if (returns !== undefined) {
+      writer.varint(returnsFollow);
+      returnRows.write(writer, returns);
+    }
+    writer.varint(cancellation?.position ?? 0);
+    if (cancellation !== undefined) writer.varint(cancellation.at);
+  },
+  read(reader: ByteReader, order: OrderNumber): OrderChanges {
+    let at = reader.varint();
+    const returns = at === returnsFollow ? returnRows.read(reader) : undefined;
+    if (returns !== undefined) at = reader.varint();
+    const cancellation = at === 0 ? undefined : { order, position: position(at), at: reader.varint() };
+    return returns === undefined ? { cancellation } : { cancellation, returns };
+  },
+};
+
+export const orderStateRow: Codec<OrderState> = {
+  write(writer, state) {
+    orderRow.write(writer, state.order);
+    orderChanges.write(writer, state);
+  },
+  read(reader) {
+    const order = orderRow.read(reader);
+    return { order, ...orderChanges.read(reader, order.number) };
+  },
+};
+
+/** The maximum number of open sequences in one acknowledgement. */
+export const openSequencesMax = 65_536;
+
+/** Sequences below `below` that are not acknowledged. They ascend. */
+export const openSequences = list(varint(), 0, openSequencesMax, "a number of open sequences");
+
+export function openProblem({
+  below,
+  open,
+}: {
+  readonly below: number;
+  readonly open: readonly number[];
+}): string | undefined {
+  let least = 0;
+  for (const sequence of open) {
+    if (sequence < least || sequence >= below)
+      return `open sequence ${sequence} is not between ${least - 1} and ${below}`;
+    least = sequence + 1;
+  }
+  return undefined;
+}
+
+/** Higher than the sequence numbers of any session. */
+const sequenceLimit = 2 ** 50;
+
+/** The sessions of front-ends. Their unacknowledged answers are separate rows. */
+export const sessionsTable = table({
+  name: "sessions",
+  since: 1,
+  code: undefined,
+  key: ["session"],
+  row: checked(
+    record("a session", {
+      session: varint<SessionId>(),
+      /** Every sequence below this one is acknowledged, except those in `open`. */
+      below: varint(),
+      /** The tick of the last use. An idle session is closed after the answers' lifetime. */
+      tick: varint<Ticks>(),
+      open: openSequences,
+    }),
+    openProblem,
+  ),
+  columns: { session: "session", below: "below", open: "open", tick: "tick" },
+  problem(rows, counters, { sessionsMax }) {
+    if (rows.length > sessionsMax) return `${rows.length} sessions are too many`;
+    const isPossible = rows.every(
+      ({ session, tick }) => session >= 1 && session <= counters.position && tick <= counters.ticks,
+    );
+    return isPossible ? undefined : "a session is newer than the state";
+  },
+  // Requests without a stored answer may have been answered after the backup, so none is carried out any more.
+  restored: (row) => ({ ...row, below: sequenceLimit, open: [] }),
+});
+export type SessionRow = RowOf<typeof sessionsTable>;

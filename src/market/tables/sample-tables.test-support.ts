@@ -1,0 +1,39 @@
+/** Two small tables, random edits of them, and a plain model of what the edits leave. */
+import fc from "fast-check";
+import { type Described, record, string, varint } from "../../lib/codec.ts";
+import type { KeyPrefix } from "./keyed-rows.ts";
+import { type Table, table } from "./table.ts";
+
+const row = record("a cell", { line: varint(), column: string, value: varint() });
+export type Cell = Described<typeof row>;
+
+export const cell = (line: number, column: string, value = 0): Cell => ({ line, column, value });
+
+/** Its key has two parts. */
+export const cells: Table<Cell> = table({ name: "cells", since: 1, code: 200, row, key: ["line", "column"] });
+/** Its key has one part, and its name is a keyword of SQL. */
+export const values: Table<Cell> = table({ name: "values", since: 1, code: 201, row, key: ["line"] });
+export const sampleTables = [cells, values] as const;
+
+export type Edit = { readonly put: Cell } | { readonly remove: KeyPrefix };
+
+/** There are few keys, so that edits often meet the same row. */
+export function edits({ key }: Table<Cell>): fc.Arbitrary<Edit[]> {
+  const [line, column] = [fc.constantFrom(0, 9, 10), fc.constantFrom("", "a", "b")];
+  const put = fc.tuple(line, column, fc.nat(99)).map((fields): Edit => ({ put: cell(...fields) }));
+  const prefix = key.length === 1 ? fc.tuple(line) : fc.oneof(fc.tuple(line), fc.tuple(line, column));
+  const remove = prefix.map((each): Edit => ({ remove: each }));
+  return fc.array(fc.oneof(put, put, remove), { maxLength: 30, size: "max" });
+}
+
+/** What the edits leave in an empty table, ascending by key. */
+export function expectedRows({ key }: Table<Cell>, made: readonly Edit[]): Cell[] {
+  let rows: Cell[] = [];
+  for (const edit of made) {
+    const [line, column] =
+      "put" in edit ? [edit.put.line, edit.put.column].slice(0, key.length) : edit.remove;
+    rows = rows.filter((each) => each.line !== line || (column !== undefined && each.column !== column));
+    if ("put" in edit) rows.push(edit.put);
+  }
+  return rows.sort((a, b) => a.line - b.line || a.column.localeCompare(b.column));
+}

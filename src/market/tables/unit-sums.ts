@@ -1,0 +1,33 @@
+import type { ItemId } from "../../lib/units.ts";
+import { defaultLocation } from "../items/item-stock.ts";
+import type { LinePart } from "./order-line.ts";
+
+/** Adds up units by item and by location. */
+export class UnitSums {
+  readonly #totals = new Map<ItemId, number>();
+  /** By id and location, except `default`. */
+  readonly #places = new Map<ItemId, Map<string, number>>();
+
+  get ids(): readonly ItemId[] {
+    return [...this.#totals.keys()];
+  }
+
+  add(parts: readonly Pick<LinePart, "id" | "quantity" | "location">[]): void {
+    for (const { id, quantity, location } of parts) {
+      this.#totals.set(id, this.total(id) + quantity);
+      if (location === undefined) continue;
+      const places = this.#places.get(id) ?? new Map<string, number>();
+      this.#places.set(id, places.set(location, (places.get(location) ?? 0) + quantity));
+    }
+  }
+
+  total(id: ItemId): number {
+    return this.#totals.get(id) ?? 0;
+  }
+
+  at(id: ItemId, location: string): number {
+    const places = this.#places.get(id);
+    if (location !== defaultLocation) return places?.get(location) ?? 0;
+    return [...(places?.values() ?? [])].reduce((rest, units) => rest - units, this.total(id));
+  }
+}

@@ -1,0 +1,88 @@
+/** The ids by which the market recognises a repeated request. */
+import {
+  type Codec,
+  constant,
+  type Described,
+  integer,
+  list,
+  record,
+  variants,
+  varint,
+} from "../../lib/codec.ts";
+import { formatHash } from "../../lib/hash128.ts";
+import type { SessionId } from "../../lib/units.ts";
+import { hash } from "./field-codecs.ts";
+import { requestLimits } from "./request-limits.ts";
+
+const sequenceId = record("a request id", {
+  kind: constant("session"),
+  session: varint<SessionId>(),
+  sequence: varint(),
+});
+/**
+ * Identifies a request of a front-end. Sequence numbers ascend within a session. The market keeps each answer in
+ * memory until the front-end acknowledges it.
+ */
+export type SequenceId = Described<typeof sequenceId>;
+
+const keyFields = { kind: constant("key"), key: hash };
+const keyId = record("a request id", keyFields);
+/** A client's key under rules version 1. For an order of a batch, `key` is the hash of `<key>/<i>`. */
+export type KeyId = Described<typeof keyId>;
+
+const place = integer(0, requestLimits.ordersPerBatch - 1, "a place in a batch");
+const batch = record("a place in a batch", {
+  /** The order's index in the batch, from 0. */
+  place,
+  /** Hash of the number of orders and of every order. */
+  content: hash,
+});
+export type BatchMember = Described<typeof batch>;
+
+/** Hashes under which rules version 1 may have stored the answer: of the key with and without quotation marks. */
+const earlier = list(hash, 0, 2, "a number of keys");
+const singleId = record("a request id", { kind: constant("client"), key: hash, earlier });
+/**
+ * Identifies a request that a client sent with an `Idempotency-Key`. `key` is the key's hash. The answer is stored
+ * for 30 days of ticks. Each order of a batch carries the batch's key, its own place, and a hash of the whole
+ * batch, so that another batch under the same key is detected.
+ */
+export type ClientKeyId = Described<typeof singleId> & { readonly batch?: BatchMember };
+
+export type RequestId = SequenceId | ClientKeyId | KeyId;
+
+/**
+ * The id under which an answer is stored. For a batch, the answer to the order decided first is stored under the
+ * batch's key, with the order's `place`. The other answers have derived keys (`batchOrderKey`).
+ */
+export type AnswerId = SequenceId | (KeyId & { readonly place?: number });
+
+const codes = { session: 0, key: 1, single: 2, inBatch: 3, placed: 4 } as const;
+
+export const requestId: Codec<RequestId> = variants<RequestId>(
+  "a request id",
+  (id) => codes[id.kind === "client" ? (id.batch === undefined ? "single" : "inBatch") : id.kind],
+  {
+    [codes.session]: sequenceId,
+    [codes.key]: keyId,
+    [codes.single]: singleId,
+    [codes.inBatch]: record("a request id", { kind: constant("client"), key: hash, batch, earlier }),
+  },
+);
+
+export const answerId: Codec<AnswerId> = variants<AnswerId>(
+  "an answer's id",
+  (id) => codes[id.kind === "key" && id.place !== undefined ? "placed" : id.kind],
+  {
+    [codes.session]: sequenceId,
+    [codes.key]: keyId,
+    [codes.placed]: record("an answer's id", { ...keyFields, place }),
+  },
+);
+
+/** For `log show`. */
+export function requestIdText(id: RequestId): string {
+  if (id.kind === "session") return `session ${id.session}/${id.sequence}`;
+  const key = `key ${formatHash(id.key).slice(0, 8)}`;
+  return id.kind === "client" && id.batch !== undefined ? `${key}, ${id.batch.place} in its batch` : key;
+}

@@ -1,0 +1,110 @@
+/**
+ * The items of a catalog: the fields that queries search, and the others as plain numbers. An item with ordinary
+ * texts takes about 300 bytes. Keeping its encoded row as well would double that.
+ */
+
+import { DecodeError } from "../../lib/bytes.ts";
+import type { ItemId } from "../../lib/units.ts";
+import {
+  addToItemTable,
+  type ItemTable,
+  type NamedItem,
+  setLinks,
+  setName,
+  setSku,
+  setTexts,
+} from "../../market/items/item-table.ts";
+import type { ItemRow } from "../../market/tables/rows.ts";
+import { foldName } from "../../market/values/names.ts";
+
+type NumericFields = Pick<ItemRow, "priceMinor" | "quantity" | "volume" | "supplied" | "changed">;
+
+export type CatalogItem = NamedItem & { -readonly [Name in keyof NumericFields]: NumericFields[Name] } & {
+  held: number | undefined;
+  places: ItemRow["places"];
+};
+
+export type CatalogItems = ItemTable<CatalogItem>;
+
+/** Encodings treat an undefined field like an absent one. */
+export const catalogRow = (item: CatalogItem): ItemRow => item as ItemRow;
+
+function addRow(table: CatalogItems, row: ItemRow): void {
+  // Without a spread, so that V8 keeps all fields within the object.
+  addToItemTable(table, {
+    id: row.id,
+    name: row.name,
+    title: row.title,
+    topic: row.topic,
+    sku: row.sku,
+    terms: row.terms,
+    links: row.links,
+    priceMinor: row.priceMinor,
+    quantity: row.quantity,
+    held: row.held,
+    volume: row.volume,
+    supplied: row.supplied,
+    changed: row.changed,
+    places: row.places,
+  });
+}
+
+/** Adds the next new items, faster than `upsertRows`. If it throws `DecodeError`, the table has some of them. */
+export function appendRows(table: CatalogItems, rows: readonly ItemRow[]): void {
+  for (const row of rows) {
+    const last = table.items.length;
+    if (row.id !== last + 1) throw new DecodeError(`item ${row.id} does not follow item ${last}`);
+    if (table.itemsByName.has(row.name)) throw new DecodeError(`two items are named ${row.name}`);
+    addRow(table, row);
+  }
+}
+
+/**
+ * Adds or updates items. Each row must be of an existing item or of the next new one. Otherwise throws `DecodeError`
+ * and leaves the table unchanged.
+ */
+export function upsertRows(table: CatalogItems, rows: readonly ItemRow[]): void {
+  checkNames(table, rows);
+  for (const row of rows) {
+    const { id, name, title, topic, sku, terms, priceMinor, quantity, held, volume, supplied, changed } = row;
+    const { links, places } = row;
+    const known = table.items[id - 1];
+    if (known === undefined) {
+      addRow(table, row);
+      continue;
+    }
+    setName(table, known, name);
+    setTexts(table, known, { title, topic });
+    setSku(table, known, sku);
+    setLinks(table, known, links);
+    known.places = places;
+    known.priceMinor = priceMinor;
+    known.terms = terms;
+    known.quantity = quantity;
+    known.held = held;
+    known.volume = volume;
+    known.supplied = supplied;
+    known.changed = changed;
+  }
+}
+
+/** Items may be renamed, also to a name that another one has just lost. In the end each must have its own. */
+function checkNames({ items, itemsByName }: CatalogItems, rows: readonly ItemRow[]): void {
+  const named = new Map<string, ItemId>();
+  const renamed = new Set<ItemId>();
+  let next = items.length + 1;
+  for (const { id, name } of rows) {
+    const known = items[id - 1];
+    if (known?.name === name) continue;
+    if (known !== undefined) renamed.add(id);
+    else if (id !== next++) throw new DecodeError(`item ${id} does not follow item ${next - 2}`);
+    const folded = foldName(name);
+    if (named.has(folded)) throw new DecodeError(`two items are named ${name}`);
+    named.set(folded, id);
+  }
+  for (const [folded, id] of named) {
+    const holder = itemsByName.get(folded);
+    if (holder !== undefined && holder.id !== id && !renamed.has(holder.id))
+      throw new DecodeError(`two items are named ${holder.name}`);
+  }
+}

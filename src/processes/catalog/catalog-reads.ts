@@ -1,0 +1,60 @@
+/**
+ * Answers read requests from a catalog's items, at the position that its feed has reached. A catalog has no orders
+ * and cannot know the latest state. It refuses such requests with `not-leader`, so that the front-end asks a replica.
+ */
+
+import { OperatingFailure } from "../../lib/failure.ts";
+import { listSlices } from "../../lib/pacing.ts";
+import { position } from "../../lib/units.ts";
+import { emptyItemTable } from "../../market/items/item-table.ts";
+import type { ReadHost } from "../../protocol/reads/answer-reads.ts";
+import { queryItems } from "../../protocol/reads/item-queries.ts";
+import { ListQueue, type ListTask } from "../../protocol/reads/list-queue.ts";
+import type { Page } from "../../protocol/reads/pages.ts";
+import { PositionWaiters } from "../../protocol/reads/position-waiters.ts";
+import type { Query } from "../../protocol/reads/read-request.ts";
+import { isItemQuery } from "../../protocol/reads/read-request.ts";
+import { type CatalogItems, catalogRow } from "./catalog-items.ts";
+
+export interface CatalogReadHost extends ReadHost {
+  readonly applied: PositionWaiters;
+  /** The items at `applied.position`. */
+  items: CatalogItems;
+}
+
+/** For a catalog that has received nothing yet. */
+export function createReadHost(): CatalogReadHost {
+  return {
+    applied: new PositionWaiters(position(0)),
+    items: emptyItemTable(),
+    lists: new ListQueue(listSlices.catalog),
+    readPoint: () =>
+      Promise.reject(new OperatingFailure("not-leader", "A catalog does not know the latest state.")),
+  };
+}
+
+/** A character that occurs in no text: a search for it examines all items. */
+const unmatchable = "\uffff";
+
+/**
+ * Builds the search index ahead of the first search. Otherwise that search would do it, which takes seconds with
+ * 1,000,000 items.
+ */
+export function buildSearchIndex(host: CatalogReadHost): void {
+  const task = runQuery(host, { kind: "items", q: unmatchable, after: 0, limit: 1 });
+  if (typeof task !== "function") return;
+  const nobody = { reply: () => {}, isDisconnected: false, isBacklogged: false };
+  const { applied, lists } = host;
+  lists.add({
+    requester: nobody,
+    correlationId: 0,
+    receivedMs: Number.POSITIVE_INFINITY,
+    task,
+    position: () => applied.position,
+  });
+}
+
+export function runQuery(host: CatalogReadHost, query: Query): Page | Promise<Page> | ListTask {
+  if (isItemQuery(query)) return queryItems(() => host.items, catalogRow, query);
+  return Promise.reject(new OperatingFailure("not-leader", "A catalog has only items."));
+}

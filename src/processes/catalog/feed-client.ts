@@ -1,0 +1,164 @@
+/**
+ * The catalog's connection to the replica whose change feed it follows. Carries out the decisions of
+ * feed-follower.ts.
+ */
+
+import { latestRules } from "../../app/schema.ts";
+import { present } from "../../lib/assert.ts";
+import { type ByteReader, DecodeError } from "../../lib/bytes.ts";
+import type { ServiceAddress } from "../../lib/net/address.ts";
+import { Dialer } from "../../lib/net/dialer.ts";
+import { type Position, position } from "../../lib/units.ts";
+import { type Hello, helloFrame } from "../../protocol/hello.ts";
+import type { GateNotice } from "../../protocol/service.ts";
+import { newerGate, openGate, serviceFrames } from "../../protocol/service.ts";
+import { FeedDecoder } from "./feed-decoder.ts";
+import {
+  changeReplicas,
+  type FeedDecision,
+  type FeedFollower,
+  type FeedInput,
+  type FeedState,
+  feedFollower,
+  step,
+} from "./feed-follower.ts";
+
+export interface FeedClientOptions {
+  /** The order replicas, at least one. */
+  readonly orders: readonly ServiceAddress[];
+  /** Index of the replica to follow first. */
+  readonly first: number;
+  readonly hello: Hello;
+  readonly silenceMs: number;
+  /**
+   * Called with the state to serve from now on. `from` is the replica whose feed it comes from, if that has changed.
+   * The next call changes the state object in place.
+   */
+  readonly onAdvanced: (state: FeedState, from: ServiceAddress | undefined) => void;
+}
+
+/** How often to check for silence within `silenceMs`. */
+const checksPerSilence = 8;
+
+export class FeedClient {
+  /** Which front-ends the catalog may serve. */
+  gate: GateNotice = openGate;
+  readonly #options: FeedClientOptions;
+  #orders: readonly ServiceAddress[];
+  readonly #follower: FeedFollower;
+  readonly #frames: FeedDecoder;
+  readonly #clock: NodeJS.Timeout;
+  #dialer: Dialer | undefined;
+  #pause: NodeJS.Timeout | undefined;
+  /** The highest position that a reader has waited for. */
+  #awaited = position(0);
+  /** Whether the replica on the current connection has asked for it. */
+  #reportsAwaited = false;
+
+  constructor(options: FeedClientOptions) {
+    const { orders, first, silenceMs } = options;
+    this.#options = options;
+    this.#orders = orders;
+    this.#follower = feedFollower(orders.length, first, silenceMs);
+    this.#frames = new FeedDecoder(
+      (input) => this.#step(input),
+      (error) => {
+        if (!(error instanceof DecodeError)) throw error;
+        this.#frames.clear();
+        this.#dialer?.reset();
+      },
+    );
+    const everyMs = silenceMs / checksPerSilence;
+    let checkedMs = performance.now();
+    this.#clock = setInterval(() => {
+      const now = performance.now();
+      // If this process itself was paused, it could not receive anything, so count only a short time.
+      const ms = Math.min(now - checkedMs, 2 * everyMs);
+      checkedMs = now;
+      this.#step({ kind: "elapsed", ms });
+    }, everyMs);
+    this.#dial();
+  }
+
+  close(): void {
+    clearInterval(this.#clock);
+    clearTimeout(this.#pause);
+    this.#dialer?.close();
+    this.#frames.clear();
+  }
+
+  get #replica(): ServiceAddress {
+    return present(this.#orders[this.#follower.replica], "the replica that is followed");
+  }
+
+  /**
+   * Sets the current order replicas, at least one. The followed replica changes only if it is no longer among them.
+   */
+  replicasChanged(orders: readonly ServiceAddress[]): void {
+    const { id, host, port } = this.#replica;
+    const followed = orders.findIndex((each) => each.id === id && each.host === host && each.port === port);
+    this.#orders = orders;
+    this.#execute(changeReplicas(this.#follower, orders.length, followed < 0 ? undefined : followed));
+  }
+
+  /** A reader waits for this position: the replica must not delay the changes up to it. */
+  waitFor(awaited: Position): void {
+    if (awaited <= this.#awaited) return;
+    this.#awaited = awaited;
+    this.#reportAwaited();
+  }
+
+  #reportAwaited(): void {
+    if (this.#reportsAwaited) this.#dialer?.send(serviceFrames.awaited, { position: this.#awaited });
+  }
+
+  #dial(): void {
+    this.#dialer = new Dialer(this.#replica, {
+      connected: (connection) => {
+        connection.send(helloFrame, this.#options.hello);
+        this.#reportsAwaited = false;
+        connection.send(serviceFrames.follow, { knownRules: latestRules, canReportAwaited: true });
+      },
+      frame: (kind, body) => this.#receive(kind, body),
+      lost: () => this.#step({ kind: "lost" }),
+      refused: () => this.#step({ kind: "lost" }),
+    });
+  }
+
+  #receive(kind: number, body: ByteReader): void {
+    switch (kind) {
+      case serviceFrames.feedItems.kind:
+        return this.#frames.add({ kind: "items", part: serviceFrames.feedItems.read(body) });
+      case serviceFrames.change.kind:
+        return this.#frames.add({ kind: "change", change: serviceFrames.change.read(body) });
+      case serviceFrames.reportAwaited.kind:
+        this.#reportsAwaited = true;
+        return this.#reportAwaited();
+      case serviceFrames.leadership.kind:
+        this.gate = newerGate(this.gate, serviceFrames.leadership.read(body).gate);
+        return;
+      default:
+        throw new DecodeError(`a replica sent a catalog a frame of kind ${kind}`);
+    }
+  }
+
+  #step(input: FeedInput): void {
+    this.#execute(step(this.#follower, input));
+  }
+
+  #execute(decision: FeedDecision): void {
+    switch (decision.kind) {
+      case "none":
+        return;
+      case "advanced":
+        this.#options.onAdvanced(decision.served, decision.switched ? this.#replica : undefined);
+        return;
+      case "follow":
+        this.#dialer?.close();
+        this.#frames.clear();
+        clearTimeout(this.#pause);
+        if (decision.afterMs === 0) this.#dial();
+        else this.#pause = setTimeout(() => this.#dial(), decision.afterMs);
+    }
+  }
+}

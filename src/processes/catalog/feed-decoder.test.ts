@@ -1,0 +1,77 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { DecodeError } from "../../lib/bytes.ts";
+import { logIndex, position } from "../../lib/units.ts";
+import { FeedDecoder } from "./feed-decoder.ts";
+import { strangeRows } from "./history.test-support.ts";
+
+const many = 7_000;
+const rowsOf = (count: number): Uint8Array =>
+  strangeRows(...Array.from({ length: count }, (_, i) => [i + 1, `Item ${i + 1}`] as const));
+const manyRows = rowsOf(many);
+const at = (index: number) => ({ index: logIndex(index), position: position(index) });
+
+function newFrames() {
+  const taken: [kind: string, rows: number, last?: boolean][] = [];
+  const failed: unknown[] = [];
+  const frames = new FeedDecoder(
+    (input) => {
+      if (input.kind === "items") taken.push(["items", input.part.rows.length, input.part.last]);
+      else if (input.kind === "change") taken.push(["change", input.change.rows.length]);
+    },
+    (error) => failed.push(error),
+  );
+  const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+  return { frames, taken, failed, turn };
+}
+
+test("a short frame is decoded at once; a long one is delivered in parts, and later frames wait for it", async () => {
+  const { frames, taken, turn } = newFrames();
+  frames.add({ kind: "change", change: { ...at(1), rows: rowsOf(2) } });
+  assert.deepEqual(taken, [["change", 2]]);
+  frames.add({ kind: "items", part: { ...at(2), last: true, rows: manyRows } });
+  frames.add({ kind: "change", change: { ...at(3), rows: rowsOf(1) } });
+  assert.equal(taken.length, 2);
+  for (let turns = 0; taken.length < 6 && turns < 9; turns++) await turn();
+  assert.deepEqual(taken.at(-1), ["change", 1]);
+  const parts = taken.slice(1, -1);
+  assert.equal(
+    parts.reduce((sum, [, rows]) => sum + rows, 0),
+    many,
+  );
+  assert.deepEqual(
+    parts.map(([, , last]) => last),
+    parts.map((_, i) => i === parts.length - 1),
+  );
+});
+
+test("a long change is decoded over several turns and delivered as a whole", async () => {
+  const { frames, taken, turn } = newFrames();
+  frames.add({ kind: "change", change: { ...at(1), rows: manyRows } });
+  let turns = 0;
+  for (; taken.length === 0 && turns < 9; turns++) await turn();
+  assert.ok(turns > 1);
+  assert.deepEqual(taken, [["change", many]]);
+});
+
+test("queued frames are dropped when the catalog leaves a feed", async () => {
+  const { frames, taken, turn } = newFrames();
+  frames.add({ kind: "change", change: { ...at(1), rows: manyRows } });
+  frames.clear();
+  frames.add({ kind: "change", change: { ...at(7), rows: rowsOf(3) } });
+  await turn();
+  assert.deepEqual(taken, [["change", 3]]);
+});
+
+test("an error is reported in the turn in which the malformed rows are read", async () => {
+  const { frames, failed, turn } = newFrames();
+  const cut = (rows: Uint8Array): Uint8Array => rows.subarray(0, -1);
+  assert.throws(
+    () => frames.add({ kind: "change", change: { ...at(1), rows: cut(rowsOf(2)) } }),
+    DecodeError,
+  );
+  frames.clear();
+  frames.add({ kind: "change", change: { ...at(1), rows: cut(manyRows) } });
+  for (let turns = 0; failed.length === 0 && turns < 9; turns++) await turn();
+  assert.ok(failed[0] instanceof DecodeError);
+});

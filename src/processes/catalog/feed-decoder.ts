@@ -1,0 +1,116 @@
+/**
+ * Decodes the frames of a feed, a few thousand rows per turn of the event loop. So a catalog keeps answering while it
+ * receives 1,000,000 items, or learns that all of them were restocked.
+ */
+
+import { ByteReader } from "../../lib/bytes.ts";
+import type { ItemRow } from "../../market/tables/rows.ts";
+import { itemsTable } from "../../market/tables/rows.ts";
+import type { AppliedChange, FeedItems } from "../../protocol/feed.ts";
+import type { FeedInput } from "./feed-follower.ts";
+
+export type FeedFrame =
+  | { readonly kind: "items"; readonly part: FeedItems }
+  | { readonly kind: "change"; readonly change: AppliedChange };
+
+/** About five milliseconds of work. */
+const rowsPerTurn = 2_000;
+
+/** Reads encoded rows, which follow their count. */
+class RowReader {
+  readonly #reader: ByteReader;
+  #left: number;
+
+  constructor(rows: Uint8Array) {
+    this.#reader = new ByteReader(rows);
+    this.#left = this.#reader.varint();
+  }
+
+  get isDone(): boolean {
+    return this.#left === 0;
+  }
+
+  /** Reads up to `count` further rows. Throws `DecodeError` if they are malformed. */
+  read(count: number): ItemRow[] {
+    const rows: ItemRow[] = [];
+    for (let i = Math.min(count, this.#left); i > 0; i--) rows.push(itemsTable.row.read(this.#reader));
+    this.#left -= rows.length;
+    if (this.isDone) this.#reader.end();
+    return rows;
+  }
+}
+
+export class FeedDecoder {
+  readonly #onInput: (input: FeedInput) => void;
+  readonly #onError: (error: unknown) => void;
+  #queued: FeedFrame[] = [];
+  /** For the first queued frame: its reader, and the rows read so far. */
+  #reader: RowReader | undefined;
+  #rows: ItemRow[] = [];
+  #scheduled = false;
+
+  /**
+   * `onInput` receives the decoded frames in order. `onError` receives errors that are thrown in a later turn than
+   * `add`.
+   */
+  constructor(onInput: (input: FeedInput) => void, onError: (error: unknown) => void) {
+    this.#onInput = onInput;
+    this.#onError = onError;
+  }
+
+  /** Decodes the frame, usually at once. Throws `DecodeError` if an error is found in this turn. */
+  add(frame: FeedFrame): void {
+    this.#queued.push(frame);
+    if (!this.#scheduled) this.#decode();
+  }
+
+  /** Drops all frames that are not delivered yet. */
+  clear(): void {
+    this.#queued = [];
+    this.#reader = undefined;
+    this.#rows = [];
+  }
+
+  #decode(): void {
+    let left = rowsPerTurn;
+    for (let [frame] = this.#queued; frame !== undefined; [frame] = this.#queued) {
+      if (left === 0) {
+        this.#decodeLater();
+        return;
+      }
+      this.#reader ??= new RowReader(frame.kind === "items" ? frame.part.rows : frame.change.rows);
+      const reader = this.#reader;
+      const rows = reader.read(left);
+      left -= rows.length;
+      if (reader.isDone) {
+        this.#queued.shift();
+        this.#reader = undefined;
+      }
+      this.#deliver(frame, rows, reader.isDone);
+    }
+  }
+
+  /** Items can be delivered in several parts; a change only as a whole. */
+  #deliver(frame: FeedFrame, rows: ItemRow[], isDone: boolean): void {
+    if (frame.kind === "items") {
+      const { part } = frame;
+      this.#onInput({ kind: "items", part: { ...part, last: part.last && isDone, rows } });
+      return;
+    }
+    const all = this.#rows.length === 0 ? rows : this.#rows.concat(rows);
+    this.#rows = isDone ? [] : all;
+    if (isDone) this.#onInput({ kind: "change", change: { ...frame.change, rows: all } });
+  }
+
+  #decodeLater(): void {
+    this.#scheduled = true;
+    setImmediate(() => {
+      this.#scheduled = false;
+      try {
+        this.#decode();
+      } catch (error) {
+        this.#onError(error);
+      }
+    });
+  }
+}

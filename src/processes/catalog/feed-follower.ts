@@ -1,0 +1,185 @@
+/**
+ * Decides which replica's change feed a catalog follows, and which state it serves. The inputs are frames, lost
+ * connections and elapsed time; the outputs are decisions. This code has no socket and no clock.
+ *
+ * A feed can end, skip an entry, or fall silent, because its replica has failed, is paused, or is partitioned from
+ * the others. Then the catalog follows the next replica, starting with all of its items. That replica may be behind,
+ * so its state is kept apart until it reaches the position already served. So the served items are always those of
+ * one replica at one position, and the position never decreases.
+ */
+import type { LogIndex, Position } from "../../lib/units.ts";
+import { emptyItemTable } from "../../market/items/item-table.ts";
+import type { ItemRow } from "../../market/tables/rows.ts";
+import type { AppliedChange, FeedItems } from "../../protocol/feed.ts";
+import { appendRows, type CatalogItem, type CatalogItems, upsertRows } from "./catalog-items.ts";
+
+/** The items after the entry at `index`, whose last command has `position`. */
+export interface FeedState {
+  index: LogIndex;
+  position: Position;
+  readonly items: CatalogItems;
+  /** Whether all parts of the initial items have arrived. */
+  complete: boolean;
+}
+
+export interface FeedFollower {
+  /** The number of replicas, and the index of the one that is followed. */
+  replicas: number;
+  replica: number;
+  readonly silenceMs: number;
+  /** The state received from the followed replica so far. */
+  received: FeedState | undefined;
+  /** The state that answers come from. The same object as `received` once that has caught up. */
+  served: FeedState | undefined;
+  /** How long nothing has arrived. */
+  silentMs: number;
+  /** Consecutive feeds that reached the served position and then had no further change. */
+  feedsWithoutNews: number;
+  /** Consecutive feeds that delivered no change at all. */
+  failedFeeds: number;
+}
+
+/** A frame with its rows decoded. */
+type Decoded<Frame> = Omit<Frame, "rows"> & { readonly rows: readonly ItemRow[] };
+
+export type FeedInput =
+  | { readonly kind: "items"; readonly part: Decoded<FeedItems> }
+  | { readonly kind: "change"; readonly change: Decoded<AppliedChange> }
+  /** The connection has ended, or could not be made. */
+  | { readonly kind: "lost" }
+  /** This much time has passed. */
+  | { readonly kind: "elapsed"; readonly ms: number };
+
+export type FeedDecision =
+  | { readonly kind: "none" }
+  /** `served` has a new position, or comes from another replica's feed (`switched`). */
+  | { readonly kind: "advanced"; readonly served: FeedState; readonly switched: boolean }
+  /** Disconnect from the current replica, if any, and follow `follower.replica` after `afterMs`. */
+  | { readonly kind: "follow"; readonly afterMs: number };
+
+const none: FeedDecision = { kind: "none" };
+
+/** Pause after all replicas have failed. It doubles with each further round, up to the maximum. */
+const roundPauseMs = 50;
+const roundPauseMsMax = 1_000;
+/**
+ * A feed that is up to date but silent is tolerated for up to 2^this times as long, because there may be nothing new
+ * anywhere.
+ */
+const silenceDoublingsMax = 4;
+
+/**
+ * Creates a follower that starts with the replica `first`. It leaves a replica that is silent for longer than
+ * `silenceMs`: a leader appends a tick every second, so a working replica always has news.
+ */
+export function feedFollower(replicas: number, first: number, silenceMs: number): FeedFollower {
+  return {
+    replicas,
+    replica: first % replicas,
+    silenceMs,
+    received: undefined,
+    served: undefined,
+    silentMs: 0,
+    feedsWithoutNews: 0,
+    failedFeeds: 0,
+  };
+}
+
+/**
+ * Processes one input from the followed replica. Throws `DecodeError` if its rows do not fit the received state. Then
+ * `served` is unchanged, and the caller must close the connection and pass in `lost`.
+ */
+export function step(follower: FeedFollower, input: FeedInput): FeedDecision {
+  switch (input.kind) {
+    case "items":
+      follower.silentMs = 0;
+      return receiveItems(follower, input.part);
+    case "change":
+      follower.silentMs = 0;
+      return receiveChange(follower, input.change);
+    case "lost":
+      return followNext(follower);
+    case "elapsed":
+      return checkSilence(follower, input.ms);
+  }
+}
+
+/** Sets the number of replicas, and the new index of the followed one; `undefined` if it is no longer a replica. */
+export function changeReplicas(
+  follower: FeedFollower,
+  replicas: number,
+  followed: number | undefined,
+): FeedDecision {
+  follower.replicas = replicas;
+  follower.replica = followed ?? 0;
+  return followed === undefined ? followNext(follower) : none;
+}
+
+/**
+ * Receives a part of all items. A replica that has copied another's state starts again with all items of its own
+ * accord.
+ */
+function receiveItems(follower: FeedFollower, part: Decoded<FeedItems>): FeedDecision {
+  let { received } = follower;
+  if (received === undefined || received.complete) {
+    received = {
+      index: part.index,
+      position: part.position,
+      items: emptyItemTable<CatalogItem>(),
+      complete: false,
+    };
+    follower.received = received;
+  } else if (received.index !== part.index || received.position !== part.position) {
+    return followNext(follower);
+  }
+  appendRows(received.items, part.rows);
+  if (!part.last) return none;
+  received.complete = true;
+  return serveIfCurrent(follower, received);
+}
+
+function receiveChange(follower: FeedFollower, change: Decoded<AppliedChange>): FeedDecision {
+  const { received } = follower;
+  const next =
+    received?.complete === true &&
+    change.index === received.index + 1 &&
+    change.position >= received.position;
+  if (!next) return followNext(follower);
+  upsertRows(received.items, change.rows);
+  received.index = change.index;
+  received.position = change.position;
+  follower.failedFeeds = 0;
+  if (received !== follower.served) return serveIfCurrent(follower, received);
+  follower.feedsWithoutNews = 0;
+  return { kind: "advanced", served: received, switched: false };
+}
+
+/** Serves the received state unless it is older than the one already served. */
+function serveIfCurrent(follower: FeedFollower, received: FeedState): FeedDecision {
+  const { served } = follower;
+  if (served !== undefined && received.position < served.position) return none;
+  if (served === undefined || received.position > served.position) follower.feedsWithoutNews = 0;
+  follower.served = received;
+  return { kind: "advanced", served: received, switched: true };
+}
+
+function checkSilence(follower: FeedFollower, ms: number): FeedDecision {
+  follower.silentMs += ms;
+  const isCurrent = follower.received !== undefined && follower.received === follower.served;
+  const doublings = isCurrent ? Math.min(follower.feedsWithoutNews, silenceDoublingsMax) : 0;
+  if (follower.silentMs <= follower.silenceMs * 2 ** doublings) return none;
+  // Without a leader no replica has news. Then the catalog would go from one to the next and fetch all items each
+  // time.
+  if (isCurrent) follower.feedsWithoutNews++;
+  return followNext(follower);
+}
+
+function followNext(follower: FeedFollower): FeedDecision {
+  follower.failedFeeds++;
+  const rounds = Math.floor(follower.failedFeeds / follower.replicas);
+  const afterMs = rounds === 0 ? 0 : Math.min(roundPauseMs * 2 ** (rounds - 1), roundPauseMsMax);
+  follower.replica = (follower.replica + 1) % follower.replicas;
+  follower.received = undefined;
+  follower.silentMs = -afterMs;
+  return { kind: "follow", afterMs };
+}

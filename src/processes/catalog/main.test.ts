@@ -1,0 +1,270 @@
+/** Runs a catalog like its process does, over TCP, between fake replicas and a fake front-end. */
+
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import { goods, named, order, underKey } from "../../app/fixture.test-support.ts";
+import type { Command } from "../../app/schema.ts";
+import { latestRules } from "../../app/schema.ts";
+import { present } from "../../lib/assert.ts";
+import { choosePort } from "../../lib/net/choose-port.test-support.ts";
+import { Dialer } from "../../lib/net/dialer.ts";
+import { position } from "../../lib/units.ts";
+import { type Hello, helloFrame } from "../../protocol/hello.ts";
+import type { CatalogConfig, ProcessEvent, ProcessHost, RunningProcess } from "../../protocol/process.ts";
+import type { Freshness, Query } from "../../protocol/reads/read-request.ts";
+import { readRequests } from "../../protocol/reads/read-request.ts";
+import { type ReadReply, serviceFrames } from "../../protocol/service.ts";
+import { FakeFeed } from "./fake-feed.test-support.ts";
+import { decodeItems, History } from "./history.test-support.ts";
+import { startCatalog } from "./main.ts";
+
+const cluster = "c";
+/** Silence limits: one that no test reaches, and one that is reached soon. */
+const neverMs = 1_000_000;
+const soonMs = 80;
+
+/** A front-end's connection to a catalog. */
+class FakeFrontend {
+  readonly #dialer: Dialer;
+  readonly #connected = Promise.withResolvers<void>();
+  readonly #open = new Map<number, (answered: ReadReply) => void>();
+  readonly lost = Promise.withResolvers<void>();
+  #correlationIds = 0;
+
+  constructor(port: number, role: Hello["role"] = "frontend") {
+    this.#dialer = new Dialer(
+      { host: "127.0.0.1", port },
+      {
+        connected: (connection) => {
+          const hello = { cluster, role, name: `${role}-1`, id: 0, incarnation: 1 };
+          connection.send(helloFrame, hello);
+          this.#connected.resolve();
+        },
+        frame: (_kind, body) => {
+          for (const answered of serviceFrames.readReplies.read(body))
+            this.#open.get(answered.correlationId)?.(answered);
+        },
+        lost: () => this.lost.resolve(),
+        refused: () => {},
+      },
+    );
+  }
+
+  async ask(query: Query, freshness: Freshness = { kind: "stale" }): Promise<ReadReply> {
+    await this.#connected.promise;
+    const correlationId = ++this.#correlationIds;
+    const { promise, resolve } = Promise.withResolvers<ReadReply>();
+    this.#open.set(correlationId, resolve);
+    const asked = { correlationId, freshness, query };
+    this.#dialer.send(readRequests, [asked]);
+    return promise;
+  }
+
+  async atLeast(at: number, query: Query) {
+    const answered = await this.ask(query, { kind: "at-least", position: position(at) });
+    assert.ok(answered.kind === "rows", JSON.stringify(answered));
+    return { position: answered.position, items: decodeItems(answered.rows) };
+  }
+
+  close(): void {
+    this.#dialer.close();
+  }
+}
+
+class World {
+  readonly history = new History();
+  readonly feeds: FakeFeed[] = [];
+  readonly events: ProcessEvent[] = [];
+  readonly #test: TestContext;
+  port = 0;
+  #keys = 0;
+
+  constructor(test: TestContext) {
+    this.#test = test;
+    this.history.add({ kind: "found", rules: latestRules, definition: goods });
+  }
+
+  async openFeeds(count: number): Promise<void> {
+    for (let id = 1; id <= count; id++) {
+      const feed = await FakeFeed.open(this.history, cluster, id);
+      this.#test.after(() => feed.close());
+      this.feeds.push(feed);
+    }
+  }
+
+  feed(id: number): FakeFeed {
+    return present(this.feeds[id - 1], "a feed");
+  }
+
+  async start(id: number, silenceMs: number, port?: number): Promise<RunningProcess> {
+    this.port = port ?? (await choosePort());
+    const config: CatalogConfig = {
+      role: "catalog",
+      name: `catalog-${id}`,
+      id,
+      cluster,
+      orders: this.feeds.map(({ address }) => address),
+      listen: { host: "127.0.0.1", port: this.port },
+    };
+    const host: ProcessHost = {
+      emit: (event) => this.events.push(event),
+      watched: true,
+      cluster: () => Promise.reject(new Error("no catalog asks for the cluster")),
+      metrics: () => Promise.reject(new Error("no catalog asks for others' metrics")),
+      fatal: (error) => assert.fail(String(error)),
+    };
+    const running = await startCatalog(config, host, silenceMs);
+    this.#test.after(() => running.stop());
+    return running;
+  }
+
+  asking(role?: Hello["role"]): FakeFrontend {
+    const asking = new FakeFrontend(this.port, role);
+    this.#test.after(() => asking.close());
+    return asking;
+  }
+
+  /** Appends one log entry, which every replica applies. Returns its position. */
+  enter(...commands: Command[]): number {
+    const entry = this.history.add(...commands);
+    for (const feed of this.feeds) feed.tell();
+    return entry.position;
+  }
+
+  buyLamp(): number {
+    return this.enter(order(underKey(++this.#keys), "buy", named("Lamp", 1)));
+  }
+
+  get followed(): (string | undefined)[] {
+    return this.events.map((event) => (event.kind === "feed-following" ? event.replica : undefined));
+  }
+}
+
+const lamp: Query = { kind: "item", item: "LAMP" };
+
+test("a catalog has every item when it is ready, and answers all queries about items", async (t) => {
+  const world = new World(t);
+  await world.openFeeds(3);
+  const running = await world.start(2, neverMs);
+  assert.deepEqual(
+    world.feeds.map(({ followers }) => followers),
+    [0, 1, 0],
+  );
+  assert.deepEqual(
+    world.feed(2).hellos.map(({ role, name }) => [role, name]),
+    [["catalog", "catalog-2"]],
+  );
+  assert.deepEqual(world.followed, ["order-2"]);
+  assert.equal(running.status().position, 1);
+  const asking = world.asking();
+  const { items } = world.history.last;
+  const named = async (query: Query) => (await asking.atLeast(1, query)).items;
+  assert.deepEqual(await named(lamp), [items[0]]);
+  assert.deepEqual(await named({ kind: "item", item: 2 }), [items[1]]);
+  assert.deepEqual(await named({ kind: "item", item: "Unknown" }), []);
+  assert.deepEqual(await named({ kind: "items", after: 0, limit: 9 }), items);
+  assert.deepEqual(await named({ kind: "items", after: 1, limit: 1 }), [items[1]]);
+  assert.deepEqual(await named({ kind: "items", topic: "home", after: 0, limit: 9 }), [items[0]]);
+  assert.deepEqual(await named({ kind: "items", q: "LONG", after: 0, limit: 9 }), [items[1]]);
+  assert.deepEqual(await asking.atLeast(1, { kind: "position" }), { position: 1, items: [] });
+});
+
+test("a request with a minimum position waits for that position; a stale one does not", async (t) => {
+  const world = new World(t);
+  await world.openFeeds(1);
+  await world.start(1, neverMs);
+  const asking = world.asking();
+  const later = asking.atLeast(3, lamp);
+  const now = await asking.ask(lamp);
+  assert.ok(now.kind === "rows" && now.position === 1);
+  assert.equal(world.buyLamp(), 2);
+  assert.equal(world.buyLamp(), 3);
+  const answer = await later;
+  assert.equal(answer.position, 3);
+  assert.deepEqual(answer.items, [world.history.last.items[0]]);
+});
+
+test("a catalog refuses requests for orders or the latest state, and serves only front-ends", async (t) => {
+  const world = new World(t);
+  await world.openFeeds(1);
+  await world.start(1, neverMs);
+  const asking = world.asking();
+  const refused = { kind: "failed", code: "not-leader" };
+  assert.partialDeepStrictEqual(await asking.ask(lamp, { kind: "latest" }), refused);
+  assert.partialDeepStrictEqual(await asking.ask({ kind: "order", number: 0 }), refused);
+  assert.partialDeepStrictEqual(await asking.ask({ kind: "orders", limit: 1 }), refused);
+  await world.asking("catalog").lost.promise;
+});
+
+test("when its replica fails, a catalog keeps serving and follows the next replica", async (t) => {
+  const world = new World(t);
+  await world.openFeeds(3);
+  await world.start(3, neverMs);
+  const asking = world.asking();
+  world.buyLamp();
+  await asking.atLeast(2, lamp);
+  await world.feed(3).close();
+  const served = await asking.ask(lamp);
+  assert.ok(served.kind === "rows" && served.position === 2);
+  const at = world.buyLamp();
+  assert.equal((await asking.atLeast(at, lamp)).position, at);
+  assert.deepEqual(world.followed, ["order-3", "order-1"]);
+});
+
+test("a catalog leaves a silent replica, and another silent one does not delay it", async (t) => {
+  const world = new World(t);
+  await world.openFeeds(3);
+  await world.start(1, soonMs);
+  const asking = world.asking();
+  world.feed(1).silent = true;
+  world.feed(2).silent = true;
+  const at = world.buyLamp();
+  assert.equal((await asking.atLeast(at, lamp)).position, at);
+  assert.ok(world.followed.includes("order-3"));
+});
+
+test("a catalog does not listen until it has received all items", async (t) => {
+  const world = new World(t);
+  await world.openFeeds(1);
+  world.feed(1).silent = true;
+  let ready = false;
+  const starting = world.start(1, soonMs).then((running) => {
+    ready = true;
+    return running;
+  });
+  // The catalog connects and disconnects repeatedly.
+  while (world.feed(1).hellos.length < 2) await new Promise(setImmediate);
+  assert.equal(ready, false);
+  world.feed(1).silent = false;
+  assert.equal((await starting).status().position, 1);
+});
+
+test("if the port is in use, the start fails and leaves nothing running", async (t) => {
+  const world = new World(t);
+  await world.openFeeds(1);
+  const { port } = world.feed(1).address;
+  await assert.rejects(world.start(1, neverMs, port), { code: "EADDRINUSE" });
+  while (world.feed(1).followers > 0) await new Promise(setImmediate);
+});
+
+test("a catalog reports what its readers wait for, but only to a replica that asks", async (t) => {
+  const world = new World(t);
+  await world.openFeeds(2);
+  world.feed(1).asksForAwaited = false;
+  await world.start(1, neverMs);
+  const asking = world.asking();
+  const next = world.history.last.position + 1;
+  const first = asking.atLeast(next, lamp);
+  await asking.ask(lamp);
+  world.buyLamp();
+  await first;
+  assert.deepEqual(world.feed(1).awaited, []);
+  await world.feed(1).close();
+  const { awaited } = world.feed(2);
+  while (awaited.length < 1) await asking.ask(lamp);
+  const second = asking.atLeast(next + 1, lamp);
+  while (awaited.length < 2) await asking.ask(lamp);
+  world.buyLamp();
+  await second;
+  assert.deepEqual(awaited, [next, next + 1]);
+});

@@ -1,0 +1,96 @@
+/**
+ * A catalog process: keeps every item in memory, updated by the change feed of one order replica, and answers lookups
+ * and lists. It has no disk and no vote. Nothing waits for it when it fails; after a restart it fetches all items
+ * from a replica.
+ */
+
+import { assert } from "../../lib/assert.ts";
+import { DecodeError } from "../../lib/bytes.ts";
+import type { Connection } from "../../lib/net/connection.ts";
+import { type Acceptor, Listener } from "../../lib/net/listener.ts";
+import type { CatalogConfig, ProcessHost, RunningProcess } from "../../protocol/process.ts";
+import { answerReads, refuseReads } from "../../protocol/reads/answer-reads.ts";
+import { requesterAt } from "../../protocol/reads/frame-batcher.ts";
+import { acceptAfterHello } from "../../protocol/reads/handshake.ts";
+import { readRequests } from "../../protocol/reads/read-request.ts";
+import { buildSearchIndex, type CatalogReadHost, createReadHost, runQuery } from "./catalog-reads.ts";
+import { FeedClient } from "./feed-client.ts";
+
+/** Two missed ticks of the leader: the followed replica is paused, or cannot reach the others. */
+const feedSilenceMs = 2_000;
+
+/**
+ * Resolves when the catalog has every item and listens. Until then front-ends cannot connect, and ask other
+ * processes. The wait for the first state has no limit. Rejects with the operating system's error if the port is in
+ * use.
+ */
+export async function startCatalog(
+  config: CatalogConfig,
+  host: ProcessHost,
+  silenceMs = feedSilenceMs,
+): Promise<RunningProcess> {
+  const { cluster, name, id, orders } = config;
+  assert(
+    orders.length > 0 && id > 0,
+    "a catalog needs an id of at least 1, and at least one replica to follow",
+  );
+  const readHost = createReadHost();
+  const ready = Promise.withResolvers<void>();
+  const feed = new FeedClient({
+    orders,
+    // Spreads catalogs over the replicas. The highest replica comes last, because it is the preferred leader.
+    first: id - 1,
+    hello: { cluster, role: "catalog", name, id, incarnation: 0 },
+    silenceMs,
+    onAdvanced: (state, from) => {
+      readHost.items = state.items;
+      readHost.applied.advance(state.position);
+      if (from === undefined) return;
+      buildSearchIndex(readHost);
+      host.emit({ kind: "feed-following", replica: from.name, position: state.position });
+      ready.resolve();
+    },
+  });
+  readHost.applied.onWait = (position) => feed.waitFor(position);
+  host.onReplicas?.((replicas) => feed.replicasChanged(replicas));
+  await ready.promise;
+  const listener = await Listener.open(
+    config.listen,
+    (connection) => accept(connection, cluster, readHost, feed),
+    host.openFilesMax,
+  ).catch((error: unknown) => {
+    feed.close();
+    throw error;
+  });
+  return {
+    status: () => ({ position: readHost.applied.position, rssBytes: process.memoryUsage.rss() }),
+    metrics: () => [{ name: "bazaar_position", value: readHost.applied.position }, ...readHost.lists.samples],
+    stop: async () => {
+      feed.close();
+      readHost.applied.close();
+      readHost.lists.close();
+      await listener.close();
+    },
+  };
+}
+
+function accept(
+  connection: Connection,
+  cluster: string,
+  readHost: CatalogReadHost,
+  feed: FeedClient,
+): Acceptor {
+  return acceptAfterHello(connection, cluster, ({ role, id }) => {
+    if (role !== "frontend") throw new DecodeError(`a catalog does not serve peers of role ${role}`);
+    const requester = requesterAt(connection);
+    return {
+      frame: (kind, body) => {
+        if (kind !== readRequests.kind) throw new DecodeError(`a front-end sent a frame of kind ${kind}`);
+        const requests = readRequests.read(body);
+        if (Math.max(1, id) >= feed.gate.rules) answerReads(readHost, runQuery, requester, requests);
+        else refuseReads(requester, requests);
+      },
+      closed: () => {},
+    };
+  });
+}

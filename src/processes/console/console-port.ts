@@ -1,0 +1,99 @@
+/**
+ * The address of the console while its process does not run. The supervisor listens, starts the process at the first
+ * connection, and passes every connection on. So `up` starts as fast as without a console, and a market at which nobody
+ * looks has no further process. The process exits by itself when it was not used for a while.
+ */
+
+import { type ChildProcess, spawn } from "node:child_process";
+import { createServer, type Server, type Socket } from "node:net";
+import { listen, portOf } from "../../lib/net/server-socket.ts";
+
+/** Sent by the process when it can serve connections. */
+export const servesMessage = "serves";
+/** Sent to the process together with a socket. */
+export const connectionMessage = "connection";
+
+/** How to start the process. */
+export interface ConsoleProgram {
+  readonly command: readonly string[];
+  /** In addition to the environment of this process. */
+  readonly environment: Readonly<Record<string, string>>;
+}
+
+const host = "127.0.0.1";
+const waitingMax = 64;
+
+export class ConsolePort {
+  readonly #server: Server;
+  readonly #program: ConsoleProgram;
+  #child: ChildProcess | undefined;
+  #serves = false;
+  #waiting: Socket[] = [];
+
+  private constructor(server: Server, program: ConsoleProgram) {
+    this.#server = server;
+    this.#program = program;
+    server.on("connection", (socket) => this.#accept(socket));
+  }
+
+  /** Listens on `port` or, if that is taken, on any free one. */
+  static async open(port: number, program: ConsoleProgram): Promise<ConsolePort> {
+    const server = createServer({ pauseOnConnect: true });
+    await listen(server, { host, port })
+      .catch(() => listen(server, { host, port: 0 }))
+      .catch(() => {
+        throw new Error(`No port of ${host} is free.`);
+      });
+    return new ConsolePort(server, program);
+  }
+
+  /** Ends with a slash. */
+  get url(): string {
+    return `http://${host}:${portOf(this.#server)}/`;
+  }
+
+  #accept(socket: Socket): void {
+    // The browser may disconnect while the connection waits.
+    socket.on("error", () => undefined);
+    if (this.#waiting.length >= waitingMax) {
+      socket.destroy();
+      return;
+    }
+    this.#waiting.push(socket);
+    if (this.#child === undefined) this.#start();
+    else if (this.#serves) this.#passOn();
+  }
+
+  #start(): void {
+    const { command, environment } = this.#program;
+    const [program = "", ...words] = command;
+    // Its own session: Ctrl-C reaches only the supervisor. The process exits when its channel closes.
+    const child = spawn(program, words, {
+      stdio: ["ignore", "ignore", "inherit", "ipc"],
+      env: { ...process.env, ...environment },
+      detached: true,
+    });
+    this.#child = child;
+    child.on("message", (message) => {
+      if (message !== servesMessage) return;
+      this.#serves = true;
+      this.#passOn();
+    });
+    const ended = (): void => {
+      if (this.#child !== child) return;
+      this.#child = undefined;
+      this.#serves = false;
+      for (const socket of this.#waiting.splice(0)) socket.destroy();
+    };
+    child.once("exit", ended);
+    child.once("error", ended);
+  }
+
+  #passOn(): void {
+    for (const socket of this.#waiting.splice(0)) {
+      this.#child?.send(connectionMessage, socket, (error) => {
+        if (error !== null) socket.destroy();
+      });
+    }
+  }
+}

@@ -1,0 +1,160 @@
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { request } from "node:http";
+import { type TestContext, test } from "node:test";
+import { createConsoleServer } from "./console-server.ts";
+import { LiveMarket } from "./live-market.ts";
+
+const token = "secret";
+const rights = { control: false, lab: false };
+
+/** Returns a function that sends a request, and resolves to the status and body of the reply. */
+async function serve(
+  t: TestContext,
+  asked: string[],
+  control = false,
+  reply = () => Response.json({ data: [] }),
+  resource = "stocks",
+) {
+  const names = { market: "stocks", resource, command: "bazaar VERB", data: "data" };
+  const live = new LiveMarket({
+    directory: "/nonexistent",
+    first: { kind: "market", at: 0, ...names, topics: [], decimals: 2, rights },
+    readEvents: () => ({ add: () => undefined, take: () => [] }),
+    metrics: async () => "",
+  });
+  const server = createConsoleServer({
+    token,
+    rights: { ...rights, control },
+    resource,
+    live,
+    market: async (path, { method } = {}) => {
+      asked.push(`${method} ${path}`);
+      return reply();
+    },
+    trace: async () => ({}),
+  });
+  server.listen(0, "127.0.0.1");
+  await once(server, "listening");
+  t.after(() => server.close());
+  const address = server.address();
+  const port = typeof address === "object" ? address?.port : 0;
+  return async (path: string, headers: Record<string, string> = {}, method = "GET", body?: Buffer) => {
+    const sent = request({ host: "127.0.0.1", port, path, method, headers, agent: false }).end(body);
+    const [reply] = await once(sent, "response");
+    const chunks: Buffer[] = await reply.toArray();
+    return {
+      status: reply.statusCode as number,
+      headers: reply.headers,
+      text: Buffer.concat(chunks).toString(),
+    };
+  };
+}
+
+const authorization = `Bearer ${token}`;
+
+test("the API needs the token, the name of this machine and the page's own origin", async (t) => {
+  const asked: string[] = [];
+  const send = await serve(t, asked);
+  assert.equal((await send("/api/market/stocks")).status, 401);
+  assert.equal((await send("/api/market/stocks", { authorization: "Bearer other" })).status, 401);
+  assert.equal((await send("/", { host: "rebound.example:80" })).status, 403);
+  assert.equal(
+    (await send("/api/market/stocks", { authorization, origin: "http://evil.example" })).status,
+    403,
+  );
+  assert.deepEqual(asked, []);
+  assert.equal((await send("/api/market/stocks?q=a", { authorization })).status, 200);
+  assert.deepEqual(asked, ["GET stocks?q=a"]);
+});
+
+test("without rights nothing can be changed or broken", async (t) => {
+  const asked: string[] = [];
+  const send = await serve(t, asked);
+  for (const method of ["POST", "PATCH", "DELETE"])
+    assert.equal((await send("/api/market/orders", { authorization }, method)).status, 403);
+  assert.equal((await send("/api/lab/fault", { authorization }, "POST")).status, 403);
+  assert.deepEqual(asked, []);
+  const control = await serve(t, asked, true);
+  assert.equal((await control("/api/market/orders", { authorization }, "POST")).status, 200);
+  assert.equal((await control("/api/lab/fault", { authorization }, "POST")).status, 403);
+  assert.deepEqual(asked, ["POST orders"]);
+});
+
+test("a request for the market stays in its API, whose reads change nothing", async (t) => {
+  const asked: string[] = [];
+  const send = await serve(t, asked);
+  for (const path of ["../buy", "%2e%2e/buy", "..\\buy", "orders/../../buy?q=a"])
+    assert.equal((await send(`/api/market/${path}`, { authorization })).status, 404, path);
+  assert.deepEqual(asked, []);
+});
+
+test("no right lends the market's token to keys, access, webhooks or erasure", async (t) => {
+  const managing = [
+    ...["GET -/keys", "POST -/keys", "DELETE keys/7", "POST keys/7/resume", "GET orders/../-/keys"],
+    ...[
+      "GET access",
+      "POST -/customers/forget",
+      "PATCH access",
+      "PATCH %61ccess",
+      "GET webhooks",
+      "POST webhooks",
+      "POST customers/forget",
+    ],
+  ];
+  for (const resource of ["stocks", "keys"]) {
+    const asked: string[] = [];
+    const send = await serve(t, asked, true, undefined, resource);
+    const ofKeys = ["GET keys", "POST keys"];
+    const own = [
+      `PATCH ${resource}/7`,
+      `POST ${resource}/import?dryRun=true`,
+      "DELETE holds/1f",
+      "GET changes",
+      "GET -/sales",
+      "POST -/sales/drop/pause",
+      "GET -/waiting-list?name=a",
+    ];
+    for (const call of [...managing, ...ofKeys, ...own]) {
+      const [method, path] = call.split(" ");
+      await send(`/api/market/${path}`, { authorization }, method);
+    }
+    assert.deepEqual(asked, resource === "keys" ? [...ofKeys, ...own] : own);
+  }
+});
+
+test("a body that is too large is refused, and not passed on empty", async (t) => {
+  const asked: string[] = [];
+  const send = await serve(t, asked, true);
+  const small = Buffer.alloc(5 * 1024 * 1024);
+  assert.equal((await send("/api/market/stocks/import", { authorization }, "POST", small)).status, 200);
+  const large = Buffer.alloc(64 * 1024 * 1024 + 1);
+  const refused = await send("/api/market/stocks/import", { authorization }, "POST", large);
+  assert.equal(refused.status, 413);
+  assert.match(refused.text, /larger than 64 MiB/);
+  assert.deepEqual(asked, ["POST stocks/import"]);
+});
+
+test("a saved table keeps its byte order mark", async (t) => {
+  const send = await serve(t, [], false, () => new Response("\ufeffname\r\nBrötchen\r\n"));
+  const { text } = await send("/api/market/stocks?format=csv", { authorization });
+  assert.equal(text, "\ufeffname\r\nBrötchen\r\n");
+});
+
+test("the page and its modules are served as JavaScript, and no other file", async (t) => {
+  const send = await serve(t, []);
+  const { headers, text } = await send("/timeline");
+  assert.match(String(headers["content-security-policy"]), /^default-src 'none'; script-src 'self' 'sha256-/);
+  const [, main = ""] = /type="module" src="([^"]+)"/.exec(text) ?? [];
+  const script = await send(main);
+  assert.equal(script.headers["content-type"], "text/javascript; charset=utf-8");
+  assert.doesNotMatch(script.text, /import type/);
+  assert.match((await send("/packages/preact.js")).text, /export/);
+  for (const path of [
+    "/src/cli/main.ts",
+    "/src/processes/console/access.ts",
+    "/src/console/page/../access.ts",
+    "/package.json",
+  ])
+    assert.equal((await send(path)).status, 404, path);
+});

@@ -1,0 +1,125 @@
+/**
+ * The HTTP server of the console: the files of the page, one stream of frames for each tab, and requests to the market.
+ * It changes nothing unless its rights allow that, whatever the page asks for.
+ */
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
+import type { Frame, Rights } from "../../ui/model/frames.ts";
+import type { MarketRequest } from "../supervisor/control/running-market.ts";
+import { hasToken, isForThisMachine } from "./access.ts";
+import { assetAt, contentPolicy } from "./assets.ts";
+import type { LiveMarket } from "./live-market.ts";
+import { BodyTooLarge, isConsoleCall, passOn, readBody } from "./market-proxy.ts";
+import { selfContained } from "./self-contained.ts";
+
+/** What `--lab` adds: each request is answered with JSON. Throws an `Error` whose message the page shows. */
+export type LabRequest = (path: string, body: unknown) => Promise<unknown>;
+
+export interface ConsoleServerOptions {
+  readonly token: string;
+  readonly rights: Rights;
+  /** The market's word for its items. */
+  readonly resource: string;
+  readonly live: LiveMarket;
+  readonly market: MarketRequest;
+  /** Tells where an order went. */
+  readonly trace: (order: number) => Promise<unknown>;
+  /** Absent without the right. */
+  readonly lab?: LabRequest | undefined;
+}
+
+/** A tab that reads more slowly than this is disconnected, and connects anew. */
+const unsentBytesMax = 8 * 1024 * 1024;
+const aliveEveryMs = 10_000;
+
+function answer(response: ServerResponse, status: number, body: unknown): void {
+  response.setHeader("content-type", "application/json");
+  response.writeHead(status);
+  response.end(JSON.stringify(body));
+}
+
+const refuse = (response: ServerResponse, status: number, message: string): void =>
+  answer(response, status, { error: { code: status, message } });
+
+function stream(live: LiveMarket, response: ServerResponse): void {
+  response.setHeader("content-type", "application/x-ndjson");
+  response.writeHead(200);
+  const send = (frame: Frame): void => {
+    response.write(`${JSON.stringify(frame)}\n`);
+    if (response.writableLength > unsentBytesMax) response.destroy();
+  };
+  const unsubscribe = live.subscribe(send);
+  // An empty line shows the page that the console still runs.
+  const alive = setInterval(() => response.write("\n"), aliveEveryMs);
+  response.on("close", () => {
+    clearInterval(alive);
+    unsubscribe();
+  });
+}
+
+async function serveApi(
+  options: ConsoleServerOptions,
+  path: string,
+  request: IncomingMessage,
+  response: ServerResponse,
+): Promise<void> {
+  const { rights, resource, live, market, trace, lab } = options;
+  if (path === "stream") return stream(live, response);
+  if (path === "recording") return answer(response, 200, live.recording());
+  if (path === "recording-file")
+    return answer(response, 200, { html: await selfContained(live.recording()) });
+  const [, order] = /^trace\/(\d{1,15})$/.exec(path) ?? [];
+  if (order !== undefined) return answer(response, 200, await trace(Number(order)));
+  if (path.startsWith("market/")) {
+    if (request.method !== "GET" && !rights.control)
+      return refuse(response, 403, "This console only shows. Start it with --control to change the market.");
+    const inside = path.slice("market/".length);
+    if (!isConsoleCall(request.method, inside, resource))
+      return refuse(response, 404, "There is no such request.");
+    return await passOn(market, inside, request, response, {
+      hideHolds: !rights.control,
+      placed: (order) => live.publish({ kind: "orders", at: Date.now(), orders: [order] }),
+    });
+  }
+  if (path.startsWith("lab/")) {
+    if (lab === undefined)
+      return refuse(response, 403, "This console only shows. Start it with --lab to break the market.");
+    const body = request.method === "POST" ? await readBody(request) : undefined;
+    const parsed: unknown = body === undefined || body.length === 0 ? undefined : JSON.parse(body.toString());
+    return answer(response, 200, (await lab(path.slice("lab/".length), parsed)) ?? {});
+  }
+  return refuse(response, 404, "There is no such request.");
+}
+
+async function serve(
+  options: ConsoleServerOptions,
+  request: IncomingMessage,
+  response: ServerResponse,
+): Promise<void> {
+  response.setHeader("content-security-policy", contentPolicy);
+  response.setHeader("x-content-type-options", "nosniff");
+  response.setHeader("referrer-policy", "no-referrer");
+  response.setHeader("cross-origin-resource-policy", "same-origin");
+  response.setHeader("cache-control", "no-store");
+  if (!isForThisMachine(request)) return refuse(response, 403, "Use the address that Bazaar has printed.");
+  const [path = "/", query] = (request.url ?? "/").split("?", 2);
+  if (path.startsWith("/api/")) {
+    if (!hasToken(request, options.token)) return refuse(response, 401, "The token is missing or wrong.");
+    const inside = path.slice("/api/".length);
+    return await serveApi(options, query === undefined ? inside : `${inside}?${query}`, request, response);
+  }
+  const asset = request.method === "GET" ? await assetAt(path) : undefined;
+  if (asset === undefined) return refuse(response, 404, "There is no such page.");
+  response.setHeader("content-type", `${asset.type}; charset=utf-8`);
+  response.end(asset.content);
+}
+
+/** The server does not listen yet. */
+export function createConsoleServer(options: ConsoleServerOptions): Server {
+  return createServer((request, response) => {
+    serve(options, request, response).catch((error: unknown) => {
+      const message = error instanceof Error ? error.message : String(error);
+      if (response.headersSent) response.destroy();
+      else refuse(response, error instanceof BodyTooLarge ? 413 : 502, message);
+    });
+  });
+}

@@ -1,0 +1,257 @@
+/**
+ * Follows a running market and turns it into frames for the page. It works only while somebody looks: without a
+ * subscriber it neither watches nor asks, and the market does nothing for it.
+ */
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import type { ClusterStatus } from "../../protocol/process.ts";
+import type { TimelineEvent } from "../../protocol/timeline.ts";
+import { countOrders } from "../../storage/sqlite/order-history.ts";
+import type { Frame, ShownEvent, TimedOrder } from "../../ui/model/frames.ts";
+import type { RecordedEvent, Recording } from "../../ui/model/recording.ts";
+import { readLoggedEvents } from "../supervisor/children/logged-events.ts";
+import { askStatus, watchSupervisor } from "../supervisor/control/control-client.ts";
+import { CommitTimes } from "./commit-times.ts";
+import { OrderFlow, OrderLatency } from "./samples.ts";
+
+/** Turns events into what a person reads. Call it often: it postpones summaries of frequent events. */
+export interface EventReader {
+  add(event: TimelineEvent, nowMs: number): void;
+  take(nowMs: number): readonly ShownEvent[];
+}
+
+export interface LiveMarketOptions {
+  /** The data directory, as an absolute path. */
+  readonly directory: string;
+  readonly first: Extract<Frame, { readonly kind: "market" }>;
+  /** `undefined`: describe past events. */
+  readonly readEvents: (cluster: ClusterStatus | undefined) => EventReader;
+  /** The page `/metrics` of the market. Rejects if the market does not answer. */
+  readonly metrics: () => Promise<string>;
+}
+
+type Listener = (frame: Frame) => void;
+
+const eventsEveryMs = 200;
+const statusEveryMs = 1_000;
+/** Latencies change slowly, and each page of metrics asks every process. */
+const metricsEverySamples = 2;
+const unfollowAfterMs = 10_000;
+/** How often a market that has stopped is looked for. */
+const againAfterMs = 1_000;
+const pastEvents = 300;
+/** Events of a recording, which is sent as a whole. */
+const recordedMax = 10_000;
+/** Points of its chart, at least a second apart. */
+const chartPointsMax = 600;
+const chartStepMsMin = 1_000;
+/** Frames that a new subscriber gets. */
+const keptSamples = 600;
+const keptEvents = 1_000;
+
+/** From the first time to just after the last. */
+function regularTimes(from: number, to: number): readonly number[] {
+  const stepMs = Math.max(chartStepMsMin, (to - from) / chartPointsMax);
+  return Array.from({ length: Math.ceil((to - from) / stepMs) + 1 }, (_, i) => from + i * stepMs);
+}
+
+export class LiveMarket {
+  readonly commits = new CommitTimes();
+  readonly #options: LiveMarketOptions;
+  readonly #listeners = new Set<Listener>();
+  readonly #observers = new Set<Listener>();
+  /** The last frame of each kind that replaces earlier ones. */
+  readonly #latest = new Map<Frame["kind"], Frame>();
+  #kept: Frame[] = [];
+  /** Set while the market is watched. */
+  #stop: AbortController | undefined;
+  #unfollow: NodeJS.Timeout | undefined;
+
+  constructor(options: LiveMarketOptions) {
+    this.#options = options;
+  }
+
+  /** Calls `listener` with all that is known, and with everything new. Returns a function that ends this. */
+  subscribe(listener: Listener): () => void {
+    listener({ ...this.#options.first, at: Date.now() });
+    for (const frame of [...this.#latest.values(), ...this.#kept]) listener(frame);
+    this.#listeners.add(listener);
+    if (this.#stop === undefined) void this.#follow();
+    return () => {
+      this.#listeners.delete(listener);
+      if (this.#listeners.size === 0) this.#unfollowLater();
+    };
+  }
+
+  /** A reloaded page is back in a moment, and must not find a hole. */
+  #unfollowLater(): void {
+    clearTimeout(this.#unfollow);
+    this.#unfollow = setTimeout(() => {
+      if (this.#listeners.size > 0) return;
+      this.#stop?.abort();
+      this.#stop = undefined;
+    }, unfollowAfterMs).unref();
+  }
+
+  /** What the console knows about the client of an order. */
+  orderTimed(number: number): TimedOrder | undefined {
+    const orders = this.#kept.flatMap((frame) => (frame.kind === "orders" ? frame.orders : []));
+    return orders.findLast((order) => order.number === number);
+  }
+
+  /** Past events as the page shows them. */
+  describe(events: readonly TimelineEvent[]): readonly ShownEvent[] {
+    const reader = this.#options.readEvents(undefined);
+    for (const event of events) reader.add(event, 0);
+    return reader.take(Number.POSITIVE_INFINITY);
+  }
+
+  /** The past, from the logs of all processes and a replica's database. */
+  recording(): Recording {
+    const { directory, first } = this.#options;
+    const events = readLoggedEvents(join(directory, "logs")).slice(-recordedMax);
+    const shown = events.flatMap((event): readonly RecordedEvent[] => {
+      const [description] = this.describe([event]);
+      return description === undefined ? [] : [{ ...description, event: event.event }];
+    });
+    const times = shown.map(({ at }) => at);
+    const regular = regularTimes(times.at(0) ?? 0, times.at(-1) ?? 0);
+    const [counts = [], orders = []] = countOrders(directory, [times, regular]) ?? [];
+    return { market: first.market, resource: first.resource, events: shown, counts, orders };
+  }
+
+  /** Calls `observer` with every new frame. Without a subscriber there are none. */
+  observe(observer: Listener): void {
+    this.#observers.add(observer);
+  }
+
+  /** Whether somebody looks, or did a moment ago. */
+  get isWatched(): boolean {
+    return this.#stop !== undefined;
+  }
+
+  publish(frame: Frame): void {
+    if (frame.kind === "events" || frame.kind === "sample" || frame.kind === "orders") {
+      const others = this.#kept.filter(({ kind }) => kind === frame.kind).length;
+      const max = frame.kind === "sample" ? keptSamples : keptEvents;
+      const oldest = others < max ? -1 : this.#kept.findIndex(({ kind }) => kind === frame.kind);
+      if (oldest >= 0) this.#kept.splice(oldest, 1);
+      this.#kept.push(frame);
+    } else {
+      if (frame.kind === "status") this.#latest.delete("ended");
+      this.#latest.set(frame.kind, frame);
+    }
+    for (const listener of [...this.#observers, ...this.#listeners]) listener(frame);
+  }
+
+  #showPast(): void {
+    const known = this.#kept.findLast((frame) => frame.kind === "events")?.at ?? 0;
+    const logged = readLoggedEvents(join(this.#options.directory, "logs"));
+    const events = this.describe(logged.filter(({ at }) => at > known)).slice(-pastEvents);
+    if (events.length > 0) this.publish({ kind: "events", at: events.at(-1)?.at ?? 0, events });
+  }
+
+  /** The rate of orders while nobody looked, from a replica's database. Latencies are not stored. */
+  #showPastRate(): void {
+    const known = this.#kept.findLast(({ kind }) => kind === "sample")?.at ?? 0;
+    const now = Date.now();
+    const times = regularTimes(Math.max(known, now - keptSamples * statusEveryMs), now - 2 * statusEveryMs);
+    const [counts = []] = countOrders(this.#options.directory, [times]) ?? [];
+    for (const [i, { at, orders }] of counts.slice(1).entries()) {
+      const ordersPerSecond = orders - (counts[i]?.orders ?? 0);
+      this.publish({
+        kind: "sample",
+        at,
+        sample: { at, ordersPerSecond, p50Ms: null, p99Ms: null, gapMs: null },
+      });
+    }
+  }
+
+  /** Follows the market while somebody looks, also when it stops and starts again. */
+  async #follow(): Promise<void> {
+    const stop = new AbortController();
+    this.#stop = stop;
+    for (let isFirst = true; !stop.signal.aborted; isFirst = false) {
+      await this.#watch(stop.signal, isFirst);
+      if (stop.signal.aborted) return;
+      if (!this.#latest.has("ended")) this.publish({ kind: "ended", at: Date.now() });
+      await sleep(againAfterMs, undefined, { signal: stop.signal, ref: false }).catch(() => undefined);
+    }
+  }
+
+  /** Resolves when the market has stopped or does not run, or when `stop` is aborted. */
+  async #watch(stop: AbortSignal, isFirst: boolean): Promise<void> {
+    const { directory } = this.#options;
+    const timers: NodeJS.Timeout[] = [];
+    try {
+      if (isFirst) this.#showPast();
+      const cluster = await askStatus(directory);
+      if (stop.aborted) return;
+      // The past of a stopped market does not change, so it is read again only now.
+      if (isFirst) this.#showPastRate();
+      else this.#showPast();
+      const reader = this.#options.readEvents(cluster);
+      const flow = new OrderFlow();
+      const ask = this.#asker(flow);
+      await ask();
+      timers.push(setInterval(() => void ask(), statusEveryMs));
+      timers.push(setInterval(() => this.#show(reader.take(performance.now()), ask), eventsEveryMs));
+      await watchSupervisor(
+        directory,
+        (reply) => {
+          if (reply.kind !== "event") return;
+          const { at, process, event } = reply.event;
+          if (event.kind === "entries-committed") {
+            flow.reported(event.orders, at);
+            this.commits.add(process, event.position, at);
+          }
+          reader.add(reply.event, performance.now());
+        },
+        stop,
+      );
+    } catch {
+      // The supervisor has stopped between two requests.
+    } finally {
+      for (const timer of timers) clearInterval(timer);
+    }
+  }
+
+  #show(events: readonly ShownEvent[], ask: () => Promise<void>): void {
+    if (events.length === 0) return;
+    this.publish({ kind: "events", at: events.at(-1)?.at ?? Date.now(), events });
+    // Show the new state at once, and not only at the next poll.
+    if (events.some(({ tone }) => tone !== "quiet")) void ask();
+  }
+
+  /** Returns a function that publishes the status and, once in each period, a sample. */
+  #asker(flow: OrderFlow): () => Promise<void> {
+    const latency = new OrderLatency();
+    let sampledAt = 0;
+    let samples = 0;
+    let latencies: ReturnType<OrderLatency["take"]> = { p50Ms: null, p99Ms: null };
+    let isAsking = false;
+    return async () => {
+      if (isAsking) return;
+      isAsking = true;
+      try {
+        const cluster = await askStatus(this.#options.directory);
+        const at = Date.now();
+        this.publish({ kind: "status", at, cluster });
+        const replicas = cluster.processes.filter(
+          ({ role, up, silent }) => role === "order" && up && !silent,
+        );
+        for (const { orders } of replicas) if (orders !== undefined) flow.reported(orders, at);
+        if (at - sampledAt < statusEveryMs * 0.9) return;
+        sampledAt = at;
+        if (samples++ % metricsEverySamples === 0) {
+          latencies = latency.take(await this.#options.metrics().catch(() => undefined));
+        }
+        this.publish({ kind: "sample", at, sample: { ...flow.take(at, replicas.length > 0), ...latencies } });
+      } catch {
+        // The watcher notices when the supervisor has stopped.
+      } finally {
+        isAsking = false;
+      }
+    };
+  }
+}

@@ -1,0 +1,127 @@
+/**
+ * Passes requests of the page on to the market's API. The console knows the market's token, so it refuses what its own
+ * rights do not include.
+ */
+
+import type { IncomingMessage, ServerResponse } from "node:http";
+import { pipeline } from "node:stream/promises";
+import type { TimedOrder } from "../../ui/model/frames.ts";
+import type { MarketRequest } from "../supervisor/control/running-market.ts";
+
+/** The market accepts files of this size for imports. */
+const bodyBytesMax = 64 * 1024 * 1024;
+/** A paused front-end accepts requests and does not answer them. */
+const readMs = 5_000;
+const passedOn = ["content-type", "idempotency-key"] as const;
+const passedBack = ["content-type", "bazaar-position", "idempotency-key", "server-timing", "age"] as const;
+
+export class BodyTooLarge extends Error {
+  override readonly name = "BodyTooLarge";
+}
+
+/** Throws `BodyTooLarge`. */
+export async function readBody(request: IncomingMessage): Promise<Buffer> {
+  const chunks: Buffer[] = [];
+  let size = 0;
+  for await (const chunk of request as AsyncIterable<Buffer>) {
+    size += chunk.length;
+    // The rest is read too: a browser shows the refusal only once it has sent everything.
+    if (size > bodyBytesMax) chunks.length = 0;
+    else chunks.push(chunk);
+  }
+  if (size > bodyBytesMax)
+    throw new BodyTooLarge(`This is larger than ${bodyBytesMax / 1024 ** 2} MiB. Split the file.`);
+  return Buffer.concat(chunks);
+}
+
+/** The order in a reply to `POST /orders`, with the time that its client waited. */
+function timedOrder(text: string, sentAt: number, tookMs: number): TimedOrder | undefined {
+  try {
+    const { data } = JSON.parse(text) as { data: { number: number; name?: string; quantity?: number } };
+    const { number, name = "several items", quantity = 0 } = data;
+    return { number, item: name, quantity, sentAt, tookMs, by: "this console" };
+  } catch {
+    return undefined;
+  }
+}
+
+/** Whoever knows the whole id of a hold can confirm it, so a console that only shows must not tell it. */
+const withoutHoldIds = (text: string): string => text.replaceAll(/"([0-9a-f]{8})[0-9a-f]{24}"/g, '"$1…"');
+
+/**
+ * Whether the console makes this call. Its token could also manage keys, access and webhooks, and outside `/api`
+ * published systems take orders by GET. Whole calls are listed, because the items may be called `keys`.
+ */
+export function isConsoleCall(method: string | undefined, path: string, resource: string): boolean {
+  const calls: Readonly<Record<string, string>> = {
+    GET: `(${resource}|(-/)?(orders|holds)|-/(items|sales|product-groups))(/[^/]+)?|(-/)?changes|-/(caller|locations|waiting-list|reports/sales|orders/\\d+/history)|cluster|leader|metrics`,
+    POST: `(${resource}|-/items)(/import)?|(-/)?orders(/batch|/\\d+/(cancel|return))?|holds(/[^/]+/confirm)?|-/(holds/release|locations|transfers|sales(/[^/]+/(pause|resume|end))?)`,
+    PATCH: `(${resource}|holds|-/(items|product-groups))/[^/]+`,
+    DELETE: "(holds|-/waiting-list)/[^/]+",
+  };
+  const allowed = calls[method ?? ""];
+  const { pathname } = new URL(`http://market/api/${path}`);
+  return allowed !== undefined && new RegExp(`^/api/(${allowed})$`).test(pathname);
+}
+
+const isTable = (path: string): boolean => /[?&]format=csv\b/.test(path);
+
+/** Ends a read when the page no longer waits for it, or after `readMs`. Saving a large table may take longer. */
+function readLimit(path: string, response: ServerResponse): AbortSignal {
+  const closed = new AbortController();
+  response.once("close", () => closed.abort());
+  return isTable(path) ? closed.signal : AbortSignal.any([closed.signal, AbortSignal.timeout(readMs)]);
+}
+
+export interface PassOnOptions {
+  readonly hideHolds: boolean;
+  /** Called for each order that the page places. */
+  readonly placed: (order: TimedOrder) => void;
+}
+
+/** `path`: of the market's API, with the query. */
+export async function passOn(
+  market: MarketRequest,
+  path: string,
+  request: IncomingMessage,
+  response: ServerResponse,
+  { hideHolds, placed }: PassOnOptions,
+): Promise<void> {
+  const { method = "GET" } = request;
+  const body = method === "GET" ? undefined : await readBody(request);
+  const headers = new Headers();
+  for (const name of passedOn) {
+    const value = request.headers[name];
+    if (typeof value === "string") headers.set(name, value);
+  }
+  const sentAt = Date.now();
+  const started = performance.now();
+  const signal = method === "GET" ? readLimit(path, response) : undefined;
+  if (method === "GET" && isTable(path) && !/^(-\/)?changes/.test(path)) {
+    // It may not fit into memory. Only movements have the ids of holds.
+    const reply = await market(path, { headers, ...(signal !== undefined && { signal }) });
+    response.writeHead(reply.status, { "content-type": reply.headers.get("content-type") ?? "" });
+    return await pipeline(reply.body ?? [], response);
+  }
+  const ask = async (): Promise<readonly [Response, Buffer]> => {
+    const sent = body === undefined ? {} : { body: new Uint8Array(body) };
+    const reply = await market(path, { method, headers, ...sent, ...(signal !== undefined && { signal }) });
+    return [reply, Buffer.from(await reply.arrayBuffer())];
+  };
+  const [reply, content] = await ask().catch((error: unknown) => {
+    throw signal?.aborted ? new Error(`The market did not answer within ${readMs / 1_000} s.`) : error;
+  });
+  // Unlike `reply.text()`, this keeps the byte order mark, by which spreadsheets recognise UTF-8.
+  const text = hideHolds ? withoutHoldIds(content.toString()) : content.toString();
+  const tookMs = performance.now() - started;
+  if (method === "POST" && path === "orders" && reply.ok) {
+    const order = timedOrder(text, sentAt, tookMs);
+    if (order !== undefined) placed(order);
+  }
+  for (const name of passedBack) {
+    const value = reply.headers.get(name);
+    if (value !== null) response.setHeader(name, value);
+  }
+  response.writeHead(reply.status);
+  response.end(text);
+}

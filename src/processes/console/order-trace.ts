@@ -1,0 +1,104 @@
+/** Finds out where an order went: from the market's API, a replica's log, and what the console has seen itself. */
+import { readdirSync, statSync } from "node:fs";
+import { join } from "node:path";
+import { type LogEntry, leaseHolders, type OrderTrace } from "../../ui/model/trace.ts";
+import { replayLog } from "../inspection/replayed-log.ts";
+import { filesOf } from "../inspection/replica-files.ts";
+import { readLoggedEvents } from "../supervisor/children/logged-events.ts";
+import { askStatus } from "../supervisor/control/control-client.ts";
+import type { MarketRequest } from "../supervisor/control/running-market.ts";
+import type { LiveMarket } from "./live-market.ts";
+
+/** Searching a larger log would keep the console busy for seconds. */
+const searchedBytesMax = 48 * 1024 * 1024;
+
+/** A paused front-end accepts requests and does not answer them. */
+const answerMs = 5_000;
+
+/** Events this long before and after an order belong to its story. */
+const aroundMs = 1_500;
+
+interface Found {
+  position?: number;
+  entry?: LogEntry;
+  cancelled?: LogEntry;
+  repeats: number;
+}
+
+function logSize(directory: string): number {
+  const log = join(directory, "log");
+  return readdirSync(log).reduce((sum, name) => sum + statSync(join(log, name)).size, 0);
+}
+
+/** Searches the log of the replica that has most of it. Returns why that is not possible as a text. */
+async function searchLog(directory: string, number: number): Promise<Found | string> {
+  const { engine, processes } = await askStatus(directory);
+  if (engine === "course") return "The published protocol keeps no log that could be searched.";
+  if (engine !== "embedded")
+    return `The log of this market is kept by ${engine === "postgres" ? "PostgreSQL" : engine}, not in the data directory.`;
+  const [best] = processes
+    .flatMap(({ role, name, commitIndex }) => {
+      return role === "order" && commitIndex !== undefined ? [{ name, commitIndex }] : [];
+    })
+    .sort((a, b) => b.commitIndex - a.commitIndex);
+  if (best === undefined) return "No order replica runs, so there is no log to read.";
+  const files = filesOf(directory, best.name);
+  if (logSize(files.directory) > searchedBytesMax)
+    return `The log is long. Find the order with the command \`log show ${best.name}\`.`;
+  const found: Found = { repeats: 0 };
+  let isComplete = false;
+  await replayLog(files, best.commitIndex, ({ index, term, batch, replies, committed }) => {
+    if (index === 1) isComplete = true;
+    const entry = { index, term, at: batch?.at ?? 0 };
+    for (const reply of replies ?? []) {
+      if (reply.kind === "placed" && reply.order.number === number) {
+        found.entry = entry;
+        found.position = reply.position;
+      }
+      if (reply.kind === "replayed" && reply.answer.position === found.position) found.repeats++;
+      const cancels =
+        reply.kind === "cancelled" || (reply.kind === "returned" && reply.cancelledAt !== undefined);
+      if (cancels && reply.order.number === number) found.cancelled = entry;
+    }
+    return isComplete && committed;
+  });
+  return isComplete
+    ? found
+    : "The log no longer has its beginning, so entries cannot be found by their order.";
+}
+
+/** Throws an `Error` with a message for the user. */
+export async function traceOrder(
+  directory: string,
+  market: MarketRequest,
+  live: LiveMarket,
+  number: number,
+): Promise<OrderTrace> {
+  const reply = await market(`orders/${number}`, { signal: AbortSignal.timeout(answerMs) });
+  const body = (await reply.json()) as { data?: { at: string; status: string }; error?: { message: string } };
+  if (body.data === undefined) throw new Error(body.error?.message ?? "The market did not answer.");
+  const log = await searchLog(directory, number);
+  const found: Found & { unknown?: string } = typeof log === "string" ? { repeats: 0, unknown: log } : log;
+  // The reply about a cancelled order has the position of its cancellation.
+  const shown = body.data.status === "cancelled" ? undefined : Number(reply.headers.get("bazaar-position"));
+  const position = found.position ?? shown;
+  const timing = live.orderTimed(number);
+  const appended = found.entry?.at ?? Date.parse(body.data.at);
+  const from = (timing?.sentAt ?? appended) - aroundMs;
+  const to = (timing === undefined ? appended : timing.sentAt + timing.tookMs) + aroundMs;
+  const past = readLoggedEvents(join(directory, "logs"));
+  const isLeader = ({ event }: (typeof past)[number], term: number): boolean =>
+    event.kind === "state-changed" && event.state === "leader" && event.term === term;
+  const term = found.entry?.term;
+  const leader = term === undefined ? undefined : past.findLast((event) => isLeader(event, term))?.process;
+  return {
+    order: body.data,
+    ...found,
+    ...(position !== undefined && { position }),
+    ...(leader !== undefined && { leader }),
+    holders: leader === undefined ? [] : leaseHolders(past, leader, appended),
+    ...(timing !== undefined && { timing }),
+    replicas: position === undefined ? [] : live.commits.of(position),
+    events: live.describe(past.filter(({ at }) => at >= from && at <= to)),
+  };
+}

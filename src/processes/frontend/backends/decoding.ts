@@ -1,0 +1,58 @@
+/**
+ * Decodes what replicas answer: rows (their count, then each in the market's encoding) and the market's
+ * replies.
+ */
+
+import type { Reply } from "../../../app/schema.ts";
+import { decodeReply } from "../../../app/schema.ts";
+import { ByteReader, DecodeError } from "../../../lib/bytes.ts";
+import type { Codec } from "../../../lib/codec.ts";
+import type { ItemRow, OrderState } from "../../../market/tables/rows.ts";
+import { itemsTable, orderStateRow } from "../../../market/tables/rows.ts";
+
+type RowCodec<Row> = Pick<Codec<Row>, "read">;
+
+/** Throws `DecodeError`. */
+export function readRows<Row>(rows: Uint8Array, codec: RowCodec<Row>): Row[] {
+  const reader = new ByteReader(rows);
+  const count = reader.varint();
+  const read: Row[] = [];
+  for (let i = 0; i < count; i++) read.push(codec.read(reader));
+  reader.end();
+  return read;
+}
+
+export function readItemRows(rows: Uint8Array): readonly ItemRow[] {
+  return readRows(rows, itemsTable.row);
+}
+
+export function readOrders(rows: Uint8Array): readonly OrderState[] {
+  return readRows(rows, orderStateRow);
+}
+
+/**
+ * The order that was requested, if there is one. Also undefined if the answer is damaged, which counts as
+ * none.
+ */
+export function tryReadOrder(rows: Uint8Array): OrderState | undefined {
+  return unlessDamaged(() => readOrders(rows))?.[0];
+}
+
+/** Undefined if the answer is damaged, which counts as none. */
+export function tryReadRows<Row>(rows: Uint8Array, codec: RowCodec<Row>): readonly Row[] | undefined {
+  return unlessDamaged(() => readRows(rows, codec));
+}
+
+/** The market's reply. Undefined if it is damaged: the market did reply, but its answer is not known. */
+export function tryReadReply(reply: Uint8Array): Reply | undefined {
+  return unlessDamaged(() => decodeReply(reply));
+}
+
+function unlessDamaged<T>(read: () => T): T | undefined {
+  try {
+    return read();
+  } catch (error) {
+    if (error instanceof DecodeError) return undefined;
+    throw error;
+  }
+}

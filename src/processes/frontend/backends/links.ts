@@ -1,0 +1,110 @@
+/**
+ * Keeps one connection to each of a set of services. Each established connection is a *link* with a number
+ * that is never reused in this process. So an answer on a closed connection is never taken for one on its
+ * successor.
+ */
+import type { ByteReader } from "../../../lib/bytes.ts";
+import type { ServiceAddress } from "../../../lib/net/address.ts";
+import { Dialer } from "../../../lib/net/dialer.ts";
+import type { Outgoing } from "../../../lib/net/frame.ts";
+import { type Hello, helloFrame } from "../../../protocol/hello.ts";
+
+/** A service and the number of its current link. 0: there is none. */
+export interface Peer {
+  readonly address: ServiceAddress;
+  readonly link: number;
+}
+
+export interface LinksHost<P extends Peer> {
+  /** A number that no link has had. */
+  nextLink(): number;
+  /** The link is established, and the hello message was sent. */
+  opened(peer: P): void;
+  frame(peer: P, kind: number, body: ByteReader): void;
+  /** The peer's link was `link`, and is closed now. */
+  closed(peer: P, link: number): void;
+}
+
+export class Links<P extends Peer> {
+  readonly #hello: Hello;
+  readonly #host: LinksHost<P>;
+  #peers: readonly P[] = [];
+  readonly #dialers = new Map<P, Dialer>();
+  readonly #byLink = new Map<number, { readonly peer: P; readonly dialer: Dialer }>();
+
+  constructor(peers: readonly (P & { link: number })[], hello: Hello, host: LinksHost<P>) {
+    this.#hello = hello;
+    this.#host = host;
+    for (const peer of peers) this.#dial(peer);
+  }
+
+  get peers(): readonly P[] {
+    return this.#peers;
+  }
+
+  /** Connects to exactly these services from now on. Links to services that stay are kept. */
+  update(
+    addresses: readonly ServiceAddress[],
+    peerAt: (address: ServiceAddress) => P & { link: number },
+  ): void {
+    const isAt = ({ address }: P, { id, host, port }: ServiceAddress): boolean =>
+      address.id === id && address.host === host && address.port === port;
+    for (const peer of this.#peers) if (!addresses.some((address) => isAt(peer, address))) this.#drop(peer);
+    for (const address of addresses)
+      if (!this.#peers.some((peer) => isAt(peer, address))) this.#dial(peerAt(address));
+  }
+
+  #dial(peer: P & { link: number }): void {
+    const host = this.#host;
+    const dialer: Dialer = new Dialer(peer.address, {
+      connected: (connection) => {
+        connection.send(helloFrame, this.#hello);
+        peer.link = host.nextLink();
+        this.#byLink.set(peer.link, { peer, dialer });
+        host.opened(peer);
+      },
+      frame: (kind, body) => host.frame(peer, kind, body),
+      lost: () => this.#lost(peer),
+      refused: () => {},
+    });
+    this.#peers = [...this.#peers, peer];
+    this.#dialers.set(peer, dialer);
+  }
+
+  #drop(peer: P & { link: number }): void {
+    this.#dialers.get(peer)?.close();
+    this.#dialers.delete(peer);
+    this.#peers = this.#peers.filter((each) => each !== peer);
+    if (peer.link !== 0) this.#lost(peer);
+  }
+
+  #lost(peer: P & { link: number }): void {
+    const { link } = peer;
+    this.#byLink.delete(link);
+    peer.link = 0;
+    this.#host.closed(peer, link);
+  }
+
+  /** The number of established links. */
+  get size(): number {
+    return this.#byLink.size;
+  }
+
+  peer(link: number): P | undefined {
+    return this.#byLink.get(link)?.peer;
+  }
+
+  /** Returns false, and sends nothing, if the link is closed or cannot take more now. */
+  send<T>(link: number, frame: Outgoing<T>, value: T): boolean {
+    return this.#byLink.get(link)?.dialer.send(frame, value) ?? false;
+  }
+
+  /** Closes the link, and connects anew. */
+  reset(link: number): void {
+    this.#byLink.get(link)?.dialer.reset();
+  }
+
+  close(): void {
+    for (const dialer of this.#dialers.values()) dialer.close();
+  }
+}

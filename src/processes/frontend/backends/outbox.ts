@@ -1,0 +1,249 @@
+/**
+ * Orders in flight. The outbox decides when a submission is sent, to which replica, whether it is resent, and
+ * how it ends. It has no socket, timer or clock, so that a test can try any course of events.
+ *
+ * A *link* is one established connection to one replica, numbered by the caller and never reused. A
+ * submission is *definite* while it was never sent, or every link that it was sent to refused it before
+ * appending. After the first attempt whose result is unknown it stays *indefinite*: it is resent with the
+ * same request id, and if its deadline comes first, the outcome is unknown.
+ *
+ * Invariant: every submission settles exactly once, by a reply or, at its deadline, by a failure.
+ */
+
+import { outboxLimits } from "../../../api/http/exchange/limits.ts";
+import { assert } from "../../../lib/assert.ts";
+import { failures } from "../../../lib/failure.ts";
+import { orderTimes } from "../../../protocol/request-deadlines.ts";
+import type { SubmissionOutcome } from "../../../protocol/service.ts";
+import { CorrelationTable } from "./correlation-table.ts";
+
+/** A submission in flight. `request` belongs to the caller and is returned in the settlement. */
+export interface PendingSubmission<T> {
+  readonly correlationId: number;
+  readonly command: Uint8Array;
+  readonly request: T;
+  readonly deadlineMs: number;
+  /** Whether it was sent on any link. */
+  sent: boolean;
+  /** The link whose answer is awaited. */
+  link: number | undefined;
+  /** An attempt ended without a known result, so the command may have been executed. */
+  maybeExecuted: boolean;
+  queued: boolean;
+  settled: boolean;
+  retryMs: number;
+}
+
+export type Outcome =
+  | { readonly kind: "reply"; readonly reply: Uint8Array }
+  /** `unavailable`: certainly not executed. `outcome-unknown`: possibly executed. */
+  | { readonly kind: "failed"; readonly code: "unavailable" | "outcome-unknown" };
+
+export interface Settlement<T> {
+  readonly pending: PendingSubmission<T>;
+  readonly outcome: Outcome;
+}
+
+/** Whether new orders are accepted. If `full` or `leaderless`, they are refused before anything is sent. */
+export type Admission = "open" | "full" | "leaderless";
+
+/**
+ * Sends submissions on a link in one frame. Returns false, and sends nothing, if the link cannot take more
+ * now.
+ */
+export type SendSubmissions<T> = (link: number, submissions: readonly PendingSubmission<T>[]) => boolean;
+
+export class Outbox<T> {
+  readonly #pending = new CorrelationTable<PendingSubmission<T>>();
+  #bytes = 0;
+  #leader: { readonly link: number; readonly term: number } | undefined;
+  #leaderlessSinceMs: number;
+  #outgoing: PendingSubmission<T>[] = [];
+  /** Refused submissions, in the order of their retry times. */
+  #retries: PendingSubmission<T>[] = [];
+  #resends = 0;
+
+  constructor(nowMs: number) {
+    this.#leaderlessSinceMs = nowMs;
+  }
+
+  get size(): number {
+    return this.#pending.size;
+  }
+
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  /** How many times submissions were sent again. */
+  get resends(): number {
+    return this.#resends;
+  }
+
+  get hasOutgoing(): boolean {
+    return this.#outgoing.length > 0;
+  }
+
+  admission(nowMs: number, orders: number): Admission {
+    if (this.#pending.size + orders > outboxLimits.pendingOrders || this.#bytes > outboxLimits.pendingBytes)
+      return "full";
+    if (this.#leader === undefined && nowMs - this.#leaderlessSinceMs >= orderTimes.leaderlessMs)
+      return "leaderless";
+    return "open";
+  }
+
+  /**
+   * The caller has checked `admission`. The next `flush` sends it if there is a leader; otherwise it waits
+   * for one.
+   */
+  submit(nowMs: number, command: Uint8Array, request: T): PendingSubmission<T> {
+    const pending: PendingSubmission<T> = {
+      correlationId: this.#pending.next,
+      command,
+      request,
+      deadlineMs: nowMs + orderTimes.deadlineMs,
+      sent: false,
+      link: undefined,
+      maybeExecuted: false,
+      queued: false,
+      settled: false,
+      retryMs: 0,
+    };
+    this.#pending.add(pending.correlationId, pending);
+    this.#bytes += command.length;
+    if (this.#leader !== undefined) this.#queue(pending);
+    return pending;
+  }
+
+  /**
+   * Another link leads, or the same one in another term: everything in flight is sent to it. `undefined`: no
+   * leader is known.
+   */
+  leaderChanged(nowMs: number, leader: { readonly link: number; readonly term: number } | undefined): void {
+    const before = this.#leader;
+    if (leader?.link === before?.link && leader?.term === before?.term) return;
+    this.#leader = leader;
+    for (const pending of this.#outgoing) pending.queued = false;
+    this.#outgoing = [];
+    if (leader === undefined) {
+      this.#leaderlessSinceMs = nowMs;
+      return;
+    }
+    this.#retries = [];
+    for (const pending of this.#pending.values()) {
+      if (pending.link !== undefined) {
+        pending.link = undefined;
+        pending.maybeExecuted = true;
+      }
+      this.#queue(pending);
+    }
+  }
+
+  /** A link was closed. What was sent on it and not answered may have been executed. */
+  linkLost(nowMs: number, link: number): void {
+    for (const pending of this.#pending.values()) {
+      if (pending.link !== link) continue;
+      pending.link = undefined;
+      pending.maybeExecuted = true;
+    }
+    if (this.#leader?.link === link) this.leaderChanged(nowMs, undefined);
+  }
+
+  /** Sends everything that is queued to the leader. */
+  flush(nowMs: number, send: SendSubmissions<T>): void {
+    const leader = this.#leader;
+    const outgoing = this.#outgoing;
+    if (outgoing.length === 0) return;
+    assert(leader !== undefined, "submissions are queued only for a leader");
+    this.#outgoing = [];
+    for (let at = 0; at < outgoing.length; ) {
+      const frame: PendingSubmission<T>[] = [];
+      for (let bytes = 0; at < outgoing.length && bytes < outboxLimits.frameBytes; at++) {
+        const pending = outgoing[at] as PendingSubmission<T>;
+        pending.queued = false;
+        if (pending.settled) continue;
+        frame.push(pending);
+        bytes += pending.command.length;
+      }
+      if (frame.length === 0) continue;
+      const taken = send(leader.link, frame);
+      for (const pending of frame) {
+        if (taken) this.#markSent(pending, leader.link);
+        else this.#retryLater(nowMs, pending);
+      }
+    }
+  }
+
+  #markSent(pending: PendingSubmission<T>, link: number): void {
+    if (pending.sent) this.#resends++;
+    pending.sent = true;
+    pending.link = link;
+  }
+
+  result(nowMs: number, link: number, result: SubmissionOutcome): Settlement<T> | undefined {
+    const pending = this.#pending.get(result.correlationId);
+    if (pending === undefined) return undefined;
+    // A reply is a committed result, whichever link delivers it. A failure counts only for the attempt that
+    // it is about.
+    if (result.kind === "reply") {
+      this.#remove(pending);
+      return { pending, outcome: result };
+    }
+    if (pending.link !== link) return undefined;
+    pending.link = undefined;
+    if (!failures[result.code].definite) pending.maybeExecuted = true;
+    const refused = result.code === "unavailable";
+    const waitedMs = nowMs - (pending.deadlineMs - orderTimes.deadlineMs);
+    if (refused && !pending.maybeExecuted && waitedMs >= orderTimes.leaderlessMs) {
+      // A leader that has refused for this long (its disk is full) will not accept it in a moment.
+      this.#remove(pending);
+      return { pending, outcome: { kind: "failed", code: "unavailable" } };
+    }
+    this.#retryLater(nowMs, pending, refused ? outboxLimits.refusedRetryMs : outboxLimits.retryMs);
+    return undefined;
+  }
+
+  /** Settles submissions that are past their deadline, and queues those that are due for a retry. */
+  tick(nowMs: number): readonly Settlement<T>[] {
+    this.#requeueRetries(nowMs);
+    const settlements: Settlement<T>[] = [];
+    // All submissions have the same time limit, so the oldest expire first.
+    for (const pending of this.#pending.values()) {
+      if (pending.deadlineMs > nowMs) break;
+      this.#remove(pending);
+      const definite = pending.link === undefined && !pending.maybeExecuted;
+      const code = definite ? "unavailable" : "outcome-unknown";
+      settlements.push({ pending, outcome: { kind: "failed", code } });
+    }
+    return settlements;
+  }
+
+  #requeueRetries(nowMs: number): void {
+    let due = 0;
+    for (; due < this.#retries.length; due++) {
+      const pending = this.#retries[due] as PendingSubmission<T>;
+      // Retries keep the order of the refusals: one that is due may wait for those before it, at most a fifth
+      // of a second.
+      if (pending.retryMs > nowMs) break;
+      if (this.#leader !== undefined && !pending.settled && pending.link === undefined) this.#queue(pending);
+    }
+    if (due > 0) this.#retries = this.#retries.slice(due);
+  }
+
+  #retryLater(nowMs: number, pending: PendingSubmission<T>, afterMs: number = outboxLimits.retryMs): void {
+    pending.retryMs = nowMs + afterMs;
+    this.#retries.push(pending);
+  }
+
+  #queue(pending: PendingSubmission<T>): void {
+    if (pending.queued) return;
+    pending.queued = true;
+    this.#outgoing.push(pending);
+  }
+
+  #remove(pending: PendingSubmission<T>): void {
+    this.#pending.delete(pending.correlationId);
+    this.#bytes -= pending.command.length;
+    pending.settled = true;
+  }
+}

@@ -1,0 +1,356 @@
+import assert from "node:assert/strict";
+import { describe, test } from "node:test";
+import fc from "fast-check";
+import { queryLimits } from "../../../api/http/exchange/limits.ts";
+import { ByteWriter } from "../../../lib/bytes.ts";
+import { byDepth } from "../../../lib/depth.test-support.ts";
+import { wireLimits } from "../../../lib/net/frame-limits.ts";
+import { position } from "../../../lib/units.ts";
+import { requestLimits } from "../../../market/values/request-limits.ts";
+import type { Freshness, Query } from "../../../protocol/reads/read-request.ts";
+import { readRequests } from "../../../protocol/reads/read-request.ts";
+import type { ReadReply } from "../../../protocol/service.ts";
+import { step } from "../testing/steps.test-support.ts";
+import { ReadDispatcher, type Recipient } from "./read-dispatcher.ts";
+
+const item: Query = { kind: "item", item: "FishCo" };
+const order: Query = { kind: "order", number: 1 };
+const items: Query = { kind: "items", after: 0, limit: 10 };
+const orders: Query = { kind: "orders", limit: 10 };
+const stale: Freshness = { kind: "stale" };
+const latest: Freshness = { kind: "latest" };
+const atLeast: Freshness = { kind: "at-least", position: position(9) };
+const deadlineMs = 3_000;
+const { slowAfterMs, retryMs, avoidMs } = queryLimits;
+
+function rows(correlationId: number): ReadReply {
+  return { kind: "rows", correlationId, position: position(1), more: false, rows: new Uint8Array() };
+}
+
+/** A dispatcher with a clock that the test sets, and a record of what was sent and found. */
+class World {
+  readonly dispatcher = new ReadDispatcher();
+  sent: { readonly link: number; readonly correlationId: number }[] = [];
+  readonly found: string[] = [];
+  readonly fromCatalog: boolean[] = [];
+
+  constructor(links: readonly number[], leader?: number, catalogs: readonly number[] = []) {
+    this.dispatcher.linksChanged(links, leader);
+    this.dispatcher.catalogsChanged(catalogs);
+  }
+
+  /** The links to which reads were sent since the last time. */
+  links(): readonly number[] {
+    const links = this.sent.map(({ link }) => link);
+    this.sent = [];
+    return links;
+  }
+
+  /** Asks at once, if `nowMs` is given. */
+  ask(query: Query, freshness: Freshness, recipient: Recipient = "replica", nowMs?: number): void {
+    this.dispatcher.ask(query, freshness, recipient, deadlineMs, ({ kind }, fromCatalog) => {
+      this.found.push(kind);
+      this.fromCatalog.push(fromCatalog);
+    });
+    if (nowMs !== undefined) this.flush(nowMs);
+  }
+
+  flush(nowMs: number): void {
+    this.dispatcher.flush(nowMs, (link, questions) => {
+      for (const { correlationId } of questions) this.sent.push({ link, correlationId });
+      return true;
+    });
+  }
+
+  refuse(link: number, correlationId = 1, nowMs = 0): void {
+    this.dispatcher.answer(nowMs, link, { kind: "failed", correlationId, code: "unavailable" });
+    this.flush(nowMs);
+  }
+
+  /** Ticks, as often as a front-end's. */
+  pass(fromMs: number, toMs: number): void {
+    for (let nowMs = fromMs; nowMs <= toMs; nowMs += 10) {
+      this.dispatcher.tick(nowMs);
+      this.flush(nowMs);
+    }
+  }
+}
+
+describe("a read", () => {
+  test("is sent to several of three silent replicas, and fails at its deadline", () => {
+    const silences: readonly (readonly [Query, Freshness, times: number])[] = [
+      [item, stale, 3],
+      [order, stale, 3],
+      [item, atLeast, 2],
+      [order, atLeast, 2],
+    ];
+    for (const [query, freshness, times] of silences) {
+      const world = new World([1, 2, 3]);
+      world.ask(query, freshness, "replica", 0);
+      world.pass(0, deadlineMs - 10);
+      assert.deepEqual(world.found, []);
+      const links = world.links();
+      assert.deepEqual([links.length, new Set(links).size], [times, times], query.kind + freshness.kind);
+      world.dispatcher.tick(deadlineMs);
+      assert.deepEqual(world.found, ["failed"]);
+    }
+  });
+
+  test("that waits for a position in vain is sent to the leader, and slow replicas are used only if there is no other", () => {
+    for (const query of [order, orders]) {
+      const world = new World([1, 2, 3], 2);
+      for (let i = 0; i < 3; i++) world.ask(query, atLeast, "replica", 0);
+      for (const { link, correlationId } of world.sent)
+        if (link !== 3) world.dispatcher.answer(0, link, rows(correlationId));
+      const waiting = world.sent.find(({ link }) => link === 3);
+      world.pass(0, slowAfterMs);
+      assert.deepEqual(world.sent.at(-1), { link: 2, correlationId: waiting?.correlationId });
+      world.links();
+      for (let i = 0; i < 4; i++) world.ask(order, stale, "replica", slowAfterMs);
+      assert.ok(!world.links().includes(3));
+    }
+  });
+
+  test("that waits for a position at a silent leader is sent to another replica", () => {
+    const world = new World([1], 1);
+    world.ask(order, atLeast, "replica", 0);
+    world.dispatcher.linksChanged([1, 2], 1);
+    world.pass(0, slowAfterMs);
+    assert.deepEqual(world.links(), [1, 2]);
+  });
+
+  test("that a replica refuses is sent to another at once, and that replica is avoided for a while", () => {
+    for (const query of [order, item]) {
+      const world = new World([1, 2]);
+      world.ask(query, stale, "replica", 0);
+      const [first = 0] = world.links();
+      world.refuse(first);
+      for (let i = 0; i < 2; i++) world.ask(query, stale, "replica", 0);
+      assert.deepEqual(world.links(), [3 - first, 3 - first, 3 - first]);
+    }
+  });
+
+  test("that was sent to two replicas accepts the answer of either, once", () => {
+    const world = new World([1, 2]);
+    world.ask(order, stale, "replica", 0);
+    world.pass(10, slowAfterMs);
+    assert.equal(new Set(world.sent.map(({ link }) => link)).size, 2);
+    for (const { link, correlationId } of world.sent)
+      world.dispatcher.answer(slowAfterMs, link, rows(correlationId));
+    assert.deepEqual(world.found, ["rows"]);
+  });
+
+  test("is not sent to a replica that did not answer another in time, until it answers", () => {
+    const world = new World([1, 2]);
+    world.ask(order, stale, "replica", 0);
+    world.pass(10, slowAfterMs);
+    const [slow = 0] = world.links();
+    const nextLinks = (): Set<number> => {
+      for (let i = 0; i < 4; i++) world.ask(item, stale, "replica", slowAfterMs);
+      return new Set(world.links());
+    };
+    assert.deepEqual(nextLinks(), new Set([3 - slow]));
+    world.dispatcher.answer(slowAfterMs, slow, rows(1));
+    assert.deepEqual(nextLinks(), new Set([1, 2]));
+  });
+
+  test("for the leader waits while there is none, and is sent again after a refusal, but not at once", () => {
+    const world = new World([1, 2]);
+    world.ask(item, latest, "leader", 0);
+    for (let nowMs = 0; nowMs < 10 * retryMs; nowMs += 10) {
+      world.dispatcher.tick(nowMs);
+      assert.equal(world.dispatcher.hasOutgoing, false, "something was done about it");
+    }
+    const nowMs = 10 * retryMs;
+    world.dispatcher.linksChanged([1, 2], 2);
+    world.flush(nowMs);
+    assert.deepEqual(world.links(), [2]);
+    world.refuse(2, 1, nowMs);
+    world.pass(nowMs, nowMs + retryMs - 10);
+    assert.deepEqual(world.links(), []);
+    world.pass(nowMs + retryMs, nowMs + retryMs);
+    assert.deepEqual(world.links(), [2]);
+  });
+
+  test("fails at its own deadline, even if earlier ones have later deadlines", () => {
+    const { dispatcher } = new World([1], 1);
+    const failed: number[] = [];
+    for (const untilMs of [3_000, 1_000])
+      dispatcher.ask(item, latest, "leader", untilMs, () => failed.push(untilMs));
+    dispatcher.tick(1_000);
+    assert.deepEqual([failed, dispatcher.size], [[1_000], 1]);
+  });
+});
+
+describe("a read that catalogs may answer", () => {
+  /** Replicas 1 and 2, catalogs 11 and 12. */
+  const both = (): World => new World([1, 2], 1, [11, 12]);
+
+  test("is sent to each of them in turn, or to a replica if there is none, and reports who answered", () => {
+    const world = both();
+    for (let i = 0; i < 4; i++) world.ask(items, atLeast, "catalog", 0);
+    assert.deepEqual([...world.links()].sort(), [11, 11, 12, 12]);
+    world.dispatcher.answer(0, 11, rows(1));
+    const without = new World([1], 1);
+    without.ask(item, atLeast, "catalog", 0);
+    assert.deepEqual(without.links(), [1]);
+    without.dispatcher.answer(0, 1, rows(1));
+    assert.deepEqual([...world.fromCatalog, ...without.fromCatalog], [true, false]);
+  });
+
+  test("is sent to the next one at once if one cannot answer, which is then avoided", () => {
+    const world = both();
+    world.ask(item, atLeast, "catalog", 0);
+    world.refuse(11);
+    for (let i = 0; i < 2; i++) world.ask(item, atLeast, "catalog", avoidMs - 1);
+    assert.deepEqual(world.links(), [11, 12, 12, 12]);
+    for (let i = 0; i < 2; i++) world.ask(item, atLeast, "catalog", avoidMs);
+    assert.deepEqual(new Set(world.links()), new Set([11, 12]));
+  });
+
+  test("is not sent to a refusing process again and again without a pause", () => {
+    const world = new World([], undefined, [11]);
+    world.ask(item, atLeast, "catalog", 0);
+    for (let nowMs = 0; nowMs < retryMs; nowMs += 5) {
+      world.dispatcher.tick(nowMs);
+      world.refuse(11, 1, nowMs);
+    }
+    assert.ok(world.links().length <= queryLimits.catalogSwitches + 1);
+  });
+
+  test("moves on from silent ones, lists too, and reaches a replica", () => {
+    for (const query of [item, items]) {
+      const world = both();
+      world.ask(query, atLeast, "catalog", 0);
+      world.pass(0, 3 * slowAfterMs);
+      const links = world.links();
+      assert.deepEqual([links.length, new Set(links.slice(0, 2))], [3, new Set([11, 12])]);
+      assert.ok([1, 2].includes(links[2] ?? 0));
+      world.pass(3 * slowAfterMs, deadlineMs - 10);
+      assert.deepEqual(world.links(), [], "it waits where it is");
+    }
+  });
+
+  test("is sent again when the catalog's connection ends", () => {
+    const world = both();
+    world.ask(item, atLeast, "catalog", 0);
+    const [first = 0] = world.links();
+    for (const [catalogs, next] of [
+      [[23 - first], [23 - first]],
+      [[], [1, 2]],
+    ] as const) {
+      world.dispatcher.catalogsChanged(catalogs);
+      world.flush(0);
+      const [link = 0, ...more] = world.links();
+      assert.ok((next as readonly number[]).includes(link) && more.length === 0);
+    }
+  });
+});
+
+test("reads are sent in frames of about a mebibyte at most, however many there are", () => {
+  const { dispatcher } = new World([1, 2], 1);
+  const text = "💶".repeat(requestLimits.nameCodePoints);
+  const filter = { item: text, customer: text, reference: text };
+  const range = {
+    after: Number.MAX_SAFE_INTEGER,
+    before: Number.MAX_SAFE_INTEGER,
+    limit: requestLimits.pageMax,
+  };
+  for (let i = 0; i < queryLimits.pending; i++)
+    dispatcher.ask({ kind: "orders", ...filter, ...range }, latest, "leader", deadlineMs, () => {});
+  let questionsSent = 0;
+  dispatcher.flush(0, (link, questions) => {
+    const body = new ByteWriter();
+    readRequests.write(body, questions);
+    assert.equal(link, 1);
+    assert.ok(body.length <= 1024 * 1024 && body.length < wireLimits.frameBytes, `${body.length} bytes`);
+    questionsSent += questions.length;
+    return true;
+  });
+  assert.equal(questionsSent, queryLimits.pending);
+});
+
+/** What may happen to reads; times go forward. */
+const happening = fc.oneof(
+  step("ask", {
+    query: fc.constantFrom(item, order, items, orders),
+    freshness: fc.constantFrom(stale, latest, atLeast),
+    recipient: fc.constantFrom<Recipient>("leader", "replica", "catalog"),
+    forMs: fc.integer({ min: 0, max: 4_000 }),
+  }),
+  step("flush", { takes: fc.boolean() }),
+  step("links", { links: fc.subarray([1, 2, 3]), leader: fc.option(fc.nat(2), { nil: undefined }) }),
+  step("catalogs", { catalogs: fc.subarray([11, 12]) }),
+  step("answer", { pick: fc.nat(), fails: fc.boolean() }),
+  step("wait", { ms: fc.integer({ min: 1, max: 1_500 }) }),
+);
+
+test("in any course of events, every read is answered once, by its deadline, and the leader's only by a leader", () => {
+  fc.assert(
+    fc.property(fc.array(happening, { maxLength: 80 }), (course) => {
+      const dispatcher = new ReadDispatcher();
+      let nowMs = 0;
+      let links: readonly number[] = [];
+      let leader: number | undefined;
+      let catalogs: readonly number[] = [];
+      const attempts: { readonly correlationId: number; readonly link: number }[] = [];
+      /** By correlation id, which counts from 1. */
+      const asked: { readonly deadlineMs: number; readonly recipient: Recipient; answers: number }[] = [];
+      const pass = (ms: number): void => {
+        nowMs += ms;
+        dispatcher.tick(nowMs);
+        for (const read of asked) if (read.deadlineMs <= nowMs) assert.equal(read.answers, 1);
+      };
+      for (const now of course) {
+        switch (now.kind) {
+          case "ask": {
+            const { query, freshness, recipient } = now;
+            const read = { deadlineMs: nowMs + now.forMs, recipient, answers: 0 };
+            asked.push(read);
+            dispatcher.ask(query, freshness, recipient, read.deadlineMs, () => {
+              read.answers++;
+            });
+            break;
+          }
+          case "flush":
+            dispatcher.flush(nowMs, (link, questions) => {
+              assert.ok([...links, ...catalogs].includes(link), "sent to a link that is gone");
+              for (const { correlationId } of questions) {
+                const read = asked[correlationId - 1];
+                if (read?.recipient === "leader") assert.equal(link, leader);
+                else if (read?.recipient === "replica") assert.ok(links.includes(link));
+                assert.equal(read?.answers, 0, "sent after it was answered");
+                if (now.takes) attempts.push({ correlationId, link });
+              }
+              return now.takes;
+            });
+            break;
+          case "links":
+            links = now.links;
+            leader = now.leader === undefined ? undefined : links[now.leader];
+            dispatcher.linksChanged(links, leader);
+            break;
+          case "catalogs":
+            catalogs = now.catalogs;
+            dispatcher.catalogsChanged(catalogs);
+            break;
+          case "answer": {
+            const [attempt] = attempts.splice(now.pick % Math.max(1, attempts.length), 1);
+            if (attempt === undefined) break;
+            const { correlationId, link } = attempt;
+            const failed = { kind: "failed", correlationId, code: "unavailable" } as const;
+            dispatcher.answer(nowMs, link, now.fails ? failed : rows(correlationId));
+            break;
+          }
+          case "wait":
+            pass(now.ms);
+            break;
+        }
+        for (const { answers } of asked) assert.ok(answers <= 1);
+      }
+      pass(4_000);
+      assert.equal(dispatcher.size, 0);
+    }),
+    { numRuns: byDepth(50, 500) },
+  );
+});

@@ -1,0 +1,330 @@
+/**
+ * Reads in flight to replicas and catalogs. Each read has a *route*: the groups of processes that may answer it, in
+ * order of preference. A read changes nothing, so it moves on along its route when a process refuses it, stays silent
+ * or disconnects. It fails at its deadline. Like the outbox, this class has no socket, timer or clock.
+ *
+ * A list is too much work to be done twice, so it stays with a process that is only busy. A *probe* tells busy from
+ * stopped: a request for the process's position, which costs nothing to answer. One is sent just before the list, and
+ * another whenever the list has waited for `slowAfterMs`. The list moves on when a probe fails.
+ *
+ * A tick costs only what is due, however many reads wait for their deadline, for a retry, or for a leader.
+ */
+
+import { queryLimits } from "../../../api/http/exchange/limits.ts";
+import type { FailureCode } from "../../../lib/failure.ts";
+import type { Freshness, Query, ReadRequest } from "../../../protocol/reads/read-request.ts";
+import type { ReadReply } from "../../../protocol/service.ts";
+import { CorrelationTable } from "./correlation-table.ts";
+import { noTimer, type TimerEntry, TimerWheel } from "./timer-wheel.ts";
+
+export type ListQuery = Extract<
+  Query,
+  { kind: "items" | "ranked-items" | "orders" | "changes" | "sales-report" }
+>;
+
+export type ReadResult =
+  | Extract<ReadReply, { kind: "rows" }>
+  /** The deadline passed, or too many reads were in flight. */
+  | { readonly kind: "failed"; readonly code: FailureCode };
+
+/**
+ * Who may answer:
+ * - `leader`: only the leader.
+ * - `replica`: any replica.
+ * - `catalog`: a catalog, or any replica if no catalog works.
+ * - `list`: a catalog if the list is of items, then a follower. The leader comes last, because it has urgent work.
+ * - a number: only the process on this link. The read fails as soon as that process cannot answer.
+ */
+export type Recipient = "leader" | "replica" | "catalog" | "list" | number;
+
+/** `fromCatalog`: whether a catalog answered, and not a replica. */
+export type OnAnswer = (found: ReadResult, fromCatalog: boolean) => void;
+
+/** Processes that are asked in turn. */
+interface Group {
+  links: readonly number[];
+  turn: number;
+}
+
+interface PendingRead extends ReadRequest, TimerEntry<PendingRead> {
+  readonly recipient: Recipient;
+  readonly deadlineMs: number;
+  readonly onAnswer: OnAnswer;
+  /** The link whose answer is awaited. Undefined: the read is queued, or waits for a link or a retry. */
+  link: number | undefined;
+  /** The links that it has moved on from. When no other is left, it begins again after `retryMs`. */
+  tried: readonly number[];
+  /** How many more times it may move on without that delay. */
+  switchesLeft: number;
+  /** The group of a process that refused this list although it answered the probe. No other group is asked then. */
+  overloaded: Group | undefined;
+}
+
+/** Sends read requests on a link in one frame. Returns false, and sends nothing, if the link cannot take more now. */
+export type SendReadRequests = (link: number, requests: readonly ReadRequest[]) => boolean;
+
+function allowedSwitches(recipient: Recipient, freshness: Freshness): number {
+  if (recipient === "list") return Number.POSITIVE_INFINITY;
+  if (recipient === "catalog") return queryLimits.catalogSwitches;
+  if (recipient !== "replica") return 0;
+  // A replica that waits for a position has done no work yet.
+  return freshness.kind === "stale" ? queryLimits.staleSwitches : 1;
+}
+
+const noLinks: readonly number[] = [];
+
+/** Values of `#avoidedUntil` without a time limit. `silent`: the link left a read unanswered. `stopped`: it failed a probe. */
+const silent = Number.MAX_SAFE_INTEGER;
+const stopped = Number.POSITIVE_INFINITY;
+
+export class ReadDispatcher {
+  readonly #pending = new CorrelationTable<PendingRead>();
+  /** All reads, each with the time of its next action: its deadline at the latest. */
+  readonly #wheel = new TimerWheel<PendingRead>();
+  #outgoing: PendingRead[] = [];
+  readonly #replicas: Group = { links: noLinks, turn: 0 };
+  readonly #followers: Group = { links: noLinks, turn: 0 };
+  readonly #leader: Group = { links: noLinks, turn: 0 };
+  readonly #catalogs: Group = { links: noLinks, turn: 0 };
+  /** Links that get reads only if there are no others, until this time or until they answer something. */
+  readonly #avoidedUntil = new Map<number, number>();
+
+  get size(): number {
+    return this.#pending.size;
+  }
+
+  get hasOutgoing(): boolean {
+    return this.#outgoing.length > 0;
+  }
+
+  /**
+   * `onAnswer` is called exactly once: with rows, or with a failure by the deadline. It is called after this
+   * returns, except if too many reads are in flight.
+   */
+  ask(
+    query: Query,
+    freshness: Freshness,
+    recipient: Recipient,
+    deadlineMs: number,
+    onAnswer: OnAnswer,
+  ): void {
+    if (this.#pending.size >= queryLimits.pending) onAnswer({ kind: "failed", code: "unavailable" }, false);
+    else this.#outgoing.push(this.#add(query, freshness, recipient, deadlineMs, onAnswer));
+  }
+
+  #add(
+    query: Query,
+    freshness: Freshness,
+    recipient: Recipient,
+    deadlineMs: number,
+    onAnswer: OnAnswer,
+  ): PendingRead {
+    const read: PendingRead = {
+      correlationId: this.#pending.next,
+      freshness,
+      query,
+      recipient,
+      deadlineMs,
+      onAnswer,
+      link: undefined,
+      tried: noLinks,
+      switchesLeft: allowedSwitches(recipient, freshness),
+      overloaded: undefined,
+      ...noTimer,
+    };
+    this.#pending.add(read.correlationId, read);
+    this.#wheel.set(read, deadlineMs);
+    return read;
+  }
+
+  /** The probe has the list's freshness, so a process that does not reach the list's position counts as stopped. */
+  #addProbe(nowMs: number, list: PendingRead, link: number): PendingRead {
+    return this.#add(
+      { kind: "position" },
+      list.freshness,
+      link,
+      nowMs + queryLimits.slowAfterMs,
+      ({ kind }) => {
+        if (kind === "rows" || list.link !== link) return;
+        this.#avoidedUntil.set(link, stopped);
+        this.#moveOn(list, link);
+      },
+    );
+  }
+
+  /**
+   * Which links to replicas are open, and which of them leads. Reads whose link is closed, or whose leader
+   * was deposed, are sent again.
+   */
+  linksChanged(links: readonly number[], leader: number | undefined): void {
+    this.#replicas.links = links;
+    this.#followers.links = links.filter((link) => link !== leader);
+    this.#leader.links = leader === undefined ? noLinks : [leader];
+    this.#redirect();
+  }
+
+  /** Which links to catalogs are open. Reads whose link is closed are sent again. */
+  catalogsChanged(catalogs: readonly number[]): void {
+    this.#catalogs.links = catalogs;
+    this.#redirect();
+  }
+
+  #redirect(): void {
+    const open = [...this.#replicas.links, ...this.#catalogs.links];
+    this.#outgoing = [];
+    const gone: PendingRead[] = [];
+    for (const link of this.#avoidedUntil.keys()) if (!open.includes(link)) this.#avoidedUntil.delete(link);
+    for (const read of this.#pending.values()) {
+      const { link, recipient } = read;
+      if (link !== undefined && (recipient === "leader" ? this.#leader.links : open).includes(link)) continue;
+      if (typeof recipient === "number" && !open.includes(recipient)) gone.push(read);
+      else this.#sendAgain(read);
+    }
+    // The callbacks may send new reads at once.
+    for (const read of gone) this.#fail(read);
+  }
+
+  /** Sends one frame per link, or several if there are many reads. Reads without a link wait until there is one. */
+  flush(nowMs: number, send: SendReadRequests): void {
+    const outgoing = this.#outgoing;
+    if (outgoing.length === 0) return;
+    this.#outgoing = [];
+    const frames = new Map<number, PendingRead[]>();
+    for (const read of outgoing) {
+      if (this.#pending.get(read.correlationId) !== read || read.link !== undefined) continue;
+      const link = this.#chooseLink(nowMs, read);
+      if (link === undefined) {
+        if (read.overloaded !== undefined) this.#fail(read);
+        else if (read.tried.length > 0) this.#retryLater(nowMs, read);
+        continue;
+      }
+      read.link = link;
+      if (read.switchesLeft > 0) this.#schedule(read, nowMs + queryLimits.slowAfterMs);
+      const frame = frames.get(link) ?? [];
+      if (frame.length === 0) frames.set(link, frame);
+      // The probe is answered first. So a list that is refused before its probe has failed met an overloaded process.
+      if (read.recipient === "list") frame.push(Object.assign(this.#addProbe(nowMs, read, link), { link }));
+      if (frame.push(read) >= queryLimits.requestsPerFrame) {
+        frames.delete(link);
+        this.#sendFrame(nowMs, link, frame, send);
+      }
+    }
+    for (const [link, frame] of frames) this.#sendFrame(nowMs, link, frame, send);
+  }
+
+  #sendFrame(nowMs: number, link: number, frame: readonly PendingRead[], send: SendReadRequests): void {
+    if (send(link, frame)) return;
+    for (const read of frame) {
+      if (typeof read.recipient === "number") this.#fail(read);
+      else if (read.link === link) this.#retryLater(nowMs, read);
+    }
+  }
+
+  #route({ recipient, query, freshness, switchesLeft, overloaded }: PendingRead): readonly Group[] {
+    if (recipient === "leader") return [this.#leader];
+    if (recipient === "catalog") return [this.#catalogs, this.#replicas];
+    if (recipient === "replica") {
+      // A replica that has not reached the position may be partitioned, or still be copying the state. No
+      // replica is ahead of the leader.
+      const hasSwitched = freshness.kind === "at-least" && switchesLeft === 0;
+      return hasSwitched ? [this.#leader, this.#replicas] : [this.#replicas];
+    }
+    if (overloaded !== undefined) return [overloaded];
+    const isOfItems = query.kind === "items" || query.kind === "ranked-items";
+    return isOfItems ? [this.#catalogs, this.#followers, this.#leader] : [this.#followers, this.#leader];
+  }
+
+  /** The first link of the route that the read has not tried. If all are avoided, the one that is due back first. */
+  #chooseLink(nowMs: number, read: PendingRead): number | undefined {
+    const { recipient, tried, overloaded } = read;
+    if (typeof recipient === "number") return recipient;
+    let best: { readonly link: number; readonly untilMs: number } | undefined;
+    for (const group of this.#route(read)) {
+      const { links, turn } = group;
+      for (let at = turn; at < turn + links.length; at++) {
+        const link = links[at % links.length] as number;
+        if (tried.includes(link)) continue;
+        const untilMs = this.#avoidedUntil.get(link) ?? nowMs;
+        // Lists avoid only stopped processes. Otherwise busy followers would pass their lists on to the leader.
+        if (recipient === "list" ? untilMs !== stopped : untilMs <= nowMs) {
+          group.turn = (at + 1) % links.length;
+          return link;
+        }
+        if (best === undefined || untilMs < best.untilMs) best = { link, untilMs };
+      }
+      group.turn++;
+    }
+    return overloaded === undefined ? best?.link : undefined;
+  }
+
+  answer(nowMs: number, link: number, answer: ReadReply): void {
+    this.#avoidedUntil.delete(link);
+    const read = this.#pending.get(answer.correlationId);
+    if (read === undefined) return;
+    // Rows are an answer, whoever sends them. A failure counts only for the attempt that it is about.
+    if (answer.kind === "rows") this.#complete(read, answer, this.#catalogs.links.includes(link));
+    else if (read.link === link) this.#refused(nowMs, read, link);
+  }
+
+  #refused(nowMs: number, read: PendingRead, link: number): void {
+    const { recipient } = read;
+    if (typeof recipient === "number") return this.#fail(read);
+    if (recipient === "list") read.overloaded ??= this.#route(read).find(({ links }) => links.includes(link));
+    else if (recipient !== "leader") this.#avoidedUntil.set(link, nowMs + queryLimits.avoidMs);
+    return read.switchesLeft > 0 ? this.#moveOn(read, link) : this.#retryLater(nowMs, read);
+  }
+
+  tick(nowMs: number): void {
+    for (const read of this.#wheel.takeDue(nowMs)) {
+      if (read.deadlineMs <= nowMs) this.#fail(read);
+      else if (read.link === undefined) this.#sendAgain(read);
+      else this.#unanswered(nowMs, read, read.link);
+    }
+  }
+
+  /** A process that is stopped, or does not reach a position, must not delay a read that another can answer. */
+  #unanswered(nowMs: number, read: PendingRead, link: number): void {
+    if (read.recipient === "list") {
+      this.#outgoing.push(this.#addProbe(nowMs, read, link));
+      this.#schedule(read, nowMs + queryLimits.slowAfterMs);
+      return;
+    }
+    if (this.#avoidedUntil.get(link) !== stopped) this.#avoidedUntil.set(link, silent);
+    const isOther = (other: number): boolean => other !== link && !read.tried.includes(other);
+    if (this.#route(read).some(({ links }) => links.some(isOther))) this.#moveOn(read, link);
+    else this.#wheel.set(read, read.deadlineMs);
+  }
+
+  #moveOn(read: PendingRead, from: number): void {
+    read.tried = [...read.tried, from];
+    read.switchesLeft--;
+    this.#sendAgain(read);
+  }
+
+  #sendAgain(read: PendingRead): void {
+    read.link = undefined;
+    this.#wheel.set(read, read.deadlineMs);
+    this.#outgoing.push(read);
+  }
+
+  #retryLater(nowMs: number, read: PendingRead): void {
+    read.link = undefined;
+    read.tried = noLinks;
+    this.#schedule(read, nowMs + queryLimits.retryMs);
+  }
+
+  #schedule(read: PendingRead, atMs: number): void {
+    this.#wheel.set(read, Math.min(atMs, read.deadlineMs));
+  }
+
+  #fail(read: PendingRead): void {
+    this.#complete(read, { kind: "failed", code: "unavailable" }, false);
+  }
+
+  #complete(read: PendingRead, found: ReadResult, fromCatalog: boolean): void {
+    read.link = undefined;
+    this.#pending.delete(read.correlationId);
+    this.#wheel.clear(read);
+    read.onAnswer(found, fromCatalog);
+  }
+}

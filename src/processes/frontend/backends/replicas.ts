@@ -1,0 +1,470 @@
+/**
+ * The front-end's connections to the order replicas, one to each. This class knows which replica leads, and
+ * passes frames between the connections, the outbox and the dispatcher of reads. Everything that requests
+ * send in one turn of the event loop leaves as one frame per replica. Catalogs answer reads too, and are
+ * asked by the same dispatcher. Frames about the lease are passed on to its holder.
+ */
+
+import { clockTimes } from "../../../api/http/exchange/limits.ts";
+import { latestRules } from "../../../app/schema.ts";
+import { type ByteReader, DecodeError } from "../../../lib/bytes.ts";
+import type { ServiceAddress } from "../../../lib/net/address.ts";
+import type { Outgoing } from "../../../lib/net/frame.ts";
+import { RestingTimer } from "../../../lib/net/resting-timer.ts";
+import type { Position } from "../../../lib/units.ts";
+import type { ItemReference } from "../../../market/items/item-reference.ts";
+import type { ItemRow } from "../../../market/tables/rows.ts";
+import type { Hello } from "../../../protocol/hello.ts";
+import type { ClaimsEnd, Invalidation, LeaseGrant } from "../../../protocol/lease.ts";
+import type { FrontendConfig, ProcessEvent } from "../../../protocol/process.ts";
+import type { Freshness, Query, ReadRequest } from "../../../protocol/reads/read-request.ts";
+import { inFirstProtocol, isUnderstood, readRequests } from "../../../protocol/reads/read-request.ts";
+import { orderTimes } from "../../../protocol/request-deadlines.ts";
+import type { GateNotice } from "../../../protocol/service.ts";
+import {
+  type LeadershipNotice,
+  latestProtocol,
+  newerGate,
+  openGate,
+  protocolSince,
+  type ReadReply,
+  type RulesNotice,
+  serviceFrames,
+} from "../../../protocol/service.ts";
+import { readItemRows } from "./decoding.ts";
+import { Links, type Peer } from "./links.ts";
+import { type Admission, Outbox, type PendingSubmission, type Settlement } from "./outbox.ts";
+import { type ListQuery, type OnAnswer, ReadDispatcher, type Recipient } from "./read-dispatcher.ts";
+import { SilenceWatch, silenceTimes } from "./silence.ts";
+
+/** Called with the settlement of a submission. */
+export type OnSettled = (settlement: Settlement<OnSettled>, nowMs: number) => void;
+
+interface Replica extends Peer {
+  notice: LeadershipNotice | undefined;
+}
+
+function replicaAt(address: ServiceAddress): Replica & { link: number } {
+  return { address, link: 0, notice: undefined };
+}
+
+export interface KnownLeader {
+  readonly link: number;
+  readonly replica: number;
+  readonly term: number;
+}
+
+/** Of the replicas that say that they lead, the one with the highest term. */
+function chooseLeader(replicas: readonly Replica[]): KnownLeader | undefined {
+  let leader: KnownLeader | undefined;
+  for (const { link, address, notice } of replicas) {
+    if (notice?.leading === true && (leader === undefined || notice.term > leader.term))
+      leader = { link, replica: address.id, term: notice.term };
+  }
+  return leader;
+}
+
+/** Holds a lease of the leader, and gets all frames about it. Times are fresh readings of the clock. */
+export interface LeaseHolder {
+  leaderChanged(leader: KnownLeader | undefined): void;
+  granted(nowMs: number, link: number, grant: LeaseGrant): void;
+  recalled(nowMs: number, link: number, session: number): void;
+  invalidated(nowMs: number, link: number, invalidation: Invalidation): void;
+  /** Submissions that name these items are about to be sent on this link. */
+  claim(nowMs: number, link: number, items: readonly ItemReference[]): void;
+  covered(nowMs: number, link: number, invalidation: Invalidation): void;
+  claimsEnded(nowMs: number, link: number, end: ClaimsEnd): void;
+  changed(nowMs: number, link: number, at: Position, rows: readonly ItemRow[]): void;
+  tick(nowMs: number): void;
+}
+
+export interface ReplicasHost {
+  /** Monotonic milliseconds. */
+  now(): number;
+  emit(event: ProcessEvent): void;
+  readonly leaseHolder: LeaseHolder;
+  /** Called just before queued messages are sent: the last chance to add more. */
+  beforeFlush(): void;
+  /** Called on every tick of the one timer, after deadlines were checked. */
+  afterTick(nowMs: number): void;
+  /** For how long the host needs no tick, unless something is sent meanwhile. */
+  restMs(nowMs: number): number;
+}
+
+export class Replicas {
+  readonly #host: ReplicasHost;
+  readonly #links: Links<Replica>;
+  readonly #catalogs: Links<Peer>;
+  readonly #outbox: Outbox<OnSettled>;
+  readonly #reads = new ReadDispatcher();
+  readonly #silence: SilenceWatch;
+  readonly #timer: RestingTimer;
+  #lastLink = 0;
+  #leader: KnownLeader | undefined;
+  /** When a leader was last known. */
+  #lastLeaderMs: number;
+  #flushScheduled = false;
+  /** The items that were named by submissions since the last flush. */
+  #toClaim: ItemReference[] = [];
+  #resendsReported = 0;
+  #rules: RulesNotice | undefined;
+  #hasWork = false;
+  #hasParts = false;
+  #gate = openGate;
+  /** Callers that wait for the rules. */
+  #awaitingRules: (() => void)[] = [];
+
+  constructor(
+    config: Pick<FrontendConfig, "orders" | "catalogs" | "cluster" | "name">,
+    incarnation: number,
+    host: ReplicasHost,
+  ) {
+    this.#host = host;
+    this.#lastLeaderMs = host.now();
+    this.#outbox = new Outbox(this.#lastLeaderMs);
+    const { cluster, name } = config;
+    const hello: Hello = { cluster, role: "frontend", name, id: latestRules, incarnation };
+    const nextLink = (): number => ++this.#lastLink;
+    this.#links = new Links<Replica>(config.orders.map(replicaAt), hello, {
+      nextLink,
+      opened: ({ address }) => host.emit({ kind: "peer-connected", peer: address.name }),
+      frame: (replica, kind, body) => this.#frameReceived(replica, kind, body),
+      closed: (replica, link) => this.#linkClosed(replica, link),
+    });
+    const catalogs = config.catalogs.map((address) => ({ address, link: 0 }));
+    this.#catalogs = new Links<Peer>(catalogs, hello, {
+      nextLink,
+      opened: ({ address }) => this.#catalogsChanged("peer-connected", address),
+      frame: ({ link }, kind, body) => {
+        if (kind !== serviceFrames.readReplies.kind)
+          throw new DecodeError(`a frame of kind ${kind} from a catalog`);
+        this.#repliesReceived(host.now(), link, serviceFrames.readReplies.read(body));
+      },
+      closed: ({ address }) => this.#catalogsChanged("peer-lost", address),
+    });
+    this.#silence = new SilenceWatch(this.#lastLeaderMs, {
+      // Any answer will do, even that the replica cannot answer now.
+      ask: (link) =>
+        this.#reads.ask(
+          { kind: "position" },
+          { kind: "stale" },
+          link,
+          host.now() + silenceTimes.giveUpAfterMs,
+          () => {},
+        ),
+      giveUp: (link) => this.#links.reset(link),
+    });
+    this.#timer = new RestingTimer(clockTimes.tickMs, {
+      tick: () => this.#tick(),
+      restMs: () => (this.#isBusy ? 0 : host.restMs(host.now())),
+    });
+  }
+
+  /** The current leader, if one is known. */
+  get leader(): (KnownLeader & { readonly address: ServiceAddress }) | undefined {
+    const leader = this.#leader;
+    const replica = leader && this.#links.peer(leader.link);
+    return leader && replica && { ...leader, address: replica.address };
+  }
+
+  /** Whether the leader has said that it commits nothing at present. */
+  get isLeaderStalled(): boolean {
+    return this.#links.peer(this.#leader?.link ?? 0)?.notice?.stalled === true;
+  }
+
+  /** The ids of the replicas that are connected, and have sent something. */
+  get reached(): readonly number[] {
+    return this.#links.peers.flatMap(({ address, notice }) => (notice === undefined ? [] : address.id));
+  }
+
+  /** Milliseconds since a leader was last known. 0 while one is known. */
+  get leaderlessMs(): number {
+    return this.#leader === undefined ? this.#host.now() - this.#lastLeaderMs : 0;
+  }
+
+  /** The market's rules, as its leader reported them. Undefined until a leader has. */
+  get rules(): RulesNotice | undefined {
+    return this.#rules;
+  }
+
+  /** Whether all replicas that are connected, and have sent something, know this version of the protocol. */
+  understand(protocol: number): boolean {
+    return this.#links.peers.every(
+      ({ notice }) => notice === undefined || (notice.protocol ?? 1) >= protocol,
+    );
+  }
+
+  /** Who is served, by the newest notice of any replica. */
+  get gate(): GateNotice {
+    return this.#gate;
+  }
+
+  /** Whether lines can have several parts, as the leader last reported. */
+  get hasParts(): boolean {
+    return this.#hasParts;
+  }
+
+  /** Whether a feature has work for front-ends without any request, as its leader last reported. */
+  get hasWork(): boolean {
+    return this.#hasWork;
+  }
+
+  /**
+   * Calls `then` when the market's rules are known, usually at once. Also calls it when no leader has been
+   * known for so long that new orders are refused.
+   */
+  whenRulesKnown(then: () => void): void {
+    if (this.#rules !== undefined || this.leaderlessMs >= orderTimes.leaderlessMs) then();
+    else this.#awaitingRules.push(then);
+  }
+
+  #notifyAwaitingRules(): void {
+    const awaiting = this.#awaitingRules;
+    if (awaiting.length === 0) return;
+    this.#awaitingRules = [];
+    for (const then of awaiting) this.whenRulesKnown(then);
+  }
+
+  get pendingOrders(): number {
+    return this.#outbox.size;
+  }
+
+  get pendingReads(): number {
+    return this.#reads.size;
+  }
+
+  get resends(): number {
+    return this.#outbox.resends;
+  }
+
+  get connected(): number {
+    return this.#links.size;
+  }
+
+  get connectedCatalogs(): number {
+    return this.#catalogs.size;
+  }
+
+  admission(nowMs: number, orders: number): Admission {
+    return this.#outbox.admission(nowMs, orders);
+  }
+
+  /**
+   * The caller has checked `admission`. `settled` is called exactly once, by the deadline at the latest. `toClaim`: the
+   * items that the command changes, if it names them all. They are claimed with its first attempt only.
+   */
+  submit(nowMs: number, command: Uint8Array, settled: OnSettled, toClaim?: readonly ItemReference[]): void {
+    if (toClaim !== undefined) this.#toClaim.push(...toClaim);
+    this.#outbox.submit(nowMs, command, settled);
+    this.#scheduleFlush();
+  }
+
+  /** `onAnswer` is called exactly once, by the deadline at the latest. */
+  ask(
+    query: Query,
+    freshness: Freshness,
+    recipient: Recipient,
+    deadlineMs: number,
+    onAnswer: OnAnswer,
+  ): void {
+    this.#reads.ask(query, freshness, recipient, deadlineMs, onAnswer);
+    this.#scheduleFlush();
+  }
+
+  /** The same for a list, which is more work and has a route of its own. */
+  askList(query: ListQuery, freshness: Freshness, deadlineMs: number, onAnswer: OnAnswer): void {
+    this.ask(query, freshness, "list", deadlineMs, onAnswer);
+  }
+
+  /**
+   * Sends a frame about the lease to the replica on this link. Returns false, and sends nothing, if the link
+   * is closed.
+   */
+  send<T>(link: number, frame: Outgoing<T>, value: T): boolean {
+    return this.#links.send(link, frame, value);
+  }
+
+  /**
+   * These are the order replicas from now on. What was sent to a replica that was removed is sent again to
+   * others.
+   */
+  replicasChanged(orders: readonly ServiceAddress[]): void {
+    this.#links.update(orders, replicaAt);
+  }
+
+  /** Requests a flush soon, before which `beforeFlush` is called. Several requests share one flush. */
+  requestFlush(): void {
+    this.#scheduleFlush();
+  }
+
+  close(): void {
+    this.#timer.close();
+    this.#links.close();
+    this.#catalogs.close();
+  }
+
+  /**
+   * A frame that cannot be decoded closes the connection, before any of it is used. The contents of a frame
+   * are not decoded here, except for pushed rows: the caller that asked decides what a damaged reply or row
+   * means for its client, and does not throw.
+   */
+  #frameReceived(replica: Replica, kind: number, body: ByteReader): void {
+    const nowMs = this.#host.now();
+    const { leaseHolder } = this.#host;
+    this.#silence.heard(replica.link);
+    switch (kind) {
+      case serviceFrames.outcomes.kind:
+        for (const result of serviceFrames.outcomes.read(body)) {
+          const settlement = this.#outbox.result(nowMs, replica.link, result);
+          settlement?.pending.request(settlement, nowMs);
+        }
+        return;
+      case serviceFrames.readReplies.kind:
+        this.#repliesReceived(nowMs, replica.link, serviceFrames.readReplies.read(body));
+        return;
+      case serviceFrames.leadership.kind:
+        replica.notice = serviceFrames.leadership.read(body);
+        this.#rulesReceived(replica, replica.notice);
+        this.#leadershipChanged(nowMs);
+        this.#notifyAwaitingRules();
+        return;
+      case serviceFrames.leaseGrant.kind:
+        leaseHolder.granted(nowMs, replica.link, serviceFrames.leaseGrant.read(body));
+        return;
+      case serviceFrames.leaseRecall.kind:
+        leaseHolder.recalled(nowMs, replica.link, serviceFrames.leaseRecall.read(body).session);
+        return;
+      case serviceFrames.invalidation.kind:
+        leaseHolder.invalidated(nowMs, replica.link, serviceFrames.invalidation.read(body));
+        return;
+      case serviceFrames.coveredInvalidation.kind:
+        leaseHolder.covered(nowMs, replica.link, serviceFrames.coveredInvalidation.read(body));
+        return;
+      case serviceFrames.claimsEnd.kind:
+        leaseHolder.claimsEnded(nowMs, replica.link, serviceFrames.claimsEnd.read(body));
+        return;
+      case serviceFrames.change.kind: {
+        const { position, rows } = serviceFrames.change.read(body);
+        leaseHolder.changed(nowMs, replica.link, position, readItemRows(rows));
+        return;
+      }
+      default:
+        throw new DecodeError(`a frame of kind ${kind} from an order replica`);
+    }
+  }
+
+  #catalogsChanged(kind: "peer-connected" | "peer-lost", { name }: ServiceAddress): void {
+    this.#host.emit({ kind, peer: name });
+    const links = this.#catalogs.peers.map(({ link }) => link).filter((link) => link !== 0);
+    this.#reads.catalogsChanged(links);
+    this.#flush();
+  }
+
+  #repliesReceived(nowMs: number, link: number, replies: readonly ReadReply[]): void {
+    for (const reply of replies) this.#reads.answer(nowMs, link, reply);
+    if (this.#reads.hasOutgoing) this.#scheduleFlush();
+  }
+
+  #rulesReceived({ link }: Replica, { leading, rules, hasWork, gate, hasParts }: LeadershipNotice): void {
+    this.#gate = newerGate(this.#gate, gate);
+    if (leading) {
+      this.#rules = rules ?? { version: 1, earlierKeys: false };
+      this.#hasWork = hasWork === true;
+      this.#hasParts = hasParts === true;
+    }
+    if (rules === undefined) return;
+    this.#links.send(link, serviceFrames.knownRules, latestRules);
+  }
+
+  #linkClosed(replica: Replica, link: number): void {
+    const nowMs = this.#host.now();
+    replica.notice = undefined;
+    this.#silence.heard(link);
+    this.#outbox.linkLost(nowMs, link);
+    this.#host.emit({ kind: "peer-lost", peer: replica.address.name });
+    this.#leadershipChanged(nowMs);
+  }
+
+  #leadershipChanged(nowMs: number): void {
+    const before = this.#leader;
+    // A replica that has sent nothing yet may be stopped: its operating system accepts connections all the
+    // same.
+    const heard = this.#links.peers.filter(({ link, notice }) => link !== 0 && notice !== undefined);
+    const leader = chooseLeader(heard);
+    if (before !== undefined) this.#lastLeaderMs = nowMs;
+    this.#leader = leader;
+    this.#outbox.leaderChanged(nowMs, leader);
+    const links = heard.map(({ link }) => link);
+    this.#reads.linksChanged(links, leader?.link);
+    this.#host.leaseHolder.leaderChanged(leader);
+    this.#timer.wake();
+    if (leader?.replica !== before?.replica || leader?.term !== before?.term)
+      this.#host.emit({
+        kind: "leader-seen",
+        leader: leader?.replica ?? null,
+        term: leader?.term ?? before?.term ?? 0,
+      });
+    this.#flush();
+  }
+
+  /** Whether a deadline or a retry may be due soon. */
+  get #isBusy(): boolean {
+    return this.#leader === undefined || this.#outbox.size + this.#reads.size > 0;
+  }
+
+  #tick(): void {
+    const nowMs = this.#host.now();
+    this.#host.leaseHolder.tick(nowMs);
+    this.#silence.tick(nowMs, this.#links.peers);
+    this.#notifyAwaitingRules();
+    for (const settlement of this.#outbox.tick(nowMs)) settlement.pending.request(settlement, nowMs);
+    this.#reads.tick(nowMs);
+    this.#flush();
+    const resends = this.#outbox.resends;
+    if (resends !== this.#resendsReported) {
+      this.#host.emit({ kind: "orders-resent", count: resends - this.#resendsReported });
+      this.#resendsReported = resends;
+    }
+    this.#host.afterTick(nowMs);
+  }
+
+  #scheduleFlush(): void {
+    if (this.#flushScheduled) return;
+    this.#flushScheduled = true;
+    this.#timer.wake();
+    setImmediate(() => {
+      this.#flushScheduled = false;
+      this.#flush();
+    });
+  }
+
+  #flush(): void {
+    this.#host.beforeFlush();
+    const nowMs = this.#host.now();
+    if (this.#toClaim.length > 0) this.#claim(nowMs);
+    if (this.#outbox.hasOutgoing) this.#outbox.flush(nowMs, this.#sendSubmissions);
+    if (this.#reads.hasOutgoing) this.#reads.flush(nowMs, this.#sendReadRequests);
+  }
+
+  #claim(nowMs: number): void {
+    const items = this.#toClaim;
+    this.#toClaim = [];
+    const link = this.#leader?.link ?? 0;
+    const protocol = this.#links.peer(link)?.notice?.protocol ?? 1;
+    if (protocol >= protocolSince.claims) this.#host.leaseHolder.claim(nowMs, link, items);
+  }
+
+  readonly #sendSubmissions = (link: number, submissions: readonly PendingSubmission<OnSettled>[]): boolean =>
+    this.#links.send(link, serviceFrames.submissions, submissions);
+
+  readonly #sendReadRequests = (link: number, requests: readonly ReadRequest[]): boolean => {
+    const replica = this.#links.peer(link);
+    if (replica === undefined) return this.#catalogs.send(link, readRequests, requests);
+    const protocol = replica.notice?.protocol ?? 1;
+    // An older replica may have connected since a read began. It would close the connection, so the read must time out.
+    const known =
+      protocol < latestProtocol ? requests.filter((request) => isUnderstood(request, protocol)) : requests;
+    const understood = protocol < protocolSince.readDeadlines ? known.map(inFirstProtocol) : known;
+    return this.#links.send(link, readRequests, understood);
+  };
+}

@@ -1,0 +1,117 @@
+/** Reads under a lease while claims are open. The test plays the leader's part in claims. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { itemId, logIndex, position } from "../../../lib/units.ts";
+import type { ItemReference } from "../../../market/items/item-reference.ts";
+import { claimLimits } from "../../../protocol/lease.ts";
+import { leaseTimes } from "../../../replication/raft/lease-times.ts";
+import { LeaseWorld, type Read } from "./leased-reads.test-support.ts";
+import type { CacheableRead } from "./reply-cache.ts";
+
+const link = 1;
+const item = (id: number) => ({ kind: "id", id: itemId(id) }) as const;
+const page: CacheableRead = { kind: "page", topic: undefined };
+
+/** A world in which the lease is held and these replies are cached. */
+function warm(...cached: readonly CacheableRead[]) {
+  const world = new LeaseWorld(8);
+  world.tick();
+  world.deliver(false);
+  world.deliver(true);
+  for (const cacheable of cached) {
+    world.read(cacheable);
+    world.answer(0, 0, false);
+  }
+  const { reads } = world;
+  return {
+    world,
+    claim: (...items: readonly ItemReference[]) => reads.claim(world.nowMs, link, items),
+    cover: (id: number) => {
+      const scope = { kind: "items", items: [itemId(id)] } as const;
+      reads.covered(world.nowMs, link, { index: logIndex(1), position: position(7), scope });
+    },
+    end: (through: number) => reads.claimsEnded(world.nowMs, link, { session: 1, through }),
+    /** The list gets the position that the read may use, or "unleased". */
+    readPastCache: () => {
+      const told: (number | string)[] = [];
+      reads.whenCurrent(
+        world.nowMs,
+        (at) => told.push(at),
+        () => told.push("unleased"),
+      );
+      return told;
+    },
+  };
+}
+
+test("a claim by id or by name holds back the item and its page, and no other item", () => {
+  for (const reference of [item(2), { kind: "name", name: "ITEM2" } as const]) {
+    const { world, claim, end } = warm(item(1), item(2), page);
+    claim(item(9));
+    assert.equal(world.read(page)?.answered, "shown");
+    claim(reference);
+    const reads: readonly (Read | undefined)[] = [item(1), item(2), page].map((cacheable) =>
+      world.read(cacheable),
+    );
+    const answers = () => reads.map((read) => read?.answered);
+    end(1);
+    assert.deepEqual(answers(), ["shown", "no", "no"]);
+    end(2);
+    assert.deepEqual([world.pending, ...answers()], [0, "shown", "shown", "shown"]);
+  }
+});
+
+test("a miss is requested at once, and waits only if its row turns out to be claimed", () => {
+  const { world, claim, end } = warm();
+  claim({ kind: "name", name: "Item2" });
+  const [other, claimed] = [world.read(item(1)), world.read(item(2))];
+  world.answer(0, 0, false);
+  world.answer(0, 0, false);
+  const refilled = world.read(item(2));
+  assert.deepEqual([other?.answered, claimed?.answered, refilled?.answered], ["shown", "no", "no"]);
+  end(1);
+  assert.deepEqual([claimed?.answered, refilled?.answered], ["shown", "shown"]);
+});
+
+test("a miss does not accept a value that a covered entry has outdated meanwhile", () => {
+  const { world, claim, cover, end } = warm();
+  claim(item(2));
+  const read = world.read(item(2));
+  cover(2);
+  end(1);
+  world.answer(0, 0, false);
+  assert.equal(read?.answered, "no");
+});
+
+test("a read waits for the claims of its start and no later ones, and then includes what they covered", () => {
+  const { world, claim, cover, end, readPastCache } = warm(item(1));
+  claim(item(1));
+  const [cached, uncached] = [world.read(item(1)), readPastCache()];
+  claim(item(1));
+  cover(2);
+  assert.deepEqual([cached?.answered, uncached], ["no", []]);
+  end(1);
+  assert.deepEqual([cached?.answered, uncached, world.reads.waiting], ["shown", [7], 0]);
+});
+
+test("only the session's own leader ends its claims, and their readers go on without a lease when it expires", () => {
+  const { world, claim, readPastCache } = warm(item(1));
+  claim(item(1));
+  const [cached, uncached] = [world.read(item(1)), readPastCache()];
+  world.reads.claimsEnded(0, link + 1, { session: 1, through: 1 });
+  world.reads.claimsEnded(0, link, { session: 2, through: 1 });
+  assert.equal(world.reads.waiting, 2);
+  world.pass(leaseTimes.leaseMs);
+  world.tick();
+  assert.deepEqual([cached?.answered, uncached, world.reads.waiting], ["unleased", ["unleased"], 0]);
+});
+
+test("nothing is claimed for skus, for too many items, on another link, or if the claim cannot be sent", () => {
+  const { world, claim, readPastCache } = warm();
+  claim({ kind: "sku", sku: "A-1" });
+  claim(...Array.from({ length: claimLimits.itemsPerClaim + 1 }, (_, i) => item(i + 1)));
+  world.reads.claim(0, link + 1, [item(1)]);
+  world.takesClaims = false;
+  claim(item(1));
+  assert.deepEqual([world.claims, readPastCache()], [[], [0]]);
+});

@@ -1,0 +1,86 @@
+/**
+ * The open claims of a front-end's session (protocol/lease.ts), and the reads that wait for their end. While a claim is
+ * open, the leader may have committed entries whose invalidations have not arrived.
+ *
+ * The waiting reads need no timer. The leader ends all claims that it has received before it renews the lease, so
+ * within the length of one lease either a claim ends or its session does.
+ */
+import { type ClaimableItem, type ClaimKey, isClaimed } from "../../../market/items/claimed-items.ts";
+
+export interface ClaimWaiter {
+  /** The claim has ended, and so have all earlier ones. */
+  resume(nowMs: number): void;
+  /** The session ended first. */
+  leaseLost(): void;
+}
+
+export class Claims {
+  /** The newest open claim of each key, ascending by that number. */
+  readonly #keys = new Map<ClaimKey, number>();
+  /** By the claim that they wait for. */
+  readonly #waiters = new Map<number, ClaimWaiter[]>();
+  #waiting = 0;
+  /** Never reset, so that no number is reused in a later session. */
+  #last = 0;
+  #endedThrough = 0;
+
+  /** The number for the next claim. */
+  get next(): number {
+    return this.#last + 1;
+  }
+
+  /** The number of the newest open claim. 0: none is open. */
+  get newest(): number {
+    return this.#last > this.#endedThrough ? this.#last : 0;
+  }
+
+  get waiting(): number {
+    return this.#waiting;
+  }
+
+  isOpen(claim: number): boolean {
+    return claim > this.#endedThrough;
+  }
+
+  /** The claim with the number `next` was sent. */
+  add(keys: readonly ClaimKey[]): void {
+    this.#last++;
+    for (const key of keys) {
+      this.#keys.delete(key);
+      this.#keys.set(key, this.#last);
+    }
+  }
+
+  includesAny(items: readonly ClaimableItem[]): boolean {
+    return items.some((item) => isClaimed(this.#keys, item));
+  }
+
+  /** The caller has checked `isOpen`. */
+  wait(claim: number, waiter: ClaimWaiter): void {
+    this.#waiting++;
+    const waiters = this.#waiters.get(claim);
+    if (waiters === undefined) this.#waiters.set(claim, [waiter]);
+    else waiters.push(waiter);
+  }
+
+  /** Ends the claims up to this number, and returns the reads that waited for them. */
+  end(through: number): readonly ClaimWaiter[] {
+    const resumed: ClaimWaiter[] = [];
+    while (this.#endedThrough < Math.min(through, this.#last)) {
+      const claim = ++this.#endedThrough;
+      for (const waiter of this.#waiters.get(claim) ?? []) resumed.push(waiter);
+      this.#waiters.delete(claim);
+    }
+    this.#waiting -= resumed.length;
+    for (const [key, claim] of this.#keys) {
+      if (claim > through) break;
+      this.#keys.delete(key);
+    }
+    return resumed;
+  }
+
+  /** Ends all claims, and returns all waiting reads. */
+  clear(): readonly ClaimWaiter[] {
+    return this.end(this.#last);
+  }
+}

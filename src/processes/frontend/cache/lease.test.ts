@@ -1,0 +1,188 @@
+import assert from "node:assert/strict";
+import { describe, test } from "node:test";
+import fc from "fast-check";
+import { cacheLimits } from "../../../api/http/exchange/limits.ts";
+import { position, term } from "../../../lib/units.ts";
+import type { LeaseGrant } from "../../../protocol/lease.ts";
+import { leaseTimes } from "../../../replication/raft/lease-times.ts";
+import { step } from "../testing/steps.test-support.ts";
+import { Lease } from "./lease.ts";
+
+const { renewEveryMs, leaseMs } = leaseTimes;
+const link = 7;
+
+function grantOf(request: number, session: number, remainingMs: number = leaseMs, inTerm = 1): LeaseGrant {
+  return { request, session, remainingMs, term: term(inTerm), start: position(5) };
+}
+
+/** A lease with a leader, and so many requests at time 0. */
+function requested(requests = 1): Lease {
+  const lease = new Lease();
+  lease.leaderChanged({ link, term: 1 });
+  for (let i = 0; i < requests; i++) assert.ok(lease.request(i * cacheLimits.newSessionEveryMs));
+  return lease;
+}
+
+/** A lease that was requested at 0 and granted at once, as session 3. */
+function held(): Lease {
+  const lease = requested();
+  assert.deepEqual(lease.granted(0, link, grantOf(1, 3)), [{ kind: "began", session: 3, start: 5 }]);
+  return lease;
+}
+
+const ended = (notifyLeader: boolean) => [{ kind: "ended", session: 3, link, notifyLeader }];
+
+describe("a lease", () => {
+  test("is not requested while there is no leader, and not held before it is granted", () => {
+    assert.equal(new Lease().request(0), undefined);
+    const lease = requested();
+    assert.deepEqual([lease.holds(0), lease.session], [false, undefined]);
+  });
+
+  test("counts from when its request was sent, not from when the grant came", () => {
+    const lease = requested(2);
+    const sentMs = cacheLimits.newSessionEveryMs;
+    lease.granted(sentMs + 90, link, grantOf(2, 3, 200));
+    assert.deepEqual([lease.holds(sentMs + 199.999), lease.holds(sentMs + 200)], [true, false]);
+    const late = requested();
+    assert.deepEqual(late.granted(leaseMs, link, grantOf(1, 3)), []);
+    assert.equal(late.session, undefined);
+  });
+
+  test("is renewed regularly in its session, which extends it, and never shortens it", () => {
+    const lease = held();
+    assert.equal(lease.request(renewEveryMs - 1), undefined);
+    assert.deepEqual(lease.request(renewEveryMs), { link, request: { request: 2, session: 3 } });
+    assert.equal(lease.request(renewEveryMs + 1), undefined);
+    assert.deepEqual(lease.granted(renewEveryMs + 5, link, grantOf(2, 3)), []);
+    lease.request(2 * renewEveryMs);
+    lease.granted(2 * renewEveryMs, link, grantOf(3, 3, 1));
+    assert.equal(lease.holds(renewEveryMs + leaseMs - 1), true);
+  });
+
+  test("that has expired is over, once, even if its renewal has arrived meanwhile", () => {
+    const lease = held();
+    lease.request(200);
+    assert.deepEqual(lease.expire(leaseMs - 1), []);
+    assert.deepEqual(lease.granted(leaseMs, link, grantOf(2, 3)), ended(true));
+    assert.deepEqual(lease.expire(leaseMs), []);
+    assert.equal(lease.holds(leaseMs), false);
+    assert.deepEqual(lease.request(leaseMs)?.request, { request: 3, session: 0 });
+  });
+
+  test("ignores grants for requests that were superseded, forgotten or never sent, of another link or an older term", () => {
+    const lease = held();
+    for (const atMs of [50, 100]) lease.request(atMs);
+    lease.granted(110, link, grantOf(3, 3, 10));
+    for (const request of [2, 8]) assert.deepEqual(lease.granted(111, link, grantOf(request, 9)), []);
+    lease.request(150);
+    assert.deepEqual(lease.granted(160, link + 1, grantOf(4, 9)), []);
+    assert.deepEqual(lease.granted(160, link, grantOf(4, 9, leaseMs, 0)), []);
+    assert.equal(lease.session, 3);
+    const forgetful = requested(cacheLimits.requestsRemembered + 1);
+    assert.deepEqual(forgetful.granted(0, link, grantOf(1, 3, 1e6)), []);
+  });
+
+  test("of another session, or under another term, replaces the one that was held", () => {
+    for (const [grant, began] of [
+      [grantOf(2, 4), [{ kind: "began", session: 4, start: 5 }]],
+      [grantOf(2, 3, leaseMs, 2), []],
+    ] as const) {
+      const lease = held();
+      lease.request(50);
+      assert.deepEqual(lease.granted(60, link, grant), [...ended(false), ...began]);
+    }
+  });
+
+  test("ends when another link, another term or nobody leads, and continues if the leader repeats that it leads", () => {
+    for (const leader of [{ link: 8, term: 1 }, { link, term: 2 }, undefined]) {
+      const lease = held();
+      assert.deepEqual(lease.leaderChanged({ link, term: 1 }), []);
+      assert.equal(lease.holds(0), true);
+      assert.deepEqual(lease.leaderChanged(leader), ended(true));
+      assert.equal(lease.holds(0), false);
+      assert.equal(lease.request(0)?.link, leader?.link);
+    }
+  });
+
+  test("is given back when it is recalled, and not requested again at once; once it is stopped, never", () => {
+    const lease = held();
+    lease.request(50);
+    assert.deepEqual(lease.recalled(60, link, 3), ended(false));
+    assert.deepEqual(lease.granted(61, link, grantOf(2, 4)), []);
+    assert.equal(lease.request(60 + leaseMs - 1), undefined);
+    assert.ok(lease.request(60 + leaseMs));
+    const stopped = held();
+    assert.deepEqual(stopped.stop(), ended(true));
+    assert.equal(stopped.request(1_000), undefined);
+    assert.deepEqual(stopped.stop(), []);
+  });
+});
+
+test("in any course of events, a lease never outlasts the grants of its session, and ends once for each beginning", () => {
+  const terms = fc.integer({ min: 1, max: 2 });
+  const sessions = fc.integer({ min: 1, max: 3 });
+  const leaders = fc.record({ link: fc.constantFrom(1, 2), term: terms });
+  const happening = fc.oneof(
+    step("wait", { ms: fc.nat(120) }),
+    step("request"),
+    step("grant", { back: fc.nat(4), session: sessions, term: terms, remainingMs: fc.nat(leaseMs) }),
+    step("leader", { leader: fc.option(leaders, { nil: undefined }) }),
+    step("recall", { session: sessions }),
+  );
+  fc.assert(
+    fc.property(fc.array(happening, { maxLength: 60 }), (course) => {
+      const lease = new Lease();
+      const sentMs = new Map<number, number>();
+      let nowMs = 0;
+      let last = 0;
+      let leader: { readonly link: number; readonly term: number } | undefined;
+      let held: number | undefined;
+      /** Until when the grants of the session that is held are valid. */
+      let validMs = 0;
+      const note = (changes: ReturnType<Lease["expire"]>, untilMs = 0): void => {
+        for (const change of changes) {
+          assert.equal(held, change.kind === "began" ? undefined : change.session);
+          held = change.kind === "began" ? change.session : undefined;
+          if (change.kind === "began") validMs = untilMs;
+        }
+      };
+      for (const now of course) {
+        switch (now.kind) {
+          case "wait":
+            nowMs += now.ms;
+            break;
+          case "request": {
+            note(lease.expire(nowMs));
+            const request = lease.request(nowMs)?.request;
+            if (request === undefined) break;
+            assert.equal(request.session, held ?? 0);
+            last = request.request;
+            sentMs.set(last, nowMs);
+            break;
+          }
+          case "grant": {
+            if (leader === undefined) break;
+            const request = last - now.back;
+            const untilMs = (sentMs.get(request) ?? 0) + now.remainingMs;
+            const before = held;
+            const grant = grantOf(request, now.session, now.remainingMs, now.term);
+            note(lease.granted(nowMs, leader.link, grant), untilMs);
+            if (held === now.session && before === held) validMs = Math.max(validMs, untilMs);
+            break;
+          }
+          case "leader":
+            leader = now.leader;
+            note(lease.leaderChanged(leader));
+            break;
+          case "recall":
+            note(lease.recalled(nowMs, leader?.link ?? 0, now.session));
+            break;
+        }
+        assert.equal(lease.session, held);
+        if (lease.holds(nowMs)) assert.ok(held !== undefined && nowMs < validMs);
+      }
+    }),
+    { numRuns: 1_000 },
+  );
+});

@@ -1,0 +1,176 @@
+/**
+ * The holder's side of a lease (protocol/lease.ts): when to request it, how long a grant is valid, and when it is
+ * over. This class has no socket, timer or clock: times are arguments, in milliseconds of one monotonic
+ * clock.
+ *
+ * The lease counts from when its request was *sent*. The leader counts from when it sent a round that a
+ * majority confirmed, and grants what is left of that when it answers, which is after the request was sent.
+ * So a delay on the way shortens the lease and never extends it.
+ *
+ * The end is strict. Once a reading of the clock is not below `#untilMs`, the session is over for good, even
+ * if the leader has renewed it and the grant is waiting in a socket. So nobody has to prove that nothing
+ * happened in between.
+ */
+
+import { cacheLimits } from "../../../api/http/exchange/limits.ts";
+import { assert } from "../../../lib/assert.ts";
+import type { Position } from "../../../lib/units.ts";
+import type { LeaseGrant, LeaseRequest } from "../../../protocol/lease.ts";
+import { leaseTimes } from "../../../replication/raft/lease-times.ts";
+
+/** The leader's link and term. A link, one established connection, has a number that is never reused. */
+export interface LeaseLeader {
+  readonly link: number;
+  readonly term: number;
+}
+
+/** What the owner of the cache must do after a step of the lease. */
+export type LeaseChange =
+  /**
+   * Drop everything that is cached. `notifyLeader`: the leader does not know that the session ended, and
+   * should be told.
+   */
+  | {
+      readonly kind: "ended";
+      readonly session: number;
+      readonly link: number;
+      readonly notifyLeader: boolean;
+    }
+  /** A session began. What is cached from now on must be at least as new as `start`. */
+  | { readonly kind: "began"; readonly session: number; readonly start: Position };
+
+interface HeldLease {
+  readonly session: number;
+  readonly term: number;
+  readonly link: number;
+}
+
+interface SentRequest {
+  readonly sentMs: number;
+  readonly session: number;
+}
+
+const none: readonly LeaseChange[] = [];
+const never = Number.NEGATIVE_INFINITY;
+
+export class Lease {
+  #leader: LeaseLeader | undefined;
+  #held: HeldLease | undefined;
+  /** The lease is valid while the clock is below this. */
+  #untilMs = never;
+  #nextRequestMs = never;
+  #lastRequest = 0;
+  /** The newest request that was granted. Grants for older requests are ignored. */
+  #lastGranted = 0;
+  /** The requests to the current leader, by number. */
+  readonly #sent = new Map<number, SentRequest>();
+  #stopped = false;
+
+  /** Whether cached replies may be used at this moment. */
+  holds(nowMs: number): boolean {
+    return nowMs < this.#untilMs;
+  }
+
+  /** When the next request is due. */
+  get nextRequestMs(): number {
+    return this.#nextRequestMs;
+  }
+
+  /** The current session, which may have expired since the last check. Undefined: none. */
+  get session(): number | undefined {
+    return this.#held?.session;
+  }
+
+  /** The session that a frame on this link belongs to. The caller has called `expire`. */
+  sessionOf(link: number): number | undefined {
+    return this.#held?.link === link ? this.#held.session : undefined;
+  }
+
+  /**
+   * Another leader, or none. A lost connection is such a change, because nobody leads on its link any more.
+   */
+  leaderChanged(leader: LeaseLeader | undefined): readonly LeaseChange[] {
+    if (leader?.link === this.#leader?.link && leader?.term === this.#leader?.term) return none;
+    if (leader?.link !== this.#leader?.link) this.#sent.clear();
+    this.#leader = leader;
+    this.#nextRequestMs = never;
+    const held = this.#held;
+    // A grant may report a new term before the leadership notice does.
+    if (held === undefined || (held.link === leader?.link && held.term >= leader.term)) return none;
+    return this.#end(true);
+  }
+
+  /** Ends the session if it has expired. To be called with a fresh clock reading before any other step. */
+  expire(nowMs: number): readonly LeaseChange[] {
+    return this.#held === undefined || nowMs < this.#untilMs ? none : this.#end(true);
+  }
+
+  /**
+   * The request that is due, to be sent at once. The caller has called `expire` with the same clock reading.
+   */
+  request(nowMs: number): { readonly link: number; readonly request: LeaseRequest } | undefined {
+    const leader = this.#leader;
+    if (leader === undefined || this.#stopped || nowMs < this.#nextRequestMs) return undefined;
+    const held = this.#held;
+    assert(held === undefined || nowMs < this.#untilMs, "a lapsed lease is not renewed");
+    this.#nextRequestMs =
+      nowMs + (held === undefined ? cacheLimits.newSessionEveryMs : leaseTimes.renewEveryMs);
+    const request = ++this.#lastRequest;
+    const session = held?.session ?? 0;
+    this.#sent.set(request, { sentMs: nowMs, session });
+    this.#sent.delete(request - cacheLimits.requestsRemembered);
+    return { link: leader.link, request: { request, session } };
+  }
+
+  granted(nowMs: number, link: number, grant: LeaseGrant): readonly LeaseChange[] {
+    const lapsed = this.expire(nowMs);
+    const sent = this.#sent.get(grant.request);
+    const leader = this.#leader;
+    if (sent === undefined || leader?.link !== link || this.#stopped) return lapsed;
+    if (grant.request <= this.#lastGranted || grant.term < leader.term) return lapsed;
+    const held = this.#held;
+    if (held !== undefined && grant.term < held.term) return lapsed;
+    this.#lastGranted = grant.request;
+    const untilMs = sent.sentMs + grant.remainingMs;
+    if (held !== undefined && grant.session === held.session && grant.term === held.term) {
+      // Every grant is valid by itself: a shorter one revokes nothing.
+      this.#untilMs = Math.max(this.#untilMs, untilMs);
+      return lapsed;
+    }
+    const ended = held === undefined ? lapsed : this.#end(false);
+    // The leader renewed a session that this holder has given up, or one that cannot exist in its term.
+    if (grant.session === sent.session || nowMs >= untilMs) return ended;
+    this.#held = { session: grant.session, term: grant.term, link };
+    this.#untilMs = untilMs;
+    this.#nextRequestMs = Math.min(this.#nextRequestMs, sent.sentMs + leaseTimes.renewEveryMs);
+    return [...ended, { kind: "began", session: grant.session, start: grant.start }];
+  }
+
+  /**
+   * The leader recalls the session, which must be answered in any case. No lease is requested for a while.
+   */
+  recalled(nowMs: number, link: number, session: number): readonly LeaseChange[] {
+    if (link !== this.#leader?.link) return none;
+    // A grant that is still in flight would begin the session that is being ended.
+    this.#lastGranted = this.#lastRequest;
+    const changes = this.#held?.session === session ? this.#end(false) : none;
+    this.#nextRequestMs = nowMs + leaseTimes.leaseMs;
+    return changes;
+  }
+
+  /** Ends the lease for good. */
+  stop(): readonly LeaseChange[] {
+    this.#stopped = true;
+    return this.#held === undefined ? none : this.#end(true);
+  }
+
+  #end(notifyLeader: boolean): readonly LeaseChange[] {
+    const held = this.#held;
+    assert(held !== undefined, "a session that ends was held");
+    this.#held = undefined;
+    this.#untilMs = never;
+    // A new lease is requested at once.
+    this.#nextRequestMs = never;
+    return [{ kind: "ended", session: held.session, link: held.link, notifyLeader }];
+  }
+}

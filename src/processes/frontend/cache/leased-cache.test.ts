@@ -1,0 +1,338 @@
+/** The leased cache over real sockets: a front-end, a leader that grants leases, and catalogs. */
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { createServer, type Socket } from "node:net";
+import { afterEach, before, describe, test } from "node:test";
+import { present } from "../../../lib/assert.ts";
+import type { FakeReplica } from "../testing/fake-replica.test-support.ts";
+import { type Answer, raw, shareWorld, until, worldFor } from "../testing/fake-world.test-support.ts";
+
+/** Long, so that a busy machine does not end the lease. The tests end it themselves. */
+const leaseMs = 2_000;
+const fish = { name: "FishCo", quantity: 1 };
+
+const cacheOf = ({ headers }: Answer): string | null => headers.get("x-cache");
+const positionOf = ({ headers }: Answer): string | null => headers.get("bazaar-position");
+const timingOf = ({ headers }: Answer): string =>
+  (headers.get("server-timing") ?? "").replace(/;dur=[\d.]+/g, "");
+
+describe("a front-end with a lease", () => {
+  const world = shareWorld({ replicas: 2, catalogs: 2, cache: 8 });
+  let leader: FakeReplica;
+  let other: FakeReplica;
+  before(async () => {
+    [other, leader] = world.replicas as [FakeReplica, FakeReplica];
+    leader.leases.remainingMs = leaseMs;
+    await warmed("/stocks/FishCo");
+  });
+  afterEach(() => {
+    leader.leases.commits = true;
+    leader.leases.pushes = true;
+    other.lags = false;
+  });
+
+  const questions = (): number => leader.questions + other.questions;
+  const catalogQuestions = (): number =>
+    world.catalogs.reduce((sum, catalog) => sum + catalog.questions.length, 0);
+
+  /** Reads until the reply comes from the cache. */
+  async function warmed(path: string): Promise<Answer> {
+    for (let i = 0; i < 2_000; i++) {
+      const answer = await world.get(path);
+      if (cacheOf(answer) === "hit") return answer;
+    }
+    return assert.fail(`${path} is never kept`);
+  }
+
+  /** A change is announced, and not committed until the test says so. */
+  async function announced(change: () => void): Promise<void> {
+    const { acknowledgements } = leader.leases;
+    leader.leases.commits = false;
+    change();
+    await until("its invalidation is carried out", () => leader.leases.acknowledgements > acknowledgements);
+  }
+
+  test("knows a renamed item by its new name only, and by its id", async () => {
+    await warmed("/stocks/MenhirCo");
+    const rename = async (from: string, name: string): Promise<void> => {
+      const headers = { "content-type": "application/json" };
+      const init = { method: "PATCH", headers, body: JSON.stringify({ name }) };
+      assert.equal((await world.get(`/stocks/${from}`, init)).status, 200);
+    };
+    await rename("MenhirCo", "StoneCo");
+    for (const path of ["/stocks/MenhirCo", "/stocks/menhirco"])
+      assert.equal((await world.get(path)).status, 404, path);
+    assert.equal((await warmed("/stocks/StoneCo")).body.data.name, "StoneCo");
+    assert.equal((await warmed("/stocks/3")).body.data.name, "StoneCo");
+    assert.equal((await world.get("/stocks/MenhirCo")).status, 404);
+    await rename("StoneCo", "MenhirCo");
+    assert.equal((await warmed("/stocks/MenhirCo")).body.data.name, "MenhirCo");
+    assert.equal((await world.get("/stocks/StoneCo")).status, 404);
+  });
+
+  test("answers repeated reads from its cache, under every spelling, without asking anyone", async () => {
+    const first = await warmed("/stocks/FishCo");
+    const asked = questions() + catalogQuestions();
+    const spellings = ["FishCo", "1", "%46ishCo", "fishCO"].map((name) => `/stocks/${name}`);
+    for (const path of [...spellings, "/api/stocks/FishCo", "/api/stocks/1"]) {
+      const again = await world.get(path);
+      assert.deepEqual([cacheOf(again), timingOf(again)], ["hit", "frontend"], path);
+      assert.deepEqual([again.body, positionOf(again)], [first.body, positionOf(first)]);
+    }
+    const head = "HEAD /stocks/FishCo HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n";
+    assert.match(await raw(world.port, head), /x-cache: hit.*\r\n\r\n$/is);
+    assert.equal(questions() + catalogQuestions(), asked);
+  });
+
+  test("reports a miss once, and which tier was asked", async () => {
+    const asked = questions();
+    const miss = await world.get("/stocks/BoarCo");
+    assert.deepEqual([cacheOf(miss), timingOf(miss)], ["miss", "frontend, catalog"]);
+    assert.equal(cacheOf(await world.get("/stocks/BoarCo")), "hit");
+    assert.equal(questions(), asked);
+  });
+
+  test("caches the first page, of a topic and of all items, and no other list", async () => {
+    const item = { name: "Topical", priceMinor: 1, quantity: 1, topic: "a topic" };
+    assert.equal((await world.post("/stocks", item)).status, 200);
+    await warmed("/stocks");
+    assert.equal((await warmed("/stocks?topic=a%20topic")).body.list.length, 1);
+    for (const query of ["limit=100", "topic=a+topic"])
+      assert.equal(cacheOf(await world.get(`/stocks?${query}`)), "hit", query);
+    const uncached = [
+      "limit=2",
+      "q=Fish",
+      "after=aTE",
+      "topic=a+topic&q=x",
+      "atLeast=1",
+      "consistency=stale",
+    ];
+    for (const query of uncached) assert.equal(cacheOf(await world.get(`/stocks?${query}`)), "bypass", query);
+    assert.equal((await world.get("/stocks?q=Fish")).body.list.length, 1);
+    assert.equal((await world.get(`/stocks?q=${"x".repeat(129)}`)).status, 400);
+  });
+
+  test("shows an order in every read that begins after the order's reply, and refills what is being read by push", async () => {
+    await warmed("/stocks");
+    const { body } = await warmed("/stocks/FishCo");
+    const asked = catalogQuestions();
+    const placed = await world.post("/orders", { ...fish, quantity: 2 });
+    const read = await world.get("/stocks/FishCo");
+    assert.deepEqual(
+      [read.body.data.quantity, positionOf(read)],
+      [body.data.quantity - 2, positionOf(placed)],
+    );
+    assert.equal(cacheOf(await world.get("/stocks/FishCo")), "hit");
+    assert.equal(catalogQuestions(), asked);
+    const list = await world.get("/stocks");
+    assert.deepEqual([cacheOf(list), list.body.list[0]?.quantity], ["miss", body.data.quantity - 2]);
+  });
+
+  test("delays a read of an item that is being changed, but no other read", async () => {
+    await warmed("/stocks/BoarCo");
+    const { body } = await warmed("/stocks/FishCo");
+    let placing: Promise<Answer> | undefined;
+    await announced(() => {
+      placing = world.post("/orders", fish);
+    });
+    let shown = false;
+    const reading = world.get("/stocks/FishCo").finally(() => {
+      shown = true;
+    });
+    assert.equal(cacheOf(await world.get("/stocks/BoarCo")), "hit");
+    assert.equal(shown, false);
+    leader.leases.commits = true;
+    assert.equal((await placing)?.status, 200);
+    const read = await reading;
+    assert.deepEqual([cacheOf(read), read.body.data.quantity], ["miss", body.data.quantity - 1]);
+  });
+
+  test("asks a catalog when the change is not pushed", async () => {
+    leader.leases.pushes = false;
+    const { body } = await warmed("/stocks/FishCo");
+    assert.equal((await world.post("/orders", fish)).status, 200);
+    const read = await world.get("/stocks/FishCo");
+    assert.deepEqual([cacheOf(read), read.body.data.quantity], ["miss", body.data.quantity - 1]);
+  });
+
+  test("does not cache that an item does not exist, and finds it once it is added, whatever its name", async () => {
+    const name = "Söhne & Fuchs 🦊";
+    const path = `/stocks/${encodeURIComponent(name)}`;
+    for (let i = 0; i < 2; i++) {
+      const none = await world.get(path);
+      assert.deepEqual([none.status, cacheOf(none)], [404, "miss"]);
+    }
+    assert.equal((await world.post("/stocks", { name, priceMinor: 1, quantity: 1 })).status, 200);
+    const miss = await world.get(path);
+    assert.equal(miss.body.data.name, name);
+    assert.deepEqual((await warmed(path)).body, miss.body);
+  });
+
+  test("asks another catalog if one refuses, is silent or is gone, and a replica if all are", async () => {
+    const [first, second] = world.catalogs;
+    assert.ok(first !== undefined && second !== undefined);
+    const read = async (): Promise<void> => {
+      for (let i = 0; i < 4; i++) assert.equal((await world.get("/stocks?limit=3")).status, 200);
+    };
+    first.refusal = "unavailable";
+    await read();
+    first.refusal = undefined;
+    first.silent = true;
+    await read();
+    second.silent = true;
+    const asked = questions();
+    await read();
+    assert.ok(questions() > asked);
+    for (const catalog of world.catalogs) {
+      catalog.silent = false;
+      catalog.disconnect();
+    }
+    await read();
+  });
+
+  test("reports that an order does not exist, usually without a barrier, and even if one replica lags", async () => {
+    // If a replica is slow to answer, the leader is asked, which is allowed.
+    let without = 0;
+    for (let i = 0; i < 100 && without < 4; i++) {
+      const { barriers } = leader;
+      assert.equal((await world.get("/orders/99999")).status, 404);
+      if (leader.barriers === barriers) without++;
+    }
+    assert.equal(without, 4);
+    other.lags = true;
+    const asked = other.questions;
+    let position: string | null = null;
+    for (let i = 0; i < 6; i++) {
+      const none = await world.get("/orders/99999");
+      assert.equal(none.status, 404);
+      position = positionOf(none);
+    }
+    assert.ok(other.questions > asked);
+    for (let i = 0; i < 2; i++)
+      assert.equal((await world.get(`/orders?consistency=stale&atLeast=${position}`)).status, 200);
+  });
+
+  test("repeats without a lease a read whose position was lost with the old leader", async () => {
+    await warmed("/stocks/BoarCo");
+    other.leases.remainingMs = leaseMs;
+    await announced(() => leader.leases.append([undefined], () => assert.fail("it is lost")));
+    const asked = catalogQuestions();
+    const paths = ["/stocks/Nothing", "/stocks?limit=3", "/stocks?q=Fish", "/orders/99999"];
+    const reading = Promise.all(paths.map((path) => world.get(path)));
+    await until("catalogs are asked", () => catalogQuestions() >= asked + 3);
+    leader.leases.forget();
+    leader.lead(4, 1, false);
+    other.lead(4, 1, true);
+    assert.deepEqual(
+      (await reading).map(({ status }) => status),
+      [404, 200, 200, 404],
+    );
+    other.lead(5, 2, false);
+    leader.lead(5, 2, true);
+    await warmed("/stocks/FishCo");
+  });
+
+  test("waits for the position that a client names, without making a catalog wait for it", async () => {
+    // Acknowledgements of answers take positions, too: so several are waited for.
+    const next = Number(positionOf(await world.post("/orders", fish))) + 5;
+    const asked = leader.questions;
+    let isRead = false;
+    const reading = world.get(`/stocks/FishCo?atLeast=${next}`).finally(() => {
+      isRead = true;
+    });
+    await until("the leader is asked", () => leader.questions > asked);
+    while (!isRead) await world.post("/orders", fish);
+    const read = await reading;
+    assert.deepEqual([read.status, cacheOf(read)], [200, "bypass"]);
+    assert.ok(world.market.position >= next);
+    for (const { freshness } of world.catalogs.flatMap((catalog) => catalog.questions))
+      assert.ok(freshness.kind !== "at-least" || freshness.position < next);
+  });
+
+  test("drops everything when its lease expires, and then reads behind a barrier", async () => {
+    await warmed("/stocks/FishCo");
+    const counts = () => present(world.frontend.status().cache, "its counts");
+    const { lapses } = counts();
+    leader.leases.remainingMs = 0;
+    await until("the lease lapses", () => counts().lapses > lapses);
+    assert.equal(counts().entries, 0);
+    assert.ok(world.events.some(({ kind }) => kind === "lease-lapsed"));
+    const read = await world.get("/stocks/FishCo");
+    assert.deepEqual([cacheOf(read), timingOf(read)], ["bypass", "frontend, order, catalog"]);
+    leader.leases.remainingMs = leaseMs;
+    await warmed("/stocks/FishCo");
+  });
+
+  test("gives up its lease when it is recalled, and requests another one later", async () => {
+    const { ended } = leader.leases;
+    leader.leases.recall();
+    await until("the lease is given up", () => leader.leases.ended > ended);
+    assert.equal(cacheOf(await world.get("/stocks/FishCo")), "bypass");
+    await warmed("/stocks/FishCo");
+  });
+
+  test("starts an empty cache under a new leader or over a new connection", async () => {
+    const begun = (replica: FakeReplica, change: () => void): Promise<void> => {
+      const before = replica.leases.begun;
+      change();
+      return until("it grants a lease", () => replica.leases.begun > before);
+    };
+    other.leases.remainingMs = leaseMs;
+    await begun(other, () => {
+      leader.lead(6, 1, false);
+      other.lead(6, 1, true);
+    });
+    await warmed("/stocks/FishCo");
+    await begun(leader, () => {
+      other.lead(7, 2, false);
+      leader.lead(7, 2, true);
+    });
+    await begun(leader, () => leader.disconnect());
+    await warmed("/stocks/FishCo");
+  });
+
+  test("reports in its metrics how the cache was used", async () => {
+    await warmed("/stocks/FishCo");
+    const page = await (await fetch(`${world.url}/metrics`)).text();
+    for (const kind of ["hit", "miss", "bypass"])
+      assert.match(page, new RegExp(`bazaar_cache_reads_total\\{.*cache="${kind}"\\} [1-9]`));
+    assert.match(page, /bazaar_lease_held\{.*\} 1/);
+    const { hits, misses, bypasses, entries } = present(world.frontend.status().cache, "its counts");
+    assert.ok(hits > 0 && misses > 0 && bypasses > 0 && entries > 0 && entries <= 8);
+  });
+});
+
+test("without catalogs a replica answers misses, without a cache no lease is requested, and a stopping front-end gives its up first", async (t) => {
+  for (const cache of [8, 0]) {
+    const world = await worldFor(t, {
+      cache,
+      prepare: ({ leases }) => {
+        leases.remainingMs = leaseMs;
+      },
+    });
+    const { leases } = present(world.replicas[0], "the leader");
+    if (cache > 0) await until("a lease is held", () => leases.begun > 0);
+    const read = await world.get("/stocks/FishCo");
+    assert.deepEqual([read.status, leases.requests > 0], [200, cache > 0]);
+    if (cache === 0) assert.equal(cacheOf(read), "bypass");
+    const { ended } = leases;
+    const stopping = world.frontend.stop();
+    if (cache > 0) await until("the lease is given up", () => leases.ended > ended);
+    await stopping;
+  }
+});
+
+test("a connection that another process accepted is served like any other", async (t) => {
+  const world = await worldFor(t);
+  const accepting = createServer({ pauseOnConnect: true, allowHalfOpen: false });
+  t.after(() => accepting.close());
+  accepting.on("connection", (socket: Socket) => world.frontend.connection?.(socket));
+  accepting.listen(0, "127.0.0.1");
+  await once(accepting, "listening");
+  const address = accepting.address();
+  assert.ok(typeof address === "object" && address !== null);
+  const requests =
+    "GET /stocks/FishCo HTTP/1.1\r\nHost: a\r\n\r\nGET /livez HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n";
+  const answer = await raw(address.port, requests);
+  assert.match(answer, /^HTTP\/1\.1 200 OK[\s\S]*"FishCo"[\s\S]*HTTP\/1\.1 200 OK[\s\S]*live/);
+});

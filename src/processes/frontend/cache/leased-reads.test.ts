@@ -1,0 +1,212 @@
+/**
+ * Reads under a lease, with a leader that follows the protocol. Each frame is delivered when the test says
+ * so.
+ */
+import assert from "node:assert/strict";
+import { describe, test } from "node:test";
+import fc from "fast-check";
+import { cacheLimits } from "../../../api/http/exchange/limits.ts";
+import { itemId } from "../../../lib/units.ts";
+import type { InvalidationScope } from "../../../protocol/lease.ts";
+import { leaseTimes } from "../../../replication/raft/lease-times.ts";
+import { often, step } from "../testing/steps.test-support.ts";
+import { ids, LeaseWorld, type Read } from "./leased-reads.test-support.ts";
+import type { CacheableRead } from "./reply-cache.ts";
+
+const item = (id: number): CacheableRead => ({ kind: "id", id });
+const touching = (...touched: readonly number[]): InvalidationScope => ({
+  kind: "items",
+  items: touched.map(itemId),
+});
+
+/** A world in which the lease is held and item 1 is cached. */
+function warm(): LeaseWorld {
+  const world = new LeaseWorld(8);
+  world.tick();
+  world.deliver(false);
+  world.deliver(true);
+  assert.equal(world.read(item(1))?.answered, "no");
+  world.answer(0, 0, false);
+  assert.equal(world.read(item(1))?.answered, "shown");
+  return world;
+}
+
+const answers = (...reads: readonly (Read | undefined)[]) => reads.map((read) => read?.answered);
+
+describe("a read under a lease", () => {
+  test("of an item that is being changed waits for the leader's push, like all other reads of it", () => {
+    const world = warm();
+    world.append(touching(1), [1]);
+    world.deliver(true);
+    const waiting = [world.read(item(1)), world.read({ kind: "name", name: "ITEM1" })];
+    assert.deepEqual([world.pending, ...answers(...waiting)], [0, "no", "no"]);
+    world.deliver(false);
+    world.commit();
+    world.deliver(true);
+    assert.deepEqual(answers(...waiting, world.read(item(1))), ["shown", "shown", "shown"]);
+  });
+
+  test("of an item that turns out to be unchanged is sent to a catalog, once for all readers", () => {
+    const world = warm();
+    world.append(touching(1), []);
+    world.deliver(true);
+    const waiting = [world.read(item(1)), world.read(item(1))];
+    world.deliver(false);
+    world.commit();
+    world.deliver(true);
+    assert.equal(world.pending, 1);
+    world.answer(0, 0, false);
+    assert.deepEqual(answers(...waiting), ["shown", "shown"]);
+  });
+
+  test("waits for a push only for a limited time", () => {
+    const world = warm();
+    world.append(touching(1), [1]);
+    world.deliver(true);
+    world.read(item(1));
+    world.pass(cacheLimits.pushTimeoutMs - 1);
+    world.tick();
+    assert.equal(world.pending, 0);
+    world.pass(1);
+    world.tick();
+    assert.equal(world.pending, 1);
+  });
+
+  test("that waits when the lease ends continues as a read without a lease", () => {
+    const world = warm();
+    world.append(touching(1), [1]);
+    world.deliver(true);
+    const read = world.read(item(1));
+    world.pass(leaseTimes.leaseMs);
+    world.tick();
+    assert.equal(read?.answered, "unleased");
+    assert.equal(world.reads.cache.entries, 0);
+  });
+
+  test("of what is not cached continues without a lease if that ends before the answer, and only then", () => {
+    for (const isLost of [true, false]) {
+      const world = warm();
+      const unknown = world.read({ kind: "name", name: "nothing" });
+      const called: string[] = [];
+      const answered = world.reads.whileHeld<[string]>(
+        (answer) => called.push(answer),
+        () => called.push("unleased"),
+      );
+      if (isLost) world.lead(true, 1);
+      world.answer(0, 0, false);
+      answered("answered");
+      world.lead(true, 0);
+      assert.deepEqual(
+        [unknown?.answered, ...called],
+        isLost ? ["unleased", "unleased"] : ["shown", "answered"],
+      );
+    }
+  });
+
+  test("fails if its request fails", () => {
+    const world = warm();
+    const read = world.read(item(2));
+    world.answer(0, 0, true);
+    assert.equal(read?.answered, "failed");
+  });
+
+  test("that began before an invalidation accepts an answer that is too old for the cache", () => {
+    const world = warm();
+    world.append(touching(2), [2]);
+    world.deliver(true);
+    world.deliver(false);
+    world.commit();
+    world.deliver(true);
+    world.read(item(2));
+    world.answer(0, 0, false);
+    world.append(touching(3), [3]);
+    const early = world.read(item(3));
+    world.deliver(true);
+    world.answer(0, 0, false);
+    assert.equal(early?.answered, "shown");
+    assert.equal(world.read(item(3))?.answered, "no", "what it was shown is not kept");
+  });
+});
+
+const some = fc.subarray(ids);
+const cacheable = fc.oneof(
+  fc.constantFrom(...ids).map(item),
+  fc.constantFrom(...ids).map((id): CacheableRead => ({ kind: "name", name: `Item${id}` })),
+  fc.constant<CacheableRead>({ kind: "page", topic: undefined }),
+  fc.constant<CacheableRead>({ kind: "name", name: "nothing" }),
+);
+const happening = fc.oneof(
+  often(8, step("deliver", { toHolder: fc.boolean() })),
+  often(3, step("pass", { ms: fc.nat(60) })),
+  often(4, step("tick")),
+  often(
+    4,
+    step("append", {
+      scope: fc.constantFrom("items", "items", "items", "lists", "all"),
+      touched: some,
+      changed: some,
+    }),
+  ),
+  often(5, step("commit")),
+  often(8, step("read", { cacheable })),
+  often(6, step("answer", { pick: fc.nat(5), behind: fc.nat(2), fails: fc.nat(19).map((n) => n === 0) })),
+  often(1, step("lead", { anew: fc.boolean(), lost: fc.nat(2) })),
+  often(1, step("recall")),
+);
+
+test("in any course of events, no read shows less than anyone had been told when it began, or more than is committed", () => {
+  let shown = 0;
+  fc.assert(
+    fc.property(
+      fc.array(happening, { maxLength: 300, size: "max" }),
+      fc.integer({ min: 1, max: 6 }),
+      (course, bound) => {
+        const world = new LeaseWorld(bound);
+        world.tick();
+        world.deliver(false);
+        world.deliver(true);
+        for (const one of course) {
+          switch (one.kind) {
+            case "deliver":
+              world.deliver(one.toHolder);
+              break;
+            case "pass":
+              world.pass(one.ms);
+              break;
+            case "tick":
+              world.tick();
+              break;
+            case "append": {
+              const changed = one.changed.filter((id) => one.scope === "all" || one.touched.includes(id));
+              const items = one.touched.map(itemId);
+              const scope = one.scope === "all" ? { kind: "all" } : { kind: one.scope, items };
+              world.append(scope as InvalidationScope, changed);
+              break;
+            }
+            case "commit":
+              world.commit();
+              break;
+            case "read":
+              world.read(one.cacheable);
+              break;
+            case "answer":
+              world.answer(one.pick, one.behind, one.fails);
+              break;
+            case "lead":
+              world.lead(one.anew, one.lost);
+              break;
+            case "recall":
+              world.recall();
+              break;
+          }
+          assert.ok(world.reads.cache.entries <= bound);
+        }
+        world.lead(true, 0);
+        assert.deepEqual(world.waiting, [], "with the lease over, nobody waits for what it promised");
+        shown += world.shown.length;
+      },
+    ),
+    { numRuns: 500 },
+  );
+  assert.ok(shown > 500, `the courses say something: ${shown} reads were answered`);
+});

@@ -1,0 +1,349 @@
+/**
+ * Reads under a lease: combines the lease, the cache and the waiting readers. It has no socket, timer or
+ * clock, so that a simulator can run it as it is: frames come in as calls, and the host carries out what is
+ * to be done.
+ *
+ * Why its answers are linearizable: let a read begin, and let a clock reading *after* that find the lease
+ * live. Then the leader has committed nothing that this holder has not acknowledged. And an acknowledgement
+ * is sent only after the cache has dropped what the entry changes: **invalidate, then acknowledge**. In the
+ * opposite order there would be a moment in which the entry may be committed, and its order confirmed to a
+ * client, while this cache still answers with the old value. (Both happen in one turn of the event loop, so
+ * that no read can come in between. The order matters all the same: if an error occurs in between, nothing
+ * must have been acknowledged.) So whatever is in the cache at that clock reading is the newest value that
+ * anyone has been told. For everything else, any state at or above the minimum position is new enough,
+ * however long the answer takes and whatever becomes of the lease meanwhile.
+ *
+ * The exception is an entry that this holder's claims cover (claims.ts): it may be committed before its invalidation
+ * arrives. So a read waits until the claims that were open when it began have ended, unless its answer consists of
+ * unclaimed items. It ignores later claims, because the entries that need them were committed after it began.
+ *
+ * When a session ends, the cache is cleared, and all waiting readers are handed back, to be read for without
+ * a lease, whoever was asked for them. What the old leader had appended and not committed may be lost, and a
+ * read that waits for its position may wait for ever.
+ */
+
+import { cacheLimits } from "../../../api/http/exchange/limits.ts";
+import type { Position } from "../../../lib/units.ts";
+import { claimKeys } from "../../../market/items/claimed-items.ts";
+import type { ItemReference } from "../../../market/items/item-reference.ts";
+import type { ItemRow } from "../../../market/tables/rows.ts";
+import type {
+  Acknowledgement,
+  Claim,
+  ClaimsEnd,
+  Invalidation,
+  LeaseGrant,
+  LeaseRequest,
+} from "../../../protocol/lease.ts";
+import { claimLimits } from "../../../protocol/lease.ts";
+import { Claims, type ClaimWaiter } from "./claims.ts";
+import { Lease, type LeaseChange, type LeaseLeader } from "./lease.ts";
+import {
+  type CacheableRead,
+  type CacheKey,
+  type Content,
+  pageKey,
+  ReplyCache,
+  type Slot,
+  type UrlsOf,
+  usesOthers,
+} from "./reply-cache.ts";
+import { type SharedRequest, WaitingReads } from "./waiting-reads.ts";
+
+/** A request to a catalog, or any replica, for a value at or after `minPosition`. */
+export interface CacheFill extends SharedRequest {
+  /** The cache's session when the request was sent. */
+  readonly session: number;
+}
+
+/** Who sent a value: an order replica (the leader by a push, or any on request), or a catalog. */
+export type Source = "order" | "catalog";
+
+export interface LeasedReadsHost<Reader> {
+  sendRequest(link: number, request: LeaseRequest): void;
+  sendAcknowledgement(link: number, acknowledgement: Acknowledgement): void;
+  sendEnd(link: number, session: number): void;
+  /** Returns false, and sends nothing, if the link cannot take more now. */
+  sendClaim(link: number, claim: Claim): boolean;
+  /** Sends a request. `completeFill` must then be called exactly once. */
+  request(fill: CacheFill): void;
+  show(reader: Reader, content: Content, source: Source): void;
+  /** There was no answer by the deadline. */
+  fail(reader: Reader): void;
+  /** The lease ended while the reader waited. It must be read for without one. */
+  leaseLost(reader: Reader): void;
+  /** A session has ended, and the cache was cleared. */
+  sessionEnded(session: number): void;
+}
+
+export interface LeasedReadsOptions {
+  /**
+   * The maximum number of cached replies. 0: nothing is cached, and no lease is requested. Undefined: as many as fit
+   * into `cacheLimits.defaultBytes`.
+   */
+  readonly entries: number | undefined;
+  readonly urlsOf: UrlsOf;
+}
+
+/** A read that could not be answered at once. */
+interface PendingRead<Reader> {
+  readonly reader: Reader;
+  readonly cacheable: CacheableRead;
+  readonly deadlineMs: number;
+  /** The newest claim that was open when it began. 0: none was, or the read has waited for its end. */
+  readonly claim: number;
+}
+
+/** The key for readers of an item that is not known to exist. No topic begins with this character. */
+function unknownItem(cacheable: CacheableRead): CacheKey {
+  return `\0${cacheable.kind === "id" ? cacheable.id : cacheable.kind === "name" ? cacheable.name : ""}`;
+}
+
+export class LeasedReads<Reply, Reader> {
+  readonly #host: LeasedReadsHost<Reader>;
+  readonly #enabled: boolean;
+  readonly #lease = new Lease();
+  /** A slot may be used for an answer only if `holds`, and not `isClaimed`. */
+  readonly cache: ReplyCache<Reply>;
+  readonly #waiting = new WaitingReads<PendingRead<Reader>>();
+  readonly #claims = new Claims();
+  /** Callbacks of reads that bypass the cache. There are no more than reads in flight. */
+  readonly #bypassing = new Set<() => void>();
+
+  constructor({ entries, urlsOf }: LeasedReadsOptions, host: LeasedReadsHost<Reader>) {
+    this.#host = host;
+    this.#enabled = entries !== 0;
+    const unbounded = Number.POSITIVE_INFINITY;
+    const bytes = entries === undefined ? cacheLimits.defaultBytes : unbounded;
+    this.cache = new ReplyCache({ entries: entries ?? unbounded, bytes }, urlsOf);
+  }
+
+  get waiting(): number {
+    return this.#waiting.size + this.#claims.waiting;
+  }
+
+  /** Whether a read that began before this clock reading may be answered under the lease. */
+  holds(nowMs: number): boolean {
+    return this.#lease.holds(nowMs);
+  }
+
+  /** Whether an open claim includes an item of this filled slot. */
+  isClaimed(slot: Slot<Reply>): boolean {
+    const { newest } = this.#claims;
+    if (newest === 0 || slot.unclaimedAt === newest) return false;
+    if (this.#claims.includesAny(slot.content?.rows ?? [])) return true;
+    slot.unclaimedAt = newest;
+    return false;
+  }
+
+  /** Whether the leader is known to have appended this position. */
+  isAppended(nowMs: number, at: Position): boolean {
+    return this.holds(nowMs) && at <= this.cache.acknowledged;
+  }
+
+  /**
+   * The caller has checked `holds(nowMs)`. Returns the slot if it is filled and unclaimed. Otherwise the reader waits, and
+   * exactly one of the host's `show`, `fail` and `leaseLost` will be called for it.
+   */
+  read(cacheable: CacheableRead, reader: Reader, deadlineMs: number, nowMs: number): Slot<Reply> | undefined {
+    const key = this.cache.keyOf(cacheable);
+    const slot = key === undefined ? undefined : this.cache.find(key);
+    if (slot !== undefined && !this.isClaimed(slot)) {
+      this.cache.touch(slot);
+      return slot;
+    }
+    const read = { reader, cacheable, deadlineMs, claim: this.#claims.newest };
+    // Only the row of an item tells whether it is claimed, so it is requested at once.
+    if (read.claim === 0 || (slot === undefined && cacheable.kind !== "page"))
+      this.#awaitValue(nowMs, read, key);
+    else this.#readAfterClaims(nowMs, read);
+    return undefined;
+  }
+
+  #readAfterClaims(nowMs: number, read: PendingRead<Reader>): void {
+    const resume = (resumedMs: number): void => {
+      const key = this.cache.keyOf(read.cacheable);
+      const slot = key === undefined ? undefined : this.cache.find(key);
+      if (slot?.content === undefined) return this.#awaitValue(resumedMs, { ...read, claim: 0 }, key);
+      this.cache.touch(slot);
+      return this.#host.show(read.reader, slot.content, "order");
+    };
+    this.#afterClaim(nowMs, read.claim, { resume, leaseLost: () => this.#host.leaseLost(read.reader) });
+  }
+
+  #afterClaim(nowMs: number, claim: number, waiter: ClaimWaiter): void {
+    if (!this.#claims.isOpen(claim)) waiter.resume(nowMs);
+    else if (this.#claims.waiting >= cacheLimits.waitingReads) waiter.leaseLost();
+    else this.#claims.wait(claim, waiter);
+  }
+
+  #awaitValue(nowMs: number, read: PendingRead<Reader>, key: CacheKey | undefined): void {
+    const { cacheable, deadlineMs } = read;
+    if (this.#waiting.isFull) {
+      this.#host.fail(read.reader);
+      return;
+    }
+    const { acknowledged } = this.cache;
+    const waiter = { reader: read, minPosition: this.cache.minPositionOf(key), acknowledged, deadlineMs };
+    const expectsPush = key !== undefined && this.cache.expectsPush(key);
+    const pushDeadlineMs = expectsPush ? nowMs + cacheLimits.pushTimeoutMs : undefined;
+    const request = this.#waiting.add(key ?? unknownItem(cacheable), cacheable, waiter, pushDeadlineMs);
+    if (request !== undefined) this.#ask(request);
+  }
+
+  /**
+   * For a read that began before this clock reading, and bypasses the cache. Calls exactly one of the two functions, now
+   * or within the length of a lease. A state at or after `at` includes everything that anyone was told before the read.
+   */
+  whenCurrent(nowMs: number, current: (at: Position) => void, leaseLost: () => void): void {
+    const resume = (): void => current(this.cache.acknowledged);
+    if (this.holds(nowMs)) this.#afterClaim(nowMs, this.#claims.newest, { resume, leaseLost });
+    else leaseLost();
+  }
+
+  /**
+   * For a request at the position that `whenCurrent` gives in this turn of the event loop.
+   * The returned function must be called with the answer, once. It calls `answered`, unless the session ended
+   * before: then `leaseLost` was called.
+   */
+  whileHeld<Answer extends unknown[]>(
+    answered: (...answer: Answer) => void,
+    leaseLost: () => void,
+  ): (...answer: Answer) => void {
+    const handBack = (): void => leaseLost();
+    this.#bypassing.add(handBack);
+    return (...answer) => {
+      if (this.#bypassing.delete(handBack)) answered(...answer);
+    };
+  }
+
+  #ask(request: SharedRequest): void {
+    this.#host.request({ ...request, session: this.cache.session });
+  }
+
+  /** `content`: undefined if the deadline passed, or if the answer could not be decoded. */
+  completeFill(nowMs: number, fill: CacheFill, content: Content | undefined, source: Source): void {
+    const { cacheable, session } = fill;
+    if (content !== undefined) {
+      const key = cacheable.kind === "page" ? pageKey(cacheable) : content.rows[0]?.id;
+      if (key !== undefined) this.cache.fill(session, key, content);
+    }
+    // The readers of an ended session were handed back, so nobody waits for this answer.
+    if (session !== this.cache.session) return;
+    if (content !== undefined) this.#show(nowMs, fill.key, content, source);
+    const { failed, request } = this.#waiting.settle(fill, nowMs, content !== undefined);
+    for (const { reader } of failed) this.#host.fail(reader);
+    if (request !== undefined) this.#ask(request);
+  }
+
+  #show(nowMs: number, key: SharedRequest["key"], content: Content, source: Source): void {
+    for (const read of this.#waiting.release(key, content.position, content.rows.some(usesOthers))) {
+      if (read.claim === 0 || this.#isBeyondClaims(content)) this.#host.show(read.reader, content, source);
+      else this.#readAfterClaims(nowMs, read);
+    }
+  }
+
+  /** Whether no covered entry can outdate this item: neither one that has arrived, nor one that is on its way. */
+  #isBeyondClaims({ position, rows }: Content): boolean {
+    const [row] = rows;
+    if (row === undefined || this.#claims.includesAny(rows)) return false;
+    return this.cache.isUnchanged(position, [row.id], false);
+  }
+
+  leaderChanged(leader: LeaseLeader | undefined): void {
+    this.#applyChanges(this.#lease.leaderChanged(leader));
+  }
+
+  granted(nowMs: number, link: number, grant: LeaseGrant): void {
+    this.#applyChanges(this.#lease.granted(nowMs, link, grant));
+  }
+
+  recalled(nowMs: number, link: number, session: number): void {
+    this.#applyChanges(this.#lease.recalled(nowMs, link, session));
+    this.#host.sendEnd(link, session);
+  }
+
+  /**
+   * An invalidation of any other session than the current one is void: nobody waits for its acknowledgement.
+   */
+  invalidated(nowMs: number, link: number, { index, position, scope }: Invalidation): void {
+    this.#applyChanges(this.#lease.expire(nowMs));
+    const session = this.#lease.sessionOf(link);
+    if (session === undefined) return;
+    this.cache.invalidate(position, scope);
+    this.#host.sendAcknowledgement(link, { session, index });
+  }
+
+  /** Claims the items, if a session is held on this link. The caller sends their submissions next. */
+  claim(nowMs: number, link: number, items: readonly ItemReference[]): void {
+    const session = this.#lease.sessionOf(link);
+    if (session === undefined || !this.holds(nowMs)) return;
+    const keys = claimKeys(items);
+    if (keys.length === 0 || keys.length > claimLimits.itemsPerClaim) return;
+    // The leader would never end a claim that it did not get. No bytes leave before this call returns.
+    if (this.#host.sendClaim(link, { session, number: this.#claims.next, keys })) this.#claims.add(keys);
+  }
+
+  /** The invalidation of an entry that the claims cover. */
+  covered(nowMs: number, link: number, entry: Invalidation): void {
+    this.#applyChanges(this.#lease.expire(nowMs));
+    if (this.#lease.sessionOf(link) !== undefined) this.cache.invalidate(entry.position, entry.scope);
+  }
+
+  claimsEnded(nowMs: number, link: number, { session, through }: ClaimsEnd): void {
+    this.#applyChanges(this.#lease.expire(nowMs));
+    if (this.#lease.sessionOf(link) !== session) return;
+    for (const waiter of this.#claims.end(through)) waiter.resume(nowMs);
+  }
+
+  /** The leader applied an entry that changed these items. */
+  changed(nowMs: number, link: number, at: Position, pushed: readonly ItemRow[]): void {
+    this.#applyChanges(this.#lease.expire(nowMs));
+    if (this.#lease.sessionOf(link) === undefined) return;
+    // Pushed rows are stored ones, which do not say how many units the items that they use allow.
+    const rows = pushed.filter((row) => !usesOthers(row));
+    this.cache.changed(at, rows);
+    if (this.#waiting.size === 0) return;
+    for (const row of rows) this.#show(nowMs, row.id, { position: at, rows: [row], more: false }, "order");
+    for (const request of this.#waiting.pushedThrough(at)) this.#ask(request);
+  }
+
+  /** To be called every few milliseconds. */
+  tick(nowMs: number): void {
+    this.#applyChanges(this.#lease.expire(nowMs));
+    for (const request of this.#waiting.overdue(nowMs)) this.#ask(request);
+    if (!this.#enabled) return;
+    const due = this.#lease.request(nowMs);
+    if (due !== undefined) this.#host.sendRequest(due.link, due.request);
+  }
+
+  /** For how long `tick` has nothing to do. */
+  restMs(nowMs: number): number {
+    if (this.waiting > 0) return 0;
+    return this.#enabled ? Math.max(0, this.#lease.nextRequestMs - nowMs) : Number.POSITIVE_INFINITY;
+  }
+
+  /** Gives up the lease for good. */
+  stop(): void {
+    this.#applyChanges(this.#lease.stop());
+  }
+
+  #applyChanges(changes: readonly LeaseChange[]): void {
+    for (const change of changes) {
+      if (change.kind === "began") {
+        this.cache.begin(change.start);
+        continue;
+      }
+      this.cache.clear();
+      const reads = this.#waiting.clear();
+      const afterClaims = this.#claims.clear();
+      if (change.notifyLeader) this.#host.sendEnd(change.link, change.session);
+      this.#host.sessionEnded(change.session);
+      for (const { reader } of reads) this.#host.leaseLost(reader);
+      for (const waiter of afterClaims) waiter.leaseLost();
+      const bypassing = [...this.#bypassing];
+      this.#bypassing.clear();
+      for (const handBack of bypassing) handBack();
+    }
+  }
+}

@@ -1,0 +1,284 @@
+import assert from "node:assert/strict";
+import { describe, test } from "node:test";
+import fc from "fast-check";
+import { itemId, type Position, position } from "../../../lib/units.ts";
+import type { ItemRow } from "../../../market/tables/rows.ts";
+import { often, step } from "../testing/steps.test-support.ts";
+import { type CacheKey, type Content, ReplyCache } from "./reply-cache.ts";
+
+function rowOf(id: number, changed: number, topic?: string): ItemRow {
+  const row = {
+    id: itemId(id),
+    name: `Item${id}`,
+    priceMinor: 100,
+    quantity: changed,
+    volume: 0,
+    supplied: 0,
+    changed: position(changed),
+  };
+  return topic === undefined ? row : { ...row, topic };
+}
+
+function content(at: number, ...rows: readonly ItemRow[]): Content {
+  return { position: position(at), rows, more: false };
+}
+
+function opened(entries = 10, start = 10, bytes = Number.POSITIVE_INFINITY): ReplyCache<string> {
+  const cache = new ReplyCache<string>({ entries, bytes }, (key) => [`/${key}`, `/api/${key}`]);
+  cache.begin(position(start));
+  return cache;
+}
+
+const items = (...ids: readonly number[]) => ({ kind: "items", items: ids.map(itemId) }) as const;
+const lists = (...ids: readonly number[]) => ({ kind: "lists", items: ids.map(itemId) }) as const;
+const all = { kind: "all" } as const;
+
+/** Whether the value was kept. */
+function fill(cache: ReplyCache<string>, key: CacheKey, what: Content): boolean {
+  return cache.fill(cache.session, key, what);
+}
+
+describe("the cache", () => {
+  test("finds an item it has seen by its id and by any spelling, even after it was dropped", () => {
+    const cache = opened();
+    assert.equal(cache.keyOf({ kind: "name", name: "ITEM1" }), undefined);
+    assert.equal(cache.keyOf({ kind: "id", id: 1 }), undefined);
+    fill(cache, 1, content(10, rowOf(1, 3)));
+    cache.invalidate(position(11), items(1));
+    cache.begin(position(11));
+    assert.equal(cache.keyOf({ kind: "name", name: "iTEM1" }), 1);
+    assert.equal(cache.keyOf({ kind: "id", id: 1 }), 1);
+  });
+
+  test("requires a state that includes an item that was added in this session", () => {
+    const cache = opened();
+    cache.invalidate(position(12), lists());
+    fill(cache, 5, content(14, rowOf(5, 12)));
+    assert.equal(cache.minPositionOf(5), 12);
+    cache.invalidate(position(15), items(5));
+    assert.equal(cache.minPositionOf(5), 15);
+  });
+
+  test("finds a slot by its exact URLs, until it is dropped", () => {
+    const cache = opened(1);
+    fill(cache, 1, content(10, rowOf(1, 3)));
+    assert.equal(cache.byUrl("/1"), cache.find(1));
+    assert.equal(cache.byUrl("/api/1"), cache.find(1));
+    fill(cache, 2, content(10, rowOf(2, 3)));
+    assert.equal(cache.byUrl("/1"), undefined);
+    assert.ok(cache.byUrl("/2"));
+    cache.clear();
+    assert.equal(cache.byUrl("/2"), undefined);
+  });
+
+  test("drops changed items, every page that contains one, and their ready replies", () => {
+    const cache = opened();
+    for (const id of [1, 2]) fill(cache, id, content(10, rowOf(id, 3)));
+    fill(cache, "", content(10, rowOf(1, 3), rowOf(2, 3)));
+    fill(cache, "ds", content(10, rowOf(2, 3)));
+    const slot = cache.find(1);
+    assert.ok(slot);
+    slot.reply = "ready";
+    cache.invalidate(position(12), items(1));
+    assert.deepEqual(
+      [1, 2, "", "ds"].map((key) => cache.find(key) !== undefined),
+      [false, true, false, true],
+    );
+    assert.equal(slot.reply, undefined);
+    assert.equal(cache.entries, 2);
+    assert.equal(cache.acknowledged, 12);
+  });
+
+  test("accepts an item only from a state that includes the session's start and its last invalidation", () => {
+    const cache = opened();
+    assert.equal(fill(cache, 1, content(9, rowOf(1, 3))), false);
+    assert.equal(fill(cache, 1, content(10, rowOf(1, 3))), true);
+    assert.equal(cache.find(1)?.content?.rows[0]?.quantity, 3);
+    cache.invalidate(position(12), items(1));
+    assert.equal(cache.minPositionOf(1), 12);
+    assert.equal(fill(cache, 1, content(11, rowOf(1, 3))), false);
+    assert.equal(fill(cache, 1, content(12, rowOf(1, 12))), true);
+  });
+
+  test("accepts a page only from a state that includes the last invalidations of its items and of lists", () => {
+    const cache = opened();
+    cache.invalidate(position(12), items(2));
+    assert.equal(fill(cache, "", content(11, rowOf(1, 3), rowOf(2, 3))), false);
+    assert.equal(fill(cache, "", content(11, rowOf(1, 3))), true);
+    cache.invalidate(position(14), lists());
+    assert.equal(cache.find(""), undefined);
+    assert.equal(fill(cache, "", content(13, rowOf(1, 3))), false);
+    assert.equal(fill(cache, "", content(14, rowOf(1, 3))), true);
+    assert.equal(cache.minPositionOf(""), 14);
+    assert.equal(cache.minPositionOf(1), 10);
+  });
+
+  test("drops everything, and accepts nothing older, if anything may have changed", () => {
+    const cache = opened();
+    fill(cache, 1, content(10, rowOf(1, 3)));
+    fill(cache, "", content(10, rowOf(1, 3)));
+    cache.invalidate(position(15), all);
+    assert.equal(cache.entries, 0);
+    assert.equal(fill(cache, 1, content(14, rowOf(1, 3))), false);
+    assert.equal(fill(cache, "", content(14, rowOf(1, 3))), false);
+    assert.equal(fill(cache, 1, content(15, rowOf(1, 3))), true);
+  });
+
+  test("never keeps the absence of an item, an empty page, or what was requested in an earlier session", () => {
+    const cache = opened();
+    const { session } = cache;
+    for (const key of [1, "ds"]) assert.equal(fill(cache, key, content(20)), false);
+    cache.clear();
+    cache.begin(position(10));
+    assert.equal(cache.fill(session, 1, content(20, rowOf(1, 3))), false);
+  });
+
+  test("is refilled by a push only for slots that are in use, and only with newer values", () => {
+    const cache = opened();
+    fill(cache, 1, content(10, rowOf(1, 3)));
+    cache.invalidate(position(12), items(1, 2));
+    cache.invalidate(position(13), items(1));
+    assert.equal(cache.expectsPush(1), true);
+    cache.changed(position(12), [rowOf(1, 12), rowOf(2, 12)]);
+    assert.equal(cache.find(1), undefined);
+    assert.equal(cache.find(2), undefined, "nobody asked for it");
+    assert.equal(cache.expectsPush(1), true);
+    cache.changed(position(13), [rowOf(1, 13)]);
+    assert.equal(cache.find(1)?.content?.rows[0]?.quantity, 13);
+    assert.equal(cache.expectsPush(1), false);
+  });
+
+  test("keeps the newer value if answers arrive in another order", () => {
+    const cache = opened();
+    fill(cache, 1, content(20, rowOf(1, 3)));
+    assert.equal(fill(cache, 1, content(12, rowOf(1, 3))), true);
+    assert.equal(cache.find(1)?.content?.position, 20);
+  });
+
+  test("drops the least recently used slot to make room, and counts it if it held a reply", () => {
+    const cache = opened(2);
+    fill(cache, 1, content(10, rowOf(1, 3)));
+    fill(cache, 2, content(10, rowOf(2, 3)));
+    const one = cache.find(1);
+    assert.ok(one);
+    cache.touch(one);
+    fill(cache, 3, content(10, rowOf(3, 3)));
+    assert.ok(cache.find(1));
+    assert.equal(cache.find(2), undefined);
+    assert.equal(cache.evictions, 1);
+    cache.invalidate(position(11), items(1));
+    fill(cache, 2, content(11, rowOf(2, 3)));
+    fill(cache, 4, content(11, rowOf(4, 3)));
+    assert.equal(cache.entries, 2);
+    assert.equal(cache.evictions, 2);
+  });
+
+  test("drops as many slots as it takes to stay within its bytes, also when a pushed row is larger", () => {
+    const cache = opened(100, 10, 10_000);
+    for (let id = 1; id <= 20; id++) fill(cache, id, content(10, rowOf(id, 3)));
+    const before = cache.entries;
+    assert.ok(before > 3 && before < 20 && cache.bytes <= 10_000);
+    cache.invalidate(position(11), items(20));
+    cache.changed(position(11), [rowOf(20, 11, "t".repeat(1_000))]);
+    assert.ok(cache.find(20) && cache.entries < before - 1 && cache.bytes <= 10_000);
+    for (let id = 1; id <= 20; id++) cache.forget({ kind: "id", id });
+    assert.equal(cache.bytes, 0);
+  });
+
+  test("drops an item on request under every URL, and keeps it again when it is read", () => {
+    const cache = opened();
+    assert.equal(cache.forget({ kind: "id", id: 1 }), false);
+    fill(cache, 1, content(10, rowOf(1, 3)));
+    const url = cache.find(1)?.urls[0] ?? "";
+    assert.equal(cache.forget({ kind: "id", id: 1 }), true);
+    assert.equal(cache.forget({ kind: "id", id: 1 }), false);
+    assert.deepEqual([cache.find(1), cache.byUrl(url), cache.entries], [undefined, undefined, 0]);
+    fill(cache, 1, content(10, rowOf(1, 3)));
+    assert.ok(cache.find(1));
+  });
+});
+
+const ids = [1, 2, 3, 4, 5];
+const topicOf = (id: number): string => (id % 2 === 0 ? "even" : "odd");
+
+test("in any course of events, the cache keeps nothing older than its last invalidation, and no more than its limit", () => {
+  const some = fc.subarray(ids, { minLength: 1 });
+  const key = fc.constantFrom<CacheKey>(...ids, "", "even", "odd");
+  const happening = fc.oneof(
+    often(4, step("entry", { touched: some, changed: some })),
+    often(1, step("lists", { touched: some })),
+    often(1, step("all")),
+    often(4, step("push")),
+    often(6, step("fill", { key, back: fc.nat(3), early: fc.nat(9) })),
+    often(1, step("session")),
+  );
+  fc.assert(
+    fc.property(fc.array(happening, { maxLength: 80 }), fc.integer({ min: 1, max: 6 }), (course, bound) => {
+      const cache = opened(bound, 0);
+      /** Of each item, the positions at which it was changed; of each entry, what it changed. */
+      const history = new Map(ids.map((id) => [id, [0]]));
+      const log: { readonly at: number; readonly changed: readonly number[] }[] = [];
+      let at = 0;
+      let pushed = 0;
+      let sessions = [cache.session];
+      const rowAt = (id: number, when: number): ItemRow =>
+        rowOf(id, history.get(id)?.findLast((changed) => changed <= when) ?? 0, topicOf(id));
+      const stateAt = (key: CacheKey, when: number): Content => {
+        const on = ids.filter((id) => id === key || key === "" || topicOf(id) === key);
+        return content(when, ...on.map((id) => rowAt(id, when)));
+      };
+      const append = (changed: readonly number[]): Position => {
+        at += 2;
+        for (const id of changed) history.get(id)?.push(at);
+        log.push({ at, changed });
+        return position(at);
+      };
+      for (const one of course) {
+        switch (one.kind) {
+          case "entry": {
+            const changed = one.changed.filter((id) => one.touched.includes(id));
+            cache.invalidate(append(changed), items(...one.touched));
+            break;
+          }
+          case "lists":
+            cache.invalidate(append(one.touched), lists(...one.touched));
+            break;
+          case "all":
+            cache.invalidate(append(ids), all);
+            break;
+          case "push": {
+            const entry = log[pushed];
+            if (entry === undefined) break;
+            pushed++;
+            cache.changed(
+              position(entry.at),
+              entry.changed.map((id) => rowAt(id, entry.at)),
+            );
+            break;
+          }
+          case "fill": {
+            // From an earlier state, requested in this session or in an earlier one.
+            const session = sessions[Math.max(0, sessions.length - 1 - (one.early === 0 ? 1 : 0))] as number;
+            cache.fill(session, one.key, stateAt(one.key, Math.max(0, at - one.back)));
+            break;
+          }
+          case "session":
+            cache.clear();
+            cache.begin(position(at));
+            sessions = [...sessions, cache.session];
+            break;
+        }
+        let entries = 0;
+        for (const key of [...ids, "", "even", "odd"]) {
+          const kept = cache.find(key)?.content;
+          if (kept === undefined) continue;
+          entries++;
+          assert.deepEqual(kept.rows, stateAt(key, at).rows, `${key} at ${at}`);
+        }
+        assert.equal(cache.entries, entries);
+        assert.ok(entries <= bound);
+      }
+    }),
+    { numRuns: 1_000 },
+  );
+});

@@ -1,0 +1,403 @@
+/**
+ * The replies that a front-end caches under a lease: items, and first pages of items. This class decides what
+ * may be kept and what must be dropped. It knows nothing of leases, sockets or clocks (leased-reads.ts
+ * combines them).
+ *
+ * The rule: while the lease is live, everything that anyone can have been told was invalidated here before.
+ * So a value that was read at or after an item's last invalidation is current until the next one. The cache
+ * therefore keeps minimum positions: for each item; for all items (the session's start, and the last entry
+ * that might change anything); and for lists (the last entry that might add an item to one). A page must not
+ * be below the minimum of any item on it, nor below that of lists, and no value below that of an item which
+ * its items use. That an item does not exist is never
+ * cached, nor is an empty page, because an item that does not exist yet has no invalidations. Once an item is
+ * seen, its minimum is not below the position at which it was seen to exist.
+ *
+ * A *slot* holds one item or page that somebody asked for. Beyond the capacity, the least recently used slots are
+ * dropped. An invalidation empties the slot but keeps it, so that the values that the leader pushes refill exactly the
+ * items that are being read. Pages are not pushed. An invalidation visits only the slots that it empties.
+ */
+import { present } from "../../../lib/assert.ts";
+import type { ItemId, Position } from "../../../lib/units.ts";
+import { position } from "../../../lib/units.ts";
+import type { ItemRow } from "../../../market/tables/rows.ts";
+import { foldName } from "../../../market/values/names.ts";
+import type { InvalidationScope } from "../../../protocol/lease.ts";
+import { LruList, type LruNode, unlinked } from "./lru-list.ts";
+import { contentBytes, slotBytes } from "./reply-size.ts";
+
+/**
+ * What can be cached: an item, by its id or by any spelling of its name (in NFC), or the first page of a
+ * topic, of a product or of all items.
+ */
+export type CacheableRead =
+  | { readonly kind: "id"; readonly id: number }
+  | { readonly kind: "name"; readonly name: string }
+  | CacheablePage;
+
+/** It has a topic or a product, not both. */
+interface CacheablePage {
+  readonly kind: "page";
+  readonly topic: string | undefined;
+  readonly product?: string | undefined;
+}
+
+/** An item's id, or from `pageKey`. */
+export type CacheKey = number | string;
+
+/** No topic begins with this character. */
+export const productMark = "\x01";
+
+/** The page of all items has the empty text, which is no topic. */
+export const pageKey = ({ topic = "", product }: CacheablePage): string =>
+  product === undefined ? topic : productMark + product;
+
+/**
+ * What was read: an item's row or none, or a page's rows; and the position of the state that it was read
+ * from.
+ */
+export interface Content {
+  readonly position: Position;
+  readonly rows: readonly ItemRow[];
+  readonly more: boolean;
+}
+
+export interface Slot<Reply> extends LruNode<Slot<Reply>> {
+  readonly key: CacheKey;
+  /** Of the item, if it has one: its name when the URLs were made. */
+  name: string;
+  /** Whether the item used others when it was last read. Pushes do not fill such a slot. */
+  usesOthers: boolean;
+  /** Written only by the cache. Undefined: invalidated. */
+  content: Content | undefined;
+  /** The complete reply for this `content`, made by the code that sends it. The cache only drops it. */
+  reply: Reply | undefined;
+  /** The newest claim at the time when `content` was last found unclaimed; 0: never. The cache only resets it. */
+  unclaimedAt: number;
+  /** The URLs under which `byUrl` finds it. */
+  urls: readonly string[];
+  /** The estimated size of `content` and `reply`. */
+  contentBytes: number;
+}
+
+/** The most slots, and the most memory that they may take by estimate. Either may be infinite. */
+export interface Capacity {
+  readonly entries: number;
+  readonly bytes: number;
+}
+
+/** All URLs that are answered with the slot's reply. */
+export type UrlsOf = (key: CacheKey, content: Content) => readonly string[];
+
+const positionZero = position(0);
+
+export const usesOthers = ({ links }: ItemRow): boolean => links?.uses !== undefined;
+
+/** The items, besides that of the key, whose changes outdate the content. */
+function dependenciesOf(key: CacheKey, { rows }: Content): readonly ItemId[] {
+  const ids = typeof key === "number" ? [] : rows.map(({ id }) => id);
+  for (const { links } of rows) if (links?.uses !== undefined) ids.push(...links.uses.map(({ id }) => id));
+  return ids;
+}
+
+export class ReplyCache<Reply> {
+  readonly #capacity: Capacity;
+  readonly #urlsOf: UrlsOf;
+  readonly #slots = new Map<CacheKey, Slot<Reply>>();
+  readonly #slotsByUrl = new Map<string, Slot<Reply>>();
+  readonly #lru = new LruList<Slot<Reply>>();
+  readonly #filledItems = new Set<Slot<Reply>>();
+  readonly #filledPages = new Set<Slot<Reply>>();
+  /** The filled slots that depend on an item: pages that contain it, and whatever uses it. */
+  readonly #dependents = new Map<ItemId, Set<Slot<Reply>>>();
+  /**
+   * The ids of existing items, by the folded name that they had when they were last seen. This survives sessions, and
+   * is bounded by the number of items that a market may have. An item may have been renamed since, so whoever asks by
+   * name must check the name of what is found.
+   */
+  readonly #idsByName = new Map<string, ItemId>();
+  /** The folded name of each of them. */
+  readonly #names = new Map<number, string>();
+  /** Each item's last invalidation in this session. At most one for each item. */
+  readonly #invalidated = new Map<number, Position>();
+  #minListPosition = positionZero;
+  #minPosition = positionZero;
+  #acknowledged = positionZero;
+  #changedThrough = positionZero;
+  #session = 0;
+  #bytes = 0;
+  #evictions = 0;
+
+  constructor(capacity: Capacity, urlsOf: UrlsOf) {
+    this.#capacity = capacity;
+    this.#urlsOf = urlsOf;
+  }
+
+  /** The number of cached replies. */
+  get entries(): number {
+    return this.#filledItems.size + this.#filledPages.size;
+  }
+
+  /** The estimated memory of all slots. */
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  /** The number of replies that were dropped to make room. */
+  get evictions(): number {
+    return this.#evictions;
+  }
+
+  /** The session under which values are requested now. It changes with every `begin` and `clear`. */
+  get session(): number {
+    return this.#session;
+  }
+
+  /** The position of the last invalidation that was applied. At first, the session's start. */
+  get acknowledged(): Position {
+    return this.#acknowledged;
+  }
+
+  /** Begins a session with an empty cache. Entries up to `start` will not be reported. */
+  begin(start: Position): void {
+    this.clear();
+    this.#minListPosition = start;
+    this.#minPosition = start;
+    this.#acknowledged = start;
+    this.#changedThrough = positionZero;
+  }
+
+  /** The session has ended. */
+  clear(): void {
+    this.#session++;
+    this.#slots.clear();
+    this.#slotsByUrl.clear();
+    this.#lru.clear();
+    this.#dependents.clear();
+    this.#invalidated.clear();
+    this.#filledItems.clear();
+    this.#filledPages.clear();
+    this.#bytes = 0;
+  }
+
+  /** The caller acknowledges the invalidation only after this has returned. */
+  invalidate(at: Position, scope: InvalidationScope): void {
+    if (at > this.#acknowledged) this.#acknowledged = at;
+    if (scope.kind === "all") {
+      this.#minPosition = at;
+      this.#minListPosition = at;
+      this.#invalidated.clear();
+      for (const slot of [...this.#filledItems, ...this.#filledPages]) this.#empty(slot);
+      return;
+    }
+    for (const item of scope.items) {
+      this.#invalidated.set(item, at);
+      const slot = this.#slots.get(item);
+      if (slot !== undefined) this.#empty(slot);
+      const dependents = this.#dependents.get(item);
+      if (dependents !== undefined) for (const dependent of [...dependents]) this.#empty(dependent);
+    }
+    if (scope.kind === "items") return;
+    this.#minListPosition = at;
+    for (const slot of this.#filledPages) this.#empty(slot);
+  }
+
+  /** The slot for this exact URL, whether it is filled or not. */
+  byUrl(url: string): Slot<Reply> | undefined {
+    return this.#slotsByUrl.get(url);
+  }
+
+  /** The slot was used for an answer. */
+  touch(slot: Slot<Reply>): void {
+    this.#lru.touch(slot);
+  }
+
+  /** The key under which it is cached. Undefined: an item that is not known to exist. */
+  keyOf(cacheable: CacheableRead): CacheKey | undefined {
+    switch (cacheable.kind) {
+      case "id":
+        return this.#names.has(cacheable.id) ? cacheable.id : undefined;
+      case "name":
+        return this.#idsByName.get(foldName(cacheable.name));
+      case "page":
+        return pageKey(cacheable);
+    }
+  }
+
+  /** The slot, if it is filled. */
+  find(key: CacheKey): Slot<Reply> | undefined {
+    const slot = this.#slots.get(key);
+    return slot?.content === undefined ? undefined : slot;
+  }
+
+  /**
+   * How new the answer must be to a read that begins now, under a live lease. For an item that is not known,
+   * and for pages, this is the last invalidation of anything.
+   */
+  minPositionOf(key: CacheKey | undefined): Position {
+    return typeof key === "number" ? this.#minItemPosition(key) : this.#acknowledged;
+  }
+
+  #minItemPosition(item: number): Position {
+    const invalidated = this.#invalidated.get(item);
+    return invalidated !== undefined && invalidated > this.#minPosition ? invalidated : this.#minPosition;
+  }
+
+  /**
+   * Whether the entry that last changed the item may still be in progress, so that the leader will push the
+   * new value.
+   */
+  expectsPush(key: CacheKey): boolean {
+    if (typeof key !== "number" || this.#slots.get(key)?.usesOthers) return false;
+    const invalidated = this.#invalidated.get(key);
+    return invalidated !== undefined && invalidated > this.#changedThrough;
+  }
+
+  /** Stores a value that was requested under `session`. Returns whether it was kept. */
+  fill(session: number, key: CacheKey, content: Content): boolean {
+    const [first] = content.rows;
+    if (first === undefined) return false;
+    if (typeof key === "number") this.#learn(first);
+    if (session !== this.#session || !this.#isCurrent(key, content)) return false;
+    let slot = this.#slots.get(key);
+    // Answers may arrive in another order: keep the newer one.
+    if (slot?.content !== undefined && slot.content.position >= content.position) return true;
+    slot ??= this.#open(key, content);
+    this.#put(slot, content);
+    this.#lru.touch(slot);
+    this.#evict();
+    return true;
+  }
+
+  #learn({ id, name, changed }: ItemRow): void {
+    const isKnown = this.#names.has(id);
+    this.#learnName(id, name);
+    if (isKnown) return;
+    // The entry that added the item could not name it when it was appended.
+    if (changed > this.#minItemPosition(id)) this.#invalidated.set(id, changed);
+  }
+
+  #learnName(id: ItemId, name: string): void {
+    const folded = foldName(name);
+    const before = this.#names.get(id);
+    if (before === folded) return;
+    if (before !== undefined && this.#idsByName.get(before) === id) this.#idsByName.delete(before);
+    this.#names.set(id, folded);
+    this.#idsByName.set(folded, id);
+  }
+
+  #isCurrent(key: CacheKey, content: Content): boolean {
+    const at = content.position;
+    if (at < (typeof key === "number" ? this.#minItemPosition(key) : this.#minListPosition)) return false;
+    return this.isUnchanged(at, dependenciesOf(key, content), false);
+  }
+
+  /** Whether none of these items was invalidated after `at`. `isList`: nor may an item have joined a list. */
+  isUnchanged(at: Position, items: readonly ItemId[], isList: boolean): boolean {
+    return (!isList || at >= this.#minListPosition) && items.every((id) => at >= this.#minItemPosition(id));
+  }
+
+  /** The leader pushed the rows that a committed entry changed. */
+  changed(at: Position, rows: readonly ItemRow[]): void {
+    if (at > this.#changedThrough) this.#changedThrough = at;
+    for (const row of rows) {
+      const slot = this.#slots.get(row.id);
+      if (slot === undefined || at < this.#minItemPosition(row.id)) continue;
+      if (slot.content === undefined || slot.content.position < at)
+        this.#put(slot, { position: at, rows: [row], more: false });
+    }
+    this.#evict();
+  }
+
+  #open(key: CacheKey, content: Content): Slot<Reply> {
+    const slot: Slot<Reply> = {
+      key,
+      name: "",
+      usesOthers: false,
+      content: undefined,
+      reply: undefined,
+      unclaimedAt: 0,
+      urls: [],
+      contentBytes: 0,
+      ...unlinked,
+    };
+    this.#slots.set(key, slot);
+    this.#bytes += slotBytes(slot.urls);
+    this.#setUrls(slot, content);
+    return slot;
+  }
+
+  #setUrls(slot: Slot<Reply>, content: Content): void {
+    for (const url of slot.urls) if (this.#slotsByUrl.get(url) === slot) this.#slotsByUrl.delete(url);
+    slot.name = content.rows[0]?.name ?? "";
+    this.#bytes -= slotBytes(slot.urls);
+    slot.urls = this.#urlsOf(slot.key, content);
+    this.#bytes += slotBytes(slot.urls);
+    for (const url of slot.urls) this.#slotsByUrl.set(url, slot);
+  }
+
+  #put(slot: Slot<Reply>, content: Content): void {
+    this.#empty(slot);
+    slot.content = content;
+    slot.unclaimedAt = 0;
+    slot.usesOthers = content.rows.some(usesOthers);
+    this.#filledLike(slot).add(slot);
+    const dependencies = dependenciesOf(slot.key, content);
+    slot.contentBytes = contentBytes(content.rows, dependencies.length);
+    this.#bytes += slot.contentBytes;
+    for (const id of dependencies)
+      this.#dependents.set(id, (this.#dependents.get(id) ?? new Set<Slot<Reply>>()).add(slot));
+    const [row] = content.rows;
+    if (typeof slot.key !== "number" || row === undefined || row.name === slot.name) return;
+    // The item was renamed.
+    this.#learnName(row.id, row.name);
+    this.#setUrls(slot, content);
+  }
+
+  #empty(slot: Slot<Reply>): void {
+    const { content } = slot;
+    if (content === undefined) return;
+    slot.content = undefined;
+    slot.reply = undefined;
+    this.#filledLike(slot).delete(slot);
+    this.#bytes -= slot.contentBytes;
+    for (const id of dependenciesOf(slot.key, content)) {
+      const dependents = this.#dependents.get(id);
+      dependents?.delete(slot);
+      if (dependents?.size === 0) this.#dependents.delete(id);
+    }
+  }
+
+  #filledLike({ key }: Slot<Reply>): Set<Slot<Reply>> {
+    return typeof key === "number" ? this.#filledItems : this.#filledPages;
+  }
+
+  /**
+   * Drops the slot, as if nobody had asked for it, and returns whether there was a reply. This only costs the next
+   * reader a miss.
+   */
+  forget(cacheable: CacheableRead): boolean {
+    const key = this.keyOf(cacheable);
+    const slot = key === undefined ? undefined : this.#slots.get(key);
+    if (slot === undefined) return false;
+    const kept = slot.content !== undefined;
+    this.#remove(slot);
+    return kept;
+  }
+
+  #evict(): void {
+    const { entries, bytes } = this.#capacity;
+    while (this.#slots.size > entries || this.#bytes > bytes) {
+      const slot = present(this.#lru.oldest, "a slot of a cache that is too full");
+      if (slot.content !== undefined) this.#evictions++;
+      this.#remove(slot);
+    }
+  }
+
+  #remove(slot: Slot<Reply>): void {
+    this.#empty(slot);
+    this.#lru.remove(slot);
+    this.#slots.delete(slot.key);
+    this.#bytes -= slotBytes(slot.urls);
+    for (const url of slot.urls) if (this.#slotsByUrl.get(url) === slot) this.#slotsByUrl.delete(url);
+  }
+}

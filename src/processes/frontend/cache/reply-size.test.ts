@@ -1,0 +1,55 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { getHeapStatistics, setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
+import { ByteReader, ByteWriter } from "../../../lib/bytes.ts";
+import { itemId, position } from "../../../lib/units.ts";
+import { createRenderer } from "../../../market/changes/renderer.ts";
+import { type ItemRow, itemsTable } from "../../../market/tables/rows.ts";
+import { cachedUrls, type PreparedReply, prepareReply } from "../reads/cached-replies.ts";
+import { ReplyCache } from "./reply-cache.ts";
+
+setFlagsFromString("--expose-gc");
+const collectGarbage: () => void = runInNewContext("gc");
+
+function heapBytes(): number {
+  collectGarbage();
+  return getHeapStatistics().used_heap_size;
+}
+
+/** Decoded, as rows are that a front-end receives, so that no two share a text. */
+function received(id: number, fields: Partial<ItemRow>): ItemRow {
+  const numbers = { priceMinor: 1_999, quantity: 1e10, volume: 12_345, supplied: 1e10, changed: position(1) };
+  const body = new ByteWriter(256);
+  itemsTable.row.write(body, { id: itemId(id), ...numbers, ...fields, name: `${fields.name} ${id}` });
+  return itemsTable.row.read(new ByteReader(body.finish()));
+}
+
+const wide = "店".repeat(100);
+const place = (i: number) => ({ location: `shop ${i}`, isAside: false, quantity: 5, held: 0, supplied: 5 });
+
+const cases: Record<string, { readonly fields: Partial<ItemRow>; readonly rows: number }> = {
+  "plain items": { fields: { name: "item" }, rows: 1 },
+  "items with long texts": { fields: { name: wide, title: wide, topic: wide }, rows: 1 },
+  "items at many locations": { fields: { name: "item", places: [1, 2, 3, 4, 5, 6].map(place) }, rows: 1 },
+  pages: { fields: { name: "item", title: "An ordinary title" }, rows: 100 },
+};
+
+for (const [name, { fields, rows }] of Object.entries(cases))
+  test(`a full cache of ${name} takes most of its bytes on the heap, and no more`, () => {
+    const bytes = 6 * 1024 * 1024;
+    const renderer = createRenderer("USD");
+    const before = heapBytes();
+    const cache = new ReplyCache<PreparedReply>({ entries: 1e9, bytes }, cachedUrls("stocks"));
+    for (let i = 1; cache.evictions === 0; i++) {
+      const key = rows === 1 ? i : `topic ${i}`;
+      const read = Array.from({ length: rows }, (_, row) => received(i * rows + row, fields));
+      const content = { position: position(1), rows: read, more: false };
+      cache.fill(cache.session, key, content);
+      const slot = cache.find(key);
+      assert.ok(slot);
+      prepareReply(renderer, slot, content);
+    }
+    const share = (heapBytes() - before) / cache.bytes;
+    assert.ok(share > 0.4 && share <= 1, `${cache.entries} replies take ${share} of the estimate`);
+  });

@@ -1,0 +1,174 @@
+/**
+ * Reads that wait for a value. Readers of the same item or page share one request. While an item is being
+ * changed, its readers wait first for the leader to push the new value. This class has no clock and no
+ * socket; times are arguments.
+ *
+ * Each reader has a minimum position, fixed when it came: its answer must not be older. A value at some
+ * position satisfies every reader whose minimum is not above it, whoever delivered the value. For the others,
+ * the value is requested again.
+ */
+
+import { cacheLimits } from "../../../api/http/exchange/limits.ts";
+import type { Position } from "../../../lib/units.ts";
+import type { CacheableRead, CacheKey } from "./reply-cache.ts";
+
+/** A request to be sent for the readers of one item or page. It is answered with its `number`. */
+export interface SharedRequest {
+  readonly number: number;
+  readonly key: CacheKey;
+  readonly cacheable: CacheableRead;
+  readonly minPosition: Position;
+  readonly deadlineMs: number;
+}
+
+interface Waiter<Reader> {
+  readonly reader: Reader;
+  minPosition: Position;
+  /** The last invalidation of anything when the reader came. */
+  readonly acknowledged: Position;
+  readonly deadlineMs: number;
+}
+
+interface SharedRead<Reader> {
+  readonly key: CacheKey;
+  readonly cacheable: CacheableRead;
+  waiters: Waiter<Reader>[];
+  /** The request in flight. 0: the readers wait for the push, until `pushDeadlineMs`. */
+  requestNumber: number;
+  readonly pushDeadlineMs: number;
+}
+
+export class WaitingReads<Reader> {
+  readonly #sharedReads = new Map<CacheKey, SharedRead<Reader>>();
+  /** Those that wait for a push. */
+  readonly #awaitingPush = new Set<SharedRead<Reader>>();
+  #size = 0;
+  #lastRequest = 0;
+
+  get size(): number {
+    return this.#size;
+  }
+
+  /** Whether no more readers may be added. */
+  get isFull(): boolean {
+    return this.#size >= cacheLimits.waitingReads;
+  }
+
+  /**
+   * The caller has checked `isFull`. Returns the request to be sent now, if there is one. With
+   * `pushDeadlineMs`, the readers wait for the push first.
+   */
+  add(
+    key: CacheKey,
+    cacheable: CacheableRead,
+    waiter: Waiter<Reader>,
+    pushDeadlineMs: number | undefined,
+  ): SharedRequest | undefined {
+    this.#size++;
+    const shared = this.#sharedReads.get(key);
+    if (shared !== undefined) {
+      shared.waiters.push(waiter);
+      return undefined;
+    }
+    const created = {
+      key,
+      cacheable,
+      waiters: [waiter],
+      requestNumber: 0,
+      pushDeadlineMs: pushDeadlineMs ?? 0,
+    };
+    this.#sharedReads.set(key, created);
+    if (pushDeadlineMs === undefined) return this.#request(created);
+    this.#awaitingPush.add(created);
+    return undefined;
+  }
+
+  /**
+   * The value is known as of `at`. Removes and returns the readers that this satisfies. If the value turns out to depend
+   * on other items, it must include every change of anything before each reader came.
+   */
+  release(key: CacheKey, at: Position, dependsOnOthers = false): readonly Reader[] {
+    const shared = this.#sharedReads.get(key);
+    if (shared === undefined) return [];
+    if (dependsOnOthers)
+      for (const waiter of shared.waiters)
+        if (waiter.acknowledged > waiter.minPosition) waiter.minPosition = waiter.acknowledged;
+    return this.#take(shared, ({ minPosition }) => minPosition <= at);
+  }
+
+  /**
+   * A request was answered, and `release` was called for its value; or the request failed. If it failed at
+   * its deadline, only readers without time left fail. If it failed earlier, all fail, because another
+   * request at once would fail too.
+   */
+  settle(
+    { key, number, deadlineMs: requestDeadlineMs }: SharedRequest,
+    nowMs: number,
+    answered: boolean,
+  ): { readonly failed: readonly Reader[]; readonly request: SharedRequest | undefined } {
+    const shared = this.#sharedReads.get(key);
+    if (shared === undefined || shared.requestNumber !== number) return { failed: [], request: undefined };
+    const failedEarly = !answered && nowMs < requestDeadlineMs;
+    const failed = this.#take(shared, ({ deadlineMs }) => failedEarly || deadlineMs <= nowMs);
+    return { failed, request: shared.waiters.length === 0 ? undefined : this.#request(shared) };
+  }
+
+  /**
+   * Every change up to `at` was pushed, and `release` was called for its rows. Readers that still wait for
+   * such a push will not get one.
+   */
+  pushedThrough(at: Position): readonly SharedRequest[] {
+    return this.#requestWhere(({ waiters }) => waiters.every(({ minPosition }) => minPosition <= at));
+  }
+
+  /** Requests for values that were not pushed in time. */
+  overdue(nowMs: number): readonly SharedRequest[] {
+    return this.#requestWhere(({ pushDeadlineMs }) => pushDeadlineMs <= nowMs);
+  }
+
+  /** Removes and returns all readers. */
+  clear(): readonly Reader[] {
+    const readers: Reader[] = [];
+    for (const { waiters } of this.#sharedReads.values())
+      for (const { reader } of waiters) readers.push(reader);
+    this.#sharedReads.clear();
+    this.#awaitingPush.clear();
+    this.#size = 0;
+    return readers;
+  }
+
+  #requestWhere(holds: (shared: SharedRead<Reader>) => boolean): readonly SharedRequest[] {
+    if (this.#awaitingPush.size === 0) return [];
+    const requests: SharedRequest[] = [];
+    for (const shared of this.#awaitingPush) if (holds(shared)) requests.push(this.#request(shared));
+    return requests;
+  }
+
+  #request(shared: SharedRead<Reader>): SharedRequest {
+    this.#awaitingPush.delete(shared);
+    shared.requestNumber = ++this.#lastRequest;
+    let [{ minPosition, deadlineMs }] = shared.waiters as [Waiter<Reader>];
+    for (const waiter of shared.waiters) {
+      if (waiter.minPosition > minPosition) minPosition = waiter.minPosition;
+      if (waiter.deadlineMs < deadlineMs) deadlineMs = waiter.deadlineMs;
+    }
+    const { key, cacheable, requestNumber: number } = shared;
+    return { number, key, cacheable, minPosition, deadlineMs };
+  }
+
+  #take(shared: SharedRead<Reader>, isDone: (waiter: Waiter<Reader>) => boolean): readonly Reader[] {
+    const left: Reader[] = [];
+    const stay: Waiter<Reader>[] = [];
+    for (const waiter of shared.waiters) {
+      if (isDone(waiter)) left.push(waiter.reader);
+      else stay.push(waiter);
+    }
+    shared.waiters = stay;
+    this.#size -= left.length;
+    if (stay.length === 0) {
+      this.#sharedReads.delete(shared.key);
+      this.#awaitingPush.delete(shared);
+    }
+    return left;
+  }
+}

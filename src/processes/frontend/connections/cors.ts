@@ -1,0 +1,95 @@
+/**
+ * CORS (fetch.spec.whatwg.org, "CORS protocol"): lets web pages of the allowed origins use the API. With no allowed origin,
+ * replies have no CORS headers.
+ *
+ * The headers are chosen before any handler runs, so every reply has them: cached replies, errors, and those in a
+ * dialect. Credentials mode (cookies) is not allowed, because the API has no cookies.
+ */
+
+import type { IncomingMessage } from "node:http";
+import type { Exchange } from "../../../api/http/exchange/http-exchange.ts";
+import {
+  type HttpExchange,
+  header,
+  respondData,
+  respondProblem,
+} from "../../../api/http/exchange/http-exchange.ts";
+import { describeValue, problem } from "../../../api/http/exchange/problem.ts";
+
+/** The methods of the API and of all dialects. */
+const methods = "DELETE, GET, HEAD, PATCH, POST";
+
+/** `*` would not include Authorization. */
+const requestHeaders = "Authorization, Content-Type, Idempotency-Key, Order-Secret, X-Request-Id";
+
+/** Response headers that browsers hide from pages unless they are listed. */
+const replyHeaders = [
+  "Age",
+  "Allow",
+  "Bazaar-Position",
+  "Bazaar-Reason",
+  "Idempotency-Key",
+  "Idempotent-Replayed",
+  "RateLimit",
+  "RateLimit-Policy",
+  "Retry-After",
+  "Server-Timing",
+  "WWW-Authenticate",
+  "X-Cache",
+  "X-Request-Id",
+].join(", ");
+
+/** How long a browser may cache a preflight's answer. */
+const preflightMaxAgeS = 7_200;
+
+/** A browser's question whether a page may send a request. */
+export interface Preflight {
+  readonly origin: string;
+  readonly isAllowed: boolean;
+}
+
+export interface Cors {
+  /** The headers of the reply, as names and values. */
+  headers(request: Exchange["request"]): readonly (readonly [string, string])[];
+  /** The preflight, if the request is one. The caller must answer it. */
+  preflight(request: IncomingMessage): Preflight | undefined;
+}
+
+/** `allowedOrigins` as browsers write them, or `*`. Returns undefined if there are none. */
+export function createCors(allowedOrigins: readonly string[]): Cors | undefined {
+  if (allowedOrigins.length === 0) return undefined;
+  const allowsAll = allowedOrigins.includes("*");
+  // Also if the request has no Origin: a cache must not give that reply to a page.
+  const vary = allowsAll ? [] : [["vary", "Origin"] as const];
+  const allowing = (origin: string) =>
+    [
+      ...vary,
+      ["access-control-allow-origin", origin],
+      ["access-control-expose-headers", replyHeaders],
+    ] as const;
+  const byOrigin = new Map(allowedOrigins.map((origin) => [origin, allowing(origin)]));
+  return {
+    headers: (request) => byOrigin.get(allowsAll ? "*" : (header(request, "origin") ?? "")) ?? vary,
+    preflight(request) {
+      const origin = request.method === "OPTIONS" ? header(request, "origin") : undefined;
+      if (origin === undefined || !header(request, "access-control-request-method")) return undefined;
+      return { origin, isAllowed: allowsAll || byOrigin.has(origin) };
+    },
+  };
+}
+
+export function answerPreflight(exchange: HttpExchange, { origin, isAllowed }: Preflight): void {
+  if (isAllowed) {
+    respondData(exchange, "{}", [
+      "access-control-allow-methods",
+      methods,
+      "access-control-allow-headers",
+      requestHeaders,
+      "access-control-max-age",
+      String(preflightMaxAgeS),
+    ]);
+    return;
+  }
+  const message = `Pages of ${describeValue(origin)} may not use this API; its operator can allow them with --allow-origin.`;
+  respondProblem(exchange, problem("forbidden", message));
+}

@@ -1,0 +1,63 @@
+/** A request that is answered without Node's HTTP server (http-connection.ts). */
+
+import { STATUS_CODES } from "node:http";
+import type { LoggedRequest } from "../../../api/http/exchange/access-log.ts";
+import type { Caller } from "../../../api/http/exchange/caller.ts";
+import {
+  cacheControl,
+  type Exchange,
+  jsonType,
+  type WholeExchange,
+} from "../../../api/http/exchange/http-exchange.ts";
+import type { MeteredRoute, Metrics } from "../../../api/http/exchange/metrics.ts";
+import type { SendReply } from "./http-connection.ts";
+import type { RequestHead } from "./request-head.ts";
+
+export class DirectExchange implements WholeExchange {
+  readonly request: RequestHead;
+  readonly body: Buffer;
+  readonly metrics: Metrics;
+  readonly now: () => number;
+  readonly startedMs: number;
+  readonly route: MeteredRoute;
+  readonly caller: Caller;
+  readonly translator = undefined;
+  onAnswered: (() => void) | undefined;
+  key: string | undefined;
+  logged: LoggedRequest | undefined;
+  isAnswered = false;
+  readonly #send: SendReply;
+
+  constructor(
+    send: SendReply,
+    request: RequestHead,
+    body: Buffer,
+    route: MeteredRoute,
+    caller: Caller,
+    { metrics, now }: Pick<Exchange, "metrics" | "now">,
+  ) {
+    this.#send = send;
+    this.request = request;
+    this.body = body;
+    this.route = route;
+    this.caller = caller;
+    this.metrics = metrics;
+    this.now = now;
+    this.startedMs = now();
+  }
+
+  /** Requests that are answered in this way have short replies. */
+  admits(): boolean {
+    return true;
+  }
+
+  send(status: number, text: string | Uint8Array, headers: readonly string[], type: string): void {
+    this.isAnswered = true;
+    const body = `${typeof text === "string" ? text : Buffer.from(text).toString()}${type === jsonType ? "\n" : ""}`;
+    const length = Buffer.byteLength(body);
+    let head = `HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\n`;
+    for (let i = 0; i < headers.length; i += 2) head += `${headers[i]}: ${headers[i + 1]}\r\n`;
+    head += `cache-control: ${cacheControl}\r\ncontent-type: ${type}\r\ncontent-length: ${length}\r\n`;
+    this.#send(head, body, length === body.length ? "latin1" : "utf8");
+  }
+}

@@ -1,0 +1,359 @@
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { connect, type Socket } from "node:net";
+import { type TestContext, test } from "node:test";
+import { longTest } from "../../../lib/depth.test-support.ts";
+import { raw, until } from "../testing/fake-world.test-support.ts";
+import { listenerFor, type TestListener } from "../testing/listener.test-support.ts";
+import type { Answer, AnswerDirectly } from "./http-connection.ts";
+
+/** Each request's URL and who answered it. */
+interface Served {
+  readonly server: TestListener;
+  readonly port: number;
+  readonly log: string[];
+  /** Sends the reply to the request that waits. */
+  answer: (() => void) | undefined;
+}
+
+/** More than the system takes for a client that does not read. */
+const largeText = "x".repeat(32 * 1024 * 1024);
+
+/**
+ * Requests under `/direct` are answered directly. Those that end in `/later` wait for `answer`, and one that begins
+ * with `/last` closes its connection.
+ */
+async function serve(t: TestContext, limits?: Parameters<typeof listenerFor>[2]): Promise<Served> {
+  const replyTo = (url: string, reply: (padding: string) => void): void => {
+    const send = (): void => reply(url.endsWith("/large") ? largeText : "");
+    if (url.endsWith("/later")) served.answer = send;
+    else send();
+  };
+  const answer: Answer = (request, response) => {
+    const { url = "" } = request;
+    if (url.startsWith("/last")) response.setHeader("Connection", "close");
+    request.resume().on("end", () => {
+      served.log.push(`node ${url}`);
+      replyTo(url, (padding) => response.end(`${padding}node${url}.`));
+    });
+  };
+  const answerDirectly: AnswerDirectly = ({ url }, body, send) => {
+    if (!url.startsWith("/direct")) return false;
+    served.log.push(`direct ${url}`);
+    replyTo(url, (padding) => {
+      const text = `${padding}direct${url}${body}.`;
+      send(`HTTP/1.1 200 OK\r\nContent-Length: ${text.length}\r\n`, text, "latin1");
+    });
+    return true;
+  };
+  const server = await listenerFor(t, { answer, answerDirectly }, limits);
+  const served: Served = { server, port: server.port, log: [], answer: undefined };
+  return served;
+}
+
+interface Client {
+  readonly socket: Socket;
+  /** Everything that was received. */
+  text(): string;
+  /** Resolves when the last reply's body has come. */
+  received(body: string): Promise<void>;
+}
+
+/** A client whose first request was answered. */
+async function connected({ port }: Served, first = "/first"): Promise<Client> {
+  const socket = connect({ port, host: "127.0.0.1", allowHalfOpen: true });
+  let text = "";
+  socket.on("data", (chunk) => {
+    text += chunk;
+  });
+  const received = (body: string): Promise<void> => until(body, () => text.endsWith(body));
+  socket.write(get(first));
+  await received(`${first}.`);
+  return { socket, text: () => text, received };
+}
+
+const get = (url: string): string => `GET ${url} HTTP/1.1\r\nHost: a\r\n\r\n`;
+const post = (url: string, body: string, fields = ""): string =>
+  `POST ${url} HTTP/1.1\r\nHost: a\r\n${fields}Content-Length: ${body.length}\r\n\r\n${body}`;
+
+test("whole requests are answered directly, and others in between by Node", async (t) => {
+  const served = await serve(t);
+  const { socket, received } = await connected(served);
+  for (const [request, reply] of [
+    [get("/direct/1"), "direct/direct/1."],
+    [get("/other"), "node/other."],
+    [post("/direct/2", "body"), "direct/direct/2body."],
+    [post("/direct/3", "body", "Connection: Keep-Alive\r\n"), "direct/direct/3body."],
+    [post("/direct/4", "body", "Host: b\r\n"), "node/direct/4."],
+    [get("/direct/5"), "direct/direct/5."],
+  ] as const) {
+    socket.write(request);
+    await received(reply);
+  }
+});
+
+test("a request that arrives in pieces goes to Node, and the next one is answered directly again", async (t) => {
+  const served = await serve(t);
+  const { socket, received } = await connected(served);
+  const request = post("/direct/pieces", "x".repeat(100_000));
+  socket.setNoDelay(true);
+  for (const at of [0, 40_000, 80_000]) {
+    socket.write(request.slice(at, at + 40_000));
+    await new Promise((resolve) => setTimeout(resolve, 5));
+  }
+  await received("node/direct/pieces.");
+  socket.write(get("/direct/next"));
+  await received("direct/direct/next.");
+});
+
+test("a connection with requests of another form stays with Node", async (t) => {
+  const chunked =
+    "POST /direct/a HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n1\r\nx\r\n0\r\n\r\n";
+  const cut = get("/direct/a");
+  for (const pieces of [
+    [get("/direct/b") + get("/direct/a")],
+    [chunked],
+    [cut.slice(0, 20), cut.slice(20)],
+  ]) {
+    const served = await serve(t);
+    const { socket, received } = await connected(served);
+    socket.setNoDelay(true);
+    for (const piece of pieces) {
+      socket.write(piece);
+      await new Promise((resolve) => setTimeout(resolve, 20));
+    }
+    await received("node/direct/a.");
+    socket.write(get("/direct/c"));
+    await received("node/direct/c.");
+    assert.ok(served.log.every((line) => line.startsWith("node ")));
+  }
+});
+
+test("requests that come before a reply is sent are answered after it, in their order", async (t) => {
+  const served = await serve(t);
+  const { socket, text, received } = await connected(served);
+  socket.write(get("/direct/later"));
+  await until("the request waits", () => served.answer !== undefined);
+  socket.write(get("/other") + get("/direct/6"));
+  await new Promise((resolve) => setTimeout(resolve, 20));
+  assert.equal(served.log.at(-1), "direct /direct/later");
+  served.answer?.();
+  await received("node/direct/6.");
+  assert.match(text(), /direct\/direct\/later\.HTTP.*node\/other\.HTTP.*node\/direct\/6\.$/s);
+});
+
+test("a client that closes its sending side still gets the reply, and then the end", async (t) => {
+  const served = await serve(t);
+  const { socket, text } = await connected(served);
+  const ended = once(socket, "end");
+  socket.end(get("/direct/later"));
+  await until("the request waits", () => served.answer !== undefined);
+  await new Promise((resolve) => setTimeout(resolve, 20));
+  served.answer?.();
+  await ended;
+  assert.match(text(), /direct\/direct\/later\.$/);
+});
+
+test("a client that sends more requests and closes its sending side gets all replies, and then the end", async (t) => {
+  for (const [more, last] of [
+    [get("/other"), "node/other."],
+    [get("/other") + get("/direct/7"), "node/direct/7."],
+    [get("/direct/8"), "direct/direct/8."],
+  ] as const) {
+    const served = await serve(t);
+    const { socket, text } = await connected(served);
+    const ended = once(socket, "end");
+    socket.write(get("/direct/later"));
+    await until("the request waits", () => served.answer !== undefined);
+    socket.end(more);
+    await new Promise((resolve) => setTimeout(resolve, 20));
+    served.answer?.();
+    await ended;
+    assert.ok(text().includes("direct/direct/later.") && text().endsWith(last), text());
+  }
+});
+
+test("a reply that is pending keeps its connection open when the server closes idle ones", async (t) => {
+  const served = await serve(t);
+  const [waiting, idle] = [await connected(served), await connected(served)];
+  waiting.socket.write(get("/direct/later"));
+  await until("the request waits", () => served.answer !== undefined);
+  const closed = once(idle.socket, "end");
+  served.server.drain();
+  await closed;
+  served.answer?.();
+  await waiting.received("direct/direct/later.");
+});
+
+test("a reply that its client has not read yet is not cut off when the server closes idle connections", async (t) => {
+  const served = await serve(t);
+  const [reading, idle] = [await connected(served), await connected(served)];
+  reading.socket.pause();
+  reading.socket.write(get("/direct/large"));
+  await until("the request is answered", () => served.log.at(-1) === "direct /direct/large");
+  const closed = once(idle.socket, "end");
+  served.server.drain();
+  await closed;
+  const ended = once(reading.socket, "end");
+  reading.socket.resume().end();
+  await ended;
+  assert.ok(reading.text().endsWith(`${largeText}direct/direct/large.`));
+});
+
+test("a reply to a client that is gone is dropped", async (t) => {
+  const served = await serve(t);
+  const { socket } = await connected(served);
+  socket.write(get("/direct/later"));
+  await until("the request waits", () => served.answer !== undefined);
+  socket.resetAndDestroy();
+  await until("the connection is closed", () => served.server.connections.open === 0);
+  served.answer?.();
+});
+
+test("a direct request behind one that Node has not answered yet is answered after it", async (t) => {
+  const served = await serve(t);
+  const { socket, text, received } = await connected(served);
+  socket.write(get("/later"));
+  await until("the request waits", () => served.answer !== undefined);
+  socket.write(get("/direct/9"));
+  await until("both were read", () => served.log.length === 3);
+  served.answer?.();
+  await received("node/direct/9.");
+  assert.match(text(), /node\/later\.HTTP.*node\/direct\/9\.$/s);
+});
+
+test("requests behind the connection's last one are not executed", async (t) => {
+  const served = await serve(t);
+  const { socket, text } = await connected(served);
+  socket.write(get("/last/later") + get("/other"));
+  await until("the request waits", () => served.answer !== undefined);
+  served.answer?.();
+  await once(socket, "end");
+  assert.match(text(), /Connection: close\r\n.*node\/last\/later\.$/s);
+  assert.deepEqual(served.log, ["node /first", "node /last/later"]);
+});
+
+test("a request that arrives while the server drains is answered as its connection's last", async (t) => {
+  const served = await serve(t);
+  const { socket, text, received } = await connected(served);
+  socket.write(get("/direct/later"));
+  await until("the request waits", () => served.answer !== undefined);
+  served.server.drain();
+  served.answer?.();
+  await received("direct/direct/later.");
+  socket.write(get("/direct/10"));
+  await once(socket, "end");
+  assert.match(text(), /Connection: close\r\n.*node\/direct\/10\.$/s);
+});
+
+longTest(
+  "a client that reads no replies is not read from, and gets all of them when it reads again",
+  async (t) => {
+    const served = await serve(t);
+    const { socket, text } = await connected(served);
+    socket.pause().write(get("/large"));
+    await until("the request is answered", () => served.log.length === 2);
+    const requests = 3_000;
+    socket.end(post("/other", "x".repeat(10_000)).repeat(requests));
+    await new Promise((resolve) => setTimeout(resolve, 500));
+    // Node stops once the waiting replies reach 64 KiB, after about 500 requests.
+    assert.ok(served.log.length < requests / 2, `${served.log.length} requests were executed`);
+    assert.ok(socket.writableLength > 0, "the server has read all requests into its memory");
+    await once(socket.resume(), "end");
+    assert.equal(text().split("node/other.").length - 1, requests);
+  },
+);
+
+const short = { headersTimeoutMs: 300, requestTimeoutMs: 600 };
+
+for (const [what, begun, limitMs] of [
+  ["head", "GET /direct HTTP/1.1\r\nX: ", short.headersTimeoutMs],
+  ["body", post("/direct", "x".repeat(100_000)).slice(0, 100), short.requestTimeoutMs],
+] as const) {
+  test(`a ${what} that trickles in is refused with 408, after the replies to earlier requests`, async (t) => {
+    const served = await serve(t, short);
+    const { socket, text } = await connected(served);
+    socket.write(get("/later"));
+    await until("the request waits", () => served.answer !== undefined);
+    const startedMs = performance.now();
+    socket.write(begun);
+    const trickle = setInterval(() => socket.write("x"), 50);
+    t.after(() => clearInterval(trickle));
+    setTimeout(() => served.answer?.(), 400);
+    await once(socket, "end");
+    assert.ok(performance.now() - startedMs >= limitMs);
+    assert.match(text(), /node\/later\.HTTP\/1\.1 408 /);
+  });
+}
+
+test("the limits for receiving a request apply neither to idle connections nor to slow replies", async (t) => {
+  const served = await serve(t, short);
+  const [idle, waiting] = [await connected(served), await connected(served)];
+  idle.socket.write("\r\n");
+  waiting.socket.write(get("/later"));
+  await once(connect(served.port, "127.0.0.1").resume(), "end");
+  await new Promise((resolve) => setTimeout(resolve, short.requestTimeoutMs));
+  served.answer?.();
+  for (const { socket, received } of [idle, waiting]) {
+    socket.write(get("/other"));
+    await received("node/other.");
+  }
+});
+
+test("a silent connection is closed, whether it is idle or waits for a reply", async (t) => {
+  const served = await serve(t, { keepAliveMs: 1, connectionTimeoutMs: 500 });
+  const [idle, waiting] = [await connected(served), await connected(served)];
+  idle.socket.write(get("/direct/11"));
+  waiting.socket.write(get("/later"));
+  await Promise.all([once(idle.socket, "end"), once(waiting.socket, "end")]);
+  assert.ok(idle.text().endsWith("direct/direct/11.") && waiting.text().endsWith("node/first."));
+});
+
+test("a direct reply may take longer than keep-alive lasts, which then begins anew", async (t) => {
+  const served = await serve(t, { keepAliveMs: 1 });
+  const waiting = await connected(served, "/direct/first");
+  waiting.socket.write(get("/direct/later"));
+  await until("the request waits", () => served.answer !== undefined);
+  await once((await connected(served, "/direct/idle")).socket, "end");
+  served.answer?.();
+  await waiting.received("direct/direct/later.");
+  await once(waiting.socket, "end");
+});
+
+test("a connection beyond the limit gets one refusal, and its place is free once another closes", async (t) => {
+  const served = await serve(t, { connections: 1 });
+  const { socket } = await connected(served);
+  const refusal = await raw(served.port, get("/direct/12") + get("/other"));
+  assert.deepEqual(refusal.match(/^HTTP\/1\.1 \d+/gm), ["HTTP/1.1 503"]);
+  assert.deepEqual(served.log, ["node /first"]);
+  socket.end();
+  await until("the connection is closed", () => served.server.connections.open === 0);
+  await connected(served);
+});
+
+for (const first of ["/first", "/direct/first"]) {
+  test(`after ${first}, a direct request that asks to close is the connection's last`, async (t) => {
+    const served = await serve(t);
+    const { socket, text } = await connected(served, first);
+    socket.write(post("/direct/later", "", "Connection: close\r\n"));
+    await until("the request waits", () => served.answer !== undefined);
+    socket.write(get("/other"));
+    await new Promise((resolve) => setTimeout(resolve, 20));
+    served.answer?.();
+    await once(socket, "end");
+    assert.match(text(), /Connection: close\r\n\r\ndirect\/direct\/later\.$/);
+    assert.equal(served.log.at(-1), "direct /direct/later");
+  });
+}
+
+test("a connection that Node's server never saw is closed by its client's end, by silence and by draining", async (t) => {
+  const [served, impatient] = [await serve(t, short), await serve(t, { ...short, keepAliveMs: 1 })];
+  const silent = await connected(impatient, "/direct/silent");
+  const [ending, idle] = [await connected(served, "/direct/ending"), await connected(served, "/direct/idle")];
+  await Promise.all([once(ending.socket.end(), "end"), once(silent.socket, "end")]);
+  assert.equal(idle.socket.readableEnded, false);
+  served.server.drain();
+  await once(idle.socket, "end");
+  assert.ok([...served.log, ...impatient.log].every((line) => line.startsWith("direct ")));
+  for (const { text } of [silent, ending, idle]) assert.doesNotMatch(text(), / 408 /);
+});

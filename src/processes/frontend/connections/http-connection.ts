@@ -1,0 +1,259 @@
+/**
+ * One client's connection, from its first byte to its close. It owns the socket, and decides who gets what the client
+ * sends: a simple request on an idle connection is offered to `answerDirectly`, and everything else goes to Node's
+ * HTTP server through a stream. See docs/design/connections.md.
+ */
+
+import type { IncomingMessage, ServerResponse } from "node:http";
+import type { Socket } from "node:net";
+import type { Duplex } from "node:stream";
+import { clientEnded } from "../../../api/http/exchange/abandoned-request.ts";
+import type { Peer } from "../../../api/http/exchange/caller.ts";
+import { httpLimits } from "../../../api/http/exchange/limits.ts";
+import { type RequestHead, readRequestHead } from "./request-head.ts";
+import { createSocketStream } from "./socket-stream.ts";
+
+/** Sends a whole reply. `head` is the status line and header lines, except those about the date and the connection. */
+export type SendReply = (head: string, body: string, encoding: "latin1" | "utf8") => void;
+
+/**
+ * Answers a request with exactly one call of `send`, now or later, and returns true. Or does nothing and returns
+ * false: then Node's server gets the request.
+ */
+export type AnswerDirectly = (head: RequestHead, body: Buffer, send: SendReply, peer: Peer) => boolean;
+
+export type Answer = (request: IncomingMessage, response: ServerResponse) => void;
+
+export interface ConnectionHost {
+  /** Undefined: Node's server gets every request. */
+  readonly answerDirectly: AnswerDirectly | undefined;
+  /** Gives the stream to Node's server. Called once, for the first request that is not answered directly. */
+  attach(stream: Duplex): void;
+  /** For how long an idle connection stays open. */
+  readonly keepAliveMs: number;
+  now(): number;
+}
+
+/** A connection only moves down this list. */
+type State =
+  | { readonly kind: "open" }
+  /** The last request is known. Requests behind it are not executed, because they would get no reply. */
+  | { readonly kind: "closing" }
+  /** A request could not be read. Input is discarded, and `reply` follows the replies to earlier requests. */
+  | { readonly kind: "rejected"; readonly reply: string }
+  /** The last reply is written. Input is discarded. */
+  | { readonly kind: "ended" };
+
+let dateSecond = -1;
+let cachedDateLine = "";
+
+function dateLine(): string {
+  const second = Math.floor(Date.now() / 1_000);
+  if (second !== dateSecond) {
+    dateSecond = second;
+    cachedDateLine = `Date: ${new Date(second * 1_000).toUTCString()}\r\n`;
+  }
+  return cachedDateLine;
+}
+
+export class HttpConnection {
+  readonly #socket: Socket;
+  readonly #host: ConnectionHost;
+  /** What Node's server takes for the socket, once it has one. */
+  #stream: Duplex | undefined;
+  #state: State = { kind: "open" };
+  /** The request whose direct reply is pending. */
+  #direct: RequestHead | undefined;
+  /** Replies of Node's server that are not completely written, in order. */
+  readonly #replies: ServerResponse[] = [];
+  /** Bytes of the current request that are still to come. Negative once the boundaries of requests are unknown. */
+  #missingBytes = 0;
+  /** When the incomplete head began. The first one begins with the connection. */
+  #headStartedMs: number | undefined;
+  /** The latest request of Node's server, and when its head began. Read it through `#incomplete`. */
+  #latest: { readonly request: IncomingMessage; readonly startedMs: number } | undefined;
+
+  constructor(socket: Socket, host: ConnectionHost) {
+    this.#socket = socket;
+    this.#host = host;
+    this.#headStartedMs = host.now();
+    socket.on("error", () => this.destroy());
+    socket.on("timeout", () => {
+      // A direct reply may take longer than keep-alive lasts. It has a deadline of its own, and restarts this timer.
+      if (this.#direct === undefined) this.destroy();
+    });
+    // Like Node's server, wait a second longer than clients are told, so that they close first.
+    socket.setTimeout(host.keepAliveMs + 1_000);
+    socket.on("data", (chunk: Buffer) => this.#received(chunk));
+    socket.on("end", () => {
+      this.#stream?.emit(clientEnded);
+      this.#finishIfAnswered();
+    });
+  }
+
+  destroy(): void {
+    (this.#stream ?? this.#socket).destroy();
+  }
+
+  /** Whether no request is in progress, and the operating system has taken all replies. */
+  get isIdle(): boolean {
+    const isAnswered = this.#direct === undefined && this.#replies.length === 0;
+    return isAnswered && this.#isOpenBetweenRequests && this.#socket.writableLength === 0;
+  }
+
+  /** Whether a request is in progress. Unlike `!isIdle`, false for a connection that was never used. */
+  get hasRequest(): boolean {
+    return !this.isIdle && this.#socket.bytesRead > 0;
+  }
+
+  /** Makes the newest request the last one, if its reply can still say so. */
+  closeAfterReply(): void {
+    const response = this.#replies.at(-1);
+    if (response === undefined || response.headersSent || this.#state.kind !== "open") return;
+    response.setHeader("Connection", "close");
+    this.#state = { kind: "closing" };
+  }
+
+  /** Whether a head, or a whole request, has been arriving for longer than its limit. */
+  isOverdue(headMs: number, requestMs: number): boolean {
+    const nowMs = this.#host.now();
+    const startedMs = this.#incomplete?.startedMs ?? nowMs;
+    return nowMs - (this.#headStartedMs ?? nowMs) > headMs || nowMs - startedMs > requestMs;
+  }
+
+  /**
+   * Passes a request of Node's server to `answer`, unless the connection's last request came before it. `answer`
+   * makes this request the last by setting the header `Connection: close` before it returns.
+   */
+  serve(request: IncomingMessage, response: ServerResponse, answer: Answer): void {
+    if (this.#state.kind !== "open" || this.#stream?.writableEnded) {
+      request.resume();
+      return;
+    }
+    this.#latest = { request, startedMs: this.#headStartedMs ?? this.#host.now() };
+    this.#headStartedMs = undefined;
+    this.#replies.push(response);
+    response.on("close", this.#replied);
+    answer(request, response);
+    if (response.getHeader("connection") === "close") this.#state = { kind: "closing" };
+  }
+
+  /**
+   * Ends the connection with the reply to a request that could not be read. Replies to earlier requests go first:
+   * a client would take an early "malformed" for the answer to an order that is being placed.
+   */
+  reject(reply: string): void {
+    if (this.#discardsInput) return;
+    this.#state = { kind: "rejected", reply };
+    this.#socket.resume();
+    this.#finishIfAnswered();
+  }
+
+  get #discardsInput(): boolean {
+    return this.#state.kind === "rejected" || this.#state.kind === "ended";
+  }
+
+  /** The request whose body is still arriving. A complete one is dropped, so that an idle connection holds no body. */
+  get #incomplete(): { readonly startedMs: number } | undefined {
+    if (this.#latest?.request.complete) this.#latest = undefined;
+    return this.#latest;
+  }
+
+  get #isOpenBetweenRequests(): boolean {
+    const isReceiving = this.#headStartedMs !== undefined || this.#incomplete !== undefined;
+    return this.#state.kind === "open" && !isReceiving && !this.#stream?.readableLength;
+  }
+
+  #received(chunk: Buffer): void {
+    if (this.#discardsInput) return;
+    if (this.#direct !== undefined) {
+      // Node's server does not know of that reply, and would answer this request before it.
+      this.#socket.pause().unshift(chunk);
+      return;
+    }
+    if (this.#missingBytes > 0) this.#missingBytes -= chunk.length;
+    else if (this.#missingBytes === 0 && this.#offerDirectly(chunk)) return;
+    if (!(this.#stream ?? this.#attach()).push(chunk)) this.#socket.pause();
+  }
+
+  /** `chunk` begins a request. Returns whether it is answered directly. */
+  #offerDirectly(chunk: Buffer): boolean {
+    const { answerDirectly } = this.#host;
+    const head = answerDirectly && readRequestHead(chunk);
+    this.#missingBytes = head === undefined ? -1 : head.headBytes + head.bodyBytes - chunk.length;
+    if (this.#missingBytes !== 0 || !head?.isPlain) return false;
+    if (this.#stream === undefined) this.#headStartedMs = undefined;
+    if (!this.isIdle) return false;
+    this.#direct = head;
+    if (answerDirectly?.(head, chunk.subarray(head.headBytes), this.#sendDirectly, this.#socket)) return true;
+    this.#direct = undefined;
+    return false;
+  }
+
+  readonly #sendDirectly: SendReply = (head, body, encoding) => {
+    const socket = this.#socket;
+    const isLast = this.#direct?.isLast;
+    this.#direct = undefined;
+    if (socket.destroyed) return;
+    const connection = isLast
+      ? "close"
+      : `keep-alive\r\nKeep-Alive: timeout=${this.#host.keepAliveMs / 1_000}`;
+    socket.write(`${head}${dateLine()}Connection: ${connection}\r\n\r\n${body}`, encoding);
+    if (socket.isPaused()) socket.resume();
+    if (isLast) this.#end();
+    else this.#finishIfAnswered();
+  };
+
+  #attach(): Duplex {
+    const stream = createSocketStream(this.#socket, () => this.#end());
+    this.#stream = stream;
+    // Node's server adds its listener later, so this one runs before the parser.
+    stream.on("data", (chunk: Buffer) => this.#beforeParsing(chunk));
+    this.#host.attach(stream);
+    return stream;
+  }
+
+  #beforeParsing(chunk: Buffer): void {
+    // Empty lines between requests begin no request (RFC 9112, section 2.2).
+    if (this.#incomplete === undefined && chunk.some((byte) => byte !== 0x0d && byte !== 0x0a))
+      this.#headStartedMs ??= this.#host.now();
+    if (this.#socket.readableEnded) queueMicrotask(() => this.#finishIfAnswered());
+  }
+
+  readonly #replied = (): void => {
+    this.#replies.shift();
+    this.#finishIfAnswered();
+  };
+
+  /**
+   * Once all complete requests are answered, sends the rejection, or tells Node's server that the client has closed
+   * its sending side. Node would close the connection as soon as it heard of that, and drop the remaining replies.
+   */
+  #finishIfAnswered(): void {
+    const state = this.#state;
+    if (state.kind !== "rejected" && !this.#socket.readableEnded) return;
+    if (state.kind === "ended" || this.#direct !== undefined || this.#replies[0]?.req.complete) return;
+    const stream = state.kind === "rejected" ? (this.#stream ?? this.#attach()) : this.#stream;
+    if (stream === undefined) this.#end();
+    else if (!stream.writable) return;
+    else if (state.kind === "rejected") stream.end(state.reply);
+    else if (stream.readableLength === 0) stream.push(null);
+  }
+
+  /**
+   * Closing a socket while its client still writes resets the connection, and that may destroy replies which the
+   * client has not read. So such a socket closes its sending side first, and lingers (RFC 9112, section 9.6).
+   */
+  #end(): void {
+    const socket = this.#socket;
+    const lingers = this.#state.kind === "rejected" || this.#incomplete !== undefined;
+    this.#state = { kind: "ended" };
+    if (!lingers) {
+      socket.destroySoon();
+      return;
+    }
+    socket.end().resume();
+    const timer = setTimeout(() => socket.destroy(), httpLimits.lingerMs);
+    socket.once("close", () => clearTimeout(timer));
+  }
+}

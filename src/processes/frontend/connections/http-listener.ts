@@ -1,0 +1,167 @@
+/**
+ * Accepts clients' connections, keeps their time limits, and closes them when the front-end stops. Node's HTTP
+ * server does not listen: it parses requests and writes replies on the streams that it is given.
+ */
+import { createServer as createHttpServer, type IncomingMessage, type ServerResponse } from "node:http";
+import { createServer, type Server, type Socket } from "node:net";
+import type { Duplex } from "node:stream";
+import { httpLimits } from "../../../api/http/exchange/limits.ts";
+import { type Problem, problem } from "../../../api/http/exchange/problem.ts";
+import { OperatingFailure, systemCode } from "../../../lib/failure.ts";
+import type { Address } from "../../../lib/net/address.ts";
+import type { ClientConnections } from "./client-connections.ts";
+import { type Answer, type AnswerDirectly, HttpConnection } from "./http-connection.ts";
+import { connectReply, parserErrorReply, timeoutReply } from "./parser-errors.ts";
+import { TlsHandshakes, type TlsOptions } from "./tls-handshakes.ts";
+
+export interface HttpListener {
+  readonly port: number;
+  /** Takes over a client's connection that another process accepted. */
+  adopt(socket: Socket): void;
+  /**
+   * While this is off, each connection is closed after its next reply. Idle ones stay open, because their clients may be
+   * sending a request just now.
+   */
+  setKeepAlive(on: boolean): void;
+  /** The number of connections with a request in progress. */
+  requests(): number;
+  /** Accepts no more connections and closes idle ones. Every further request is its connection's last. */
+  drain(): void;
+  /** After `drain`: closes all connections. Resolves when the port is closed. */
+  close(): Promise<void>;
+}
+
+export interface ListenerOptions {
+  readonly address: Address;
+  readonly connections: ClientConnections;
+  /** Undefined: all connections speak plain HTTP. */
+  readonly tls?: TlsOptions | undefined;
+  /** Whole seconds, in milliseconds. Default: that of `httpLimits`. */
+  readonly keepAliveMs?: number | undefined;
+  readonly answer: Answer;
+  /** Undefined: `answer` gets every request. */
+  readonly answerDirectly: AnswerDirectly | undefined;
+  /** Answers a request with this problem, and does not execute it. */
+  refuse(request: IncomingMessage, response: ServerResponse, why: Problem): void;
+  now(): number;
+}
+
+const tooManyConnections = problem(
+  "unavailable",
+  "Too many connections are open. Nothing was done; try again later, or use a connection that is already open.",
+);
+const unsupportedExpectation = problem(
+  "expectation-failed",
+  "The only supported expectation is 100-continue; leave Expect out.",
+);
+
+/** Rejects with `OperatingFailure` if the address cannot be listened on. */
+export async function openHttpListener(options: ListenerOptions): Promise<HttpListener> {
+  const { connections, answer, answerDirectly, refuse, now, keepAliveMs = httpLimits.keepAliveMs } = options;
+  const { headersTimeoutMs, requestTimeoutMs } = httpLimits;
+  const open = new Set<HttpConnection>();
+  /** The connections that Node's server knows, by their streams. One beyond the limit is not served. */
+  const attached = new Map<Duplex, { readonly connection: HttpConnection; readonly isServed: boolean }>();
+  let draining = false;
+  let keepsAlive = true;
+
+  const refusing = (why: Problem): Answer => {
+    return (request, response) => refuse(request, response, why);
+  };
+  const serve = (request: IncomingMessage, response: ServerResponse, served: Answer): void => {
+    const found = attached.get(request.socket);
+    if (found === undefined) return;
+    if (draining || !keepsAlive || !found.isServed) response.setHeader("Connection", "close");
+    found.connection.serve(request, response, found.isServed ? served : refusing(tooManyConnections));
+  };
+
+  const http = createHttpServer({
+    maxHeaderSize: httpLimits.headerBytes,
+    keepAliveTimeout: keepAliveMs,
+    // Node would refuse such requests itself, without an explanation. The same holds for the events below.
+    requireHostHeader: false,
+  });
+  http.setTimeout(httpLimits.connectionTimeoutMs);
+  http.on("request", (request, response) => serve(request, response, answer));
+  http.on("checkExpectation", (request, response) =>
+    serve(request, response, refusing(unsupportedExpectation)),
+  );
+  http.on("clientError", (error, stream) => attached.get(stream)?.connection.reject(parserErrorReply(error)));
+  http.on("connect", (_request, stream) => attached.get(stream)?.connection.reject(connectReply));
+
+  const offer: AnswerDirectly | undefined =
+    answerDirectly &&
+    ((head, body, send, peer) => !draining && keepsAlive && answerDirectly(head, body, send, peer));
+  const speakHttp = (socket: Socket, isServed: boolean): void => {
+    // A client may close its sending side and still wait for replies.
+    socket.allowHalfOpen = true;
+    const connection = new HttpConnection(socket.setNoDelay(true), {
+      answerDirectly: isServed ? offer : undefined,
+      attach: (stream) => {
+        attached.set(stream, { connection, isServed });
+        stream.on("close", () => attached.delete(stream));
+        http.emit("connection", stream);
+      },
+      keepAliveMs,
+      now,
+    });
+    open.add(connection);
+    socket.on("close", () => open.delete(connection)).resume();
+  };
+  const handshakes = options.tls && new TlsHandshakes(options.tls, (socket) => speakHttp(socket, true));
+  const accept = (socket: Socket): void => {
+    const isServed = connections.add(socket);
+    if (socket.destroyed) return;
+    if (!handshakes?.isNeededFor(socket)) speakHttp(socket, isServed);
+    else if (isServed) handshakes.begin(socket);
+    // A client whose handshake fails has sent no request, so it needs no 503 to know that nothing was done.
+    else socket.destroy();
+  };
+
+  const server = createServer(accept);
+  const closed = new Promise((resolve) => server.once("close", resolve));
+  const port = await listen(server, options.address);
+  // Node's server checks its own `headersTimeout` and `requestTimeout` only while it listens.
+  const timer = setInterval(() => {
+    for (const connection of open)
+      if (connection.isOverdue(headersTimeoutMs, requestTimeoutMs)) connection.reject(timeoutReply);
+  }, headersTimeoutMs / 5).unref();
+  return {
+    port,
+    adopt: accept,
+    setKeepAlive: (on) => {
+      keepsAlive = on;
+      if (!on) for (const connection of open) connection.closeAfterReply();
+    },
+    requests: () => Array.from(open).filter(({ hasRequest }) => hasRequest).length,
+    drain: () => {
+      draining = true;
+      server.close();
+      for (const connection of open) if (connection.isIdle) connection.destroy();
+    },
+    close: async () => {
+      clearInterval(timer);
+      for (const connection of open) connection.destroy();
+      handshakes?.close();
+      await closed;
+    },
+  };
+}
+
+/** Resolves with the port. */
+async function listen(server: Server, { host, port }: Address): Promise<number> {
+  const { promise, resolve, reject } = Promise.withResolvers<void>();
+  // The listener stays: if a connection cannot be accepted later, such as without a free file descriptor, its
+  // client tries again.
+  server.on("error", reject);
+  server.listen({ host, port, exclusive: true }, resolve);
+  await promise.catch((error: unknown) => {
+    const why =
+      systemCode(error) === "EADDRINUSE"
+        ? `port ${port} on ${host} is taken by another program; choose another with --port`
+        : `cannot listen on ${host}:${port}`;
+    throw new OperatingFailure("unavailable", why, { cause: error });
+  });
+  const bound = server.address();
+  return typeof bound === "object" && bound !== null ? bound.port : 0;
+}

@@ -1,0 +1,38 @@
+/**
+ * Replies to requests that reach no handler: Node's parser rejected them, they came too slowly, or they asked for a
+ * tunnel. Each is the text of a whole reply, and the last on its connection.
+ */
+
+import { cacheControl, jsonType } from "../../../api/http/exchange/http-exchange.ts";
+import { httpLimits } from "../../../api/http/exchange/limits.ts";
+import { malformed, type Problem, problem, renderProblem } from "../../../api/http/exchange/problem.ts";
+import { systemCode } from "../../../lib/failure.ts";
+
+/** `headers` are complete lines. */
+function rawReply(refused: Problem, headers = ""): string {
+  const body = `${renderProblem(refused)}\n`;
+  return `HTTP/1.1 ${refused.status} ${refused.reason}\r\n${headers}Cache-Control: ${cacheControl}\r\nContent-Type: ${jsonType}\r\nContent-Length: ${Buffer.byteLength(body)}\r\nConnection: close\r\n\r\n${body}`;
+}
+
+const allMethods = "DELETE, GET, HEAD, PATCH, POST";
+
+export const connectReply = rawReply(
+  problem("method-not-allowed", `CONNECT is not allowed here; use ${allMethods}.`),
+  `Allow: ${allMethods}\r\n`,
+);
+
+export const timeoutReply = rawReply(
+  problem(
+    "request-timeout",
+    "The request did not arrive in time, and nothing was done. Send it again, on another connection.",
+  ),
+);
+
+/** For the error of Node's `clientError` event. */
+export function parserErrorReply(error: Error): string {
+  return rawReply(
+    systemCode(error) === "HPE_HEADER_OVERFLOW"
+      ? problem("headers-too-large", `The request's head is larger than ${httpLimits.headerBytes} bytes.`)
+      : malformed("The request is not well-formed HTTP/1.1."),
+  );
+}

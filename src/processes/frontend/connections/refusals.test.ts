@@ -1,0 +1,207 @@
+/** Every error in a request is reported in the same form, and never as a failure of the front-end. */
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { connect } from "node:net";
+import { pipeline } from "node:stream/promises";
+import { test } from "node:test";
+import { httpLimits } from "../../../api/http/exchange/limits.ts";
+import { fateOf, raw, shareWorld } from "../testing/fake-world.test-support.ts";
+
+const world = shareWorld();
+
+const order = '{"name":"FishCo","quantity":1}';
+const posted = (
+  body: string | Uint8Array<ArrayBuffer>,
+  headers: Record<string, string> = {},
+): RequestInit => {
+  return { method: "POST", body, headers: { "content-type": "application/json", ...headers } };
+};
+
+const badRequests: readonly (readonly [what: string, fate: string, path: string, init?: RequestInit])[] = [
+  ["malformed JSON", "400 malformed", "/orders", posted("{")],
+  ["an empty body", "400 malformed", "/orders", posted("")],
+  ["a body that is not UTF-8", "400 malformed", "/orders", posted(new Uint8Array([0x22, 0xff, 0x22]))],
+  ["a number that is too large", "400 malformed", "/orders", posted('{"name":"FishCo","quantity":1e309}')],
+  ["a __proto__ field", "400 malformed", "/orders", posted('{"name":"FishCo","quantity":1,"__proto__":{}}')],
+  ["half of a surrogate pair", "400 malformed", "/orders", posted('{"name":"\\ud83d","quantity":1}')],
+  ["deep nesting", "400 malformed", "/orders", posted("[".repeat(1_000_000))],
+  ["deep nesting that closes", "400 malformed", "/orders", posted("[".repeat(1e5) + "]".repeat(1e5))],
+  ["a huge body", "413 too-large", "/orders", posted(`"${"x".repeat(5 * 1024 * 1024)}"`)],
+  ["a form", "415 unsupported-media-type", "/orders", posted("a", { "content-type": "text/plain" })],
+  [
+    "another charset",
+    "415 unsupported-media-type",
+    "/orders",
+    posted("{}", { "content-type": "application/json; charset=latin1" }),
+  ],
+  [
+    "a compressed body",
+    "415 unsupported-media-type",
+    "/orders",
+    posted("{}", { "content-encoding": "gzip" }),
+  ],
+  ["a query on an order", "400 malformed", "/orders?x=1", posted(order)],
+  ["a key with spaces", "400 malformed", "/orders", posted(order, { "idempotency-key": "a b" })],
+  [
+    "a key that is too long",
+    "400 malformed",
+    "/orders",
+    posted(order, { "idempotency-key": "k".repeat(256) }),
+  ],
+  ["a malformed item", "400 malformed", "/stocks", posted("{}")],
+  ["an unknown item", "404 item-not-found", "/stocks/nix"],
+  ["an unknown item's id", "404 item-not-found", "/stocks/99999999999999999999"],
+  ["an item's name that is too long", "400 malformed", `/stocks/${"x".repeat(129)}`],
+  ["a NUL in a name", "400 malformed", "/stocks/a%00b"],
+  ["a malformed escape in a path", "400 malformed", "/stocks/%zz"],
+  ["an escape that is not UTF-8", "400 malformed", "/stocks/%ff"],
+  ["a path without an end", "400 malformed", `/stocks/${"x".repeat(10_000)}`],
+  ["an unknown order", "404 order-not-found", "/orders/4000000"],
+  ["an order number beyond all range", "404 order-not-found", "/orders/99999999999999999999"],
+  ["an order number that is none", "400 malformed", "/orders/-1"],
+  ["an unknown parameter", "400 malformed", "/stocks?x=1"],
+  ["a repeated parameter", "400 malformed", "/stocks?limit=1&limit=1"],
+  ["a malformed escape in a query", "400 malformed", "/stocks?topic=%"],
+  ["a limit of zero", "400 malformed", "/stocks?limit=0"],
+  ["a limit that is too high", "400 malformed", "/orders?limit=1001"],
+  ["a cursor that is none", "400 malformed", "/stocks?after=12"],
+  ["an unknown consistency", "400 malformed", "/stocks/FishCo?consistency=strong"],
+  ["a position that is none", "400 malformed", "/stocks/FishCo?atLeast=x"],
+  ["an unknown path", "404 not-found", "/nix"],
+  ["an unknown path under /api", "404 not-found", "/api/api/stocks"],
+  ["a wrong method", "405 method-not-allowed", "/leader", posted("{}")],
+  ["a wrong method on an item", "405 method-not-allowed", "/stocks/FishCo", { method: "DELETE" }],
+];
+
+test("bad requests are refused with a status, a reason and an explanation", async () => {
+  for (const [what, fate, path, init] of badRequests) {
+    const answer = await world.get(path, init);
+    assert.equal(fateOf(answer).join(" "), fate, what);
+    assert.equal(answer.body.error?.code, answer.status);
+    assert.ok((answer.body.error?.message ?? "").length > 10);
+    if (answer.status === 405) assert.match(answer.headers.get("allow") ?? "", /GET/);
+  }
+});
+
+test("pages of other sites cannot change anything through a visitor's browser", async () => {
+  const { host } = new URL(world.url);
+  const cancel = async (headers: Record<string, string>): Promise<number> =>
+    (await world.get("/orders/999/cancel", { method: "POST", headers })).status;
+  for (const origin of ["http://evil.example", "null"]) assert.equal(await cancel({ origin }), 415);
+  // There is no such order, which shows that the request was read.
+  for (const origin of [`http://${host}`, `https://${host}`]) assert.equal(await cancel({ origin }), 404);
+  assert.equal(await cancel({}), 404);
+});
+
+test("an unknown name is repeated in the message, even a long one", async () => {
+  const name = "The Art of Surviving Graduate School, in Three Volumes";
+  const answer = await world.get(`/stocks/${encodeURIComponent(name)}`);
+  assert.equal(answer.body.error?.message, `There is no item "${name}".`);
+});
+
+const posting = `POST /orders HTTP/1.1\r\nHost: a\r\nContent-Type: application/json\r\nContent-Length: ${order.length}\r\n\r\n${order}`;
+const last = "GET /livez HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n";
+
+/** The reply to a client that has closed its sending side. */
+async function afterEnd(bytes: string): Promise<string> {
+  const socket = connect({ port: world.port, host: "127.0.0.1", allowHalfOpen: true });
+  socket.end(bytes);
+  let answer = "";
+  for await (const chunk of socket) answer += chunk;
+  return answer;
+}
+
+const statusesOf = (answer: string): string =>
+  Array.from(answer.matchAll(/HTTP\/1.1 (\d{3}) /g), ([, status]) => status).join(" ");
+
+/** Requests that end their connection, most of them because Node's parser rejects them. */
+const rejected: readonly (readonly [what: string, request: string, fate: string])[] = [
+  ["what is not HTTP", "nonsense\r\n\r\n", "400 malformed"],
+  ["a large head", `GET / HTTP/1.1\r\nHost: a\r\nX: ${"x".repeat(20_000)}\r\n\r\n`, "431 headers-too-large"],
+  [
+    "a huge head",
+    `GET / HTTP/1.1\r\nHost: a\r\nX: ${"x".repeat(4_000_000)}\r\n\r\n`,
+    "431 headers-too-large",
+  ],
+  ["CONNECT", "CONNECT a:443 HTTP/1.1\r\n\r\nmore", "405 method-not-allowed"],
+  [
+    "a bad chunk",
+    posting.replace(/Content-Length.*/s, "Transfer-Encoding: chunked\r\n\r\nzz\r\n"),
+    "400 malformed",
+  ],
+  ["a request without a Host", "GET /stocks/FishCo HTTP/1.1\r\n\r\n", "400 malformed"],
+];
+for (const [what, request, fate] of rejected) {
+  test(`${what} is refused in the usual form, after the replies to the orders that came before it`, async () => {
+    const [status, reason] = fate.split(" ");
+    const before = world.market.orders.length;
+    const answer = await raw(world.port, posting + posting + request);
+    assert.equal(statusesOf(answer), `200 200 ${status}`);
+    assert.equal(world.market.orders.length, before + 2);
+    const refusal = answer.slice(answer.lastIndexOf(`HTTP/1.1 ${status}`));
+    assert.match(refusal, /\r\ncache-control: no-store\r\n/i);
+    assert.match(refusal, new RegExp(`{"error":{"code":${status},"reason":"${reason}","message":".*"}}\n$`));
+    if (status === "405") assert.match(refusal, /\r\nAllow: DELETE, GET, HEAD, PATCH, POST\r\n/);
+    assert.equal(statusesOf(await afterEnd(posting + request)), `200 ${status}`);
+  });
+}
+
+test("an unsupported expectation, or no content type, is refused, and the connection stays open", async () => {
+  const expecting = posting.replace("\r\n", "\r\nExpect: the-impossible\r\n");
+  const untyped = posting.replace("Content-Type: application/json\r\n", "");
+  const answer = await raw(world.port, expecting + untyped + last);
+  assert.equal(statusesOf(answer), "417 415 200");
+  assert.match(answer, /{"error":{"code":417,"reason":"expectation-failed"/);
+});
+
+test("a client of HTTP/1.0, or one that closes its sending side after an order, gets its reply", async () => {
+  assert.match(await raw(world.port, "GET /stocks/FishCo HTTP/1.0\r\n\r\n"), /^HTTP\/1.1 200 /);
+  assert.equal(statusesOf(await afterEnd(posting + posting)), "200 200");
+  assert.equal(statusesOf(await afterEnd(`${posting}${posting}GET /sto`)), "200 200 400");
+});
+
+for (const [what, head, status] of [
+  ["has no Host", "POST /orders HTTP/1.1", "400"],
+  ["asks to close", "POST /nowhere HTTP/1.1\r\nHost: a\r\nConnection: close", "404"],
+  ["expects too much", "POST /orders HTTP/1.1\r\nHost: a\r\nConnection: close\r\nExpect: more", "417"],
+  ["is of HTTP/1.0", "POST /nowhere HTTP/1.0", "404"],
+]) {
+  test(`a request that ${what}, and is refused before its body, does not reset the connection`, async () => {
+    const piece = "x".repeat(100_000);
+    const socket = connect({ port: world.port, host: "127.0.0.1", allowHalfOpen: true });
+    let answer = "";
+    socket.on("data", (chunk) => (answer += chunk));
+    socket.write(`${posting}${head}\r\nContent-Length: ${40 * piece.length}\r\n\r\n`);
+    await once(socket, "end");
+    assert.equal(statusesOf(answer), `200 ${status}`);
+    // Rejects if the server has reset the connection.
+    await pipeline(Array(40).fill(piece), socket);
+  });
+}
+
+for (const [what, head] of [
+  ["what is not HTTP", "nonsense\r\n\r\n"],
+  ["a long body", "POST /orders HTTP/1.1\r\nContent-Length: 1000000\r\n\r\n"],
+  ["bad chunks", "POST /orders HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n"],
+] as const) {
+  test(`a client that goes on writing ${what} after a refusal is disconnected, but not at once`, async () => {
+    const socket = connect({ port: world.port, host: "127.0.0.1", allowHalfOpen: true });
+    socket.on("error", () => undefined).resume();
+    const startedMs = performance.now();
+    socket.write(head);
+    const writing = setInterval(() => socket.write("nonsense\r\n\r\n"), 50);
+    await new Promise((resolve) => socket.once("close", resolve));
+    clearInterval(writing);
+    assert.ok(performance.now() - startedMs > httpLimits.lingerMs / 2);
+  });
+}
+
+test("a body may arrive in pieces", async () => {
+  const socket = connect(world.port, "127.0.0.1");
+  const request = posting.replace("Host: a", "Host: a\r\nConnection: close");
+  for (const piece of [request.slice(0, -30), request.slice(-30, -20), request.slice(-20)])
+    await new Promise((resolve) => socket.write(piece, resolve));
+  let answer = "";
+  for await (const chunk of socket) answer += chunk;
+  assert.match(answer, /^HTTP\/1.1 200 /);
+});

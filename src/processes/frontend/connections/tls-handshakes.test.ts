@@ -1,0 +1,130 @@
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { readFileSync } from "node:fs";
+import { connect, type Socket } from "node:net";
+import { text } from "node:stream/consumers";
+import { type TestContext, test } from "node:test";
+import { connect as connectTls, type TLSSocket } from "node:tls";
+import { makeCertificate, skipWithoutOpenssl as skip } from "../../../lib/certificate.test-support.ts";
+import type { Certificate } from "../../../protocol/process.ts";
+import { until } from "../testing/fake-world.test-support.ts";
+import { listenerFor } from "../testing/listener.test-support.ts";
+
+const host = "127.0.0.1";
+const servername = "shop.example";
+const get = (url: string): string => `GET ${url} HTTP/1.1\r\nHost: a\r\n\r\n`;
+const closed = (socket: Socket): Promise<unknown> =>
+  new Promise((resolve) =>
+    socket
+      .on("error", () => undefined)
+      .resume()
+      .once("close", resolve),
+  );
+
+function newCertificate(t: TestContext): Certificate {
+  const { cert, key } = makeCertificate(t, servername);
+  return { cert: readFileSync(cert, "utf8"), key: readFileSync(key, "utf8") };
+}
+
+/** A listener that says who answered, and the client's address. */
+async function serve(t: TestContext, limits?: Parameters<typeof listenerFor>[2]) {
+  const current = { certificate: newCertificate(t) };
+  const listener = await listenerFor(
+    t,
+    {
+      tls: { plainPort: 0, certificate: () => current.certificate },
+      answer: (request, response) => response.end(`node ${request.socket.remoteAddress}`),
+      answerDirectly: ({ url }, _body, send, peer) => {
+        const body = `direct ${peer.remoteAddress}`;
+        if (url === "/direct") send(`HTTP/1.1 200 OK\r\nContent-Length: ${body.length}\r\n`, body, "latin1");
+        return url === "/direct";
+      },
+    },
+    limits,
+  );
+  const { port } = listener;
+  const secured = async (socket = connect(port, host)): Promise<TLSSocket> => {
+    const client = connectTls({
+      socket,
+      servername,
+      ca: current.certificate.cert,
+      ALPNProtocols: ["h2", "http/1.1"],
+    });
+    await once(client, "secureConnect");
+    return client;
+  };
+  const opened = (count: number) => until(`${count} connections`, () => listener.connections.open === count);
+  return { ...listener, current, secured, opened };
+}
+
+async function bodyOf(client: Socket, url: string): Promise<string | undefined> {
+  client.write(get(url));
+  return String(await once(client, "data")).split("\r\n\r\n")[1];
+}
+
+test("both paths answer over TLS, and know the client's address", { skip }, async (t) => {
+  const { secured, opened } = await serve(t);
+  const client = await secured();
+  assert.equal(client.alpnProtocol, "http/1.1");
+  for (const path of ["direct", "node", "direct"])
+    assert.equal(await bodyOf(client, `/${path}`), `${path} ${host}`);
+  assert.match(await text(client.end(get("/node"))), /node 127\.0\.0\.1$/, "also after the client's end");
+  await opened(0);
+});
+
+test("new connections get a new certificate, and open ones go on", { skip }, async (t) => {
+  const { secured, current } = await serve(t);
+  const early = await secured();
+  current.certificate = newCertificate(t);
+  const late = await secured();
+  assert.notEqual(late.getPeerCertificate().fingerprint256, early.getPeerCertificate().fingerprint256);
+  for (const client of [early, late]) assert.equal(await bodyOf(client, "/direct"), `direct ${host}`);
+});
+
+test("a handshake has a time limit, also if its bytes keep coming", { skip }, async (t) => {
+  const { port, secured, opened } = await serve(t, { handshakeTimeoutMs: 1_000 });
+  const finished = await secured();
+  const [silent, slow] = [connect(port, host), connect(port, host)];
+  // The head of a handshake record of 16,000 bytes.
+  slow.write(Uint8Array.of(0x16, 3, 1, 0x3e, 0x80));
+  const dripping = setInterval(() => slow.write("a"), 50);
+  t.after(() => clearInterval(dripping));
+  await Promise.all([closed(silent), closed(slow)]);
+  await opened(1);
+  assert.equal(await bodyOf(finished, "/direct"), `direct ${host}`);
+});
+
+test("a handshake counts towards the limit on connections until it ends", { skip }, async (t) => {
+  const { port, secured, opened, connections } = await serve(t, {
+    connections: 1,
+    handshakeTimeoutMs: 600_000,
+  });
+  const silent = connect(port, host);
+  await opened(1);
+  await assert.rejects(secured(), { code: "ECONNRESET" });
+  assert.equal(connections.refusals, 1);
+  silent.end();
+  await opened(0);
+  assert.equal(await bodyOf(await secured(), "/direct"), `direct ${host}`);
+});
+
+test("plain HTTP ends a connection, before the handshake and after it", { skip }, async (t) => {
+  const { port, secured, opened } = await serve(t, {
+    handshakeTimeoutMs: 600_000,
+    headersTimeoutMs: 600_000,
+  });
+  const [before, after] = [connect(port, host), connect(port, host)];
+  const client = await secured(after);
+  await bodyOf(client, "/direct");
+  for (const socket of [before, after]) socket.write(get("/direct"));
+  await Promise.all([closed(before), closed(client)]);
+  await opened(0);
+});
+
+test("closing the listener ends handshakes", { skip }, async (t) => {
+  const { port, opened, drain, close } = await serve(t, { handshakeTimeoutMs: 600_000 });
+  const ended = closed(connect(port, host));
+  await opened(1);
+  drain();
+  await Promise.all([close(), ended]);
+});

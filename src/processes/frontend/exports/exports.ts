@@ -1,0 +1,128 @@
+/**
+ * `GET /<resource>`, `/orders` and `/changes` with `format=csv` or `format=jsonl`: the whole table at once, for
+ * spreadsheets and programs. It is read and sent page by page, so its size does not matter. A client must be able to
+ * tell an interrupted export from a complete one. HTTP/1.1 marks the end of the last chunk. HTTP/1.0, which proxies
+ * speak, has no chunks: there the file is finished first, and sent with its length.
+ */
+
+import { lacksByNow, operators } from "../../../api/http/exchange/caller.ts";
+import {
+  cacheControl,
+  type HttpExchange,
+  respondProblem,
+  whenDrained,
+} from "../../../api/http/exchange/http-exchange.ts";
+import { exportLimits, httpLimits } from "../../../api/http/exchange/limits.ts";
+import { countDuration } from "../../../api/http/exchange/metrics.ts";
+import { readTimedOut, tooManyLists, unsupported } from "../../../api/http/exchange/problem.ts";
+import { isDisconnected } from "../../../api/http/exchange/unread-replies.ts";
+import type { Renderer } from "../../../market/changes/renderer.ts";
+import type { ReadServices } from "../reads/read-services.ts";
+import type { ChangeContext } from "../writes/change-context.ts";
+import { TableReads, TableUnavailable } from "./table-reads.ts";
+
+export interface ExportOptions {
+  readonly format: "csv" | "jsonl";
+}
+
+/** The text of a table, in pieces. `market`: what identifies the market in exported files. */
+export type ExportTable<Options> = (
+  reads: TableReads,
+  renderer: Renderer,
+  options: Options & ExportOptions,
+  market: string,
+) => AsyncGenerator<string, void>;
+
+export const exportTypes = {
+  csv: "text/csv; charset=utf-8",
+  jsonl: "application/jsonl; charset=utf-8",
+} as const;
+
+export class Exports {
+  readonly #context: ChangeContext;
+  readonly #services: ReadServices;
+  readonly #market: string;
+  #running = 0;
+
+  constructor(context: ChangeContext, services: ReadServices, market: string) {
+    this.#context = context;
+    this.#services = services;
+    this.#market = market;
+  }
+
+  send<Options>(exchange: HttpExchange, table: ExportTable<Options>, options: Options & ExportOptions): void {
+    const refused =
+      unsupported(this.#context.replicas.rules, 4, "exports") ??
+      (this.#running >= exportLimits.concurrent ? tooManyLists : undefined);
+    if (refused !== undefined) return respondProblem(exchange, refused);
+    this.#running++;
+    void this.#send(table, exchange, options).finally(() => this.#running--);
+    return undefined;
+  }
+
+  async #send<Options>(
+    table: ExportTable<Options>,
+    exchange: HttpExchange,
+    options: Options & ExportOptions,
+  ): Promise<void> {
+    const { request, response } = exchange;
+    try {
+      const reads = await TableReads.open(this.#services);
+      const texts = whileConnected(exchange, table(reads, this.#context.renderer, options, this.#market));
+      const headers = ["cache-control", cacheControl, "content-type", exportTypes[options.format]];
+      await (request.httpVersion === "1.1" ? sendParts : sendWithLength)(exchange, headers, texts);
+    } catch (error) {
+      if (!(error instanceof TableUnavailable)) throw error;
+      // A client notices that a reply without its end is incomplete.
+      if (response.headersSent) response.destroy();
+      else respondProblem(exchange, readTimedOut);
+    }
+  }
+}
+
+async function* whileConnected<Part>(
+  exchange: HttpExchange,
+  parts: AsyncIterable<Part>,
+): AsyncGenerator<Part, void> {
+  for await (const part of parts) {
+    if (isDisconnected(exchange)) return;
+    if ((await lacksByNow(exchange.caller, operators("read", "stock"))) !== undefined)
+      throw new TableUnavailable();
+    yield part;
+  }
+}
+
+/** The head is sent with the first part, so that a failure before it gets an error's status. */
+async function sendParts(
+  exchange: HttpExchange,
+  headers: string[],
+  parts: AsyncIterable<string | Uint8Array>,
+): Promise<void> {
+  const { request, response, metrics, route, startedMs } = exchange;
+  for await (const part of parts) {
+    if (!response.headersSent) response.writeHead(200, headers);
+    if (part.length > 0 && !response.write(part)) await whenDrained(response, request.socket);
+  }
+  if (isDisconnected(exchange)) return;
+  if (!response.headersSent) response.writeHead(200, headers);
+  response.end();
+  countDuration(metrics, route, exchange.now() - startedMs);
+}
+
+async function sendWithLength(
+  exchange: HttpExchange,
+  headers: string[],
+  texts: AsyncIterable<string>,
+): Promise<void> {
+  const { socket } = exchange.request;
+  const { spool } = await import("./spool.ts");
+  // The connection is silent until the file is finished. Each page has a deadline of its own.
+  socket.setTimeout(0);
+  const file = await spool(texts).finally(() => socket.setTimeout(httpLimits.connectionTimeoutMs));
+  if ("status" in file) return respondProblem(exchange, file);
+  const content = whileConnected<Uint8Array>(exchange, file.content);
+  // If the file cannot be read, the client gets less than its length.
+  return await sendParts(exchange, [...headers, "content-length", String(file.bytes)], content).catch(() => {
+    exchange.response.destroy();
+  });
+}

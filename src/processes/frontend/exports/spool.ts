@@ -1,0 +1,59 @@
+/**
+ * Writes an export to a temporary file, so that its length is known before it is sent. The file loses its name as soon
+ * as it is open: the system frees its space when it is closed, also if the process is killed.
+ */
+import { randomUUID } from "node:crypto";
+import { type FileHandle, open, unlink } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { Readable } from "node:stream";
+import { type Problem, problem } from "../../../api/http/exchange/problem.ts";
+import { systemCode } from "../../../lib/failure.ts";
+
+/** Of one file. A front-end has `exportLimits.concurrent` of them at most. */
+const fileBytesMax = 1024 ** 3;
+
+const withoutFile = "use HTTP/1.1, which needs no such file (in nginx: proxy_http_version 1.1)";
+
+export interface Spooled {
+  readonly bytes: number;
+  /** Closes the file when it ends or is destroyed. */
+  readonly content: Readable;
+}
+
+/** Holds one piece of the text in memory at a time. Rejects if `texts` does. */
+export async function spool(
+  texts: AsyncIterable<string>,
+  bytesMax: number = fileBytesMax,
+): Promise<Spooled | Problem> {
+  const path = join(tmpdir(), `bazaar-export-${randomUUID()}`);
+  let file: FileHandle | undefined;
+  let spooled: Spooled | undefined;
+  try {
+    file = await open(path, "wx+", 0o600);
+    await unlink(path);
+    let bytes = 0;
+    for await (const text of texts) {
+      bytes += Buffer.byteLength(text);
+      if (bytes > bytesMax) return tooLong(bytesMax);
+      await file.appendFile(text);
+    }
+    spooled = { bytes, content: file.createReadStream({ start: 0 }) };
+    return spooled;
+  } catch (error) {
+    if (!(error instanceof Error && "syscall" in error)) throw error;
+    return problem(
+      "unavailable",
+      `Over HTTP/1.0 an export is first written to a temporary file, and that failed (${systemCode(error)}). Give the market a writable TMPDIR with more room, or ${withoutFile}.`,
+    );
+  } finally {
+    if (spooled === undefined) await file?.close();
+  }
+}
+
+function tooLong(bytesMax: number): Problem {
+  return problem(
+    { reason: "out-of-range", status: 422 },
+    `Over HTTP/1.0 an export is first written to a temporary file, and this one has more than ${bytesMax} bytes. Export a shorter period with since and until, or ${withoutFile}.`,
+  );
+}

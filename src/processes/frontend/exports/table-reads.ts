@@ -1,0 +1,219 @@
+/**
+ * Reads whole tables for exports, page by page and oldest first, as they were when the export began. The pages come
+ * from catalogs and followers, like lists.
+ */
+
+import { exportLimits } from "../../../api/http/exchange/limits.ts";
+import type { FeatureQuery, JournalChange } from "../../../app/schema.ts";
+import { readChangeRow } from "../../../app/schema.ts";
+import type { Codec } from "../../../lib/codec.ts";
+import type { Position } from "../../../lib/units.ts";
+import type { ChangeRow } from "../../../market/changes/change.ts";
+import { stockSince } from "../../../market/items/item-links.ts";
+import { locationRow } from "../../../market/stock/locations.ts";
+import type { ItemRow, OrderRow, OrderState } from "../../../market/tables/rows.ts";
+import { orderTimes } from "../../../protocol/request-deadlines.ts";
+import { readItemRows, readOrders, readRows } from "../backends/decoding.ts";
+import type { ListQuery, ReadResult } from "../backends/read-dispatcher.ts";
+import { freshnessAt, type ReadServices } from "../reads/read-services.ts";
+
+/** Times in Unix milliseconds: from `since` on, and before `until`. */
+export interface Period {
+  readonly since?: number;
+  readonly until?: number;
+}
+
+const isIn = ({ since = 0, until = Number.POSITIVE_INFINITY }: Period, at: number): boolean =>
+  at >= since && at < until;
+
+/** Nobody could answer in time. */
+export class TableUnavailable extends Error {
+  override readonly name = "TableUnavailable";
+}
+
+type Rows = Extract<ReadResult, { kind: "rows" }>;
+
+export class TableReads {
+  readonly #services: ReadServices;
+  /** The state that the export shows. */
+  readonly #at: Position;
+
+  private constructor(services: ReadServices, at: Position) {
+    this.#services = services;
+    this.#at = at;
+  }
+
+  /** The tables as they are now: they include everything that was acknowledged before. */
+  static async open(services: ReadServices): Promise<TableReads> {
+    const deadlineMs = services.now() + orderTimes.readDeadlineMs;
+    const at = await new Promise<Position | undefined>((resolve) =>
+      services.barriers.getPosition(deadlineMs, resolve),
+    );
+    if (at === undefined) throw new TableUnavailable();
+    return new TableReads(services, at);
+  }
+
+  async #list(query: ListQuery): Promise<Rows> {
+    const { replicas, now } = this.#services;
+    const deadlineMs = now() + orderTimes.readDeadlineMs;
+    const found = await new Promise<ReadResult>((resolve) =>
+      replicas.askList(query, freshnessAt(this.#at), deadlineMs, resolve),
+    );
+    if (found.kind === "failed") throw new TableUnavailable();
+    return found;
+  }
+
+  /** Retired items are included, which are missing from lists. */
+  async *items(): AsyncGenerator<readonly ItemRow[], void> {
+    const count = exportLimits.itemsPerPage;
+    for (let last = 0; ; ) {
+      const first = last + 1;
+      const page = await this.#itemsWithIds(Array.from({ length: count }, (_, i) => first + i));
+      const items = readItemRows(page.rows);
+      yield items;
+      last = items.at(-1)?.id ?? last;
+      // Ids have no gaps.
+      if (!page.more && items.length < count) return;
+    }
+  }
+
+  async #itemsWithIds(ids: readonly number[]): Promise<Rows> {
+    const { replicas, now } = this.#services;
+    const query = { kind: "matching", ids, names: [], skus: [] } as const;
+    const deadlineMs = now() + orderTimes.readDeadlineMs;
+    const found = await new Promise<ReadResult>((resolve) =>
+      replicas.ask(query, freshnessAt(this.#at), "catalog", deadlineMs, resolve),
+    );
+    if (found.kind === "failed") throw new TableUnavailable();
+    return found;
+  }
+
+  /** The rows of a feature's query; none while the market's rules are older than `since`. */
+  async rows<Row>(query: FeatureQuery, codec: Codec<Row>, since: number): Promise<readonly Row[]> {
+    const { replicas, now } = this.#services;
+    if ((replicas.rules?.version ?? 1) < since) return [];
+    const found = await new Promise<ReadResult>((resolve) =>
+      replicas.ask(query, freshnessAt(this.#at), "replica", now() + orderTimes.readDeadlineMs, resolve),
+    );
+    if (found.kind === "failed") throw new TableUnavailable();
+    return readRows(found.rows, codec);
+  }
+
+  /** Whether the market has others than `default`. */
+  async hasLocations(): Promise<boolean> {
+    return (await this.rows({ kind: "locations" }, locationRow, stockSince)).length > 1;
+  }
+
+  /** The items with these ids. */
+  async itemsWithIds(ids: ReadonlySet<number>): Promise<ReadonlyMap<number, ItemRow>> {
+    const items = new Map<number, ItemRow>();
+    const all = [...ids];
+    for (let i = 0; i < all.length; i += exportLimits.itemsPerPage) {
+      const { rows } = await this.#itemsWithIds(all.slice(i, i + exportLimits.itemsPerPage));
+      for (const item of readItemRows(rows)) items.set(item.id, item);
+    }
+    return items;
+  }
+
+  async *orders(period: Period): AsyncGenerator<readonly OrderState[], void> {
+    const end = ((await this.#newestOrder(period))?.number ?? -1) + 1;
+    for (let from = await this.#firstOrder(period, end); from < end; ) {
+      const orders = await this.#ordersBetween(from, Math.min(end, from + exportLimits.rowsPerPage));
+      yield orders.filter(({ order: { at } }) => isIn(period, at));
+      // A restore may have skipped millions of numbers.
+      from =
+        orders.length === 0 ? await this.#searchOrder(period, from, end) : from + exportLimits.rowsPerPage;
+    }
+  }
+
+  /** The newest order of the period with a number below `below`. */
+  async #newestOrder(
+    { since, until }: Period,
+    below = Number.MAX_SAFE_INTEGER,
+  ): Promise<OrderRow | undefined> {
+    const time = {
+      ...(since !== undefined && since > 0 && { since }),
+      ...(until !== undefined && { until }),
+    };
+    for (let before: number | undefined = below; before !== undefined; ) {
+      const page: Rows = await this.#list(ordersQuery({ time, before, limit: 1 }));
+      const [found] = readOrders(page.rows);
+      if (found !== undefined) return found.order;
+      before = page.next;
+    }
+    return undefined;
+  }
+
+  /** Pages have the newest order first, and may end early. */
+  async #ordersBetween(from: number, to: number): Promise<readonly OrderState[]> {
+    const found: OrderState[] = [];
+    for (let before: number | undefined = to; before !== undefined; ) {
+      const after = from === 0 ? {} : { after: from - 1 };
+      const page: Rows = await this.#list(ordersQuery({ before, ...after, limit: exportLimits.rowsPerPage }));
+      found.push(...readOrders(page.rows));
+      before = page.next;
+    }
+    return found.reverse();
+  }
+
+  /** The number of the period's first order, or `end` if none is below that. Times need not ascend with the numbers. */
+  async #firstOrder(period: Period, end: number): Promise<number> {
+    return (period.since ?? 0) > 0 ? await this.#searchOrder(period, 0, end) : 0;
+  }
+
+  /** The same among the numbers from `from` on. */
+  async #searchOrder(period: Period, from: number, end: number): Promise<number> {
+    let [low, high] = [from, end];
+    while (low < high) {
+      const middle = Math.floor((low + high) / 2);
+      const found = await this.#newestOrder(period, middle + 1);
+      if (found === undefined || found.number < from) low = middle + 1;
+      else high = found.number;
+    }
+    return low;
+  }
+
+  /** The position of the last order before all orders of this time or later; 0 if there is none. */
+  async #positionBefore(since: number): Promise<number> {
+    const count = ((await this.#newestOrder({}))?.number ?? -1) + 1;
+    const first = await this.#firstOrder({ since: since - exportLimits.clockDifferenceMs }, count);
+    return first === 0 ? 0 : ((await this.#newestOrder({}, first))?.position ?? 0);
+  }
+
+  get position(): Position {
+    return this.#at;
+  }
+
+  /** A page of the changes that name this customer. `next`: where the following page begins, if there is one. */
+  async changesOf(
+    customer: string,
+    after: number,
+    limit: number,
+  ): Promise<{ readonly rows: readonly ChangeRow<JournalChange>[]; readonly next: number | undefined }> {
+    const query = { kind: "changes", customer, after, limit, withinMs: orderTimes.readDeadlineMs } as const;
+    const { rows, next } = await this.#list(query);
+    if (next === undefined) throw new TableUnavailable();
+    return { rows: readChanges(rows), next: next < this.#at ? next : undefined };
+  }
+
+  async *changes(period: Period): AsyncGenerator<readonly ChangeRow<JournalChange>[], void> {
+    const { since = 0 } = period;
+    let after = since > 0 ? await this.#positionBefore(since) : 0;
+    while (after < this.#at) {
+      const query = { kind: "changes", after, limit: exportLimits.rowsPerPage } as const;
+      const { rows, next } = await this.#list({ ...query, withinMs: orderTimes.readDeadlineMs });
+      if (next === undefined) throw new TableUnavailable();
+      yield readChanges(rows).filter(({ at, position }) => position <= this.#at && isIn(period, at));
+      after = next;
+    }
+  }
+}
+
+function ordersQuery(
+  filter: Pick<Extract<ListQuery, { kind: "orders" }>, "after" | "before" | "time" | "limit">,
+): ListQuery {
+  return { kind: "orders", ...filter, withinMs: orderTimes.readDeadlineMs };
+}
+
+const readChanges = (rows: Uint8Array): readonly ChangeRow<JournalChange>[] =>
+  readRows(rows, { read: readChangeRow });

@@ -1,0 +1,57 @@
+/**
+ * Renders lists of orders and of changes in a separate thread. In the thread that serves orders, a few long lists at a time
+ * would delay each order by tens of milliseconds.
+ */
+import type { Worker } from "node:worker_threads";
+import { moduleUrl } from "../../../lib/module-url.ts";
+import { loadThread, startThread } from "../../../lib/threads/start-thread.ts";
+import type { CurrencyFormat, RenderedPage } from "./page-renderer-thread.ts";
+import type { ListPage } from "./render-page.ts";
+
+const threadModule = moduleUrl("./page-renderer-thread.ts", import.meta.url);
+
+/** A page is garbage as soon as it is sent. */
+const threadLimits = { maxYoungGenerationSizeMb: 16, maxOldGenerationSizeMb: 128 } as const;
+
+export class PageRenderer {
+  readonly #format: CurrencyFormat;
+  #thread: Worker | undefined;
+  /** Callers, in the order in which their pages were sent. */
+  #waiting: ((page: RenderedPage) => void)[] = [];
+
+  constructor({ currency, digits }: CurrencyFormat) {
+    this.#format = { currency, digits };
+    loadThread(threadModule);
+  }
+
+  /** The reply's body in UTF-8. `undefined` if the rows cannot be decoded, or the thread has failed. */
+  render(page: ListPage): Promise<RenderedPage> {
+    this.#thread ??= this.#start();
+    const thread = this.#thread;
+    // The rows are part of a larger network buffer, so only a copy can be transferred.
+    const rows = new Uint8Array(page.rows);
+    return new Promise((resolve) => {
+      this.#waiting.push(resolve);
+      thread.postMessage({ ...page, rows }, [rows.buffer]);
+    });
+  }
+
+  #start(): Worker {
+    const thread = startThread(threadModule, this.#format, threadLimits);
+    thread.on("message", (page: RenderedPage) => this.#waiting.shift()?.(page));
+    // The next list starts a new thread.
+    thread.on("error", () => this.#end(thread));
+    thread.on("exit", () => this.#end(thread));
+    return thread;
+  }
+
+  #end(thread: Worker): void {
+    if (this.#thread !== thread) return;
+    this.#thread = undefined;
+    for (const resolve of this.#waiting.splice(0)) resolve(undefined);
+  }
+
+  async close(): Promise<void> {
+    await this.#thread?.terminate();
+  }
+}

@@ -1,0 +1,88 @@
+/** Renders a page of the feed of changes as a reply's body. */
+
+import type { JournalChange } from "../../../app/schema.ts";
+import { readChangeRow, schema } from "../../../app/schema.ts";
+import { ByteReader } from "../../../lib/bytes.ts";
+import type { Position } from "../../../lib/units.ts";
+import type { ChangeRow } from "../../../market/changes/change.ts";
+import { personalRow } from "../../../market/changes/erased-rows.ts";
+import type { Renderer } from "../../../market/changes/renderer.ts";
+import type { StockMovement } from "../../../market/items/item-stock.ts";
+
+/** What a replica answered. */
+export interface ChangePage {
+  readonly rows: Uint8Array;
+  /** The feed continues after this position. */
+  readonly next: Position;
+}
+
+export interface RenderedChange {
+  readonly id: string;
+  readonly row: ChangeRow<JournalChange>;
+  readonly change: JournalChange;
+  readonly json: string;
+}
+
+/** Throws `DecodeError` if the rows cannot be decoded. */
+export function renderChangePage(renderer: Renderer, { rows, next }: ChangePage): string {
+  const texts = Array.from(renderChanges(renderer, rows), ({ json }) => json);
+  return `{"data":[${texts.join(",")}],"next":"${next}"}`;
+}
+
+/** Renders each change when it is requested. Throws `DecodeError` if a row cannot be decoded. */
+export function* renderChanges(renderer: Renderer, rows: Uint8Array): Generator<RenderedChange, void> {
+  const reader = new ByteReader(rows);
+  for (let left = reader.varint(); left > 0; left--) {
+    const row = readChangeRow(reader);
+    for (const change of row.changes) if (change.kind !== "acted") yield renderChange(renderer, row, change);
+  }
+  reader.end();
+}
+
+export interface Attribution {
+  readonly by?: { readonly key: string; readonly keyId?: number; readonly buyer?: string };
+  readonly note?: string;
+}
+
+/** Who has made this change of the row, and why. Undefined if neither is known. */
+export function attributionOf(
+  { changes }: ChangeRow<JournalChange>,
+  change: JournalChange,
+): Attribution | undefined {
+  const { key, isBuyer, note } = changes.find((each) => each.kind === "acted") ?? {};
+  if ((key ?? note?.reference) === undefined || schema.kindOfChange(change).followsStockRelease)
+    return undefined;
+  const buyer = isBuyer ? personalRow(schema, change)?.customer : undefined;
+  const by = key && {
+    key: key.name,
+    ...(key.id !== 0 && { keyId: key.id }),
+    ...(buyer !== undefined && { buyer }),
+  };
+  return { ...(by && { by }), ...(note?.reference !== undefined && { note: note.reference }) };
+}
+
+function renderMovement({ id, quantity, held, location, aside }: StockMovement): string {
+  const where = location === undefined ? "" : `,${JSON.stringify({ location, aside }).slice(1, -1)}`;
+  return `{"id":${id},"quantity":${quantity}${held === 0 ? "" : `,"held":${held}`}${where}}`;
+}
+
+function renderChange(
+  renderer: Renderer,
+  row: ChangeRow<JournalChange>,
+  change: JournalChange,
+): RenderedChange {
+  const { position, at } = row;
+  const orderFields =
+    change.kind === "order-placed"
+      ? row.changes.map((other) => schema.kindOfChange(other).orderFields?.(other)).find(Boolean)
+      : undefined;
+  const { number, details } = schema
+    .kindOfChange(change)
+    .show(change, renderer, { position, at, orderFields });
+  const stock = schema.movements(change).map(renderMovement);
+  const attribution = attributionOf(row, change);
+  const time = new Date(at).toISOString();
+  const id = `${position}-${change.kind}-${number}`;
+  const json = `{"id":"${id}","position":${position},"at":"${time}","kind":"${change.kind}","stock":[${stock.join(",")}]${details === undefined ? "" : `,${details}`}${attribution === undefined ? "" : `,${JSON.stringify(attribution).slice(1, -1)}`}}`;
+  return { id, row, change, json };
+}

@@ -1,0 +1,162 @@
+/**
+ * The fastest way to answer: the URL is known exactly, the lease is live, and the reply is ready from last
+ * time. Nothing is parsed, matched or built that is the same each time. A hit costs little more than
+ * `node:http` itself.
+ */
+
+import type { IncomingMessage, ServerResponse } from "node:http";
+import type { Arrival, Gate, Peer } from "../../../api/http/exchange/caller.ts";
+import { visitors } from "../../../api/http/exchange/caller.ts";
+import { cacheControl, jsonType } from "../../../api/http/exchange/http-exchange.ts";
+import type { Metrics } from "../../../api/http/exchange/metrics.ts";
+import { present } from "../../../lib/assert.ts";
+import type { Renderer } from "../../../market/changes/renderer.ts";
+import type { ItemRow } from "../../../market/tables/rows.ts";
+import type { LeasedReads } from "../cache/leased-reads.ts";
+import { type CacheKey, type Content, productMark, type Slot, type UrlsOf } from "../cache/reply-cache.ts";
+
+/** A complete reply, except for the time that it took and the headers that Node adds. */
+export interface PreparedReply {
+  /** The time goes into it at `timingAt`. */
+  readonly headers: string[];
+  /** The same headers as text, before and after the time. */
+  readonly beforeTiming: string;
+  readonly afterTiming: string;
+  /** One character for each byte of the body, which Node joins with the head into one write. */
+  readonly body: string;
+}
+
+const timingAt = 5;
+
+/** `join` makes one flat string. A concatenation would stay a tree of its parts, which each reply would have to walk. */
+function headerLines(before: string, headers: readonly string[]): string {
+  return [before, ...headers.map((text, i) => text + (i % 2 === 0 ? ": " : "\r\n"))].join("");
+}
+
+/**
+ * `Server-Timing` for whole microseconds. To build the text each time would take longer than the time that it
+ * reports.
+ */
+const timings: readonly string[] = Array.from(
+  { length: 1_000 },
+  (_, us) => `frontend;dur=${us === 0 ? "0" : (us / 1_000).toFixed(3)}`,
+);
+
+function timing(ms: number): string {
+  return timings[Math.round(ms * 1_000)] ?? `frontend;dur=${ms.toFixed(3)}`;
+}
+
+/** The cursor for the page that follows the item with this id. Opaque to clients. */
+export function writeCursor(afterId: number): string {
+  return Buffer.from(`i${afterId}`).toString("base64url");
+}
+
+/** The body of a page. With `more`, the next page begins after the last row. */
+export function renderPage(
+  renderer: Renderer,
+  { rows, more }: Omit<Content, "position">,
+  cursorOf: (last: ItemRow) => string = ({ id }) => writeCursor(id),
+): string {
+  const last = more ? rows.at(-1) : undefined;
+  const next = last === undefined ? "" : `,"next":"${cursorOf(last)}"`;
+  return `{"data":[${rows.map((row) => renderer.item(row)).join(",")}]${next}}`;
+}
+
+function pageQuery(key: string): string {
+  if (key.startsWith(productMark)) return `?product=${encodeURIComponent(key.slice(productMark.length))}`;
+  return key === "" ? "" : `?topic=${encodeURIComponent(key)}`;
+}
+
+/** All URLs that mean exactly this item or page, as most clients write them. */
+export function cachedUrls(resource: string): UrlsOf {
+  return (key: CacheKey, { rows }: Content) => {
+    const endings =
+      typeof key === "number"
+        ? [`/${encodeURIComponent(rows[0]?.name ?? key)}`, `/${key}`]
+        : [pageQuery(key)];
+    return [`/${resource}`, `/api/${resource}`, "/api/-/items"].flatMap((path) =>
+      endings.map((ending) => [path, ending].join("")),
+    );
+  };
+}
+
+export interface CacheContext {
+  readonly leased: Pick<LeasedReads<PreparedReply, unknown>, "holds" | "isClaimed" | "cache">;
+  readonly renderer: Renderer;
+  readonly metrics: Metrics;
+  readonly gate: Gate;
+  now(): number;
+}
+
+export function prepareReply(renderer: Renderer, slot: Slot<PreparedReply>, content: Content): PreparedReply {
+  const single = typeof slot.key === "number";
+  const row = single ? present(content.rows[0], "the row of an item that is kept") : undefined;
+  const text = row === undefined ? renderPage(renderer, content) : `{"data":${renderer.item(row)}}`;
+  const body = Buffer.from(`${text}\n`).toString("latin1");
+  const headers = [
+    "x-cache",
+    "hit",
+    "bazaar-position",
+    String(row?.changed ?? content.position),
+    "server-timing",
+    "",
+    "cache-control",
+    cacheControl,
+    "content-type",
+    jsonType,
+    "content-length",
+    String(body.length),
+  ];
+  slot.reply = {
+    headers,
+    beforeTiming: headerLines("HTTP/1.1 200 OK\r\n", headers.slice(0, timingAt)),
+    afterTiming: headerLines("\r\n", headers.slice(timingAt + 1)),
+    body,
+  };
+  return slot.reply;
+}
+
+/** The cached reply to a `GET` of this URL, and the value of its `Server-Timing`. It must be sent now. */
+export type FindCachedReply = (
+  url: string,
+  request: Arrival,
+  peer: Peer,
+) => { readonly reply: PreparedReply; readonly timing: string } | undefined;
+
+/**
+ * It reads the clock after the request was parsed, and then the cache, in the same turn of the event loop.
+ * The lease was live at that reading, so the cached value was the newest that anyone had been told.
+ */
+export function createReplyFinder({ leased, renderer, metrics, gate, now }: CacheContext): FindCachedReply {
+  return (url, request, peer) => {
+    const slot = leased.cache.byUrl(url);
+    if (slot === undefined) return undefined;
+    const startedMs = now();
+    const { content } = slot;
+    if (content === undefined || !leased.holds(startedMs)) return undefined;
+    if (leased.isClaimed(slot)) return undefined;
+    if (gate.pass(request, peer, visitors) === undefined) return undefined;
+    const reply = slot.reply ?? prepareReply(renderer, slot, content);
+    leased.cache.touch(slot);
+    metrics.cache.hits++;
+    metrics.reads.answered++;
+    const tookMs = now() - startedMs;
+    metrics.cachedReplies.add(tookMs);
+    return { reply, timing: timing(tookMs) };
+  };
+}
+
+/** Answers a `GET` of this URL if its reply is cached. Otherwise it does nothing and returns false. */
+export type AnswerFromCache = (url: string, request: IncomingMessage, response: ServerResponse) => boolean;
+
+export function createCacheResponder(find: FindCachedReply): AnswerFromCache {
+  return (url, request, response) => {
+    const found = find(url, request, request.socket);
+    if (found === undefined) return false;
+    const { headers, body } = found.reply;
+    headers[timingAt] = found.timing;
+    response.writeHead(200, headers);
+    response.end(body, "latin1");
+    return true;
+  };
+}

@@ -1,0 +1,140 @@
+import assert from "node:assert/strict";
+import type { IncomingMessage, ServerResponse } from "node:http";
+import { test } from "node:test";
+import { HttpExchange, respondProblem } from "../../../api/http/exchange/http-exchange.ts";
+import { listLimits } from "../../../api/http/exchange/limits.ts";
+import { createMetrics } from "../../../api/http/exchange/metrics.ts";
+import { tooManyLists } from "../../../api/http/exchange/problem.ts";
+import { ChangeMonitor, pacingLimits } from "../../../lib/pacing.ts";
+import { ConcurrencyLimiter } from "./concurrency-limiter.ts";
+
+class Exchange extends HttpExchange {
+  /** Of the reply, which is discarded. */
+  readonly statuses: number[] = [];
+
+  constructor(startedMs: number, now = () => startedMs) {
+    const response = {
+      destroyed: false,
+      writeHead: (status: number) => this.statuses.push(status),
+      end: () => {},
+    };
+    super({} as IncomingMessage, response as unknown as ServerResponse, {
+      metrics: createMetrics([], []),
+      now,
+    });
+  }
+}
+
+/** More than the calls between the start of a request and its refusal. */
+function within(calls: number, act: () => void): void {
+  if (calls === 0) act();
+  else within(calls - 1, act);
+}
+
+test("all waiting requests are answered even if none of them can be served", () => {
+  const turns = new ConcurrencyLimiter(listLimits, new ChangeMonitor());
+  const exchanges = Array.from({ length: listLimits.concurrent + listLimits.waiting }, () => new Exchange(0));
+  const [first, ...others] = exchanges;
+  assert.ok(first !== undefined);
+  turns.run(first, () => {});
+  const running = others.slice(0, listLimits.concurrent - 1);
+  for (const each of running) turns.run(each, () => {});
+  const waiting = others.slice(running.length);
+  for (const each of waiting) turns.run(each, () => within(30, () => respondProblem(each, tooManyLists)));
+  respondProblem(first, tooManyLists);
+  for (const { statuses } of waiting) assert.deepEqual(statuses, [503]);
+});
+
+test("requests that have waited too long are refused, whatever came before them", () => {
+  const turns = new ConcurrencyLimiter({ concurrent: 1, waiting: 3 }, new ChangeMonitor());
+  const [running, late, early, last] = [
+    new Exchange(0),
+    new Exchange(2_000),
+    new Exchange(1_000),
+    new Exchange(3_000),
+  ];
+  const ran: HttpExchange[] = [];
+  for (const each of [running, late, early, last]) turns.run(each, () => ran.push(each));
+  turns.tick(4_500);
+  assert.deepEqual(
+    [late, early, last].map(({ statuses }) => statuses),
+    [[], [503], []],
+  );
+  respondProblem(running, tooManyLists);
+  assert.deepEqual(ran, [running, late]);
+});
+
+test("many requests that have waited too long are refused in several ticks, and none of them runs", () => {
+  const count = 100;
+  const turns = new ConcurrencyLimiter({ concurrent: 1, waiting: count }, new ChangeMonitor());
+  const clock = { nowMs: 0 };
+  const running = new Exchange(0, () => clock.nowMs);
+  turns.run(running, () => {});
+  const late = Array.from({ length: count }, () => new Exchange(0, () => clock.nowMs));
+  for (const each of late) turns.run(each, () => assert.fail("it is too late"));
+  let ran = false;
+  const refused = (): number => late.filter(({ statuses }) => statuses[0] === 503).length;
+  clock.nowMs = 10_000;
+  turns.tick(clock.nowMs);
+  assert.ok(refused() > 0 && refused() < count / 2);
+  turns.run(new Exchange(clock.nowMs), () => {
+    ran = true;
+  });
+  respondProblem(running, tooManyLists);
+  assert.ok(ran);
+  for (let ticks = 0; ticks < 10; ticks++) turns.tick(clock.nowMs);
+  assert.equal(refused(), count);
+});
+
+function slowChanges(): ChangeMonitor {
+  const changes = new ChangeMonitor();
+  changes.submitted(0);
+  changes.answered(0, 1);
+  changes.answered(0, pacingLimits.slowMs);
+  return changes;
+}
+
+test("a request that is about to expire is refused, and one with more time runs", () => {
+  const turns = new ConcurrencyLimiter({ concurrent: 1, waiting: 2 }, new ChangeMonitor());
+  const exchanges = [0, 0, 1_000].map((startedMs) => new Exchange(startedMs));
+  const ran: number[] = [];
+  for (const [number, each] of exchanges.entries()) turns.run(each, () => ran.push(number));
+  turns.tick(2_990);
+  respondProblem(exchanges[0] as Exchange, tooManyLists);
+  assert.deepEqual([ran, exchanges[1]?.statuses], [[0, 2], [503]]);
+});
+
+test("while single changes are slow, searches start at intervals, in the order in which they came", () => {
+  const clock = { nowMs: 0 };
+  const turns = new ConcurrencyLimiter({ ...listLimits, assumedStepMs: 1 }, slowChanges());
+  const ran: string[] = [];
+  const search = (name: string) => turns.run(new Exchange(0, () => clock.nowMs), () => ran.push(name));
+  search("a");
+  search("b");
+  assert.deepEqual(ran, ["a"]);
+  clock.nowMs = pacingLimits.pauseFactor;
+  search("c");
+  turns.tick(clock.nowMs);
+  assert.deepEqual(ran, ["a", "b"]);
+});
+
+test("while single changes are slow, lists of orders run one at a time, with a pause after each", () => {
+  const clock = { nowMs: 0 };
+  const turns = new ConcurrencyLimiter(listLimits, slowChanges());
+  const exchanges = Array.from({ length: 5 }, () => new Exchange(0, () => clock.nowMs));
+  const ran: number[] = [];
+  for (const [number, each] of exchanges.entries()) turns.run(each, () => ran.push(number));
+  assert.deepEqual(ran, [0]);
+  clock.nowMs = 10;
+  respondProblem(exchanges[0] as Exchange, tooManyLists);
+  assert.deepEqual(ran, [0]);
+  const resumedMs = 10 + pacingLimits.pauseFactor * 10;
+  turns.tick(resumedMs - 1);
+  assert.deepEqual(ran, [0]);
+  clock.nowMs = resumedMs;
+  turns.tick(resumedMs);
+  assert.deepEqual(ran, [0, 1]);
+  clock.nowMs = pacingLimits.activeMs;
+  turns.tick(clock.nowMs);
+  assert.deepEqual(ran, [0, 1, 2, 3, 4], "as many as usual when changes have ended");
+});

@@ -1,0 +1,97 @@
+/**
+ * Runs expensive requests when their pacer allows it. Others wait until their deadline, and beyond a limit they
+ * are refused at once. So there is always time for short requests.
+ */
+
+import {
+  type HttpExchange,
+  readDeadlineMs,
+  respondProblem,
+} from "../../../api/http/exchange/http-exchange.ts";
+import { tooManyLists } from "../../../api/http/exchange/problem.ts";
+import { type ChangeMonitor, type PacedWork, Pacer } from "../../../lib/pacing.ts";
+
+interface Limits extends PacedWork {
+  readonly waiting: number;
+}
+
+/** Hundreds of refusals at once would delay orders by tens of milliseconds. */
+const refusalsPerTick = 10;
+
+/**
+ * A request with less time than this is refused instead of started. Under overload the oldest request is always about to
+ * expire: without this margin, all work would go to replies that come too late.
+ */
+const timeLeftMinMs = 250;
+
+interface Waiter {
+  readonly exchange: HttpExchange;
+  readonly handle: () => void;
+  readonly deadlineMs: number;
+}
+
+export class ConcurrencyLimiter {
+  readonly #limits: Limits;
+  readonly #pacer: Pacer;
+  #starting = false;
+  /** Ascending by deadline. */
+  readonly #waiting: Waiter[] = [];
+
+  constructor(limits: Limits, changes: ChangeMonitor) {
+    this.#limits = limits;
+    this.#pacer = new Pacer(changes, limits);
+  }
+
+  /**
+   * Calls `handle` now or later, which must answer the exchange. If too many requests wait, answers with a
+   * refusal instead.
+   */
+  run(exchange: HttpExchange, handle: () => void): void {
+    const waiter = { exchange, handle, deadlineMs: readDeadlineMs(exchange) };
+    if (this.#waiting.length === 0 && this.#pacer.mayStart(exchange.now())) this.#start(waiter);
+    else if (this.#waiting.length < this.#limits.waiting) this.#enqueue(waiter);
+    else respondProblem(exchange, tooManyLists);
+  }
+
+  #enqueue(waiter: Waiter): void {
+    const place = this.#waiting.findLastIndex(({ deadlineMs }) => deadlineMs <= waiter.deadlineMs) + 1;
+    this.#waiting.splice(place, 0, waiter);
+  }
+
+  /** How many of the waiting requests have too little time left. */
+  #late(nowMs: number): number {
+    const firstInTime = this.#waiting.findIndex(({ deadlineMs }) => deadlineMs > nowMs + timeLeftMinMs);
+    return firstInTime === -1 ? this.#waiting.length : firstInTime;
+  }
+
+  #start({ exchange, handle }: Waiter): void {
+    this.#pacer.started(exchange.now());
+    exchange.onAnswered = () => {
+      const nowMs = exchange.now();
+      this.#pacer.ended(nowMs);
+      this.#next(nowMs);
+    };
+    handle();
+  }
+
+  #next(nowMs: number): void {
+    // A request that is answered at once calls this method again from within. Without the flag, hundreds of
+    // refusals in a row would nest too deeply.
+    if (this.#starting) return;
+    this.#starting = true;
+    while (this.#pacer.mayStart(nowMs)) {
+      const [waiter] = this.#waiting.splice(this.#late(nowMs), 1);
+      if (waiter === undefined) break;
+      if (!waiter.exchange.response.destroyed) this.#start(waiter);
+    }
+    this.#starting = false;
+  }
+
+  /** To be called every few milliseconds. Refuses requests that have waited too long. */
+  tick(nowMs: number): void {
+    if (this.#waiting.length === 0) return;
+    const late = this.#waiting.splice(0, Math.min(refusalsPerTick, this.#late(nowMs)));
+    for (const { exchange } of late) respondProblem(exchange, tooManyLists);
+    this.#next(nowMs);
+  }
+}

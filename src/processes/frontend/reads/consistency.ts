@@ -1,0 +1,34 @@
+/** How fresh a read requires its answer to be. */
+
+import {
+  noReplicaData,
+  type Problem,
+  positionLost,
+  positionNotReached,
+  readTimedOut,
+} from "../../../api/http/exchange/problem.ts";
+import { type Position, position } from "../../../lib/units.ts";
+import { isLostPosition, type Restoration } from "../../../protocol/restoration.ts";
+
+export interface Consistency {
+  readonly stale: boolean;
+  readonly atLeast: Position | undefined;
+}
+
+export const linearizable: Consistency = { stale: false, atLeast: undefined };
+
+/** From the parameters `freshness` of a query. `restorations`: those of the market. */
+export function consistencyOf(
+  { consistency, atLeast }: { readonly consistency?: "stale"; readonly atLeast?: number },
+  restorations: readonly Restoration[],
+): Consistency | Problem {
+  if (atLeast === undefined) return consistency === undefined ? linearizable : { stale: true, atLeast };
+  if (isLostPosition(restorations, atLeast)) return positionLost(atLeast);
+  return { stale: consistency === "stale", atLeast: position(atLeast) };
+}
+
+/** The error for a read that nobody could answer in time. */
+export function readProblem({ stale, atLeast }: Consistency): Problem {
+  if (atLeast !== undefined) return positionNotReached(atLeast);
+  return stale ? noReplicaData : readTimedOut;
+}

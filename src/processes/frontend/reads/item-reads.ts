@@ -1,0 +1,264 @@
+/**
+ * Reads of items and lists of items, linearizable unless they say `consistency=stale`. There are two ways:
+ *
+ * - With a live lease (leased-reads.ts), the reply is cached, or a catalog is asked for a state at least as
+ *   new as the last invalidation. No leader is involved.
+ * - Without a lease, the leader first gives a read position, one for all reads that wait. Then a catalog is
+ *   asked for a state at least as new as that.
+ *
+ * If no catalog works, any order replica answers.
+ *
+ * The lease is checked at the clock reading `exchange.startedMs`. It was taken when Node had parsed the
+ * request's head, so after the client began to read. The way is chosen in the same turn of the event loop, so
+ * the cache includes everything that it had received at that reading.
+ */
+
+import {
+  type HttpExchange,
+  readDeadlineMs,
+  serverTiming,
+  type TierTimes,
+} from "../../../api/http/exchange/http-exchange.ts";
+import { listLimits } from "../../../api/http/exchange/limits.ts";
+import { DecodeError } from "../../../lib/bytes.ts";
+import { pacingLimits } from "../../../lib/pacing.ts";
+import type { Position } from "../../../lib/units.ts";
+import { cleanName, foldName } from "../../../market/values/names.ts";
+import { requestLimits } from "../../../market/values/request-limits.ts";
+import type { Acknowledgement, Claim, LeaseRequest } from "../../../protocol/lease.ts";
+import type { Freshness, Query } from "../../../protocol/reads/read-request.ts";
+import { serviceFrames } from "../../../protocol/service.ts";
+import { readItemRows } from "../backends/decoding.ts";
+import type { OnAnswer, ReadResult, Recipient } from "../backends/read-dispatcher.ts";
+import {
+  type CacheFill,
+  LeasedReads,
+  type LeasedReadsHost,
+  type LeasedReadsOptions,
+  type Source,
+} from "../cache/leased-reads.ts";
+import type { CacheableRead, Content } from "../cache/reply-cache.ts";
+import type { PreparedReply } from "./cached-replies.ts";
+import { cachedUrls } from "./cached-replies.ts";
+import { ConcurrencyLimiter } from "./concurrency-limiter.ts";
+import type { Consistency } from "./consistency.ts";
+import { ageHeader, failRead, freshnessAt, type ReadServices, whenReached } from "./read-services.ts";
+
+export interface ItemRead {
+  readonly exchange: HttpExchange;
+  readonly query: Query;
+  /** The rows of a page; 1 for an item. One more is requested, which shows whether there is a next page. */
+  readonly limit: number;
+  /** What the answer is cached as. Undefined: reads of this kind are not cached. */
+  readonly cacheable: CacheableRead | undefined;
+  readonly consistency: Consistency;
+  /** Sends the answer. `headers` are those that every read has. */
+  readonly show: (content: Content, headers: string[]) => void;
+}
+
+interface CacheOptions extends Pick<LeasedReadsOptions, "entries"> {
+  readonly resource: string;
+  sessionEnded(session: number): void;
+}
+
+export class ItemReads implements LeasedReadsHost<ItemRead> {
+  readonly leased: LeasedReads<PreparedReply, ItemRead>;
+  readonly sessionEnded: (session: number) => void;
+  readonly #services: ReadServices;
+  /** For searches and other lists that are not cached. */
+  readonly #limiter: ConcurrencyLimiter;
+
+  constructor(services: ReadServices, { entries, resource, sessionEnded }: CacheOptions) {
+    this.#services = services;
+    const limits = { ...listLimits, assumedStepMs: pacingLimits.searchStepMs };
+    this.#limiter = new ConcurrencyLimiter(limits, services.changeMonitor);
+    this.sessionEnded = sessionEnded;
+    this.leased = new LeasedReads({ entries, urlsOf: cachedUrls(resource) }, this);
+  }
+
+  /** To be called every few milliseconds. */
+  tick(nowMs: number): void {
+    this.#limiter.tick(nowMs);
+  }
+
+  /** Lists that are not cached wait for their turn. */
+  read(read: ItemRead): void {
+    const { exchange, query, cacheable, consistency } = read;
+    if (!isList(query)) return this.#readNow(read);
+    return whenReached(this.#services, this.leased, exchange, consistency, () => {
+      if (cacheable !== undefined) this.#readNow(read);
+      else this.#limiter.run(exchange, () => this.#readNow(read));
+    });
+  }
+
+  /** If a list's reader requires a position, some process has reached it. */
+  #readNow(read: ItemRead): void {
+    const { exchange, cacheable } = read;
+    const { stale, atLeast } = read.consistency;
+    if (stale)
+      return this.#ask(read, freshnessAt(atLeast), atLeast === undefined ? "catalog" : "replica", {});
+    if (cacheable === undefined || atLeast !== undefined) return this.#readPastCache(read);
+    if (!this.leased.holds(exchange.startedMs)) return this.leaseLost(read);
+    const slot = this.leased.read(cacheable, read, readDeadlineMs(exchange), exchange.startedMs);
+    if (slot?.content === undefined) return undefined;
+    if (isRenamed(read, slot.content)) return this.leaseLost(read);
+    exchange.metrics.cache.hits++;
+    return this.#answer(read, slot.content, "hit", {});
+  }
+
+  #readPastCache(read: ItemRead): void {
+    const leaseLost = (): void => this.leaseLost(read);
+    const ask = (at: Position): void => {
+      const onAnswer = this.leased.whileHeld(this.#answerHandler(read, {}), leaseLost);
+      this.#send(read.query, freshnessAt(at), "catalog", readDeadlineMs(read.exchange), onAnswer);
+    };
+    this.leased.whenCurrent(read.exchange.startedMs, ask, leaseLost);
+  }
+
+  /**
+   * Reads without a lease. Everything that anyone was told before is included in the state at the leader's
+   * barrier.
+   */
+  leaseLost(read: ItemRead): void {
+    const { now, barriers } = this.#services;
+    const askedMs = now();
+    barriers.getPosition(readDeadlineMs(read.exchange), (at) => {
+      if (at === undefined) this.fail(read);
+      else this.#ask(read, freshnessAt(at), "catalog", { orderMs: now() - askedMs });
+    });
+  }
+
+  /** Lists have a route of their own: `recipient` is for single items. */
+  #send(
+    query: Query,
+    freshness: Freshness,
+    recipient: Recipient,
+    deadlineMs: number,
+    onAnswer: OnAnswer,
+  ): void {
+    const { replicas } = this.#services;
+    if (isList(query)) replicas.askList(query, freshness, deadlineMs, onAnswer);
+    else replicas.ask(query, freshness, recipient, deadlineMs, onAnswer);
+  }
+
+  /** `earlierTimes`: time that was spent before. */
+  #ask(read: ItemRead, freshness: Freshness, recipient: Recipient, earlierTimes: TierTimes): void {
+    const onAnswer = this.#answerHandler(read, earlierTimes);
+    this.#send(read.query, freshness, recipient, readDeadlineMs(read.exchange), onAnswer);
+  }
+
+  /** Handles the answer to a request that is sent now. */
+  #answerHandler(read: ItemRead, earlierTimes: TierTimes): OnAnswer {
+    const { stale, atLeast } = read.consistency;
+    const { now } = this.#services;
+    const askedMs = now();
+    return (found, fromCatalog) => {
+      const content = decodeContent(found, read.limit);
+      if (content === undefined) return this.fail(read);
+      const tookMs = now() - askedMs;
+      const tierTimes = fromCatalog
+        ? { ...earlierTimes, catalogMs: tookMs }
+        : { ...earlierTimes, orderMs: (earlierTimes.orderMs ?? 0) + tookMs };
+      if (!stale && atLeast !== undefined && content.position < atLeast) {
+        // Ask the leader, which reaches the position first. Do not ask a catalog: while it waits for a position
+        // that a client made up, it would seem to be stopped.
+        return this.#ask(read, freshnessAt(atLeast), "leader", tierTimes);
+      }
+      read.exchange.metrics.cache.bypasses++;
+      return this.#answer(read, content, "bypass", tierTimes);
+    };
+  }
+
+  #answer(
+    { exchange, consistency, show }: ItemRead,
+    content: Content,
+    cache: "hit" | "miss" | "bypass",
+    tierTimes: TierTimes,
+  ): void {
+    exchange.metrics.reads.answered++;
+    const timing = serverTiming(this.#services.now(), exchange.startedMs, tierTimes);
+    const headers = ["x-cache", cache, "server-timing", timing];
+    if (consistency.stale) headers.push(...ageHeader(this.#services));
+    show(content, headers);
+  }
+
+  // What the leased reads need:
+
+  request(fill: CacheFill): void {
+    const { cacheable, key, minPosition, deadlineMs } = fill;
+    const limit = cacheable.kind === "page" ? requestLimits.pageDefault : 1;
+    // Its readers may have asked by id or by name, and the item may have another name now.
+    const query: Query = typeof key === "number" ? { kind: "item", item: key } : queryFor(cacheable);
+    this.#send(query, freshnessAt(minPosition), "catalog", deadlineMs, (found, fromCatalog) => {
+      const source = fromCatalog ? "catalog" : "order";
+      this.leased.completeFill(this.#services.now(), fill, decodeContent(found, limit), source);
+    });
+  }
+
+  show(read: ItemRead, content: Content, source: Source): void {
+    if (isRenamed(read, content)) return this.leaseLost(read);
+    const tookMs = this.#services.now() - read.exchange.startedMs;
+    read.exchange.metrics.cache.misses++;
+    this.#answer(read, content, "miss", source === "catalog" ? { catalogMs: tookMs } : { orderMs: tookMs });
+  }
+
+  fail({ exchange, consistency }: ItemRead): void {
+    failRead(exchange, consistency);
+  }
+
+  sendRequest(link: number, request: LeaseRequest): void {
+    this.#services.replicas.send(link, serviceFrames.leaseRequest, request);
+  }
+
+  sendAcknowledgement(link: number, acknowledgement: Acknowledgement): void {
+    this.#services.replicas.send(link, serviceFrames.acknowledgement, acknowledgement);
+  }
+
+  sendClaim(link: number, claim: Claim): boolean {
+    return this.#services.replicas.send(link, serviceFrames.claim, claim);
+  }
+
+  sendEnd(link: number, session: number): void {
+    this.#services.replicas.send(link, serviceFrames.leaseEnd, { session });
+  }
+}
+
+function isList(query: Query): query is Extract<Query, { kind: "items" | "ranked-items" }> {
+  return query.kind === "items" || query.kind === "ranked-items";
+}
+
+/** Whether the item that had the requested name has another one now. Then the name must be looked up again. */
+function isRenamed({ cacheable }: ItemRead, { rows: [row] }: Content): boolean {
+  if (cacheable?.kind !== "name" || row === undefined || row.name === cacheable.name) return false;
+  return foldName(cleanName(row.name)) !== foldName(cleanName(cacheable.name));
+}
+
+function queryFor(cacheable: CacheableRead): Query {
+  if (cacheable.kind !== "page")
+    return { kind: "item", item: cacheable.kind === "id" ? cacheable.id : cacheable.name };
+  const { topic, product } = cacheable;
+  const limit = requestLimits.pageDefault + 1;
+  return {
+    kind: "items",
+    ...(topic !== undefined && { topic }),
+    ...(product !== undefined && { product }),
+    after: 0,
+    limit,
+  };
+}
+
+/** Rows that cannot be decoded count as no answer. */
+function decodeContent(found: ReadResult, limit: number): Content | undefined {
+  if (found.kind === "failed") return undefined;
+  try {
+    const rows = readItemRows(found.rows);
+    return {
+      position: found.position,
+      rows: rows.length > limit ? rows.slice(0, limit) : rows,
+      more: found.more || rows.length > limit,
+    };
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error;
+    return undefined;
+  }
+}

@@ -1,0 +1,93 @@
+import assert from "node:assert/strict";
+import { describe, test } from "node:test";
+import { cacheLimits } from "../../../api/http/exchange/limits.ts";
+import { position } from "../../../lib/units.ts";
+import type { OnAnswer } from "../backends/read-dispatcher.ts";
+import { ReadBarriers } from "./read-barriers.ts";
+
+/** Barriers with a leader that answers when the test says so. */
+class World {
+  nowMs = 0;
+  /** The deadlines of the barriers that were sent. */
+  readonly sent: number[] = [];
+  /** The readers that were answered, with the position or `undefined`. */
+  readonly answered: (readonly [name: string, at: number | undefined])[] = [];
+  #answer: OnAnswer = () => assert.fail("no barrier is in flight");
+  readonly barriers = new ReadBarriers(
+    {
+      ask: (_query, _freshness, _recipient, deadlineMs, onAnswer) => {
+        this.sent.push(deadlineMs);
+        this.#answer = onAnswer;
+      },
+      requestFlush: () => {},
+    },
+    () => this.nowMs,
+  );
+
+  read(name: string, deadlineMs: number): void {
+    this.barriers.getPosition(deadlineMs, (at) => this.answered.push([name, at]));
+  }
+
+  pass(at: number): void {
+    const rows = new Uint8Array();
+    this.#answer({ kind: "rows", correlationId: 1, position: position(at), more: false, rows }, false);
+  }
+
+  fail(nowMs: number): void {
+    this.nowMs = nowMs;
+    this.#answer({ kind: "failed", code: "unavailable" }, false);
+  }
+}
+
+describe("barriers", () => {
+  test("are shared by all readers that came before the barrier was sent, and by no later ones", () => {
+    const world = new World();
+    world.read("a", 20);
+    world.read("b", 10);
+    world.barriers.send();
+    world.read("c", 30);
+    world.barriers.send();
+    assert.deepEqual(world.sent, [10], "one is under way");
+    world.pass(7);
+    world.barriers.send();
+    world.pass(8);
+    world.barriers.send();
+    assert.deepEqual(world.sent, [10, 30]);
+    assert.deepEqual(Object.fromEntries(world.answered), { a: 7, b: 7, c: 8 });
+  });
+
+  test("that fail at their deadline fail readers without time left, and the others wait for the next", () => {
+    const world = new World();
+    world.read("a", 10);
+    world.read("b", 20);
+    world.barriers.send();
+    world.read("c", 30);
+    world.fail(10);
+    assert.deepEqual(world.answered, [["a", undefined]]);
+    world.barriers.send();
+    world.fail(20);
+    world.barriers.send();
+    world.pass(9);
+    assert.deepEqual(world.sent, [10, 20, 30]);
+    assert.deepEqual(Object.fromEntries(world.answered), { a: undefined, b: undefined, c: 9 });
+  });
+
+  test("that cannot be sent fail all readers at once", () => {
+    const world = new World();
+    for (const [i, name] of ["a", "b"].entries()) world.read(name, 10 + i);
+    world.barriers.send();
+    world.fail(0);
+    assert.deepEqual(Object.fromEntries(world.answered), { a: undefined, b: undefined });
+  });
+
+  test("accept no more readers than their limit", () => {
+    const world = new World();
+    for (let i = 0; i < cacheLimits.barrierReaders; i++) world.read("early", 10);
+    world.barriers.send();
+    world.read("late", 10);
+    assert.deepEqual(world.answered, [["late", undefined]]);
+    world.pass(1);
+    world.read("later", 10);
+    assert.equal(world.answered.length, cacheLimits.barrierReaders + 1);
+  });
+});

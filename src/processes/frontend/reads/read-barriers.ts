@@ -1,0 +1,63 @@
+/**
+ * Read positions for reads without a lease: the leader's position as of a barrier. All reads that came before
+ * the barrier was sent share it. Reads that come while one is in flight wait for the next.
+ */
+
+import { cacheLimits } from "../../../api/http/exchange/limits.ts";
+import type { Position } from "../../../lib/units.ts";
+import type { Replicas } from "../backends/replicas.ts";
+
+interface Waiter {
+  /** `undefined`: there was no leader by the deadline, or too many reads wait. */
+  readonly then: (at: Position | undefined) => void;
+  readonly deadlineMs: number;
+}
+
+export class ReadBarriers {
+  readonly #replicas: Pick<Replicas, "ask" | "requestFlush">;
+  readonly #now: () => number;
+  #waiting: Waiter[] = [];
+  /** The readers that the barrier in flight was sent for. */
+  #inFlight: readonly Waiter[] = [];
+
+  constructor(replicas: Pick<Replicas, "ask" | "requestFlush">, now: () => number) {
+    this.#replicas = replicas;
+    this.#now = now;
+  }
+
+  /** Calls `then` with the leader's position as of a barrier that begins now. */
+  getPosition(deadlineMs: number, then: Waiter["then"]): void {
+    if (this.#waiting.length + this.#inFlight.length >= cacheLimits.barrierReaders) {
+      then(undefined);
+      return;
+    }
+    this.#waiting.push({ then, deadlineMs });
+    this.#replicas.requestFlush();
+  }
+
+  /**
+   * Sends the barrier that reads wait for, if none is in flight. To be called as late as possible, so that more
+   * reads share it.
+   */
+  send(): void {
+    if (this.#inFlight.length > 0 || this.#waiting.length === 0) return;
+    const readers = this.#waiting;
+    this.#waiting = [];
+    this.#inFlight = readers;
+    const deadlineMs = readers.reduce(
+      (least, reader) => Math.min(least, reader.deadlineMs),
+      Number.POSITIVE_INFINITY,
+    );
+    this.#replicas.ask({ kind: "position" }, { kind: "latest" }, "leader", deadlineMs, (found) => {
+      this.#inFlight = [];
+      const nowMs = this.#now();
+      const at = found.kind === "rows" ? found.position : undefined;
+      // If it failed at its deadline, readers with time left wait for the next one. If it failed earlier, all fail.
+      const expired = at === undefined && nowMs >= deadlineMs;
+      const left = readers.filter((reader) => expired && reader.deadlineMs > nowMs);
+      if (left.length > 0) this.#waiting = [...left, ...this.#waiting];
+      for (const { then, deadlineMs: untilMs } of readers) if (!expired || untilMs <= nowMs) then(at);
+      if (this.#waiting.length > 0) this.#replicas.requestFlush();
+    });
+  }
+}

@@ -1,0 +1,153 @@
+/** What all reads use, and what they have in common. */
+
+import {
+  type HttpExchange,
+  orderTierTiming,
+  readDeadlineMs,
+  respondData,
+  respondProblem,
+  withPosition,
+} from "../../../api/http/exchange/http-exchange.ts";
+import type { Problem } from "../../../api/http/exchange/problem.ts";
+import type { FeatureQuery } from "../../../app/schema.ts";
+import type { Codec } from "../../../lib/codec.ts";
+import type { ChangeMonitor } from "../../../lib/pacing.ts";
+import type { Position } from "../../../lib/units.ts";
+import type { Renderer } from "../../../market/changes/renderer.ts";
+import type { Freshness } from "../../../protocol/reads/read-request.ts";
+import { orderTimes } from "../../../protocol/request-deadlines.ts";
+import type { Restoration } from "../../../protocol/restoration.ts";
+import { tryReadRows } from "../backends/decoding.ts";
+import type { Replicas } from "../backends/replicas.ts";
+import type { LeasedReads } from "../cache/leased-reads.ts";
+import type { ReplyCache } from "../cache/reply-cache.ts";
+import type { Consistency } from "./consistency.ts";
+import { linearizable, readProblem } from "./consistency.ts";
+import type { ReadBarriers } from "./read-barriers.ts";
+
+export interface ReadServices {
+  readonly replicas: Replicas;
+  readonly barriers: ReadBarriers;
+  /** The market's restorations from backups. */
+  readonly restorations: readonly Restoration[];
+  readonly renderer: Renderer;
+  readonly changeMonitor: ChangeMonitor;
+  /** Monotonic milliseconds. */
+  now(): number;
+}
+
+/** Lets uncached reads skip the leader's barrier while the lease is valid. */
+export interface HeldLease
+  extends Pick<LeasedReads<unknown, unknown>, "whenCurrent" | "whileHeld" | "isAppended"> {
+  /** To be asked only in the turn of the event loop in which `whenCurrent` gives a position. */
+  readonly cache: Pick<ReplyCache<unknown>, "isUnchanged">;
+}
+
+/** Any state, or one that includes this position. */
+export function freshnessAt(position: Position | undefined): Freshness {
+  return position === undefined ? { kind: "stale" } : { kind: "at-least", position };
+}
+
+/** A state that includes both positions. */
+export function freshnessAtBoth(at: Position, atLeast: Position | undefined): Freshness {
+  return freshnessAt(atLeast !== undefined && atLeast > at ? atLeast : at);
+}
+
+/**
+ * Finds the freshness that makes a read linearizable: by the lease if it is held, and otherwise by a barrier of the leader.
+ * Undefined if neither is possible in time.
+ */
+export function whenCurrent(
+  { barriers, now }: ReadServices,
+  lease: HeldLease,
+  then: (freshness: Freshness | undefined) => void,
+): void {
+  const reached = (at: Position | undefined): void => then(at === undefined ? undefined : freshnessAt(at));
+  lease.whenCurrent(now(), reached, () => barriers.getPosition(now() + orderTimes.readDeadlineMs, reached));
+}
+
+/** For answers that may be older than what others were told: for how long, at most. */
+export function ageHeader({ replicas }: ReadServices): readonly string[] {
+  return ["age", String(Math.floor(replicas.leaderlessMs / 1_000))];
+}
+
+/** The headers of a read that the cache has no part in. `aged`: the answer may be older than what others were told. */
+export function uncachedHeaders(services: ReadServices, exchange: HttpExchange, aged: boolean): string[] {
+  const { reads, cache } = exchange.metrics;
+  reads.answered++;
+  cache.bypasses++;
+  return ["x-cache", "bypass", ...orderTierTiming(exchange), ...(aged ? ageHeader(services) : [])];
+}
+
+/** Reads rows of a feature's query from a state that includes everything that was acknowledged before, and answers with what `show` makes of them. */
+export function readCurrent<Row>(
+  services: ReadServices,
+  exchange: HttpExchange,
+  query: FeatureQuery,
+  codec: Codec<Row>,
+  show: (rows: readonly Row[], more: boolean) => string | Problem,
+  send: (exchange: HttpExchange, text: string, headers: string[]) => void = respondData,
+): void {
+  const deadlineMs = readDeadlineMs(exchange);
+  services.barriers.getPosition(deadlineMs, (at) => {
+    if (at === undefined) return failRead(exchange, linearizable);
+    return services.replicas.ask(query, freshnessAt(at), "replica", deadlineMs, (found) => {
+      const rows = found.kind === "rows" ? tryReadRows(found.rows, codec) : undefined;
+      if (found.kind === "failed" || rows === undefined) return failRead(exchange, linearizable);
+      const headers = withPosition(uncachedHeaders(services, exchange, false), found.position);
+      const shown = show(rows, found.more);
+      return typeof shown === "string"
+        ? send(exchange, shown, headers)
+        : respondProblem(exchange, shown, headers);
+    });
+  });
+}
+
+/** The reply with one page of a list. The query must have asked for one row more than `limit`. */
+export function listBody<Row>(
+  rows: readonly Row[],
+  more: boolean,
+  limit: number,
+  render: (row: Row) => string,
+  cursorOf: (row: Row) => number,
+): string {
+  const shown = rows.slice(0, limit);
+  const last = more || rows.length > limit ? shown.at(-1) : undefined;
+  return `{"data":[${shown.map(render).join()}]${last === undefined ? "" : `,"next":"${cursorOf(last)}"`}}`;
+}
+
+/** Nobody could answer in time. */
+export function failRead(exchange: HttpExchange, consistency: Consistency): void {
+  failWith(exchange, readProblem(consistency));
+}
+
+/** The same for a read that cannot be repeated with another consistency, and so gives other advice. */
+export function failWith(exchange: HttpExchange, unavailable: Problem): void {
+  exchange.metrics.reads.unavailable++;
+  respondProblem(exchange, unavailable, orderTierTiming(exchange));
+}
+
+/**
+ * Before a list is requested at a position that the client named: finds out whether any process reaches it by
+ * the read's deadline, and otherwise fails the read. The process that is asked for the list must not wait for a
+ * position that the client made up, because it would seem to be stopped.
+ */
+export function whenReached(
+  { replicas, now }: ReadServices,
+  lease: HeldLease,
+  exchange: HttpExchange,
+  consistency: Consistency,
+  then: () => void,
+): void {
+  const { stale, atLeast } = consistency;
+  if (atLeast === undefined || lease.isAppended(now(), atLeast)) {
+    then();
+    return;
+  }
+  const recipient = stale ? "replica" : "leader";
+  const deadlineMs = readDeadlineMs(exchange);
+  replicas.ask({ kind: "position" }, freshnessAt(atLeast), recipient, deadlineMs, ({ kind }) => {
+    if (kind === "rows") then();
+    else failRead(exchange, consistency);
+  });
+}

@@ -1,0 +1,137 @@
+/**
+ * Looks up one row that can end, as an order does when it is cancelled, and never changes after that. So what
+ * any state shows as ended has ended. But that it has not ended, or does not exist, may only be said of a state that
+ * includes everything that anyone was told before the read began:
+ *
+ * 1. With a lease: the state of any replica that has reached the last position that this front-end
+ *    acknowledged. No leader is involved.
+ * 2. Without one: the state of any replica that has reached a barrier of the leader.
+ * 3. If neither is possible, because no majority answers: the state of any replica. Then `RowLookup.inOldState`
+ *    says what may be shown.
+ *
+ * Lists are read in the same way, by order-lists.ts.
+ */
+
+import { type HttpExchange, readDeadlineMs } from "../../../api/http/exchange/http-exchange.ts";
+import { queryLimits } from "../../../api/http/exchange/limits.ts";
+import { DecodeError } from "../../../lib/bytes.ts";
+import type { Position } from "../../../lib/units.ts";
+import type { Query } from "../../../protocol/reads/read-request.ts";
+import { orderTimes } from "../../../protocol/request-deadlines.ts";
+import type { ReadResult } from "../backends/read-dispatcher.ts";
+import type { Consistency } from "./consistency.ts";
+import {
+  failRead,
+  freshnessAt,
+  freshnessAtBoth,
+  type HeldLease,
+  type ReadServices,
+} from "./read-services.ts";
+
+export interface RowLookup<Row> {
+  readonly exchange: HttpExchange;
+  readonly query: Query;
+  readonly consistency: Consistency;
+  /** The row in a replica's answer, if there is one. Throws `DecodeError`. */
+  readonly decode: (rows: Uint8Array) => Row | undefined;
+  /**
+   * What a row is worth if others may have been told of a newer state: it is `final`; it may be shown with an `Age`; or
+   * it may not be shown, unless the reader asked for stale data.
+   */
+  readonly inOldState: (row: Row) => "final" | "aged" | "unusable";
+  readonly answer: (found: FoundRow<Row>) => void;
+}
+
+/** What a replica answered. */
+export interface FoundRow<Row> {
+  readonly row: Row | undefined;
+  /** The position of its state. */
+  readonly position: Position;
+  /** Whether the answer may be older than what others were told. */
+  readonly aged: boolean;
+}
+
+type Decoded<Row> = Omit<FoundRow<Row>, "aged">;
+
+/** Undefined if there is no answer. Rows that cannot be decoded count as none. */
+function decodeAnswer<Row>({ decode }: RowLookup<Row>, found: ReadResult): Decoded<Row> | undefined {
+  if (found.kind === "failed") return undefined;
+  try {
+    return { row: decode(found.rows), position: found.position };
+  } catch (error) {
+    if (error instanceof DecodeError) return undefined;
+    throw error;
+  }
+}
+
+export class RowLookups {
+  readonly #services: ReadServices;
+  readonly #lease: HeldLease;
+
+  constructor(services: ReadServices, lease: HeldLease) {
+    this.#services = services;
+    this.#lease = lease;
+  }
+
+  /** Answers the request, with `answer` or with an error. */
+  run<Row>(lookup: RowLookup<Row>): void {
+    if (lookup.consistency.stale) this.#readLastKnown(lookup);
+    else this.#readNow(lookup);
+  }
+
+  #readNow<Row>(lookup: RowLookup<Row>): void {
+    const { exchange } = lookup;
+    const otherwise = (): void => this.#readBehindBarrier(lookup);
+    const untilMs = exchange.startedMs + queryLimits.leasedOrderMs;
+    const ask = (at: Position): void => {
+      const answered = this.#lease.whileHeld(this.#answerHandler(lookup, otherwise), otherwise);
+      this.#ask(lookup, at, untilMs, answered);
+    };
+    this.#lease.whenCurrent(exchange.startedMs, ask, otherwise);
+  }
+
+  #readBehindBarrier<Row>(lookup: RowLookup<Row>): void {
+    const { replicas, barriers } = this.#services;
+    const otherwise = (): void => this.#readLastKnown(lookup);
+    // As far as this front-end can tell, there is no leader to wait for.
+    if (replicas.leaderlessMs >= orderTimes.leaderlessMs) return otherwise();
+    const untilMs = lookup.exchange.startedMs + queryLimits.currentOrderMs;
+    return barriers.getPosition(untilMs, (at) => {
+      if (at === undefined) otherwise();
+      else this.#ask(lookup, at, untilMs, this.#answerHandler(lookup, otherwise));
+    });
+  }
+
+  /** Asks any replica that has reached both this position and the one that the reader requires. */
+  #ask<Row>(
+    { query, consistency }: RowLookup<Row>,
+    at: Position,
+    untilMs: number,
+    onAnswer: (found: ReadResult) => void,
+  ): void {
+    const freshness = freshnessAtBoth(at, consistency.atLeast);
+    this.#services.replicas.ask(query, freshness, "replica", untilMs, onAnswer);
+  }
+
+  #answerHandler<Row>(lookup: RowLookup<Row>, otherwise: () => void): (found: ReadResult) => void {
+    return (result) => {
+      const found = decodeAnswer(lookup, result);
+      if (found === undefined) otherwise();
+      else lookup.answer({ ...found, aged: false });
+    };
+  }
+
+  /** Shows what some replica last knew. */
+  #readLastKnown<Row>(lookup: RowLookup<Row>): void {
+    const { exchange, query, consistency } = lookup;
+    const { stale } = consistency;
+    const freshness = freshnessAt(consistency.atLeast);
+    this.#services.replicas.ask(query, freshness, "replica", readDeadlineMs(exchange), (result) => {
+      const found = decodeAnswer(lookup, result);
+      // That nothing was found does not mean that nothing is there.
+      const worth = found?.row === undefined ? "unusable" : lookup.inOldState(found.row);
+      if (found === undefined || (worth === "unusable" && !stale)) failRead(exchange, consistency);
+      else lookup.answer({ ...found, aged: stale || worth !== "final" });
+    });
+  }
+}

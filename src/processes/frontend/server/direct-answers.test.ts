@@ -1,0 +1,141 @@
+/** A client must not notice whether a request is answered directly or through Node's HTTP server. */
+import assert from "node:assert/strict";
+import { connect, type Socket } from "node:net";
+import { test } from "node:test";
+import { asterix } from "../../../api/dialects/asterix.ts";
+import { translatedBy } from "../../../api/dialects/dialect-handler.ts";
+import { toystore } from "../../../api/dialects/toystore.ts";
+import { until, type World, worldFor } from "../testing/fake-world.test-support.ts";
+
+/** The replies to the same request: first through Node's server, then directly where that is possible. */
+async function repeated({ port }: World, request: string, times: number): Promise<readonly string[]> {
+  const replies: string[] = [];
+  let text = "";
+  const open = (): Socket =>
+    connect(port, "127.0.0.1")
+      .setEncoding("latin1")
+      .on("data", (chunk) => (text += chunk));
+  let socket = open();
+  for (let i = 0; i < times; i++) {
+    text = "";
+    // A request with two Host fields is never answered directly.
+    socket.write(i === 0 ? request.replace("Host: a\r\n", "$&$&") : request);
+    await until("a reply", () => text.endsWith("}\n"));
+    replies.push(text);
+    if (text.includes("Connection: close")) socket = open();
+  }
+  socket.destroy();
+  return replies;
+}
+
+/** Without what differs from one reply to the next. */
+function comparable(reply: string): string {
+  return reply
+    .replace(/(Date|idempotency-key|bazaar-position|content-length): .*/g, "$1")
+    .replace(/dur=[0-9.]+/g, "dur")
+    .replace(/"(number|order_number|transaction_number)":[0-9]+/g, '"$1"')
+    .replace(/"at":"[^"]*"/, '"at"');
+}
+
+const order = (body: string, fields = "Content-Type: application/json\r\n", path = "/orders"): string =>
+  `POST ${path} HTTP/1.1\r\nHost: a\r\n${fields}Content-Length: ${Buffer.byteLength(body)}\r\n\r\n${body}`;
+
+test("orders get the same replies as through Node's server", async (t) => {
+  const world = await worldFor(t);
+  const one = '{"name":"FishCo","quantity":1}';
+  const json = "Content-Type: application/json\r\n";
+  const requests = [
+    order(one),
+    order(one, json, "/api/orders"),
+    order(one, json, "/orders/"),
+    order(one, json, "/orders?limit=1"),
+    order(one, `Accept: */*\r\n${json}Connection: keep-alive\r\n`),
+    order(one, `${json}Connection: close\r\n`),
+    order('{"lines":[{"id":1,"quantity":1},{"id":2,"quantity":2}],"type":"sell","customer":"Zoë"}'),
+    order('{"name":"FishCo","quantity":1000000}'),
+    order('{"name":"Nobody & Söhne","quantity":1}'),
+    order('{"name":"FishCo"}'),
+    order('{"name":"FishCo",'),
+    order(""),
+    order(one, ""),
+    order(one, `${json}Content-Encoding: gzip\r\n`),
+    order(one, `${json}Idempotency-Key: \r\n`),
+    order(one, `${json}Authorization: Bearer x\r\nOrigin: http://b\r\n`),
+  ];
+  for (const request of requests) {
+    // The client writes UTF-8, so the text must be sent as such.
+    const [first = "", ...later] = await repeated(world, request, 3);
+    for (const reply of later) assert.equal(comparable(reply), comparable(first), request);
+  }
+});
+
+test("an order with a chosen key is placed once, however its repetitions arrive", async (t) => {
+  const world = await worldFor(t);
+  const before = world.market.orders.length;
+  const request = order(
+    '{"name":"FishCo","quantity":1}',
+    "Content-Type: application/json\r\nIdempotency-Key: mine\r\n",
+  );
+  const replies = await repeated(world, request, 3);
+  assert.equal(world.market.orders.length, before + 1);
+  assert.deepEqual(
+    replies.map((reply) => reply.includes("idempotent-replayed: true")),
+    [false, true, true],
+  );
+});
+
+test("cached reads get the same replies as through Node's server", async (t) => {
+  const prepare = (replica: World["replicas"][number]): void => {
+    replica.leases.remainingMs = 60_000;
+  };
+  const world = await worldFor(t, { cache: 64, catalogs: 1, prepare });
+  for (const path of ["/stocks/FishCo", "/api/stocks/1", "/stocks"]) {
+    let hit = false;
+    while (!hit) hit = (await world.get(path)).headers.get("x-cache") === "hit";
+    const get = `GET ${path} HTTP/1.1\r\nHost: a\r\n\r\n`;
+    const [first = "", ...later] = await repeated(world, get, 3);
+    assert.match(first, /x-cache: hit/);
+    for (const reply of later) assert.equal(comparable(reply), comparable(first));
+  }
+});
+
+test("holds and pages of allowed origins get the same replies as through Node's server", async (t) => {
+  const world = await worldFor(t, { allowedOrigins: ["http://b"] });
+  const one = '{"name":"FishCo","quantity":1}';
+  const from = (origin: string): string => `Content-Type: application/json\r\nOrigin: ${origin}\r\n`;
+  const confirm = `/holds/${"0".repeat(32)}/confirm`;
+  const sorted = (reply: string): string[] =>
+    comparable(reply)
+      .replace(/"(id|expiresAt)":"[^"]*"/g, "")
+      .split("\r\n")
+      .sort();
+  for (const [request, status, isAllowed] of [
+    [order(one, from("http://b")), 200, true],
+    [order(one, from("http://c")), 200, false],
+    [order(one, from("http://b"), "/holds"), 200, true],
+    [order("{}", from("http://b"), confirm), 404, true],
+    [order("", "", confirm), 404, false],
+    [order("", "Origin: http://c\r\n", confirm), 415, false],
+  ] as const) {
+    const [throughNode = "", direct = ""] = await repeated(world, request, 2);
+    assert.match(direct, new RegExp(`^HTTP/1.1 ${status} `), request);
+    assert.equal(direct.includes("access-control-allow-origin: http://b"), isAllowed);
+    assert.deepEqual(sorted(direct), sorted(throughNode));
+  }
+});
+
+test("a dialect's requests are translated, and the API's are still answered directly", async (t) => {
+  const world = await worldFor(t, { dialect: "asterix" });
+  const one = '{"name":"FishCo","quantity":1,"type":"buy"}';
+  for (const path of ["/orders", "/orders/", "/api/orders"]) {
+    const [first = "", second = ""] = await repeated(world, order(one, undefined, path), 2);
+    assert.equal(comparable(second), comparable(first));
+    assert.match(second, /^HTTP.1.1 200/);
+  }
+  const isTranslated = translatedBy(asterix);
+  assert.deepEqual(
+    ["/orders", "/orders/", "/api/orders", "/holds"].map((path) => isTranslated("POST", path)),
+    [true, true, false, false],
+  );
+  assert.equal(translatedBy(toystore)("GET", "/products/Tux"), true);
+});

@@ -1,0 +1,69 @@
+/** What a front-end answers without Node's HTTP server (http-connection.ts): cached reads, and the most frequent changes. */
+
+import type { LoggedRequest } from "../../../api/http/exchange/access-log.ts";
+import type { Gate } from "../../../api/http/exchange/caller.ts";
+import { type ExchangeHost, header, respondInternalError } from "../../../api/http/exchange/http-exchange.ts";
+import type { Cors } from "../connections/cors.ts";
+import { DirectExchange } from "../connections/direct-exchange.ts";
+import type { AnswerDirectly, SendReply } from "../connections/http-connection.ts";
+import type { RequestHead } from "../connections/request-head.ts";
+import { requestIdHeader } from "../connections/request-id.ts";
+import type { FindCachedReply } from "../reads/cached-replies.ts";
+import type { Router } from "./router.ts";
+
+interface DirectHost extends ExchangeHost {
+  readonly router: Router;
+  readonly gate: Gate;
+  readonly cors: Cors | undefined;
+  /** Set if there is a dialect. Its requests are not answered directly. */
+  readonly isTranslated: ((method: string, url: string) => boolean) | undefined;
+  fatal(error: unknown): void;
+}
+
+/** Replies to longer bodies may be so large that unread-replies.ts must count them. */
+const bodyBytesMax = 1_024;
+
+export function createDirectAnswers(host: DirectHost, findCachedReply: FindCachedReply): AnswerDirectly {
+  const { router, cors, isTranslated, accessLog } = host;
+  const withCors = (head: RequestHead, send: SendReply): SendReply => {
+    const lines = (cors?.headers(head) ?? []).map(([name, value]) => `${name}: ${value}\r\n`).join("");
+    return (start, body, encoding) => send(start + lines, body, encoding);
+  };
+  const withId = (head: RequestHead, send: SendReply, logged: LoggedRequest | undefined): SendReply => {
+    const id = logged?.id ?? head.requestId;
+    if (id === undefined) return send;
+    return (start, body, encoding) => {
+      send(`${start}${requestIdHeader}: ${id}\r\n`, body, encoding);
+      if (logged !== undefined) accessLog?.answered(logged, head.url, start);
+    };
+  };
+  return (head, body, sendPlainly, peer) => {
+    if (isTranslated?.(head.method, head.url)) return false;
+    const logged = accessLog?.begin(head.requestId, head.method);
+    const send = withId(head, cors === undefined ? sendPlainly : withCors(head, sendPlainly), logged);
+    if (head.method === "GET") {
+      const found = body.length === 0 ? findCachedReply(head.url, head, peer) : undefined;
+      if (found === undefined) return false;
+      const { beforeTiming, afterTiming, body: text } = found.reply;
+      send(beforeTiming + found.timing + afterTiming, text, "latin1");
+      return true;
+    }
+    const found = head.method === "POST" ? router.findDirect(head.url) : undefined;
+    if (found === undefined || body.length > bodyBytesMax) return false;
+    // json-body.ts decides whether a page may send an empty body.
+    if (body.length === 0 && header(head, "origin") !== undefined) return false;
+    const caller = host.gate.pass(head, peer, found.route.allow);
+    if (caller === undefined) return false;
+    const exchange = new DirectExchange(send, head, body, found.route, caller, host);
+    exchange.logged = logged;
+    logged?.routed(found.route, found.segment);
+    logged?.admitted(caller);
+    try {
+      found.route.handle(exchange, found.segment, "");
+    } catch (error) {
+      respondInternalError(exchange);
+      host.fatal(error);
+    }
+    return true;
+  };
+}

@@ -1,0 +1,145 @@
+/**
+ * The HTTP server. Every request that is not answered directly passes the same steps: its id, CORS, the check of
+ * its Host, the dialect, the cache, and then its route. http-listener.ts handles the connections.
+ */
+
+import type { IncomingMessage, ServerResponse } from "node:http";
+import type { Dialect } from "../../../api/dialects/dialect.ts";
+import { createDialectHandler, translatedBy } from "../../../api/dialects/dialect-handler.ts";
+import { AccessLog } from "../../../api/http/exchange/access-log.ts";
+import { openly, visitors } from "../../../api/http/exchange/caller.ts";
+import {
+  admit,
+  HttpExchange,
+  header,
+  respond,
+  respondInternalError,
+  respondProblem,
+  type Serve,
+} from "../../../api/http/exchange/http-exchange.ts";
+import { describeValue, malformed, type Problem, problem } from "../../../api/http/exchange/problem.ts";
+import { splitUrl, withoutTrailingSlash } from "../../../api/http/schemas/url.ts";
+import type { Address } from "../../../lib/net/address.ts";
+import type { RequestRecord } from "../../../protocol/process.ts";
+import type { LeasedReads } from "../cache/leased-reads.ts";
+import type { ClientConnections } from "../connections/client-connections.ts";
+import { answerPreflight, createCors } from "../connections/cors.ts";
+import { type HttpListener, type ListenerOptions, openHttpListener } from "../connections/http-listener.ts";
+import { requestIdHeader, usableRequestId } from "../connections/request-id.ts";
+import type { CacheContext, PreparedReply } from "../reads/cached-replies.ts";
+import { createCacheResponder, createReplyFinder } from "../reads/cached-replies.ts";
+import { createDirectAnswers } from "./direct-answers.ts";
+import type { ServedRoute } from "./router.ts";
+import { type RouteMatch, Router } from "./router.ts";
+
+interface HttpOptions extends CacheContext, Pick<ListenerOptions, "tls" | "keepAliveMs"> {
+  readonly resource: string;
+  readonly leased: LeasedReads<PreparedReply, unknown>;
+  readonly routes: readonly ServedRoute[];
+  readonly address: Address;
+  /** Origins whose web pages may use the API; see cors.ts. */
+  readonly allowedOrigins: readonly string[];
+  /** Answers requests of a published system's clients before the API does, except under `/api`. */
+  readonly dialect: Dialect | undefined;
+  readonly connections: ClientConnections;
+  /** Set if there is an access log. */
+  readonly logRequest: ((record: RequestRecord) => void) | undefined;
+  answerUnknownPath(exchange: HttpExchange, path: string, showsProcesses: boolean): void;
+  fatal(error: unknown): void;
+}
+
+const missingHost = malformed("The request has no Host header, which HTTP/1.1 requires.");
+
+/** A browser asks for an icon with every reply that it shows, and reports an error if there is none. */
+const blankIcon = `<svg xmlns="http://www.w3.org/2000/svg"/>`;
+
+/** Rejects with `OperatingFailure` if the address cannot be listened on. */
+export function openHttpServer(given: HttpOptions): Promise<HttpListener> {
+  const { address, connections, tls, keepAliveMs, dialect, logRequest, now } = given;
+  const router = new Router(given.routes);
+  const routeOf = (url: string): string | undefined => router.find("GET", splitUrl(url).path)?.route.path;
+  const accessLog = logRequest && new AccessLog({ write: logRequest, routeOf, now });
+  const options = { ...given, accessLog };
+  const serve = createServe(options, router);
+  const findCachedReply = createReplyFinder(options);
+  const answerFromCache = createCacheResponder(findCachedReply);
+  const cors = createCors(options.allowedOrigins);
+  const answerInDialect = dialect && createDialectHandler(options, dialect, serve, answerFromCache);
+  const isTranslated = dialect && translatedBy(dialect);
+  const answerDirectly = createDirectAnswers({ ...options, router, cors, isTranslated }, findCachedReply);
+
+  const identify = (request: IncomingMessage, response: ServerResponse): void => {
+    const sent = usableRequestId(header(request, requestIdHeader));
+    const id = accessLog?.follow(request, response, sent).id ?? sent;
+    if (id !== undefined) response.setHeader(requestIdHeader, id);
+  };
+
+  const refuse = (request: IncomingMessage, response: ServerResponse, why: Problem): void => {
+    identify(request, response);
+    respondProblem(new HttpExchange(request, response, options), why);
+  };
+
+  const answer = (request: IncomingMessage, response: ServerResponse): void => {
+    identify(request, response);
+    for (const [name, value] of cors?.headers(request) ?? []) response.setHeader(name, value);
+    const preflight = cors?.preflight(request);
+    if (preflight !== undefined) {
+      answerPreflight(new HttpExchange(request, response, options), preflight);
+      return;
+    }
+    if (request.httpVersion === "1.1" && header(request, "host") === undefined) {
+      response.setHeader("Connection", "close");
+      respondProblem(new HttpExchange(request, response, options), missingHost);
+      return;
+    }
+    const url = withoutTrailingSlash(request.url ?? "");
+    request.url = url;
+    if (answerInDialect?.(request, response)) return;
+    if (request.method === "GET" && answerFromCache(url, request, response)) return;
+    serve(new HttpExchange(request, response, options), request.method, url);
+  };
+
+  return openHttpListener({ address, connections, tls, keepAliveMs, answer, answerDirectly, refuse, now });
+}
+
+/** The start page shows the processes, as `/cluster` does. */
+const pages = openly("read");
+
+function createServe({ gate, answerUnknownPath, fatal }: HttpOptions, router: Router): Serve {
+  const answerUnrouted = (exchange: HttpExchange, method: string | undefined, path: string): void => {
+    if (method === "GET" && path === "/favicon.ico")
+      return respond(exchange, 200, blankIcon, [], "image/svg+xml");
+    const allow = router.methodsAt(path).join(", ");
+    if (allow === "")
+      return answerUnknownPath(
+        exchange,
+        path.replace(/^\/api(?=\/)/, ""),
+        exchange.caller.lacks(pages) === undefined,
+      );
+    const refusal = problem("method-not-allowed", `${method} is not allowed here; use ${allow}.`);
+    return respondProblem(exchange, refusal, ["allow", allow]);
+  };
+  return (exchange, method, url) => {
+    const { path, query } = splitUrl(url);
+    let found: RouteMatch | undefined;
+    try {
+      found = router.find(method, path);
+    } catch {
+      return respondProblem(exchange, malformed(`the path has a malformed %-escape: ${describeValue(url)}`));
+    }
+    if (found === undefined)
+      return admit(gate, exchange, visitors, () => answerUnrouted(exchange, method, path));
+    const { route, segment } = found;
+    exchange.route = route;
+    exchange.logged?.routed(route, segment);
+    if (method === "GET") exchange.readers = route.allow;
+    return admit(gate, exchange, route.allow, () => {
+      try {
+        route.handle(exchange, segment, query);
+      } catch (error) {
+        respondInternalError(exchange);
+        fatal(error);
+      }
+    });
+  };
+}

@@ -1,0 +1,49 @@
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { test } from "node:test";
+import { featureMetrics } from "../../../api/routes/index.ts";
+import { metricFamilies } from "../../../protocol/metrics.ts";
+
+test("names follow the conventions of Prometheus: a unit as suffix, and _total for counters", () => {
+  for (const [name, { type, help }] of Object.entries({ ...metricFamilies, ...featureMetrics })) {
+    assert.equal(name.endsWith("_total"), type === "counter", name);
+    if (type === "histogram") assert.match(name, /_seconds$/);
+    assert.match(help, /^[A-Z0-9].*\.$/, name);
+  }
+});
+
+/** The text of each alert in docs/alerts.yml, by name. */
+function alerts(): ReadonlyMap<string, string> {
+  const rules = readFileSync(new URL("../../../../docs/alerts.yml", import.meta.url), "utf8");
+  return new Map(
+    rules
+      .split("- alert: ")
+      .slice(1)
+      .map((text) => [text.slice(0, text.indexOf("\n")), text]),
+  );
+}
+
+test("the alert for a hung disk uses the time of pending writes and fires at once", () => {
+  const rule = alerts().get("BazaarDiskHangs") ?? "";
+  assert.match(rule, /expr: bazaar_log_write_pending_seconds > 1\n/);
+  assert.doesNotMatch(rule, /\bfor:/);
+  assert.equal(metricFamilies.bazaar_log_write_pending_seconds.type, "gauge");
+});
+
+test("docs/operations.md explains exactly the alerts that exist", () => {
+  const page = readFileSync(new URL("../../../../docs/operations.md", import.meta.url), "utf8");
+  const [, section = ""] = page.split("\n## Alerts\n");
+  const [table = ""] = section.split("\n## ");
+  const explained = Array.from(table.matchAll(/^\| ([A-Z]\w+) \|/gm), ([, name]) => `Bazaar${name}`);
+  assert.deepEqual(explained.toSorted(), [...alerts().keys()].toSorted());
+});
+
+test("the alerts use only existing metrics", () => {
+  const rules = readFileSync(new URL("../../../../docs/alerts.yml", import.meta.url), "utf8");
+  const asked = new Set(rules.match(/\b(bazaar|process)_\w+/g)?.map((name) => name.replace(/_bucket$/, "")));
+  assert.ok(asked.size > 10);
+  assert.deepEqual(
+    [...asked].filter((name) => !(name in metricFamilies || name in featureMetrics)),
+    [],
+  );
+});

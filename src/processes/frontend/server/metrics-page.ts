@@ -1,0 +1,53 @@
+/**
+ * Renders the metrics of all processes as one page in Prometheus' text format. So there is one address to
+ * scrape, whatever processes there are and wherever they listen. The label `process` says whose each series
+ * is.
+ *
+ * Written by hand, because the client libraries are registries for the metrics of one process: see
+ * docs/design/decisions.md.
+ */
+import { type DurationCounts, durationBounds } from "../../../lib/duration-histogram.ts";
+import type { Family } from "../../../lib/metric.ts";
+import { metricFamilies, type ProcessMetrics } from "../../../protocol/metrics.ts";
+
+export const metricsType = "text/plain; version=0.0.4; charset=utf-8";
+
+const escapes: Readonly<Record<string, string>> = { "\\": "\\\\", '"': '\\"', "\n": "\\n" };
+
+function label([name, value]: readonly [string, string]): string {
+  return `${name}="${value.replace(/[\\"\n]/g, (character) => escapes[character] ?? character)}"`;
+}
+
+/** Buckets are cumulative in this format: each includes those before it. */
+function* histogramLines(name: string, labels: string, { counts, sumSeconds }: DurationCounts) {
+  let count = 0;
+  for (const [i, inBucket] of counts.entries()) {
+    count += inBucket;
+    yield `${name}_bucket{${labels},le="${durationBounds[i] ?? "+Inf"}"} ${count}`;
+  }
+  yield `${name}_sum{${labels}} ${sumSeconds}`;
+  yield `${name}_count{${labels}} ${count}`;
+}
+
+export function renderMetrics(processes: readonly ProcessMetrics[]): string {
+  const series = new Map<string, string[]>();
+  const families = new Map<string, Family>(Object.entries(metricFamilies));
+  for (const { process, role, samples } of processes) {
+    for (const { name, family, labels = {}, value } of samples) {
+      if (family !== undefined) families.set(name, family);
+      const lines = series.get(name) ?? [];
+      series.set(name, lines);
+      const all = Object.entries({ process, role, ...labels })
+        .map(label)
+        .join(",");
+      if (typeof value === "number") lines.push(`${name}{${all}} ${value}`);
+      else lines.push(...histogramLines(name, all, value));
+    }
+  }
+  // In the order of the table, with each family in one piece, as the format requires.
+  const page = [...families].flatMap(([name, { type, help }]) => {
+    const lines = series.get(name);
+    return lines === undefined ? [] : [`# HELP ${name} ${help}`, `# TYPE ${name} ${type}`, ...lines];
+  });
+  return `${page.join("\n")}\n`;
+}

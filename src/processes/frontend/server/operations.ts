@@ -1,0 +1,226 @@
+/**
+ * Calls for operators and monitoring: the leader, the cluster's processes, health, metrics, the API's
+ * description, and pages for browsers.
+ */
+
+import { everybody, openly, visitors } from "../../../api/http/exchange/caller.ts";
+import {
+  type HttpExchange,
+  header,
+  respond,
+  respondData,
+  respondProblem,
+} from "../../../api/http/exchange/http-exchange.ts";
+import { describeValue, noLeader, problem, starting } from "../../../api/http/exchange/problem.ts";
+import type { Route } from "../../../api/http/route.ts";
+import { route } from "../../../api/http/route.ts";
+import {
+  array,
+  boolean,
+  data,
+  described,
+  integer,
+  named,
+  nullable,
+  reply,
+  string,
+  words,
+} from "../../../api/http/schemas/replies.ts";
+import type { ProcessHost } from "../../../protocol/process.ts";
+import type { HtmlPages, Page } from "../../../ui/manual/html-pages.ts";
+import { metricsType, renderMetrics } from "./metrics-page.ts";
+
+export interface Operations {
+  /** Knows all processes. */
+  readonly supervisor: Pick<ProcessHost, "cluster" | "metrics">;
+  readonly resource: string;
+  /** Whether the process is stopping. */
+  isStopping(): boolean;
+  /** Whether its host is draining. */
+  isDraining(): boolean;
+  /** The API's description, as JSON. */
+  description(): Promise<string>;
+  htmlPages(): Promise<HtmlPages>;
+}
+
+const supervisorUnavailable = problem("unavailable", "The supervisor does not answer. Try again shortly.");
+const draining = problem("unavailable", "This host is draining. Use another one.");
+const leaderStalled = problem(
+  "unavailable",
+  "The leader cannot write to the log, for example because disks are full. `bazaar status` says why.",
+);
+const notInstalled = problem(
+  "not-found",
+  "The files for this page are missing. Install Bazaar again, and restart it.",
+);
+
+/** Anybody may read `/cluster`, and these fields have paths, addresses and lines of logs. */
+const withoutPrivateTexts = (name: string, value: unknown): unknown =>
+  [
+    "failure",
+    "crashing",
+    "warnings",
+    "paused",
+    "engineProblem",
+    "certificateProblem",
+    "archive",
+    "disks",
+  ].includes(name)
+    ? undefined
+    : value;
+
+function respondPage(exchange: HttpExchange, { html, policy }: Page): void {
+  respond(exchange, 200, html, ["content-security-policy", policy], "text/html; charset=utf-8");
+}
+
+/** Whether a browser asks: `Accept` includes HTML. */
+function isBrowser({ request }: HttpExchange): boolean {
+  return /(?:^|[,\s])text\/html(?:[;,\s]|$)/i.test(header(request, "accept") ?? "");
+}
+
+const processReply = reply(
+  {
+    name: string,
+    role: words("order", "catalog", "frontend"),
+    id: integer,
+    pid: nullable(integer),
+    address: string,
+    port: integer,
+    up: boolean,
+    life: words("starting", "ready", "paused", "down", "failed"),
+    restarts: integer,
+  },
+  {
+    state: words("leader", "follower", "candidate", "recovering"),
+    membership: words("voter", "learner", "none"),
+    position: integer,
+    stateHash: string,
+    hashes: array(reply({ position: integer, hash: string })),
+    orders: integer,
+    rules: integer,
+    knownRules: integer,
+    rssBytes: integer,
+  },
+);
+
+const clusterReply = named(
+  "Cluster",
+  reply({
+    market: string,
+    resource: string,
+    engine: string,
+    leader: nullable(string),
+    term: integer,
+    processes: array(processReply),
+  }),
+);
+
+const health = data(reply({ status: string }));
+
+export const operationRoutes: readonly Route<Operations>[] = [
+  route("GET /leader", {
+    summary: "The order replica that is the leader.",
+    allow: openly("read"),
+    reply: data(reply({ leader: string, id: integer, port: integer, term: integer })),
+    errors: ["unavailable"],
+    handle({
+      exchange,
+      context: {
+        replicas: { leader },
+      },
+    }) {
+      if (leader === undefined) return respondProblem(exchange, noLeader.withoutKey);
+      const { name, id, port } = leader.address;
+      return respondData(exchange, JSON.stringify({ leader: name, id, port, term: leader.term }));
+    },
+  }),
+  route("GET /cluster", {
+    summary: "All processes and their states.",
+    allow: openly("read"),
+    reply: data(clusterReply),
+    errors: ["unavailable"],
+    handle({ exchange }, { supervisor }: Operations) {
+      supervisor.cluster().then(
+        (cluster) => respondData(exchange, JSON.stringify(cluster, withoutPrivateTexts)),
+        () => respondProblem(exchange, supervisorUnavailable),
+      );
+    },
+  }),
+  route("GET /livez", {
+    summary: "Whether the process runs.",
+    allow: everybody,
+    reply: health,
+    handle: ({ exchange }) => respondData(exchange, `{"status":"live"}`),
+  }),
+  route("GET /readyz", {
+    summary:
+      "Whether it can take orders now: it has a session, a leader is known that commits, and its host is not draining.",
+    allow: everybody,
+    reply: health,
+    errors: ["unavailable"],
+    handle({ exchange, context: { replicas, sessionKeeper } }, { isStopping, isDraining }: Operations) {
+      if (isStopping()) respondProblem(exchange, problem("unavailable", "The front-end is stopping."));
+      else if (isDraining()) respondProblem(exchange, draining);
+      else if (sessionKeeper.session === undefined) respondProblem(exchange, starting);
+      else if (replicas.leader === undefined) respondProblem(exchange, noLeader.withoutKey);
+      else if (replicas.isLeaderStalled) respondProblem(exchange, leaderStalled);
+      else respondData(exchange, `{"status":"ready"}`);
+    },
+  }),
+  route("GET /metrics", {
+    summary: "The metrics of all processes, in the Prometheus text format.",
+    allow: openly("read"),
+    reply: { "text/plain": string },
+    errors: ["unavailable"],
+    handle({ exchange }, { supervisor }: Operations) {
+      supervisor.metrics().then(
+        (processes) => respond(exchange, 200, renderMetrics(processes), [], metricsType),
+        () => respondProblem(exchange, supervisorUnavailable),
+      );
+    },
+  }),
+  route("GET /openapi.json", {
+    summary: "The API's description in OpenAPI 3.1, for programs.",
+    allow: visitors,
+    reply: described({ type: "object" }),
+    errors: ["not-found"],
+    handle({ exchange }, { description }: Operations) {
+      description().then(
+        (json) => respond(exchange, 200, json),
+        () => respondProblem(exchange, notInstalled),
+      );
+    },
+  }),
+  route("GET /openapi.html", {
+    summary: "The same as a page, on which requests can be sent.",
+    allow: visitors,
+    reply: { "text/html": string },
+    errors: ["not-found"],
+    handle({ exchange }, { htmlPages }: Operations) {
+      htmlPages()
+        .then(({ referencePage }) => referencePage(exchange.request.url?.includes("/-/openapi") ? "../" : ""))
+        .then(
+          (page) => respondPage(exchange, page),
+          () => respondProblem(exchange, notInstalled),
+        );
+    },
+  }),
+];
+
+/** Answers a request for a path that the API does not have: a browser may get an HTML page. */
+export function answerUnknownPath(
+  { supervisor, resource, htmlPages }: Operations,
+  exchange: HttpExchange,
+  path: string,
+  showsProcesses: boolean,
+): void {
+  const notFound = problem("not-found", `There is nothing at ${describeValue(path)}. See /openapi.json.`);
+  const reads = exchange.request.method === "GET" || exchange.request.method === "HEAD";
+  if (!reads || !isBrowser(exchange)) return respondProblem(exchange, notFound);
+  return void htmlPages()
+    .then(({ pageAt }) => pageAt(path, { resource, supervisor: showsProcesses ? supervisor : undefined }))
+    .then(
+      (page) => (page === undefined ? respondProblem(exchange, notFound) : respondPage(exchange, page)),
+      () => respondProblem(exchange, notInstalled),
+    );
+}

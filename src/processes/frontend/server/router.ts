@@ -1,0 +1,110 @@
+/**
+ * Finds the route of a request, under `/`, `/api` and `/api/-`. A market's word for its items may be one that is also a
+ * route's, such as `keys`. The items keep it, except under `/api/-`, where they can always be called `items`.
+ */
+
+import type { HttpExchange, WholeExchange } from "../../../api/http/exchange/http-exchange.ts";
+import type { Route } from "../../../api/http/route.ts";
+import type { RouteContext } from "../../../api/http/route-context.ts";
+
+/** A route in one front-end. Its path has the market's word for items. */
+export interface ServedRoute extends Pick<Route, "method" | "path" | "allow" | "isDirect" | "since"> {
+  readonly isOfItems: boolean;
+  /** Only a direct route may be given a `WholeExchange`. See `Route.serve` for the other arguments. */
+  handle(exchange: HttpExchange | WholeExchange, segment: string, query: string): void;
+}
+
+/** `part`: what the route's feature keeps in this front-end. */
+export function serveRoute(
+  route: Route<never>,
+  resource: string,
+  context: RouteContext,
+  part: unknown,
+): ServedRoute {
+  return {
+    ...route,
+    path: route.path.replace("{items}", resource),
+    isOfItems: route.path.includes("{items}"),
+    handle: (exchange, segment, query) =>
+      route.serve(exchange as HttpExchange, segment, query, context, part as never),
+  };
+}
+
+export interface RouteMatch {
+  readonly route: ServedRoute;
+  /** The path's parameter as it was sent, still escaped, because handlers report what is wrong with it. */
+  readonly segment: string;
+}
+
+/** The part of a path at this place: -1 is the last one, -2 the one before it. */
+function partAt(path: string, place: number): string {
+  let end = path.length;
+  for (let i = -1; i > place; i--) end = path.lastIndexOf("/", end - 1);
+  return path.slice(path.lastIndexOf("/", end - 1) + 1, end);
+}
+
+/** Routes that came with these rules or later leave their first word to a market that calls its items so. */
+const yieldingSince = 6;
+
+const firstPart = (path: string): string | undefined => path.split("/")[1];
+
+export class Router {
+  readonly #table: readonly {
+    readonly route: ServedRoute;
+    readonly pattern: RegExp;
+    /** Counted from the path's end. 0: there is no parameter. */
+    readonly parameterAt: number;
+  }[];
+
+  /** The direct routes without a parameter, by their URLs. */
+  readonly #direct = new Map<string, RouteMatch>();
+
+  constructor(routes: readonly ServedRoute[]) {
+    const entry = (route: ServedRoute, prefix: string, path = route.path) => {
+      const parts = path.split("/");
+      const parameter = parts.findIndex((part) => part.startsWith(":"));
+      const pattern = new RegExp(`^(?:/api)?${prefix}${path.replace(/:\w+/, "[^/]*")}$`);
+      return { route, pattern, parameterAt: parameter === -1 ? 0 : parameter - parts.length };
+    };
+    const ofItems = routes.filter(({ isOfItems }) => isOfItems);
+    const others = routes.filter(({ isOfItems }) => !isOfItems);
+    const isTaken = ({ path }: ServedRoute): boolean =>
+      others.some((other) => firstPart(other.path) === firstPart(path));
+    // If the items are called keys, `DELETE /keys/5` must not revoke a key. Older routes stay where they were released.
+    const yieldsToItems = ({ path, since = 1 }: ServedRoute): boolean =>
+      since >= yieldingSince && ofItems.some((route) => firstPart(route.path) === firstPart(path));
+    this.#table = [
+      ...[...ofItems, ...others.filter((route) => !yieldsToItems(route))].map((route) => entry(route, "")),
+      ...[...others, ...ofItems.filter((route) => !isTaken(route))].map((route) => entry(route, "/-")),
+      ...ofItems.map((route) => entry(route, "/-", route.path.replace(/^\/\w+/, "/items"))),
+    ];
+  }
+
+  /** `path`: without the query. Throws a `URIError` if it has a malformed escape. */
+  find(sentMethod: string | undefined, path: string): RouteMatch | undefined {
+    const method = sentMethod === "HEAD" ? "GET" : sentMethod;
+    // A request may give the whole URL (RFC 9112, section 3.2.2).
+    const local = path.startsWith("/") ? path : path.replace(/^https?:\/\/[^/]+/i, "");
+    const decoded = local.includes("%") ? decodeURI(local) : local;
+    const found = this.#table.find(({ route, pattern }) => route.method === method && pattern.test(decoded));
+    if (found === undefined) return undefined;
+    const { route, parameterAt } = found;
+    return { route, segment: parameterAt === 0 ? "" : partAt(path, parameterAt) };
+  }
+
+  /** The route of a `POST`, if it is direct and the URL is spelt in the usual way. */
+  findDirect(url: string): RouteMatch | undefined {
+    const known = this.#direct.get(url);
+    if (known !== undefined || !/^(?:\/[\w-]+)+$/.test(url)) return known;
+    const found = this.find("POST", url);
+    if (found?.route.isDirect !== true) return undefined;
+    if (found.segment === "") this.#direct.set(url, found);
+    return found;
+  }
+
+  /** The methods of all routes with this path, in alphabetical order. */
+  methodsAt(path: string): readonly string[] {
+    const methods = this.#table.filter(({ pattern }) => pattern.test(path)).map(({ route }) => route.method);
+    return [...new Set(methods), ...(methods.includes("GET") ? ["HEAD"] : [])].sort();
+  }
+}

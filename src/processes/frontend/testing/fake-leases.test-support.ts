@@ -1,0 +1,149 @@
+/**
+ * A fake leader's side of leases: it tells holders of every entry before it is applied, waits for their
+ * acknowledgements, and pushes what was changed. A test decides whether leases are granted, for how long, and whether
+ * entries are applied, or told of, at all.
+ */
+
+import { type ByteReader, ByteWriter } from "../../../lib/bytes.ts";
+import type { Connection } from "../../../lib/net/connection.ts";
+import { type ItemId, logIndex, type Position, position, term } from "../../../lib/units.ts";
+import type { ItemRow } from "../../../market/tables/rows.ts";
+import { itemsTable } from "../../../market/tables/rows.ts";
+import type { InvalidationScope } from "../../../protocol/lease.ts";
+import { serviceFrames } from "../../../protocol/service.ts";
+
+export interface Committed {
+  readonly position: Position;
+  readonly items: readonly ItemRow[];
+}
+
+interface Entry {
+  readonly index: number;
+  readonly commit: () => Committed;
+}
+
+interface Session {
+  readonly number: number;
+  acknowledged: number;
+}
+
+export class FakeLeases {
+  /** How long grants last. 0: none are given. */
+  remainingMs = 0;
+  /** Whether changes are pushed. */
+  pushes = true;
+  /** Sessions that were begun, and that were given up or lost. */
+  begun = 0;
+  ended = 0;
+  requests = 0;
+  acknowledgements = 0;
+  #term: number | undefined;
+  #appended = 0;
+  #index = 0;
+  #commits = true;
+  readonly #sessions = new Map<Connection, Session>();
+  #entries: Entry[] = [];
+
+  /** Whether appended entries are applied, once they are acknowledged. */
+  set commits(on: boolean) {
+    this.#commits = on;
+    this.#commitWhatMayBe();
+  }
+
+  reign(term: number | undefined, at: number): void {
+    this.#term = term;
+    this.#appended = at;
+    this.ended += this.#sessions.size;
+    this.#sessions.clear();
+  }
+
+  append(touched: readonly (readonly ItemId[] | undefined)[], commit: () => Committed): void {
+    this.#appended += touched.length;
+    const index = ++this.#index;
+    this.#entries.push({ index, commit });
+    const all = touched.includes(undefined);
+    const items = touched.flatMap((ids) => ids ?? []);
+    const scope: InvalidationScope = all ? { kind: "all" } : { kind: "items", items };
+    const invalidation = { index: logIndex(index), position: position(this.#appended), scope };
+    for (const connection of this.#sessions.keys()) connection.send(serviceFrames.invalidation, invalidation);
+    this.#commitWhatMayBe();
+  }
+
+  frame(connection: Connection, kind: number, body: ByteReader): void {
+    switch (kind) {
+      case serviceFrames.leaseRequest.kind: {
+        const { request, session } = serviceFrames.leaseRequest.read(body);
+        this.#requested(connection, request, session);
+        return;
+      }
+      case serviceFrames.acknowledgement.kind: {
+        const { session, index } = serviceFrames.acknowledgement.read(body);
+        this.acknowledgements++;
+        const held = this.#sessions.get(connection);
+        if (held?.number === session) held.acknowledged = index;
+        break;
+      }
+      case serviceFrames.claim.kind: {
+        // This leader covers nothing, so it ends each claim at once.
+        const { session, number } = serviceFrames.claim.read(body);
+        connection.send(serviceFrames.claimsEnd, { session, through: number });
+        return;
+      }
+      case serviceFrames.leaseEnd.kind:
+        if (this.#sessions.get(connection)?.number === serviceFrames.leaseEnd.read(body).session)
+          this.leave(connection);
+        break;
+    }
+    this.#commitWhatMayBe();
+  }
+
+  /** Entries that are not applied are lost, as with a deposed leader. */
+  forget(): void {
+    this.#entries = [];
+  }
+
+  /** Ends the session. What its front-end still relies on is up to the test. */
+  leave(connection: Connection): void {
+    if (this.#sessions.delete(connection)) this.ended++;
+    this.#commitWhatMayBe();
+  }
+
+  recall(): void {
+    for (const [connection, { number: session }] of this.#sessions)
+      connection.send(serviceFrames.leaseRecall, { session });
+  }
+
+  #requested(connection: Connection, request: number, session: number): void {
+    this.requests++;
+    if (this.#term === undefined || this.remainingMs === 0) return;
+    let held = this.#sessions.get(connection);
+    if (held === undefined || held.number !== session) {
+      held = { number: ++this.begun, acknowledged: this.#index };
+      this.#sessions.set(connection, held);
+    }
+    const grant = {
+      request,
+      term: term(this.#term),
+      session: held.number,
+      remainingMs: this.remainingMs,
+      start: position(this.#appended),
+    };
+    connection.send(serviceFrames.leaseGrant, grant);
+  }
+
+  #commitWhatMayBe(): void {
+    for (;;) {
+      const [entry] = this.#entries;
+      if (entry === undefined || !this.#commits) return;
+      for (const { acknowledged } of this.#sessions.values()) if (acknowledged < entry.index) return;
+      this.#entries.shift();
+      const { position: at, items } = entry.commit();
+      if (!this.pushes) continue;
+      const rows = new ByteWriter();
+      rows.varint(items.length);
+      for (const row of items) itemsTable.row.write(rows, row);
+      const change = { index: logIndex(entry.index), position: at, rows: rows.finish() };
+      for (const connection of this.#sessions.keys()) connection.send(serviceFrames.change, change);
+    }
+  }
+}

@@ -1,0 +1,476 @@
+/**
+ * An order replica for tests: it speaks the whole conversation of `protocol/service.ts` and answers from a market in
+ * memory, without a log. Several of them may share one market, as replicas share one log; a test decides who leads,
+ * and which of them holds its answers back, refuses, or lets its connections go.
+ */
+
+import type { Command } from "../../../app/schema.ts";
+import {
+  apply,
+  decodeCommand,
+  emptyMarket,
+  encodeReply,
+  latestRules,
+  proposedWithTick,
+  schema,
+} from "../../../app/schema.ts";
+import type { HoldRow } from "../../../features/holds/tables.ts";
+import { holdRow, holdsTable } from "../../../features/holds/tables.ts";
+import type { WebhookRow } from "../../../features/webhooks/tables.ts";
+import { webhooksTable } from "../../../features/webhooks/tables.ts";
+import { present } from "../../../lib/assert.ts";
+import { ByteWriter } from "../../../lib/bytes.ts";
+import type { FailureCode } from "../../../lib/failure.ts";
+import { equalHash } from "../../../lib/hash128.ts";
+import type { Connection } from "../../../lib/net/connection.ts";
+import { Listener } from "../../../lib/net/listener.ts";
+import {
+  type ItemId,
+  itemId,
+  type Position,
+  position,
+  type ReplicaId,
+  type Term,
+} from "../../../lib/units.ts";
+import type { JournalRow } from "../../../market/changes/change.ts";
+import { erasuresIn, journalWithout, withoutCustomer } from "../../../market/changes/erased-rows.ts";
+import { changesAsOf } from "../../../market/changes/order-changes.ts";
+import type { MarketDefinition } from "../../../market/definition/definition.ts";
+import { lookUpByCleanName, lookUpItem } from "../../../market/items/item-table.ts";
+import { RevenueReportBuilder, revenueReport } from "../../../market/revenue/revenue-report.ts";
+import { RevenueSums } from "../../../market/revenue/revenue-sums.ts";
+import { changesPage, sourcesOfOrder } from "../../../market/state/changes-page.ts";
+import { itemRow, rowsOf } from "../../../market/state/market.ts";
+import { StoredRowCache } from "../../../market/state/stored-rows.ts";
+import type { TableChanges } from "../../../market/tables/keyed-rows.ts";
+import type { CancellationRow, ItemRow, OrderRow, OrderState } from "../../../market/tables/rows.ts";
+import { itemsTable, orderStateRow } from "../../../market/tables/rows.ts";
+import { isSameCustomer } from "../../../market/values/customer-key.ts";
+import { helloFrame, readHello } from "../../../protocol/hello.ts";
+import { queryItems } from "../../../protocol/reads/item-queries.ts";
+import type { Query, ReadRequest } from "../../../protocol/reads/read-request.ts";
+import { isItemQuery, readRequests } from "../../../protocol/reads/read-request.ts";
+import type { GateNotice } from "../../../protocol/service.ts";
+import {
+  latestProtocol,
+  openGate,
+  type ReadReply,
+  type RulesNotice,
+  type Submission,
+  type SubmissionOutcome,
+  serviceFrames,
+} from "../../../protocol/service.ts";
+import { readItemRows } from "../backends/decoding.ts";
+import { type Committed, FakeLeases } from "./fake-leases.test-support.ts";
+
+/** The one market, with what a store would hold. */
+export class FakeMarket {
+  readonly #market = emptyMarket();
+  readonly #orders: OrderRow[] = [];
+  readonly #cancellations: CancellationRow[] = [];
+  readonly #journal: JournalRow[] = [];
+  /** Every state of each hold, with the position from which on it was so. */
+  #holds: { readonly since: Position; readonly hold: HoldRow }[] = [];
+  readonly #known = new StoredRowCache(schema);
+  /** The maximum number of rows on a page, as if more were too large for an answer. */
+  rowsMax = Number.POSITIVE_INFINITY;
+  /** How often each command came, by its bytes. */
+  readonly seen = new Map<string, number>();
+  /** Called after every batch of commands. */
+  readonly applied = new Set<() => void>();
+
+  constructor(definition: MarketDefinition, rules: number = latestRules) {
+    this.#apply([{ kind: "found", rules, definition }]);
+  }
+
+  /** Uses the latest rules from now on. Its replicas have to report them. */
+  adopt(): void {
+    this.#apply([{ kind: "adopt-rules", version: latestRules }]);
+  }
+
+  /** Lets seconds pass, with the commands that a leader adds to its ticks. */
+  tick(seconds = 1): void {
+    for (let left = seconds; left > 0; left--) {
+      this.wallClock += 1_000;
+      this.#apply([{ kind: "tick" }, ...proposedWithTick(this.#market)]);
+    }
+  }
+
+  /** Continues under other limits than those of any version. */
+  overrideRules(rules: Readonly<Record<string, number>>): void {
+    this.#market.rules = { ...this.#market.rules, ...rules };
+  }
+
+  /** What a replica reports about its rules. */
+  get rules(): RulesNotice {
+    return { version: this.#market.rules.version, earlierKeys: this.#market.earlierKeysUntil > 0 };
+  }
+
+  /** The number of rows searched for one page of orders or changes, which says how far the search came. */
+  looksAt = Number.POSITIVE_INFINITY;
+  wallClock = 1_767_225_600_000;
+
+  get gate(): GateNotice {
+    return schema.gate?.state(this.#market) ?? openGate;
+  }
+
+  get webhooks(): readonly WebhookRow[] {
+    return rowsOf(this.#market, webhooksTable).all();
+  }
+
+  get orders(): readonly OrderRow[] {
+    return this.#orders;
+  }
+
+  get position() {
+    return this.#market.position;
+  }
+
+  #apply(commands: Parameters<typeof apply>[1]["commands"]) {
+    const { replies, rows, items } = apply(this.#market, { at: this.wallClock, commands }, this.#known);
+    this.#orders.push(...rows.orders);
+    this.#cancellations.push(...rows.cancellations);
+    this.#journal.push(...rows.journal);
+    for (const { orders, rows: erased } of erasuresIn(rows.journal)) {
+      for (const number of orders)
+        this.#orders[number] = withoutCustomer(present(this.#orders[number], `order ${number}`));
+      for (const [i, row] of this.#journal.entries()) this.#journal[i] = journalWithout(schema, row, erased);
+    }
+    const holds = rows.tables.find(({ table: name }) => name === holdsTable.name) as
+      | TableChanges<HoldRow>
+      | undefined;
+    this.#holds = this.#holds.filter(({ hold }) => !holds?.removed.some(([at]) => at === hold.position));
+    this.#holds.push(...(holds?.rows ?? []).map((hold) => ({ since: this.position, hold })));
+    this.#known.remember(rows);
+    return { replies, items };
+  }
+
+  /** The items that `command` may change. Undefined: any, or others. */
+  touched(command: Command): readonly ItemId[] | undefined {
+    if (command.kind === "open-session" || command.kind === "acknowledge") return [];
+    if (command.kind !== "place") return undefined;
+    return command.lines.flatMap(({ item }) => lookUpItem(this.#market, item)?.id ?? []);
+  }
+
+  submit(commands: readonly Uint8Array[]): {
+    readonly replies: readonly Uint8Array[];
+    readonly items: readonly ItemRow[];
+  } {
+    for (const command of commands) {
+      const text = Buffer.from(command).toString("hex");
+      this.seen.set(text, (this.seen.get(text) ?? 0) + 1);
+    }
+    const { replies, items } = this.#apply(commands.map(decodeCommand));
+    for (const applied of this.applied) applied();
+    return { replies: replies.map(encodeReply), items };
+  }
+
+  /** `at`: the position as of which orders are shown. */
+  rows(
+    query: Query,
+    at = this.position,
+  ): { readonly rows: Uint8Array; readonly more: boolean; readonly next?: number } {
+    const writer = new ByteWriter();
+    const write = <Row>(found: readonly Row[], writeRow: (writer: ByteWriter, row: Row) => void) => {
+      const page = found.slice(0, this.rowsMax);
+      writer.varint(page.length);
+      for (const row of page) writeRow(writer, row);
+      return { rows: writer.finish(), more: page.length < found.length };
+    };
+    if (isItemQuery(query)) {
+      const found = queryItems(() => this.#market, itemRow, query);
+      const page = present(typeof found === "function" ? found(() => false) : found, "a page");
+      const cut = write(readItemRows(page.rows), itemsTable.row.write);
+      return { ...cut, more: cut.more || page.more };
+    }
+    switch (query.kind) {
+      case "order":
+        return write(
+          this.#states(this.#orders.slice(query.number, query.number + 1), at),
+          orderStateRow.write,
+        );
+      case "orders": {
+        const { after = -1, before = this.#orders.length, withinMs } = query;
+        const next = Math.min(before, this.#orders.length) - this.looksAt;
+        if (withinMs === undefined || next <= after + 1)
+          return write(this.#states(this.#list(query), at), orderStateRow.write);
+        const page = write(this.#states(this.#list({ ...query, after: next - 1 }), at), orderStateRow.write);
+        return { ...page, more: true, next };
+      }
+      case "hold": {
+        const known = this.#holds.findLast(
+          ({ since, hold }) => since <= at && equalHash(hold.hold, query.hold),
+        );
+        return write(known === undefined ? [] : [known.hold], holdRow.write);
+      }
+      case "sales-report": {
+        const [sums, report] = [new RevenueSums(), new RevenueReportBuilder(query.bounds)];
+        for (const state of this.#states(this.#orders, at)) sums.addState(state);
+        report.add(sums);
+        return write(
+          [report.finish(at, (id) => present(this.#item(id)[0], "an item").name)],
+          revenueReport.write,
+        );
+      }
+      case "changes":
+        if (query.order !== undefined && query.order >= this.#orders.length)
+          return write([], itemsTable.row.write);
+        return query.item !== undefined && this.#item(query.item).length === 0
+          ? write([], itemsTable.row.write)
+          : { ...this.#changes(query, at), more: false };
+      default: {
+        const kind = present(
+          schema.queries.find(({ name }) => name === query.kind),
+          "the query",
+        );
+        return write(kind.run(this.#market, query), kind.row.write);
+      }
+    }
+  }
+
+  #changes(query: Extract<Query, { kind: "changes" }>, through: Position) {
+    const after = position(query.after);
+    const isNew = (row: { readonly position: Position }): boolean => row.position > after;
+    const item = query.item === undefined ? undefined : this.#item(query.item)[0]?.id;
+    let rows = 0;
+    return changesPage(
+      schema,
+      {
+        after,
+        through,
+        limit: query.limit,
+        ...(item !== undefined && { item }),
+        ...(query.customer !== undefined && { customer: query.customer }),
+        ...(query.key && { key: query.key }),
+      },
+      query.order !== undefined
+        ? sourcesOfOrder(present(this.#known.order(query.order), "the order"), after, (at) =>
+            this.#journal.find((row) => row.position === at),
+          )
+        : {
+            orders: this.#orders.filter(isNew),
+            cancellations: this.#cancellations.filter(isNew),
+            journal: this.#journal.filter(isNew),
+            orderOf: ({ order }) => present(this.#known.order(order), `order ${order}`),
+          },
+      () => ++rows >= this.looksAt,
+    );
+  }
+
+  #states(orders: readonly OrderRow[], at: Position): readonly OrderState[] {
+    return orders.map((order) => {
+      const state = present(this.#known.order(order.number), `order ${order.number}`);
+      return { order, ...changesAsOf(state, at) };
+    });
+  }
+
+  #item(item: string | number): ItemRow[] {
+    const reference =
+      typeof item === "number"
+        ? ({ kind: "id", id: itemId(item) } as const)
+        : ({ kind: "name", name: item } as const);
+    const found = lookUpByCleanName(this.#market, reference);
+    return found === undefined ? [] : [itemRow(found)];
+  }
+
+  #list({
+    item,
+    customer,
+    reference,
+    after,
+    before,
+    time,
+    limit,
+  }: Extract<Query, { kind: "orders" }>): OrderRow[] {
+    const id =
+      item === undefined ? undefined : (lookUpItem(this.#market, { kind: "name", name: item })?.id ?? 0);
+    return this.#orders
+      .filter(
+        (order) =>
+          (id === undefined || order.lines.some((line) => line.id === id)) &&
+          (customer === undefined || isSameCustomer(order.customer, customer)) &&
+          (reference === undefined || order.reference === reference) &&
+          (after === undefined || order.number > after) &&
+          (before === undefined || order.number < before) &&
+          order.at >= (time?.since ?? 0) &&
+          order.at < (time?.until ?? Number.POSITIVE_INFINITY) &&
+          (time?.status === undefined ||
+            (time.status === "cancelled") === (this.#known.order(order.number)?.cancellation !== undefined)),
+      )
+      .reverse()
+      .slice(0, limit);
+  }
+}
+
+export class FakeReplica {
+  readonly #market: FakeMarket;
+  readonly #cluster: string;
+  readonly #connections = new Set<Connection>();
+  #listener: Listener | undefined;
+  #notice = { term: 0, leader: undefined as number | undefined, leading: false };
+  /** The version that its next notices name. */
+  protocol: number = latestProtocol;
+  /** Accepts submissions and questions, and answers nothing. */
+  silent = false;
+  /** Applies submissions and answers nothing, like a leader that fails with the entry committed. */
+  mute = false;
+  /** Answers only stale reads: partitioned, or still copying the state. */
+  lags = false;
+  /** Has applied no more than this, and shows orders and holds as they were then. */
+  standsAt: Position | undefined;
+  /** Has no market yet, and refuses every question. */
+  empty = false;
+  /** Refuses everything with this code. */
+  refusal: FailureCode | undefined;
+  /** Commands whose replies are damaged. */
+  spoils: (command: Command) => boolean = () => false;
+  /** Grants leases, if it leads. */
+  readonly leases = new FakeLeases();
+  /** Submissions received, whatever became of them. */
+  submissions = 0;
+  questions = 0;
+  /** Of these, the ones for lists of orders. */
+  lists = 0;
+  /** Answers lists of orders only when they are released. */
+  holdsLists = false;
+  readonly #held: (() => void)[] = [];
+  /** Of these, the ones that required a barrier. */
+  barriers = 0;
+
+  constructor(market: FakeMarket, cluster: string) {
+    this.#market = market;
+    this.#cluster = cluster;
+  }
+
+  async open(port = 0): Promise<number> {
+    this.#listener = await Listener.open({ host: "127.0.0.1", port }, (connection) => {
+      this.#connections.add(connection);
+      return {
+        frame: (kind, body) => {
+          if (kind === helloFrame.kind) {
+            readHello(body, this.#cluster);
+            this.#notify(connection);
+          } else if (kind === serviceFrames.submissions.kind) {
+            this.#submitted(connection, serviceFrames.submissions.read(body));
+          } else if (kind === readRequests.kind) {
+            this.#asked(connection, readRequests.read(body));
+          } else if (kind !== serviceFrames.knownRules.kind && !this.silent) {
+            this.leases.frame(connection, kind, body);
+          }
+        },
+        closed: () => {
+          this.#connections.delete(connection);
+          this.leases.leave(connection);
+        },
+      };
+    });
+    return this.#listener.port;
+  }
+
+  /** Tells every front-end who leads. */
+  lead(term: number, leader: number | undefined, leading: boolean): void {
+    this.#notice = { term, leader, leading };
+    this.leases.reign(leading ? term : undefined, this.#market.position);
+    for (const connection of this.#connections) this.#notify(connection);
+  }
+
+  /** Lists that were requested and are not answered yet. */
+  get heldLists(): number {
+    return this.#held.length;
+  }
+
+  releaseLists(): void {
+    this.holdsLists = false;
+    for (const answer of this.#held.splice(0)) answer();
+  }
+
+  /** Closes every connection, and accepts new ones. */
+  disconnect(): void {
+    for (const connection of this.#connections) connection.close();
+  }
+
+  async close(): Promise<void> {
+    await this.#listener?.close();
+  }
+
+  #notify(connection: Connection): void {
+    const { term, leader, leading } = this.#notice;
+    const { rules, gate } = this.#market;
+    const notice = {
+      term: term as Term,
+      leader: leader as ReplicaId | undefined,
+      leading,
+      rules,
+      protocol: this.protocol,
+      ...(this.#market.webhooks.length > 0 && { hasWork: true }),
+      ...(gate.changed > 0 && { hasWork: this.#market.webhooks.length > 0, stalled: false, gate }),
+    };
+    connection.send(serviceFrames.leadership, notice);
+  }
+
+  #submitted(connection: Connection, submissions: readonly Submission[]): void {
+    this.submissions += submissions.length;
+    if (this.silent) return;
+    const code = this.refusal ?? (this.#notice.leading ? undefined : "not-leader");
+    if (code !== undefined) {
+      const results = submissions.map(
+        ({ correlationId }): SubmissionOutcome => ({ kind: "failed", correlationId, code }),
+      );
+      connection.send(serviceFrames.outcomes, results);
+      return;
+    }
+    this.leases.append(
+      submissions.map(({ command }) => this.#market.touched(decodeCommand(command))),
+      () => this.#commit(connection, submissions),
+    );
+  }
+
+  #commit(connection: Connection, submissions: readonly Submission[]): Committed {
+    const hadWebhooks = this.#market.webhooks.length > 0;
+    const { changed } = this.#market.gate;
+    const { replies, items } = this.#market.submit(submissions.map(({ command }) => command));
+    if (hadWebhooks !== this.#market.webhooks.length > 0 || changed !== this.#market.gate.changed)
+      for (const each of this.#connections) this.#notify(each);
+    const committed = { position: this.#market.position, items };
+    if (this.mute) return committed;
+    const results = submissions.map(({ correlationId, command }, i): SubmissionOutcome => {
+      const reply = replies[i] as Uint8Array;
+      return {
+        kind: "reply",
+        correlationId,
+        reply: this.spoils(decodeCommand(command)) ? reply.subarray(1) : reply,
+      };
+    });
+    connection.send(serviceFrames.outcomes, results);
+    return committed;
+  }
+
+  #asked(connection: Connection, questions: readonly ReadRequest[]): void {
+    const lists = questions.filter(({ query }) => query.kind === "orders");
+    if (this.holdsLists && lists.length > 0) {
+      this.#held.push(() => this.#answer(connection, lists));
+      this.#answer(
+        connection,
+        questions.filter((question) => !lists.includes(question)),
+      );
+    } else this.#answer(connection, questions);
+  }
+
+  #answer(connection: Connection, questions: readonly ReadRequest[]): void {
+    this.questions += questions.length;
+    this.lists += questions.filter(({ query }) => query.kind === "orders").length;
+    this.barriers += questions.filter(({ freshness }) => freshness.kind === "latest").length;
+    if (this.silent) return;
+    const answered = this.lags ? questions.filter(({ freshness }) => freshness.kind === "stale") : questions;
+    const answers = answered.map(({ correlationId, freshness, query }): ReadReply => {
+      if (this.empty) return { kind: "failed", correlationId, code: "unavailable" };
+      if (freshness.kind === "latest" && !this.#notice.leading)
+        return { kind: "failed", correlationId, code: "not-leader" };
+      const position = this.standsAt ?? this.#market.position;
+      if (freshness.kind === "at-least" && freshness.position > position)
+        return { kind: "failed", correlationId, code: "unavailable" };
+      return { kind: "rows", correlationId, position, ...this.#market.rows(query, position) };
+    });
+    connection.send(serviceFrames.readReplies, answers);
+  }
+}

@@ -1,0 +1,275 @@
+/**
+ * A front-end over real sockets, with fake replicas that have a real market. Shared by the front-end's tests.
+ */
+import assert from "node:assert/strict";
+import { connect } from "node:net";
+import { after, before, type TestContext } from "node:test";
+import { decodeCommand } from "../../../app/schema.ts";
+import { present } from "../../../lib/assert.ts";
+import type { ServiceAddress } from "../../../lib/net/address.ts";
+import { choosePort } from "../../../lib/net/choose-port.test-support.ts";
+import { builtinMarkets } from "../../../market/definition/builtin-markets.ts";
+import type { DialectName } from "../../../protocol/dialects.ts";
+import type { ProcessEvent, RequestRecord, RunningProcess } from "../../../protocol/process.ts";
+import type { Restoration } from "../../../protocol/restoration.ts";
+import { startFrontend } from "../main.ts";
+import { FakeCatalog } from "./fake-catalog.test-support.ts";
+import { FakeMarket, FakeReplica } from "./fake-replica.test-support.ts";
+
+export const cluster = "test-cluster";
+export const stocks = present(builtinMarkets.get("stocks"), "the stock market");
+
+export async function until(what: string, holds: () => boolean): Promise<void> {
+  const limitMs = performance.now() + 20_000;
+  while (!holds()) {
+    assert.ok(performance.now() < limitMs, `never came about: ${what}`);
+    await new Promise((resolve) => setImmediate(resolve));
+  }
+}
+
+function addresses(kind: string, ports: readonly number[]): readonly ServiceAddress[] {
+  return ports.map((port, i) => ({ id: i + 1, name: `${kind}-${i + 1}`, host: "127.0.0.1", port }));
+}
+
+export interface World {
+  readonly market: FakeMarket;
+  readonly replicas: readonly FakeReplica[];
+  readonly catalogs: readonly FakeCatalog[];
+  readonly frontend: RunningProcess;
+  readonly port: number;
+  readonly url: string;
+  readonly events: ProcessEvent[];
+  /** The access log, if `config` has `hasAccessLog`. */
+  readonly requests: RequestRecord[];
+  /** `path`: from the front-end's root. */
+  get(path: string, init?: RequestInit): Promise<Answer>;
+  post(path: string, body: unknown, headers?: Record<string, string>): Promise<Answer>;
+  setDraining(isDraining: boolean): void;
+  close(): Promise<void>;
+}
+
+export interface WorldOptions {
+  /** Of the market; the latest unless told. */
+  readonly rules?: number;
+  readonly replicas?: number;
+  readonly catalogs?: number;
+  /** Replies that the front-end may cache. Leases for them are granted only if `prepare` arranges it. */
+  readonly cache?: number;
+  readonly token?: string;
+  readonly guardsSells?: boolean;
+  readonly allowsPrivateWebhooks?: boolean;
+  readonly longestHold?: number;
+  readonly unitsPerHold?: number;
+  readonly allowedOrigins?: readonly string[];
+  readonly dialect?: DialectName;
+  /** Further fields of the front-end's configuration, such as settings. */
+  readonly config?: object;
+  readonly restorations?: readonly Restoration[];
+  /** Called with each replica before the front-end starts. */
+  readonly prepare?: (replica: FakeReplica) => void;
+  /** Called when the front-end has begun to start. It may take long until it has a session. */
+  readonly starting?: (
+    client: Pick<World, "get" | "post">,
+    replicas: readonly FakeReplica[],
+  ) => Promise<void>;
+}
+
+/** One front-end for all tests of the suite, or of the file, that calls this. It starts before the first one. */
+export function shareWorld(options?: WorldOptions): World {
+  const world = {} as World;
+  before(async () => {
+    Object.assign(world, await startWorld(options));
+  });
+  after(() => world.close());
+  return world;
+}
+
+/** A front-end for one test. */
+export async function worldFor(t: TestContext, options?: WorldOptions): Promise<World> {
+  const world = await startWorld(options);
+  t.after(() => world.close());
+  return world;
+}
+
+export async function startWorld(options: WorldOptions = {}): Promise<World> {
+  const market = new FakeMarket(stocks, options.rules);
+  const replicas = Array.from({ length: options.replicas ?? 1 }, () => new FakeReplica(market, cluster));
+  const ports = await Promise.all(replicas.map((replica) => replica.open()));
+  const catalogs = Array.from({ length: options.catalogs ?? 0 }, () => new FakeCatalog(market, cluster));
+  const catalogPorts = await Promise.all(catalogs.map((catalog) => catalog.open()));
+  const leader = replicas.length;
+  replicas[leader - 1]?.lead(1, leader, true);
+  if (options.prepare !== undefined) replicas.forEach(options.prepare);
+  const port = await choosePort();
+  const events: ProcessEvent[] = [];
+  const requests: RequestRecord[] = [];
+  const url = `http://127.0.0.1:${port}`;
+  const client: Pick<World, "get" | "post"> = {
+    get: (path, init) => call(url + path, init),
+    post: (path, body, headers) => post(url + path, body, headers),
+  };
+  let setDraining: World["setDraining"] = () => {};
+  const started = startFrontend(
+    {
+      role: "frontend",
+      name: "frontend-1",
+      id: 1,
+      cluster,
+      orders: addresses("order", ports),
+      catalogs: addresses("catalog", catalogPorts),
+      cache: options.cache ?? 0,
+      listen: { host: "127.0.0.1", port },
+      market: stocks,
+      secret: "ab".repeat(32),
+      localToken: "local-token",
+      ...options.config,
+      ...(options.token !== undefined && { token: options.token }),
+      guardsSells: options.guardsSells === true,
+      ...(options.allowsPrivateWebhooks === true && { allowsPrivateWebhooks: true }),
+      ...(options.longestHold !== undefined && { longestHold: options.longestHold }),
+      ...(options.unitsPerHold !== undefined && { unitsPerHold: options.unitsPerHold }),
+      allowedOrigins: options.allowedOrigins ?? [],
+      ...(options.dialect !== undefined && { dialect: options.dialect }),
+      ...(options.restorations !== undefined && { restorations: options.restorations }),
+    },
+    {
+      emit: (event) => events.push(event),
+      logRequest: (record) => requests.push(record),
+      watched: true,
+      onDraining: (listener) => {
+        setDraining = listener;
+      },
+      metrics: async () => [
+        { process: "frontend-1", role: "frontend", samples: (await started).metrics?.() ?? [] },
+      ],
+      cluster: async () => ({
+        market: "stocks",
+        resource: "stocks",
+        engine: "embedded",
+        leader: "order-1",
+        term: 1,
+        processes: [],
+      }),
+      fatal: (error) => {
+        throw error;
+      },
+    },
+  );
+  await options.starting?.(client, replicas);
+  const frontend = await started;
+  return {
+    market,
+    replicas,
+    catalogs,
+    frontend,
+    port,
+    url,
+    events,
+    requests,
+    ...client,
+    setDraining,
+    close: async () => {
+      await frontend.stop();
+      await Promise.all([...replicas, ...catalogs].map((fake) => fake.close()));
+    },
+  };
+}
+
+/**
+ * Resolves when the market was told that the request of this issued key is finished, except for what stays
+ * open.
+ */
+export async function acknowledged({ market }: World, key: string): Promise<void> {
+  const [, session, first, count = 1] = key
+    .replace(/-[^-]*$/, "")
+    .split("-")
+    .map(Number);
+  assert.ok(session !== undefined && first !== undefined);
+  await until(`the acknowledgement of ${key}`, () =>
+    [...market.seen.keys()].some((bytes) => {
+      const command = decodeCommand(Buffer.from(bytes, "hex"));
+      return command.kind === "acknowledge" && command.session === session && command.below >= first + count;
+    }),
+  );
+}
+
+export interface Data {
+  readonly number: number;
+  readonly order_number: number;
+  readonly transaction_number: number;
+  readonly name: string;
+  readonly quantity: number;
+  readonly price: number;
+  readonly priceMinor: number;
+  readonly total: number;
+  readonly reference: string;
+  readonly customer: string;
+  readonly secret: string;
+  readonly sku: string;
+  readonly lines: readonly unknown[];
+  readonly leader: string;
+  readonly term: number;
+  readonly engine: string;
+  readonly status: string;
+  readonly at: string;
+  /** Of a hold. */
+  readonly id: string;
+  readonly expiresAt: string;
+  readonly order: number;
+  /** Of an item. */
+  readonly held: number;
+  readonly volume: number;
+  /** In a batch's slot. */
+  readonly data?: Data;
+  readonly error?: { readonly reason: string };
+}
+
+export interface Answer {
+  readonly status: number;
+  readonly headers: Headers;
+  readonly body: {
+    /** The fields that tests look at, whatever came. A list is given as `list`. */
+    readonly data: Data;
+    readonly list: readonly Data[];
+    readonly error?: { readonly code: number; readonly reason: string; readonly message: string };
+    readonly next?: string;
+  };
+}
+
+export async function call(url: string, init?: RequestInit): Promise<Answer> {
+  const response = await fetch(url, init);
+  const text = await response.text();
+  assert.ok(text.endsWith("}\n"), `no whole line of JSON: ${text.slice(-100)}`);
+  // An HTTP cache cannot know when stock changes.
+  assert.equal(response.headers.get("cache-control"), "no-store");
+  const body = JSON.parse(text) as Omit<Answer["body"], "list">;
+  const list = Array.isArray(body.data) ? (body.data as readonly Data[]) : [];
+  return { status: response.status, headers: response.headers, body: { ...body, list } };
+}
+
+export function post(url: string, body: unknown, headers: Record<string, string> = {}): Promise<Answer> {
+  const text = typeof body === "string" ? body : JSON.stringify(body);
+  return call(url, {
+    method: "POST",
+    body: text,
+    headers: { "content-type": "application/json", ...headers },
+  });
+}
+
+/** The headers of a request with this idempotency key. */
+export const under = (key: string): Record<string, string> => ({ "idempotency-key": key });
+
+/** The reply's status, and the reason of its error. */
+export const fateOf = ({ status, body }: Answer): readonly [number, string | undefined] => [
+  status,
+  body.error?.reason,
+];
+
+/** The reply to bytes that no HTTP client would send, until the server closes the connection. */
+export async function raw(port: number, text: string): Promise<string> {
+  const socket = connect(port, "127.0.0.1");
+  socket.write(text);
+  let answer = "";
+  for await (const chunk of socket) answer += chunk;
+  return answer;
+}

@@ -1,0 +1,36 @@
+/** The front-end's listener with a test's own handlers. */
+import type { TestContext } from "node:test";
+import { httpLimits } from "../../../api/http/exchange/limits.ts";
+import { ClientConnections } from "../connections/client-connections.ts";
+import { type HttpListener, type ListenerOptions, openHttpListener } from "../connections/http-listener.ts";
+
+export interface TestListener extends HttpListener {
+  readonly connections: ClientConnections;
+}
+
+/** Closed after the test. `limits` replace those of `httpLimits` that are read when the listener opens. */
+export async function listenerFor(
+  t: TestContext,
+  handlers: Pick<ListenerOptions, "answer"> & Partial<ListenerOptions>,
+  limits: Partial<Record<keyof typeof httpLimits, number>> = {},
+): Promise<TestListener> {
+  const now = (): number => performance.now();
+  const usual = { ...httpLimits };
+  Object.assign(httpLimits, limits);
+  const connections = new ClientConnections(undefined, now, () => undefined);
+  const opening = openHttpListener({
+    address: { host: "127.0.0.1", port: 0 },
+    connections,
+    answerDirectly: undefined,
+    refuse: (_request, response, { status }) => response.writeHead(status).end(),
+    now,
+    ...handlers,
+  });
+  Object.assign(httpLimits, usual);
+  const listener = await opening;
+  t.after(() => {
+    listener.drain();
+    return listener.close();
+  });
+  return { ...listener, connections };
+}

@@ -1,0 +1,186 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { batchLimits } from "../../../api/http/exchange/limits.ts";
+import { ChangeMonitor, pacingLimits } from "../../../lib/pacing.ts";
+import { requestLimits } from "../../../market/values/request-limits.ts";
+import { orderWork } from "../../../market/values/work.ts";
+import { orderTimes } from "../../../protocol/request-deadlines.ts";
+import { type AdmittedBatch, BatchWindow, type BatchWindowHost, estimateWork } from "./batch-window.ts";
+
+const { windowWork, partWork } = batchLimits;
+type Bodies = ReturnType<BatchWindowHost["waitingBodies"]>;
+
+const settled = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+
+/** A window with a clock that the test sets. */
+function createWindow(waiting: Bodies = []) {
+  const clock = { nowMs: 0 };
+  const changes = new ChangeMonitor();
+  const window = new BatchWindow({
+    now: () => clock.nowMs,
+    changeMonitor: changes,
+    waitingBodies: () => waiting,
+  });
+  return { clock, changes, window };
+}
+
+/** Submits parts of a batch one after another, each of which takes `partMs`. Returns when each was submitted. */
+async function submitParts(
+  { clock, changes, window }: ReturnType<typeof createWindow>,
+  batch: AdmittedBatch,
+  partMs: number,
+): Promise<readonly number[]> {
+  const submittedMs: number[] = [];
+  while (batch.unfinishedWork > 0) {
+    const work = Math.min(partWork, batch.unfinishedWork);
+    let entered = false;
+    void window.reserve(work).then(() => {
+      entered = true;
+    });
+    for (await settled(); !entered; await settled()) {
+      clock.nowMs += 1;
+      window.tick(clock.nowMs);
+    }
+    submittedMs.push(clock.nowMs);
+    clock.nowMs += partMs;
+    changes.submitted(clock.nowMs);
+    window.release(batch, work);
+  }
+  return submittedMs;
+}
+
+test("parts of batches enter in turn while there is room, and further ones as parts are answered", async () => {
+  const { window } = createWindow();
+  const batch = window.begin(3 * windowWork, 0);
+  const entered: string[] = [];
+  const enter = (name: string, work: number): void => {
+    void window.reserve(work).then(() => entered.push(name));
+  };
+  enter("a", windowWork);
+  enter("b", windowWork / 2);
+  enter("c", windowWork / 2);
+  enter("d", 1);
+  await settled();
+  assert.deepEqual(entered, ["a"]);
+  window.release(batch, 1);
+  await settled();
+  assert.deepEqual(entered, ["a", "b"]);
+  window.release(batch, windowWork - 1);
+  await settled();
+  assert.deepEqual(entered, ["a", "b", "c"]);
+  window.release(batch, windowWork / 2);
+  await settled();
+  assert.deepEqual(entered, ["a", "b", "c", "d"]);
+});
+
+test("new batches are refused while too much work is in flight, and the window knows when it is idle", () => {
+  const { window } = createWindow();
+  const first = window.begin(batchLimits.admittedWork - 1, 0);
+  assert.deepEqual([window.full, window.idle], [false, false]);
+  const second = window.begin(100_000, 0);
+  assert.equal(window.full, true);
+  window.end(first);
+  window.end(second);
+  assert.deepEqual([window.full, window.idle], [false, true]);
+});
+
+test("while single changes come in, one part is submitted at a time, with a pause after each", async () => {
+  const world = createWindow();
+  world.changes.submitted(0);
+  const submittedMs = await submitParts(world, world.window.begin(4 * partWork, 0), 10);
+  const step = 10 + 10 * pacingLimits.pauseFactor;
+  assert.deepEqual(submittedMs, [0, step, 2 * step, 3 * step]);
+  assert.ok(world.changes.isContended(world.clock.nowMs), "lists make way too");
+});
+
+test("the pauses end when single changes do", async () => {
+  const { clock, changes, window } = createWindow();
+  const batch = window.begin(3 * partWork, 0);
+  changes.submitted(0);
+  changes.answered(0, pacingLimits.alwaysSlowMs);
+  let entered = 0;
+  const enter = (): void => void window.reserve(partWork).then(() => entered++);
+  enter();
+  enter();
+  await settled();
+  assert.equal(entered, 1);
+  clock.nowMs = pacingLimits.activeMs;
+  window.tick(clock.nowMs);
+  await settled();
+  assert.equal(entered, 2);
+  window.release(batch, partWork);
+  enter();
+  await settled();
+  assert.equal(entered, 3);
+});
+
+test("a batch that pauses is submitted in time, even if other large batches wait for it", async () => {
+  const last = { bytes: 3_520_000, startedMs: 0 };
+  const work = estimateWork(last.bytes);
+  const parts = work / partWork;
+  for (const partMs of [5, 15, 25]) {
+    const alone = createWindow();
+    alone.changes.submitted(0);
+    const aloneMs = (await submitParts(alone, alone.window.begin(work, 0), partMs)).at(-1) ?? 0;
+    assert.ok(aloneMs < orderTimes.deadlineMs, `${aloneMs} ms with parts of ${partMs} ms`);
+    assert.ok(aloneMs > 2 * parts * partMs, "it paused");
+
+    const first = createWindow([last, last]);
+    first.changes.submitted(0);
+    first.window.hurry();
+    const firstMs = (await submitParts(first, first.window.begin(work, 0), partMs)).at(-1) ?? 0;
+    assert.ok(firstMs + 2 * parts * partMs < orderTimes.deadlineMs, "the others need no pause to be in time");
+  }
+});
+
+test("waiting batches do not shorten the pauses, unless a client has given up waiting", async () => {
+  const waiting = { bytes: 4_000_000, startedMs: 0 };
+  const endMs = async (others: Bodies, hurries: boolean) => {
+    const world = createWindow(others);
+    world.changes.submitted(0);
+    if (hurries) world.window.hurry();
+    return (await submitParts(world, world.window.begin(estimateWork(waiting.bytes), 0), 15)).at(-1) ?? 0;
+  };
+  assert.equal(Math.round((await endMs([waiting, waiting], false)) / 1_000), 8);
+  assert.ok((await endMs([waiting, waiting], true)) < orderTimes.deadlineMs / 3);
+});
+
+test("a batch gets extra time for having waited, unless the market failed to answer meanwhile", () => {
+  const { clock, window } = createWindow();
+  clock.nowMs = 5_000;
+  window.markUnanswered();
+  assert.equal(window.begin(1, 4_000, 9_000).deadlineMs, 14_000);
+  assert.equal(window.begin(1, 6_000, 9_000).deadlineMs, 19_000);
+});
+
+test("waiting behind other large bodies postpones a batch's deadline, by 17 seconds at most", () => {
+  const { window } = createWindow();
+  assert.deepEqual(
+    [1_000, 6_000, 50_000].map((turnMs) => window.begin(1, 1_000, turnMs).deadlineMs),
+    [11_000, 16_000, 28_000],
+  );
+});
+
+test("batches of one part do not pause while single changes stay fast", async () => {
+  const world = createWindow();
+  const submitOne = () => submitParts(world, world.window.begin(partWork, world.clock.nowMs), 10);
+  assert.deepEqual([await submitOne(), await submitOne()], [[0], [10]]);
+  world.changes.answered(20, pacingLimits.alwaysSlowMs);
+  assert.deepEqual([await submitOne(), await submitOne()], [[20], [30 + 10 * pacingLimits.pauseFactor]]);
+});
+
+test("the work of a batch that is not parsed yet is not underestimated", () => {
+  const { ordersPerBatch } = requestLimits;
+  const line = { id: 1, quantity: 1 };
+  const bodies = [
+    { orders: Array.from({ length: ordersPerBatch }, () => line) },
+    { orders: Array.from({ length: 1_800 }, () => ({ lines: Array.from({ length: 100 }, () => line) })) },
+  ];
+  for (const body of bodies) {
+    const actual = body.orders
+      .map((order) => orderWork("lines" in order ? order : { lines: [order] }))
+      .reduce((sum, work) => sum + work, 0);
+    const work = estimateWork(JSON.stringify(body).length);
+    assert.ok(work >= actual && work < 1.3 * actual, `${work} for ${actual}`);
+  }
+});

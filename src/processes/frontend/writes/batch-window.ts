@@ -1,0 +1,155 @@
+/**
+ * Limits how much work of all batches is submitted and not yet answered. The leader executes submissions in
+ * order, and a single order must not wait behind ten thousand orders of somebody else. So batches are
+ * submitted in parts, and take turns. Each part is a step of background work (lib/pacing.ts). All amounts are work
+ * (market/values/work.ts).
+ */
+import { setImmediate, setTimeout } from "node:timers/promises";
+import { batchLimits } from "../../../api/http/exchange/limits.ts";
+import { type ChangeMonitor, Pacer, pacingLimits, type UnfinishedWork } from "../../../lib/pacing.ts";
+import { requestLimits } from "../../../market/values/request-limits.ts";
+import { orderWork } from "../../../market/values/work.ts";
+import { orderTimes } from "../../../protocol/request-deadlines.ts";
+
+/** A batch that has begun and is not answered yet. All its orders must be submitted by its deadline. */
+export interface AdmittedBatch extends UnfinishedWork {
+  /** The work that has no result yet. */
+  unfinishedWork: number;
+}
+
+export interface BatchWindowHost {
+  /** Monotonic milliseconds. */
+  now(): number;
+  readonly changeMonitor: ChangeMonitor;
+  /** The large bodies that will be parsed when the batches in progress are answered, in this order. */
+  waitingBodies(): readonly { readonly bytes: number; readonly startedMs: number }[];
+}
+
+/** The deadline of a batch whose request came at `startedMs`, and whose body is read from `turnMs` on. */
+function deadlineOf(startedMs: number, turnMs: number): number {
+  return Math.min(turnMs, startedMs + batchLimits.queuedMsMax) + orderTimes.deadlineMs;
+}
+
+/** An upper bound of the work in a body that is not parsed yet. */
+export function estimateWork(bodyBytes: number): number {
+  const lines = bodyBytes / '{"id":1,"quantity":1},'.length;
+  return Math.min(lines, requestLimits.ordersPerBatch) * orderWork({ lines: [] }) + lines;
+}
+
+export class BatchWindow {
+  readonly #host: BatchWindowHost;
+  readonly #pacer: Pacer;
+  /** The whole work of all unanswered batches. */
+  #admittedWork = 0;
+  readonly #batches = new Set<AdmittedBatch>();
+  readonly #waiting: { readonly work: number; readonly admit: () => void }[] = [];
+  #hurriesUntilMs = 0;
+  #unansweredMs = Number.NEGATIVE_INFINITY;
+
+  constructor(host: BatchWindowHost) {
+    this.#host = host;
+    this.#pacer = new Pacer(host.changeMonitor, {
+      concurrent: batchLimits.windowWork,
+      unfinished: (nowMs) => this.#unfinished(nowMs),
+    });
+  }
+
+  /** Whether new batches are refused at present. */
+  get full(): boolean {
+    return this.#admittedWork >= batchLimits.admittedWork;
+  }
+
+  /** Whether no batch is in progress. */
+  get idle(): boolean {
+    return this.#admittedWork === 0;
+  }
+
+  /** The work of the next part of a batch. */
+  get partWork(): number {
+    return this.#takesSmallSteps ? batchLimits.partWork / 2 : batchLimits.partWork;
+  }
+
+  /** To be awaited between the steps of reading a batch's body, and of sending its reply. */
+  readonly pause = (): Promise<void> =>
+    this.#takesSmallSteps ? setTimeout(pacingLimits.untimedPauseMs) : setImmediate();
+
+  get #takesSmallSteps(): boolean {
+    const nowMs = this.#host.now();
+    return nowMs >= this.#hurriesUntilMs && this.#host.changeMonitor.isContended(nowMs);
+  }
+
+  /** A batch begins, whose request came at `startedMs` and waited until `turnMs`. The caller has checked `full`. */
+  begin(work: number, startedMs: number, turnMs: number = startedMs): AdmittedBatch {
+    const deadlineMs = deadlineOf(startedMs, this.#unansweredMs >= startedMs ? startedMs : turnMs);
+    const batch = { work, startedMs, deadlineMs, unfinishedWork: work };
+    this.#batches.add(batch);
+    this.#admittedWork += work;
+    return batch;
+  }
+
+  /**
+   * To be called when a client abandons its batch, which it may send again, and when this process stops. For
+   * `hurryMs`, pauses are planned as if no batch got extra time for waiting behind other large bodies.
+   */
+  hurry(): void {
+    this.#hurriesUntilMs = this.#host.now() + batchLimits.hurryMs;
+  }
+
+  /** The market has not answered an order in time. Batches that are waiting for their turn get no extra time then. */
+  markUnanswered(): void {
+    this.#unansweredMs = this.#host.now();
+  }
+
+  end(batch: AdmittedBatch): void {
+    this.#batches.delete(batch);
+    this.#admittedWork -= batch.work;
+  }
+
+  /**
+   * Resolves when a part of a batch may be submitted. All of its work must be given back with `release`, in
+   * any number of steps.
+   */
+  reserve(work: number): Promise<void> {
+    return new Promise((resolve) => {
+      this.#waiting.push({ work, admit: resolve });
+      this.tick(this.#host.now());
+    });
+  }
+
+  release(batch: AdmittedBatch, work: number): void {
+    const nowMs = this.#host.now();
+    batch.unfinishedWork -= work;
+    if (batch.work > batchLimits.partWork) this.#host.changeMonitor.heavyWorkRuns(nowMs);
+    this.#pacer.ended(nowMs, work);
+    this.tick(nowMs);
+  }
+
+  /** Admits the parts that may start. To be called every few milliseconds. */
+  tick(nowMs: number): void {
+    while (this.#pacer.mayStart(nowMs)) {
+      const next = this.#waiting.shift();
+      if (next === undefined) return;
+      this.#pacer.started(nowMs, next.work);
+      next.admit();
+    }
+  }
+
+  /** Batches in progress take turns and end at about the same time, so they count as one. */
+  #unfinished(nowMs: number): readonly UnfinishedWork[] {
+    const begun = [...this.#batches].filter(({ unfinishedWork }) => unfinishedWork > 0);
+    const queue = [
+      {
+        work: begun.reduce((sum, { unfinishedWork }) => sum + unfinishedWork, 0),
+        startedMs: Math.min(...begun.map(({ startedMs }) => startedMs)),
+        deadlineMs: Math.min(...begun.map(({ deadlineMs }) => deadlineMs)),
+      },
+      ...this.#host.waitingBodies().map(({ bytes, startedMs }) => ({
+        work: estimateWork(bytes),
+        startedMs,
+        deadlineMs: deadlineOf(startedMs, Number.POSITIVE_INFINITY),
+      })),
+    ];
+    if (nowMs >= this.#hurriesUntilMs) return queue;
+    return queue.map((each) => ({ ...each, deadlineMs: deadlineOf(each.startedMs, each.startedMs) }));
+  }
+}

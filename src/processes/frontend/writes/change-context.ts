@@ -1,0 +1,75 @@
+/** What all handlers of changes use, and how features show the market's answers. */
+
+import type { Metrics } from "../../../api/http/exchange/metrics.ts";
+import type { Facts } from "../../../api/http/exchange/problem.ts";
+import type { Entries } from "../../../api/http/schemas/reader.ts";
+import type { Decision, Refusal } from "../../../app/schema.ts";
+import type { ChangeMonitor } from "../../../lib/pacing.ts";
+import type { OrderNumber } from "../../../lib/units.ts";
+import type { Renderer } from "../../../market/changes/renderer.ts";
+import type { Freshness } from "../../../protocol/reads/read-request.ts";
+import type { Replicas } from "../backends/replicas.ts";
+import type { BatchWindow } from "./batch-window.ts";
+import type { IdempotencyKeys } from "./idempotency-keys.ts";
+import type { SessionKeeper } from "./session-keeper.ts";
+
+/** How clients are told of a refusal. */
+export interface RefusalView<R> {
+  readonly status: number;
+  /** For the reference: when it occurs, in whole sentences. */
+  readonly meaning: string;
+  readonly message: string | { of(refusal: R, context: ViewContext): string }["of"];
+  /** The schemas of the error's further fields. Their values are the refusal's fields of the same names. */
+  readonly facts?: Entries;
+  /** Gives these values instead. */
+  values?(refusal: R): Readonly<Record<string, Facts[string] | undefined>>;
+  /** Names and values, in a flat list. */
+  headers?(refusal: R): readonly string[];
+  /** No later change of the market can reverse it. */
+  readonly isFinal?: true;
+}
+
+/** How clients are told of a reply. */
+export interface ReplyView<R> {
+  /** The JSON of `data`. */
+  show(reply: R, context: ViewContext): string;
+  /**
+   * Adds to a remembered reply what is not remembered. It reads a state of this freshness, and calls `then` exactly once:
+   * with `undefined` if no replica answers.
+   */
+  complete?(
+    reply: R,
+    context: ChangeContext,
+    freshness: Freshness,
+    then: (reply: R | undefined) => void,
+  ): void;
+}
+
+/** For a reply that names an earlier order, which the client gets as it was placed. */
+interface OrderView<R> {
+  order(reply: R): OrderNumber;
+}
+
+export interface Views {
+  readonly replies: { readonly [R in Decision as R["kind"]]?: ReplyView<R> | OrderView<R> };
+  readonly refusals: { readonly [R in Refusal as R["reason"]]?: RefusalView<R> };
+}
+
+export type ViewContext = Pick<ChangeContext, "views" | "renderer" | "hasToken"> & {
+  readonly idempotencyKeys: Pick<IdempotencyKeys, "orderSecret" | "secretFor">;
+};
+
+export interface ChangeContext {
+  readonly replicas: Replicas;
+  readonly batchWindow: BatchWindow;
+  readonly changeMonitor: ChangeMonitor;
+  readonly sessionKeeper: SessionKeeper;
+  readonly idempotencyKeys: IdempotencyKeys;
+  readonly renderer: Renderer;
+  readonly metrics: Metrics;
+  /** Whether the market has a token. */
+  readonly hasToken: boolean;
+  readonly views: Views;
+  /** Monotonic milliseconds. */
+  now(): number;
+}

@@ -1,0 +1,168 @@
+/** What a client is told of an order if something went wrong, and how long its key stays valid. */
+import assert from "node:assert/strict";
+import { describe, test } from "node:test";
+import { notSubmitted, outcomeUnknown } from "../../../api/http/exchange/problem.ts";
+import { encodeCommand } from "../../../app/schema.ts";
+import { present } from "../../../lib/assert.ts";
+import { sessionId } from "../../../lib/units.ts";
+import { orderTimes } from "../../../protocol/request-deadlines.ts";
+import {
+  type Answer,
+  acknowledged,
+  fateOf,
+  shareWorld,
+  under,
+  until,
+  worldFor,
+} from "../testing/fake-world.test-support.ts";
+import { settleSequences } from "./change-result.ts";
+import { sessionRequestId } from "./idempotency-keys.ts";
+import { Session } from "./session.ts";
+
+const fish = { name: "FishCo", quantity: 1 };
+const boar = { name: "BoarCo", quantity: 1 };
+
+const keyOf = ({ headers }: Answer): string => present(headers.get("idempotency-key"), "the reply's key");
+
+describe("an order", () => {
+  const world = shareWorld();
+
+  /** The replies to orders of BoarCo are damaged meanwhile. */
+  async function spoiled<T>(act: () => Promise<T>): Promise<T> {
+    const replica = present(world.replicas[0], "the leader");
+    replica.spoils = (command) =>
+      command.kind === "place" &&
+      command.lines.some(({ item }) => item.kind === "name" && item.name === "BoarCo");
+    const result = await act();
+    replica.spoils = () => false;
+    return result;
+  }
+
+  const openSessions = (): readonly number[] =>
+    world.events.flatMap((event) => (event.kind === "session-opened" ? [event.session] : []));
+
+  /** Makes the market forget the front-end's session. */
+  function forgetSession(): void {
+    const session = sessionId(present(openSessions().at(-1), "a session"));
+    world.market.submit([encodeCommand({ kind: "acknowledge", session, below: 1_000_000, open: [] })]);
+  }
+
+  test("whose reply is damaged has an unknown outcome, which a retry with its key resolves, however much later", async () => {
+    const orders = [boar, { name: "nix", quantity: 1 }];
+    const unknown = await spoiled(() => world.post("/orders", boar));
+    // Keys of answered orders serve until the next acknowledgement, which is a second away after this one.
+    await acknowledged(world, keyOf(await world.post("/orders", boar)));
+    const answered = await world.post("/orders", boar);
+    const batch = await world.post("/orders/batch", { orders });
+    assert.deepEqual([unknown.status, answered.status, batch.status], [504, 200, 200]);
+    const repeat = () =>
+      Promise.all([
+        world.post("/orders", boar, under(keyOf(unknown))),
+        world.post("/orders", boar, under(keyOf(answered))),
+        world.post("/orders/batch", { orders }, under(keyOf(batch))),
+      ]);
+    const first = await repeat();
+    for (const { status, headers } of first)
+      assert.deepEqual([status, headers.get("idempotent-replayed")], [200, "true"]);
+    await acknowledged(world, keyOf(await world.post("/orders", boar)));
+    const second = await repeat();
+    for (const [i, { body }] of second.entries()) assert.deepEqual(body, first[i]?.body);
+    assert.ok(!world.events.some(({ kind }) => kind === "peer-lost"));
+  });
+
+  test("of a batch is repeated under the batch's key as long as another one's outcome is unknown", async () => {
+    const orders = [fish, boar, { ...fish, quantity: 2 }];
+    const first = await spoiled(() => world.post("/orders/batch", { orders }));
+    const reasons = ({ body }: Answer) => body.list.map(({ error }) => error?.reason);
+    assert.deepEqual(reasons(first), [undefined, "outcome-unknown", undefined]);
+    await acknowledged(world, keyOf(first));
+    const again = await world.post("/orders/batch", { orders }, under(keyOf(first)));
+    assert.deepEqual(reasons(again), [undefined, undefined, undefined]);
+    for (const i of [0, 2]) assert.deepEqual(again.body.list[i], first.body.list[i]);
+  });
+
+  test("that is too old for its session was not executed if it was sent only once", async () => {
+    forgetSession();
+    const before = [world.market.orders.length, openSessions().length] as const;
+    const refused = await world.post("/orders", fish);
+    assert.deepEqual([refused.status, refused.headers.get("idempotency-key")], [503, null]);
+    assert.equal(world.market.orders.length, before[0]);
+    await until("another session", () => openSessions().length > before[1]);
+    assert.equal((await world.post("/orders", fish)).status, 200);
+  });
+
+  test("that is too old for its session has an unknown outcome if an earlier attempt may have been executed", async () => {
+    const replica = present(world.replicas[0], "the leader");
+    const before = world.market.orders.length;
+    replica.mute = true;
+    const placing = world.post("/orders", fish);
+    await until("the order was applied", () => world.market.orders.length > before);
+    forgetSession();
+    replica.mute = false;
+    replica.disconnect();
+    const unknown = await placing;
+    assert.equal(unknown.status, 504);
+    assert.match(keyOf(unknown), /^bz-/);
+    assert.equal(world.market.orders.length, before + 1);
+  });
+
+  test("is looked up within one deadline, however many replicas are asked", async () => {
+    const replica = present(world.replicas[0], "the leader");
+    replica.silent = true;
+    const startMs = performance.now();
+    const { status } = await world.get("/orders/0");
+    const tookMs = performance.now() - startMs;
+    replica.silent = false;
+    // What it did not answer is sent again, so that the front-end can stop.
+    replica.disconnect();
+    assert.equal(status, 503);
+    assert.ok(tookMs < orderTimes.readDeadlineMs * 1.5, `${tookMs} ms`);
+  });
+});
+
+test("the key of an unknown outcome stays valid, and a key that was not issued is released", () => {
+  const session = new Session(sessionId(1), 0);
+  const unavailable = { kind: "problem", problem: notSubmitted.withoutKey, replayed: false } as const;
+  const firstSequence = session.allocate(3);
+  const id = () => sessionRequestId(session.id, firstSequence);
+  const identity = { key: "", keySent: false, id, session, firstSequence };
+  settleSequences(identity, 504, [{ ...unavailable, problem: outcomeUnknown }]);
+  settleSequences({ ...identity, firstSequence: firstSequence + 1 }, 503, [unavailable, unavailable]);
+  assert.deepEqual(session.acknowledge(0, true)?.open, [firstSequence]);
+});
+
+test("a front-end keeps its connection if the reply to its session is damaged, and opens another session", async (t) => {
+  let spoilt = 0;
+  const world = await worldFor(t, {
+    prepare: (replica) => {
+      replica.spoils = ({ kind }) => kind === "open-session" && spoilt++ === 0;
+    },
+  });
+  assert.equal(spoilt, 2);
+  assert.ok(!world.events.some(({ kind }) => kind === "peer-lost"));
+});
+
+test("a front-end that knows no leader yet says so, and keeps orders with a key until there is one", async (t) => {
+  let early: Promise<Answer> | undefined;
+  const world = await worldFor(t, {
+    catalogs: 1,
+    prepare: (replica) => replica.lead(1, undefined, false),
+    starting: async ({ get, post }, [replica]) => {
+      let ready: Answer | undefined;
+      while (ready === undefined) ready = await get("/readyz").catch(() => undefined); // it may not listen yet
+      // Whether the market supports skus is not known either.
+      const skus = [await get("/stocks?sku=0001"), await get("/stocks?sku=0001&consistency=stale")];
+      for (const answer of [ready, ...skus]) {
+        assert.deepEqual(fateOf(answer), [503, "unavailable"]);
+        assert.match(answer.body.error?.message ?? "", /is starting/);
+      }
+      assert.equal((await post("/orders", fish)).status, 503);
+      early = post("/orders", fish, under("early"));
+      assert.equal((await get("/livez")).status, 200);
+      replica?.lead(2, 1, true);
+    },
+  });
+  assert.equal((await early)?.status, 200);
+  assert.equal((await world.get("/readyz")).status, 200);
+  assert.equal((await world.get("/stocks?sku=0001")).status, 200);
+});

@@ -1,0 +1,47 @@
+/** Keys whose answers are older than the market's current rules. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { encodeCommand } from "../../../app/schema.ts";
+import { fateOf, under, worldFor } from "../testing/fake-world.test-support.ts";
+import { chosenKeyIds } from "./idempotency-keys.ts";
+
+const fish = { name: "FishCo", quantity: 1 };
+
+test("answers from the time of the first rules are repeated, whatever the rules are now", async (t) => {
+  const world = await worldFor(t, { rules: 1 });
+  const { market, replicas } = world;
+  // These were added before texts were cleaned, so they are recognised by the original text.
+  const items = ["Two  spaces ", "Un\u200bseen"].map((name) => ({ name, priceMinor: 1, quantity: 1 }));
+  for (const [i, item] of items.entries()) {
+    const ids = chosenKeyIds({ text: `item-${i}`, quoted: false }, "single", {
+      version: 1,
+      earlierKeys: false,
+    });
+    market.submit([encodeCommand({ kind: "add-item", id: ids(0), item })]);
+  }
+  const send = async () => [
+    await world.post("/orders", { ...fish, name: "fishco" }, under("one")),
+    await world.post("/orders", fish, under('"quoted"')),
+    await world.post("/orders/batch", { orders: [fish, { ...fish, quantity: 2 }] }, under("many")),
+  ];
+  const before = await send();
+  assert.equal(before[0]?.body.data.name, "fishco");
+  market.adopt();
+  replicas[0]?.lead(2, 1, true);
+  for (const [i, answer] of (await send()).entries()) {
+    assert.deepEqual(answer.body, before[i]?.body);
+    assert.equal(answer.headers.get("idempotent-replayed"), "true");
+  }
+  assert.deepEqual((await world.post("/orders", fish, under("quoted"))).body, before[1]?.body);
+  assert.equal((await world.post("/orders", { ...fish, quantity: 9 }, under("one"))).status, 422);
+  assert.equal(market.orders.length, 4);
+  for (const [i, item] of items.entries()) {
+    const again = await world.post("/stocks", item, under(`item-${i}`));
+    assert.deepEqual([again.status, again.body.data?.name], [200, item.name]);
+    // Without the key it is a new item: cleaned, or refused.
+    assert.deepEqual(
+      fateOf(await world.post("/stocks", item)),
+      i === 0 ? [200, undefined] : [400, "malformed"],
+    );
+  }
+});

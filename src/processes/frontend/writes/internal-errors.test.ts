@@ -1,0 +1,86 @@
+/** A front-end that fails while it handles a change tells the client the key with which to ask again. */
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { connect } from "node:net";
+import { type TestContext, test } from "node:test";
+import { ChangeMonitor } from "../../../lib/pacing.ts";
+import { fateOf, under, until, worldFor } from "../testing/fake-world.test-support.ts";
+import { BatchWindow } from "./batch-window.ts";
+import { IdempotencyKeys } from "./idempotency-keys.ts";
+
+const fish = { name: "FishCo", quantity: 1 };
+const bug = new Error("a planted bug");
+
+function fail(): never {
+  throw bug;
+}
+
+/** Collects the exceptions that would end the process. */
+function catchFatal(t: TestContext): readonly unknown[] {
+  const caught: unknown[] = [];
+  const runners = process.listeners("unhandledRejection");
+  process.removeAllListeners("unhandledRejection");
+  process.setUncaughtExceptionCaptureCallback((error) => caught.push(error));
+  t.after(() => {
+    process.setUncaughtExceptionCaptureCallback(null);
+    for (const listener of runners) process.on("unhandledRejection", listener);
+  });
+  return caught;
+}
+
+const beforeSubmission = (t: TestContext) =>
+  t.mock.method(ChangeMonitor.prototype, "submitted", fail, { times: 1 });
+
+const cases = [
+  ["an order that was not submitted", "/orders", fish, beforeSubmission],
+  [
+    "an order that was placed",
+    "/orders",
+    fish,
+    (t: TestContext) => t.mock.method(IdempotencyKeys.prototype, "orderSecret", fail, { times: 1 }),
+  ],
+  [
+    "a batch",
+    "/orders/batch",
+    { orders: [fish] },
+    (t: TestContext) => t.mock.method(BatchWindow.prototype, "begin", fail, { times: 1 }),
+  ],
+] as const;
+
+for (const [what, path, body, plant] of cases) {
+  for (const own of [undefined, "mine"]) {
+    test(`the 500 for ${what} has ${own ? "the client's" : "a new"} key, with which it takes effect once`, async (t) => {
+      const world = await worldFor(t, { token: "secret" });
+      const fatal = catchFatal(t);
+      plant(t);
+      const failed = await world.post(path, body, own === undefined ? {} : under(own));
+      assert.deepEqual(fateOf(failed), [500, "internal"]);
+      assert.deepEqual(fatal, [bug]);
+      const key = failed.headers.get("idempotency-key") ?? "";
+      assert.match(key, own === undefined ? /^bz-/ : /^mine$/);
+      assert.equal((await world.post(path, body, under(key))).status, 200);
+      assert.equal(world.market.orders.length, 1);
+    });
+  }
+}
+
+test("so has the 500 for an order that is answered without Node's server", async (t) => {
+  const world = await worldFor(t);
+  catchFatal(t);
+  const socket = connect(world.port, "127.0.0.1");
+  t.after(() => socket.destroy());
+  // The first request of a connection always goes to Node's server.
+  socket.write("GET /livez HTTP/1.1\r\nHost: x\r\n\r\n");
+  await once(socket, "data");
+  let reply = "";
+  socket.on("data", (chunk) => {
+    reply += chunk;
+  });
+  beforeSubmission(t);
+  const body = JSON.stringify(fish);
+  socket.write(
+    `POST /orders HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nContent-Length: ${body.length}\r\n\r\n${body}`,
+  );
+  await until("the reply", () => reply.endsWith("}\n"));
+  assert.match(reply, /^HTTP\/1\.1 500 .*\r\nidempotency-key: bz-/s);
+});

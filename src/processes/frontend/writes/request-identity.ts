@@ -1,0 +1,158 @@
+/**
+ * Which request this is: the ids of its commands. They come from the idempotency key that the client sent, or from
+ * the front-end's session with the market.
+ */
+
+import { type Exchange, header } from "../../../api/http/exchange/http-exchange.ts";
+import {
+  malformed,
+  noLeader,
+  type Problem,
+  problem,
+  starting,
+  tooManyRequests,
+} from "../../../api/http/exchange/problem.ts";
+import type { Hash128 } from "../../../lib/hash128.ts";
+import type { RequestId } from "../../../market/values/request-id.ts";
+import type { ChangeContext } from "./change-context.ts";
+import { buyerKeyId, chosenKeyIds, sessionRequestId } from "./idempotency-keys.ts";
+import type { Session } from "./session.ts";
+
+/** A request's id, and how its reply refers to it. */
+export interface RequestIdentity {
+  /** The `Idempotency-Key` of the reply. */
+  readonly key: string;
+  /** Whether the client sent the key. Every reply then returns it. */
+  readonly keySent: boolean;
+  /** Whether the client chose the key. A client may also send a key that a front-end issued. */
+  readonly keyChosen?: true;
+  /** Whether the request's id has the form of the first rules. */
+  readonly usesFirstRules?: boolean;
+  /** The id of the order at this index. Single requests have only index 0. */
+  id(index: number): RequestId;
+  /** The session to be told how the request ended. Undefined if the client sent the key. */
+  readonly session?: Session;
+  /** The request's first sequence in that session. */
+  readonly firstSequence?: number;
+}
+
+/** Whether a request is single or a batch. A single order is not the same as a batch of one. */
+export type RequestShape = "single" | { readonly count: number; readonly content: Hash128 };
+
+const count = (shape: RequestShape): number => (shape === "single" ? 1 : shape.count);
+
+export const keyReused = problem(
+  "idempotency-key-reused",
+  "This Idempotency-Key was used before with another body. Send the same body again, or choose another key.",
+);
+const keyOfOtherBatch = problem(
+  "idempotency-key-reused",
+  "This Idempotency-Key was issued for another batch. Send that batch, or choose another key.",
+);
+/**
+ * Whether the market has the second rules, as far as this front-end knows. Then items may have skus, a
+ * batch's key is valid for that batch alone, and every process supports both.
+ */
+function hasSecondRules({ replicas }: ChangeContext): boolean {
+  return (replicas.rules?.version ?? 1) >= 2;
+}
+
+/**
+ * How a client's key is interpreted depends on the market's rules, so a request with a key waits until they
+ * are known.
+ */
+export function whenKeysReadable({ replicas }: ChangeContext, { request }: Exchange, then: () => void): void {
+  if (header(request, "idempotency-key") === undefined) then();
+  else replicas.whenRulesKnown(then);
+}
+
+/**
+ * The request's identity under the first rules, if the client chose its key and answers from that time are
+ * still remembered.
+ */
+export function firstRulesIdentity(
+  { idempotencyKeys, replicas }: ChangeContext,
+  { request }: Exchange,
+): RequestIdentity | undefined {
+  const text = header(request, "idempotency-key");
+  if (text === undefined || replicas.rules?.earlierKeys !== true) return undefined;
+  const key = idempotencyKeys.read(text, "single");
+  if (key.kind !== "chosen") return undefined;
+  const id = chosenKeyIds(key.key, "single", { version: 1, earlierKeys: false });
+  return { key: text, keySent: true, keyChosen: true, id };
+}
+
+/** The request's identity, or why the request is refused. The exchange remembers the key, for a 500. */
+export function identifyRequest(
+  context: ChangeContext,
+  exchange: Exchange,
+  nowMs: number,
+  shape: RequestShape,
+): RequestIdentity | Problem {
+  const admission = context.replicas.admission(nowMs, count(shape));
+  const isFull = admission === "full" || (shape !== "single" && context.batchWindow.full);
+  const refused = isFull ? tooManyRequests : admission === "leaderless" ? noLeader : undefined;
+  const text = header(exchange.request, "idempotency-key");
+  // The key is read even if the request is refused, so that a key that a front-end issued stays valid.
+  const identity =
+    text === undefined
+      ? (refused?.withoutKey ?? newIdentity(context, shape))
+      : identityFromKey(context, text, shape, exchange.caller.actor?.buyer);
+  if ("status" in identity) return identity;
+  if (refused !== undefined) return refused.withKey;
+  exchange.key = identity.key;
+  return identity;
+}
+
+function newIdentity(context: ChangeContext, shape: RequestShape): RequestIdentity | Problem {
+  const { sessionKeeper, idempotencyKeys } = context;
+  const { session } = sessionKeeper;
+  if (session === undefined) return starting;
+  const firstSequence = session.allocate(count(shape));
+  const id = (index: number) => sessionRequestId(session.id, firstSequence + index);
+  let key: string;
+  if (shape === "single") key = idempotencyKeys.issue(session.id, firstSequence);
+  else {
+    const content = hasSecondRules(context) ? shape.content : undefined;
+    key = idempotencyKeys.issueBatch(session.id, firstSequence, shape.count, content);
+  }
+  return { key, keySent: false, id, session, firstSequence };
+}
+
+function identityFromKey(
+  context: ChangeContext,
+  text: string,
+  shape: RequestShape,
+  buyer: string | undefined,
+): RequestIdentity | Problem {
+  const { sessionKeeper, idempotencyKeys, replicas } = context;
+  const content = shape === "single" ? shape : shape.content;
+  const key = idempotencyKeys.read(text, content);
+  switch (key.kind) {
+    case "malformed":
+      return malformed(key.problem);
+    case "chosen": {
+      if (replicas.rules === undefined) return noLeader.withKey;
+      const usesFirstRules = replicas.rules.version === 1;
+      const id =
+        buyer === undefined ? chosenKeyIds(key.key, content, replicas.rules) : buyerKeyId(key.key, buyer);
+      return { key: text, keySent: true, keyChosen: true, usesFirstRules, id };
+    }
+    case "other-batch":
+      return keyOfOtherBatch;
+    case "issued": {
+      const { session, first, count } = key;
+      if (count !== (shape === "single" ? undefined : shape.count)) return keyReused;
+      if (sessionKeeper.session?.id === session) keepAnswers(sessionKeeper.session, first, count ?? 1);
+      return { key: text, keySent: true, id: (index) => sessionRequestId(session, first + index) };
+    }
+  }
+}
+
+/**
+ * A client that comes back with an issued key did not get the reply, and may not get the next one either: the
+ * answers are kept. The session must know this now, because an acknowledgement must not overtake the request.
+ */
+function keepAnswers(session: Session, first: number, count: number): void {
+  for (let i = 0; i < count; i++) session.keepAnswer(first + i);
+}

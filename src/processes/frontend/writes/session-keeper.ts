@@ -1,0 +1,75 @@
+/**
+ * Keeps a session with the market open: opens it, acknowledges delivered answers, and opens a new one when
+ * the market has forgotten it or too many of its sequences are open. The old session is not acknowledged any
+ * more, because its clients may still come back.
+ */
+
+import { encodeCommand } from "../../../app/schema.ts";
+import type { SessionId } from "../../../lib/units.ts";
+import { tryReadReply } from "../backends/decoding.ts";
+import type { Replicas } from "../backends/replicas.ts";
+import { Session } from "./session.ts";
+
+/** The part of `Replicas` that this class needs. */
+type Submitter = Pick<Replicas, "leader" | "submit">;
+
+export class SessionKeeper {
+  readonly #replicas: Submitter;
+  readonly #opened: (session: SessionId) => void;
+  #session: Session | undefined;
+  #opening = false;
+  #acknowledging = false;
+
+  /** `opened` is called for every new session. */
+  constructor(replicas: Submitter, opened: (session: SessionId) => void) {
+    this.#replicas = replicas;
+    this.#opened = opened;
+  }
+
+  /** Undefined until the first session is open, and between a lost session and the next one. */
+  get session(): Session | undefined {
+    return this.#session;
+  }
+
+  /** The market no longer knows this session. */
+  forget(id: SessionId): void {
+    if (this.#session?.id === id) this.#session = undefined;
+  }
+
+  /** Opens a session, or sends an acknowledgement if one is due. */
+  tick(nowMs: number): void {
+    if (this.#session === undefined || this.#session.isExhausted) this.#open(nowMs);
+    else this.#acknowledge(nowMs, this.#session, false);
+  }
+
+  /**
+   * Sends the last acknowledgement before the process ends. Returns true when nothing is left to acknowledge.
+   */
+  finish(nowMs: number): boolean {
+    if (this.#session?.hasUnacknowledged === true) this.#acknowledge(nowMs, this.#session, true);
+    return !this.#acknowledging && this.#session?.hasUnacknowledged !== true;
+  }
+
+  #open(nowMs: number): void {
+    if (this.#opening || this.#replicas.leader === undefined) return;
+    this.#opening = true;
+    this.#replicas.submit(nowMs, encodeCommand({ kind: "open-session" }), ({ outcome }, settledMs) => {
+      this.#opening = false;
+      const reply = outcome.kind === "reply" ? tryReadReply(outcome.reply) : undefined;
+      if (reply?.kind !== "session-opened") return;
+      this.#session = new Session(reply.session, settledMs);
+      this.#opened(reply.session);
+    });
+  }
+
+  #acknowledge(nowMs: number, session: Session, force: boolean): void {
+    if (this.#acknowledging) return;
+    const command = session.acknowledge(nowMs, force);
+    if (command === undefined) return;
+    this.#acknowledging = true;
+    this.#replicas.submit(nowMs, encodeCommand(command), ({ outcome }) => {
+      this.#acknowledging = false;
+      if (outcome.kind !== "reply") session.acknowledgementLost();
+    });
+  }
+}

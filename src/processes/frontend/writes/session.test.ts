@@ -1,0 +1,202 @@
+/** A session with the market, and its keeper. */
+import assert from "node:assert/strict";
+import { describe, test } from "node:test";
+import fc from "fast-check";
+import { sessionLimits } from "../../../api/http/exchange/limits.ts";
+import { decodeCommand, encodeCommand, encodeReply } from "../../../app/schema.ts";
+import { position, sessionId } from "../../../lib/units.ts";
+import { orderTimes } from "../../../protocol/request-deadlines.ts";
+import { Outbox } from "../backends/outbox.ts";
+import type { OnSettled } from "../backends/replicas.ts";
+import { Session } from "./session.ts";
+import { SessionKeeper } from "./session-keeper.ts";
+
+const id = sessionId(7);
+const { acknowledgeMs, acknowledgeEvery, refreshMs } = sessionLimits;
+
+/** A session that has allocated so many sequences. */
+function sessionWith(sequences: number): Session {
+  const session = new Session(id, 0);
+  session.allocate(sequences);
+  return session;
+}
+
+const numbers = (from: number, to: number) => Array.from({ length: to - from + 1 }, (_, i) => from + i);
+const acknowledge = (below: number, ...open: readonly number[]) => {
+  return { kind: "acknowledge", session: id, below, open };
+};
+
+describe("a session", () => {
+  test("acknowledges answers after a while, after many at once, and now and then even if there are none", () => {
+    const session = sessionWith(acknowledgeEvery + 2);
+    assert.equal(session.acknowledge(acknowledgeMs), undefined);
+    session.markDelivered(1);
+    assert.equal(session.acknowledge(acknowledgeMs - 1), undefined);
+    assert.deepEqual(session.acknowledge(acknowledgeMs), acknowledge(2));
+    assert.equal(session.acknowledge(acknowledgeMs * 2), undefined);
+    for (const sequence of numbers(2, acknowledgeEvery + 1)) session.markDelivered(sequence);
+    assert.deepEqual(session.acknowledge(acknowledgeMs + 1), acknowledge(acknowledgeEvery + 2));
+    assert.ok(session.acknowledge(acknowledgeMs + 1 + refreshMs));
+  });
+
+  test("keeps answers whose client was told that the outcome is unknown, or comes back before the acknowledgement", () => {
+    const session = sessionWith(3);
+    session.keepAnswer(1);
+    for (const sequence of [2, 3]) session.markDelivered(sequence);
+    session.keepAnswer(2);
+    for (let i = 0; i < 2; i++) {
+      assert.deepEqual(session.acknowledge(0, true), acknowledge(4, 1, 2));
+      session.keepAnswer(1);
+      // It was acknowledged as finished, so it is too late.
+      session.keepAnswer(3);
+    }
+  });
+
+  test("is exhausted by too many open sequences, and then acknowledges nothing; before that, what it says can be decoded", () => {
+    for (const wereAnswered of [false, true]) {
+      const session = sessionWith(sessionLimits.open);
+      const sequences = numbers(1, sessionLimits.open);
+      if (wereAnswered) for (const sequence of sequences) session.markDelivered(sequence);
+      for (const sequence of sequences.slice(1)) session.keepAnswer(sequence);
+      assert.equal(session.isExhausted, false);
+      if (!wereAnswered) session.markDelivered(1);
+      const command = session.acknowledge(0, true) ?? assert.fail("no acknowledgement");
+      assert.equal(command.open.length, sessionLimits.open - 1);
+      assert.deepEqual(decodeCommand(encodeCommand(command)), command);
+      session.keepAnswer(session.allocate());
+      assert.equal(session.isExhausted, true);
+      assert.equal(session.acknowledge(refreshMs, true), undefined);
+      assert.equal(session.hasUnacknowledged, false);
+    }
+  });
+
+  test("soon repeats a lost acknowledgement, even an empty one", () => {
+    const session = sessionWith(1);
+    session.markDelivered(1);
+    const laterMs = 2 * acknowledgeMs + refreshMs;
+    assert.deepEqual(session.acknowledge(acknowledgeMs), acknowledge(2));
+    session.acknowledgementLost();
+    assert.deepEqual(session.acknowledge(2 * acknowledgeMs), acknowledge(2));
+    assert.deepEqual(session.acknowledge(laterMs), acknowledge(2), "it says nothing new");
+    session.acknowledgementLost();
+    assert.deepEqual(session.acknowledge(laterMs + acknowledgeMs), acknowledge(2));
+  });
+
+  test("acknowledges, in any order of answers and retries, what was delivered before the first gap and not asked for since", () => {
+    const ends = fc.array(fc.tuple(fc.integer({ min: 1, max: 31 }), fc.boolean()), { maxLength: 60 });
+    fc.assert(
+      fc.property(ends, (course) => {
+        const session = sessionWith(31);
+        const open = new Map<number, boolean>();
+        let below = 1;
+        for (const [sequence, isKept] of course) {
+          if (isKept) {
+            session.keepAnswer(sequence);
+            if (sequence >= below) open.set(sequence, true);
+          } else {
+            session.markDelivered(sequence);
+            if (!open.has(sequence)) open.set(sequence, false);
+          }
+          while (open.has(below)) below++;
+          const expected = numbers(1, below - 1).filter((one) => open.get(one));
+          assert.deepEqual(session.acknowledge(0, true), acknowledge(below, ...expected));
+        }
+      }),
+    );
+  });
+});
+
+/** A session keeper with an outbox whose leader answers when the test says so. */
+class World {
+  readonly #outbox = new Outbox<OnSettled>(0);
+  /** The kinds of the commands that were sent to the leader. */
+  sent: string[] = [];
+  readonly opened: number[] = [];
+  readonly keeper: SessionKeeper;
+  #correlationId = 0;
+
+  constructor() {
+    this.#outbox.leaderChanged(0, { link: 1, term: 1 });
+    const address = { id: 1, name: "order-1", host: "127.0.0.1", port: 1 };
+    const replicas = {
+      leader: { link: 1, replica: 1, term: 1, address },
+      submit: (nowMs: number, command: Uint8Array, settled: OnSettled) => {
+        this.sent.push(decodeCommand(command).kind);
+        this.#correlationId = this.#outbox.submit(nowMs, command, settled).correlationId;
+      },
+    };
+    this.keeper = new SessionKeeper(replicas, (session) => this.opened.push(session));
+  }
+
+  get session(): Session {
+    return this.keeper.session ?? assert.fail("no session");
+  }
+
+  /** The leader's answer to the latest command. */
+  reply(nowMs: number, reply: Uint8Array): void {
+    this.#outbox.flush(nowMs, () => true);
+    const settlement = this.#outbox.result(nowMs, 1, {
+      kind: "reply",
+      correlationId: this.#correlationId,
+      reply,
+    });
+    settlement?.pending.request(settlement, nowMs);
+  }
+
+  /** The leader is silent for so long that everything in flight fails. */
+  silence(nowMs: number): void {
+    this.#outbox.flush(nowMs, () => true);
+    for (const settlement of this.#outbox.tick(nowMs)) settlement.pending.request(settlement, nowMs);
+  }
+
+  open(nowMs: number): void {
+    this.keeper.tick(nowMs);
+    const session = sessionId(this.opened.length + 1);
+    this.reply(nowMs, encodeReply({ kind: "session-opened", position: position(session), session }));
+    this.sent = [];
+  }
+}
+
+describe("a session's keeper", () => {
+  test("opens another session instead of acknowledging an exhausted one, and sends nothing until it has it", () => {
+    const world = new World();
+    world.open(0);
+    const first = world.session.allocate(sessionLimits.open);
+    for (let i = 0; i < sessionLimits.open; i++) world.session.keepAnswer(first + i);
+    let nowMs: number = acknowledgeMs;
+    for (let outage = 0; outage < 3; outage++) {
+      world.keeper.tick(nowMs);
+      nowMs += orderTimes.deadlineMs;
+      world.silence(nowMs);
+    }
+    assert.equal(world.keeper.finish(nowMs), true);
+    assert.deepEqual(world.sent, ["open-session", "open-session", "open-session"]);
+    world.open(nowMs);
+    assert.deepEqual(world.opened, [1, 2]);
+    world.session.markDelivered(world.session.allocate());
+    world.keeper.tick(nowMs + acknowledgeMs);
+    assert.deepEqual(world.sent, ["acknowledge"]);
+  });
+
+  test("repeats a lost acknowledgement, even if nothing else happens", () => {
+    const world = new World();
+    world.open(0);
+    world.session.markDelivered(world.session.allocate());
+    world.keeper.tick(acknowledgeMs);
+    const nowMs = acknowledgeMs + orderTimes.deadlineMs;
+    world.silence(nowMs);
+    world.keeper.tick(nowMs);
+    world.reply(nowMs, encodeReply({ kind: "done", position: position(9) }));
+    world.keeper.tick(nowMs + acknowledgeMs);
+    assert.deepEqual(world.sent, ["acknowledge", "acknowledge"]);
+  });
+
+  test("ignores a damaged reply, and opens a session with another command", () => {
+    const world = new World();
+    world.keeper.tick(0);
+    world.reply(0, new Uint8Array([255]));
+    assert.equal(world.keeper.session, undefined);
+    world.open(0);
+    assert.deepEqual(world.opened, [1]);
+  });
+});

@@ -1,0 +1,102 @@
+/**
+ * A front-end's session with the market. It allocates sequences, and knows which of them are finished, so
+ * that the market may forget their answers.
+ *
+ * A sequence is *finished* when its answer was delivered. It stays *open* if its client was told "outcome
+ * unknown" or came back with the key: that client may miss the next reply too, and nothing tells us that a
+ * reply arrived.
+ */
+
+import { sessionLimits } from "../../../api/http/exchange/limits.ts";
+import type { CommandOf } from "../../../app/schema.ts";
+import type { SessionId } from "../../../lib/units.ts";
+
+export class Session {
+  readonly id: SessionId;
+  #next = 1;
+  /** Every sequence below it is finished or open. */
+  #below = 1;
+  /** Finished or open, at or above `#below`. */
+  readonly #ended = new Set<number>();
+  readonly #open = new Set<number>();
+  /** The limit in the last acknowledgement. Below it, the market keeps only what was open then. */
+  #acknowledgedBelow = 1;
+  #endedSinceLast = 0;
+  #acknowledgedMs: number;
+
+  constructor(id: SessionId, nowMs: number) {
+    this.id = id;
+    this.#acknowledgedMs = nowMs;
+  }
+
+  /** Allocates `count` sequences and returns the first. */
+  allocate(count = 1): number {
+    const first = this.#next;
+    this.#next += count;
+    return first;
+  }
+
+  /** Whether so many sequences are open that a new session must replace this one. */
+  get isExhausted(): boolean {
+    return this.#open.size >= sessionLimits.open;
+  }
+
+  /** The answer of this sequence was delivered, or its request was certainly not executed. */
+  markDelivered(sequence: number): void {
+    if (!this.#open.has(sequence)) this.#end(sequence);
+  }
+
+  /**
+   * Keeps the answer, because the client was told that the outcome is unknown, or came back with the key. Has
+   * no effect if the market was already told that the sequence is finished.
+   */
+  keepAnswer(sequence: number): void {
+    if (sequence >= this.#next || sequence < this.#acknowledgedBelow || this.#open.has(sequence)) return;
+    this.#open.add(sequence);
+    this.#end(sequence);
+  }
+
+  #end(sequence: number): void {
+    if (sequence < this.#below || sequence >= this.#next) return;
+    this.#endedSinceLast++;
+    if (sequence !== this.#below) {
+      this.#ended.add(sequence);
+      return;
+    }
+    this.#below++;
+    while (this.#ended.size > 0 && this.#ended.delete(this.#below)) this.#below++;
+  }
+
+  /** Whether there are finished sequences that the market has not been told about, and still can be. */
+  get hasUnacknowledged(): boolean {
+    return this.#endedSinceLast > 0 && !this.isExhausted;
+  }
+
+  /**
+   * The acknowledgement to be submitted now, if one is due. An exhausted session gives none, so none lists
+   * more than `sessionLimits.open` sequences.
+   */
+  acknowledge(nowMs: number, force = false): CommandOf<"acknowledge"> | undefined {
+    if (this.isExhausted) return undefined;
+    const waitedMs = nowMs - this.#acknowledgedMs;
+    const due =
+      force ||
+      this.#endedSinceLast >= sessionLimits.acknowledgeEvery ||
+      (this.#endedSinceLast > 0 && waitedMs >= sessionLimits.acknowledgeMs) ||
+      waitedMs >= sessionLimits.refreshMs;
+    if (!due) return undefined;
+    this.#endedSinceLast = 0;
+    this.#acknowledgedMs = nowMs;
+    const below = this.#below;
+    this.#acknowledgedBelow = below;
+    const open = [...this.#open].filter((sequence) => sequence < below).sort((a, b) => a - b);
+    return { kind: "acknowledge", session: this.id, below, open };
+  }
+
+  /**
+   * The last acknowledgement may not have reached the market. Another one, which includes it, is due soon.
+   */
+  acknowledgementLost(): void {
+    this.#endedSinceLast++;
+  }
+}

@@ -1,0 +1,85 @@
+/** The steps that all changes share: read the body, submit a command, answer with the result. */
+
+import {
+  type Exchange,
+  type HttpExchange,
+  respond,
+  respondProblem,
+  runStep,
+  serverTiming,
+  type WholeExchange,
+} from "../../../api/http/exchange/http-exchange.ts";
+import { readJson } from "../../../api/http/exchange/json-body.ts";
+import type { ChangeCounts } from "../../../api/http/exchange/metrics.ts";
+import { type IdentifiedCommand, schema } from "../../../app/schema.ts";
+import type { OnSettled } from "../backends/replicas.ts";
+import type { ChangeContext } from "./change-context.ts";
+import {
+  type ChangeResult,
+  changeHeaders,
+  countResult,
+  determineResult,
+  encode,
+  orderNumberOf,
+  rejectChange,
+  renderResult,
+  settleSequences,
+} from "./change-result.ts";
+import { identifyRequest, type RequestIdentity, whenKeysReadable } from "./request-identity.ts";
+
+export type CreateCommand = (identity: RequestIdentity) => IdentifiedCommand;
+
+/** Reads a change's body, and waits until the request's idempotency key can be interpreted. */
+export function readChangeBody(
+  context: ChangeContext,
+  exchange: HttpExchange | WholeExchange,
+  read: (body: unknown) => void,
+  empty?: unknown,
+): void {
+  const handle = (body: unknown): void =>
+    whenKeysReadable(context, exchange, () => runStep(exchange, () => read(body)));
+  readJson(exchange, handle, { empty });
+}
+
+export function submitChange(
+  context: ChangeContext,
+  exchange: Exchange,
+  counts: ChangeCounts,
+  createCommand: CreateCommand,
+  delayMs = 0,
+): void {
+  const nowMs = context.now();
+  const identity = identifyRequest(context, exchange, nowMs, "single");
+  if ("status" in identity) return rejectChange(context, exchange, identity, counts, 1);
+  context.changeMonitor.submitted(nowMs);
+  const settled: OnSettled = (settlement, settledMs) => {
+    context.changeMonitor.answered(settledMs, settledMs - nowMs);
+    const answer = (result: ChangeResult): void => {
+      countResult(counts, result);
+      answerChange(context, exchange, identity, result, settledMs - nowMs);
+    };
+    const conclude = (): void =>
+      runStep(exchange, () => determineResult(context, settlement, identity, answer));
+    if (delayMs === 0) conclude();
+    else setTimeout(conclude, delayMs);
+  };
+  const command = createCommand(identity);
+  context.replicas.submit(nowMs, encode(command), settled, schema.kindOf(command).claims?.(command));
+}
+
+export function answerChange(
+  context: ChangeContext,
+  exchange: Exchange,
+  identity: RequestIdentity,
+  result: ChangeResult,
+  orderMs: number,
+): void {
+  const status = result.kind === "problem" ? result.problem.status : 200;
+  const headers = changeHeaders(identity, status, result.position, result.replayed);
+  headers.push("server-timing", serverTiming(context.now(), exchange.startedMs, { orderMs: orderMs }));
+  if (exchange.logged !== undefined) exchange.logged.order ??= orderNumberOf(result);
+  if (result.kind === "problem") respondProblem(exchange, result.problem, headers);
+  else runStep(exchange, () => respond(exchange, 200, renderResult(context, result), headers));
+  // Only now: after a 500 the market must still know the answer.
+  settleSequences(identity, status, [result]);
+}

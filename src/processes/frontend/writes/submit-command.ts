@@ -1,0 +1,14 @@
+/** Submits commands that a front-end makes itself, and not for one request of a client. */
+import type { Command, Reply } from "../../../app/schema.ts";
+import { tryReadReply } from "../backends/decoding.ts";
+import type { ChangeContext } from "./change-context.ts";
+import { encode } from "./change-result.ts";
+
+/** The market's reply; `undefined` if none came in time. */
+export function submitCommand(context: ChangeContext, command: Command): Promise<Reply | undefined> {
+  return new Promise((resolve) => {
+    context.replicas.submit(context.now(), encode(command), ({ outcome }) =>
+      resolve(outcome.kind === "reply" ? tryReadReply(outcome.reply) : undefined),
+    );
+  });
+}

@@ -1,0 +1,91 @@
+/**
+ * Reads a replica's log with the outcome of each command. The log does not store outcomes, so the commands are
+ * replayed from the first entry through an empty market in memory. If the log was compacted, its beginning is
+ * missing, and only the commands are known. To save memory the replay keeps only the rows that later commands read, so
+ * the log is read twice.
+ */
+
+import { join } from "node:path";
+import type { Command, Reply } from "../../app/schema.ts";
+import { apply, decodeBatch, emptyMarket, schema } from "../../app/schema.ts";
+import type { Batch } from "../../market/core/apply.ts";
+import type { Market } from "../../market/state/market.ts";
+import { NeededRows, StoredRowCache } from "../../market/state/stored-rows.ts";
+import { decodeMembership, type Membership } from "../../replication/raft/membership.ts";
+import type { Entry } from "../../replication/raft/message.ts";
+import { readLog } from "../../replication/wal/log-reader.ts";
+import type { ReplicaFiles } from "./replica-files.ts";
+
+export interface ReplayedEntry {
+  readonly index: number;
+  readonly term: number;
+  /** Whether the replica knows it to be committed. */
+  readonly committed: boolean;
+  /** The new members of the group, if the entry changes them. */
+  readonly members: Membership | undefined;
+  /** `null`: an entry without commands, which a new leader appends or which changes the members. */
+  readonly batch: Batch<Command> | null;
+  /** `undefined`: the outcomes are not known. */
+  readonly replies: readonly Reply[] | undefined;
+}
+
+/** Applies entries to a market in memory and keeps the rows that later entries need. */
+class Replay {
+  readonly #market: Market = emptyMarket();
+  readonly #known: StoredRowCache;
+  /** The last entry that can be applied: the rows that later entries read were not collected. */
+  readonly through: number;
+
+  /** `needed`: by the entries up to `through`. */
+  constructor(needed: NeededRows, through: number) {
+    this.#known = new StoredRowCache(schema, needed);
+    this.through = through;
+  }
+
+  /** Call this for every entry in order, beginning with the first. */
+  apply(batch: Batch<Command>): readonly Reply[] {
+    const { replies, rows } = apply(this.#market, batch, this.#known);
+    this.#known.remember(rows);
+    return replies;
+  }
+}
+
+/** `null`: an entry without commands. */
+function batchOf({ kind, payload }: Entry): Batch<Command> | null {
+  return payload.length === 0 || kind === "membership" ? null : decodeBatch(payload);
+}
+
+async function prepareReplay(log: string, identity: ReplicaFiles["identity"]): Promise<Replay> {
+  const needed = new NeededRows();
+  let through = 0;
+  await readLog(log, identity, (entry) => {
+    for (const command of batchOf(entry)?.commands ?? []) needed.add(schema.kindOf(command).loads(command));
+    through = entry.index;
+    return true;
+  });
+  return new Replay(needed, through);
+}
+
+/**
+ * Call `each` with every entry of the log in order, until it returns false. Only entries up to `through`, which are
+ * committed, have outcomes: a leader may still replace the others.
+ */
+export async function replayLog(
+  { directory, identity }: ReplicaFiles,
+  through: number,
+  each: (entry: ReplayedEntry) => boolean,
+): Promise<void> {
+  const log = join(directory, "log");
+  let replay: Replay | undefined = await prepareReplay(log, identity);
+  let first: number | undefined;
+  await readLog(log, identity, (entry) => {
+    const { index, term, kind, payload } = entry;
+    const members = kind === "membership" ? decodeMembership(payload) : undefined;
+    const batch = batchOf(entry);
+    first ??= index;
+    if (first > 1 || index > (replay?.through ?? 0)) replay = undefined;
+    const committed = index <= through;
+    const replies = committed && batch !== null ? replay?.apply(batch) : undefined;
+    return each({ index, term, committed, members, batch, replies });
+  });
+}

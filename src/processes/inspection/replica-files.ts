@@ -1,0 +1,101 @@
+/** Finds the files of an order replica, for subcommands that read them while the replica runs or is down. */
+
+import { join, resolve } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { CommandFailure, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
+import { type ReplicaId, replicaId } from "../../lib/units.ts";
+import { poll } from "../../lib/waiting.ts";
+import type { ClusterStatus } from "../../protocol/process.ts";
+import { openReadOnlyView, type ReadOnlyView } from "../../storage/sqlite/read-only-view.ts";
+import { askStatus, NotRunning } from "../supervisor/control/control-client.ts";
+import { replicasOf } from "../supervisor/data-directory/cluster-file.ts";
+import { orderName, readClusterFile } from "../supervisor/data-directory/data-directory.ts";
+
+export interface ReplicaFiles {
+  readonly directory: string;
+  readonly identity: { readonly cluster: string; readonly replica: ReplicaId };
+}
+
+/** An election or a leadership transfer takes less than this. */
+const leaderWithinMs = 2_000;
+/**
+ * How long the database may lag behind a running replica: normally a fraction of a second, longer if its disk is full
+ * or slow.
+ */
+const databaseLagMs = 10_000;
+const pollMs = 50;
+
+const failure = (message: string, ...advice: string[]): CommandFailure =>
+  new CommandFailure(exitCodes.failure, message, advice);
+
+/** The name of a replica. `leader` stands for the current leader; during an election this waits for the next one. */
+export async function replicaNamed(data: string, given: string): Promise<string> {
+  if (given !== "leader") return given;
+  const times = { withinMs: leaderWithinMs, everyMs: pollMs };
+  const leader = await poll(times, async () => (await askStatus(data)).leader ?? undefined);
+  if (leader !== undefined) return leader;
+  throw failure("There is no leader at the moment. Try again, or name a replica.");
+}
+
+/** The files of the replica with this name. Throws `NotRunning` or `CommandFailure` if there are none. */
+export function filesOf(data: string, name: string): ReplicaFiles {
+  const directory = resolve(data);
+  const parsed = readClusterFile(directory);
+  if (parsed === undefined) throw new NotRunning(`There is no Bazaar data directory at ${directory}.`);
+  if (parsed.kind === "invalid")
+    throw failure(`${directory}/cluster.json is invalid; \`up\` shows the problems.`);
+  const { cluster, engine } = parsed.file;
+  if (engine === "course")
+    throw usageFailure(
+      `--log course keeps its log as plain text: read ${join(directory, name, "orders.log")}.`,
+    );
+  const replicas = replicasOf(parsed.file);
+  const replica = replicas.find(({ id }) => orderName(id) === name);
+  if (replica === undefined) {
+    const names = replicas.map(({ id }) => orderName(id)).join(", ");
+    throw usageFailure(`${name} is not an order replica in this data directory; it has ${names}.`);
+  }
+  return { directory: join(directory, name), identity: { cluster, replica: replicaId(replica.id) } };
+}
+
+/** The status of the replica; `undefined` if it or the supervisor does not run. */
+export async function runningReplica(
+  data: string,
+  name: string,
+): Promise<ClusterStatus["processes"][number] | undefined> {
+  try {
+    const row = (await askStatus(data)).processes.find((process) => process.name === name);
+    return row?.up === true ? row : undefined;
+  } catch (error) {
+    if (error instanceof NotRunning) return undefined;
+    throw error;
+  }
+}
+
+/**
+ * The replica's database once it includes position `through`; unset: all that the replica has applied. Waits for that
+ * only if the replica runs.
+ */
+export async function databaseThrough(data: string, name: string, through?: number): Promise<ReadOnlyView> {
+  const { directory } = filesOf(data, name);
+  const running = await runningReplica(data, name);
+  const requested = through ?? running?.position ?? 0;
+  const until = performance.now() + (running === undefined ? 0 : databaseLagMs);
+  for (;;) {
+    const view = openReadOnlyView(directory);
+    if (view === undefined) throw failure(`${name} has no orders: its database is empty.`);
+    if (!view.copying && view.position >= requested) return view;
+    view.close();
+    if (view.copying)
+      throw failure(`${name} is still copying the state of another replica.`, "Export another replica.");
+    if (performance.now() >= until) {
+      throw failure(
+        `The database of ${name} ends at position ${view.position}, before ${requested}.`,
+        running === undefined
+          ? "Export another replica, or leave --through out."
+          : "The market may not have reached that position yet. Leave --through out for the newest one.",
+      );
+    }
+    await sleep(pollMs);
+  }
+}

@@ -1,0 +1,95 @@
+import assert from "node:assert/strict";
+import { Socket } from "node:net";
+import { type TestContext, test } from "node:test";
+import { ByteReader, ByteWriter, DecodeError } from "../../lib/bytes.ts";
+import { Connection } from "../../lib/net/connection.ts";
+import { type Hello, helloFrame } from "../../protocol/hello.ts";
+import { readRequests } from "../../protocol/reads/read-request.ts";
+import { serviceFrames } from "../../protocol/service.ts";
+import { type Accept, acceptorFor } from "./acceptor.ts";
+import type { Replica } from "./replica.ts";
+
+const cluster = "c";
+
+/** A fake replica that records the acceptor's calls. */
+function replicaWithCalls() {
+  const calls: string[] = [];
+  const note = (name: string) => (): void => {
+    calls.push(name);
+  };
+  const replica = {
+    join: note("join"),
+    leave: note("leave"),
+    submit: note("submit"),
+    read: note("read"),
+    serves: () => true,
+    leases: { request: note("request"), acknowledge: note("acknowledge"), end: note("end") },
+    pace: { hurry: note("hurry") },
+    feed: { follow: note("follow"), leave: note("stop following") },
+  } as unknown as Replica;
+  return { replica, calls };
+}
+
+/**
+ * A connection after a hello in this role. Its frames have bodies of these numbers, and the resulting calls are
+ * recorded.
+ */
+function acceptAfterHello(t: TestContext, role: Hello["role"]) {
+  const { replica, calls } = replicaWithCalls();
+  const accept =
+    (name: string): Accept =>
+    (hello) => {
+      calls.push(`${name} ${hello.name}`);
+      return { frame: (kind) => calls.push(`${name} ${kind}`), closed: () => calls.push(`${name} left`) };
+    };
+  const socket = new Socket();
+  t.after(() => socket.destroy());
+  const connection = new Connection(socket, { frame: () => {}, closed: () => {} });
+  const acceptor = acceptorFor(connection, {
+    cluster,
+    replica,
+    acceptPeer: accept("peer"),
+    acceptCopier: accept("copier"),
+  });
+  t.after(() => acceptor.closed());
+  const body = new ByteWriter(64);
+  helloFrame.write(body, { cluster, role, name: "x", id: 2, incarnation: 1 });
+  acceptor.frame(helloFrame.kind, new ByteReader(body.finish()));
+  const frame = ({ kind }: { readonly kind: number }, ...bytes: number[]): void =>
+    acceptor.frame(kind, new ByteReader(new Uint8Array(bytes)));
+  return { calls, frame, acceptor };
+}
+
+test("connections of other replicas and copiers are passed on with their frames", (t) => {
+  for (const role of ["order", "copier"] as const) {
+    const { calls, frame, acceptor } = acceptAfterHello(t, role);
+    const name = role === "order" ? "peer" : role;
+    frame({ kind: 33 });
+    acceptor.closed();
+    assert.deepEqual(calls, [`${name} x`, `${name} 33`, `${name} left`]);
+  }
+});
+
+test("a front-end can submit, read and manage its lease, and nothing else", (t) => {
+  const { calls, frame, acceptor } = acceptAfterHello(t, "frontend");
+  frame(serviceFrames.submissions);
+  frame(readRequests);
+  frame(serviceFrames.leaseRequest, 1, 0);
+  frame(serviceFrames.acknowledgement, 1, 7);
+  frame(serviceFrames.leaseEnd, 1);
+  assert.throws(() => frame(serviceFrames.follow), DecodeError);
+  assert.throws(() => frame(serviceFrames.leaseRequest), DecodeError);
+  acceptor.closed();
+  assert.deepEqual(calls, ["join", "submit", "read", "request", "acknowledge", "end", "leave"]);
+});
+
+test("a catalog can send one follow request, then what it waits for, and nothing else", (t) => {
+  const { calls, frame, acceptor } = acceptAfterHello(t, "catalog");
+  assert.throws(() => frame(readRequests), DecodeError);
+  assert.throws(() => frame(serviceFrames.awaited, 9), DecodeError);
+  frame(serviceFrames.follow);
+  assert.throws(() => frame(serviceFrames.follow), DecodeError);
+  frame(serviceFrames.awaited, 9);
+  acceptor.closed();
+  assert.deepEqual(calls, ["follow", "hurry", "stop following"]);
+});

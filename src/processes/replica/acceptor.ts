@@ -1,0 +1,105 @@
+/**
+ * Accepts connections to an order replica. The hello tells whether the peer is a replica, a front-end, a catalog or a
+ * copier.
+ */
+
+import { unreachable } from "../../lib/assert.ts";
+import { type ByteReader, DecodeError } from "../../lib/bytes.ts";
+import type { Connection } from "../../lib/net/connection.ts";
+import type { Acceptor } from "../../lib/net/listener.ts";
+import type { Hello } from "../../protocol/hello.ts";
+import { acceptAfterHello } from "../../protocol/reads/handshake.ts";
+import { readRequests } from "../../protocol/reads/read-request.ts";
+import { serviceFrames } from "../../protocol/service.ts";
+import { CatalogLink } from "./catalog-link.ts";
+import { FrontendLink } from "./frontend-link.ts";
+import type { Replica } from "./replica.ts";
+
+/** Takes over a connection after its hello. */
+export type Accept = (hello: Hello, connection: Connection) => Acceptor;
+
+export interface AcceptorOptions {
+  readonly cluster: string;
+  readonly replica: Replica;
+  /** For another member of the replica's Raft group. */
+  readonly acceptPeer: Accept;
+  /** For a process that copies this replica's state. */
+  readonly acceptCopier: Accept;
+}
+
+export function acceptorFor(connection: Connection, options: AcceptorOptions): Acceptor {
+  const { cluster, replica, acceptPeer, acceptCopier } = options;
+  return acceptAfterHello(connection, cluster, (hello) => {
+    switch (hello.role) {
+      case "order":
+        return acceptPeer(hello, connection);
+      case "copier":
+        return acceptCopier(hello, connection);
+      case "frontend":
+        return frontendAcceptor(hello, connection, replica);
+      case "catalog":
+        return catalogAcceptor(connection, replica);
+      default:
+        return unreachable(hello.role);
+    }
+  });
+}
+
+function frontendAcceptor(hello: Hello, connection: Connection, replica: Replica): Acceptor {
+  const link = new FrontendLink(hello.name, connection);
+  link.knownRules = Math.max(1, hello.id);
+  replica.join(link);
+  return {
+    frame: (kind, body) => frontendFrame(replica, link, kind, body),
+    closed: () => replica.leave(link),
+  };
+}
+
+function frontendFrame(replica: Replica, link: FrontendLink, kind: number, body: ByteReader): void {
+  switch (kind) {
+    case serviceFrames.submissions.kind:
+      return replica.submit(link, serviceFrames.submissions.read(body));
+    case readRequests.kind:
+      return replica.read(link, readRequests.read(body));
+    case serviceFrames.leaseRequest.kind:
+      return replica.serves(link)
+        ? replica.leases.request(link, serviceFrames.leaseRequest.read(body))
+        : undefined;
+    case serviceFrames.acknowledgement.kind:
+      return replica.leases.acknowledge(link, serviceFrames.acknowledgement.read(body));
+    case serviceFrames.claim.kind:
+      return replica.leases.claim(link, serviceFrames.claim.read(body));
+    case serviceFrames.leaseEnd.kind:
+      return replica.leases.end(link, serviceFrames.leaseEnd.read(body));
+    case serviceFrames.knownRules.kind:
+      link.knownRules = serviceFrames.knownRules.read(body);
+      return;
+    default:
+      throw new DecodeError(`a front-end sent a frame of kind ${kind}`);
+  }
+}
+
+function catalogAcceptor(connection: Connection, replica: Replica): Acceptor {
+  const link = new CatalogLink(connection);
+  let follows = false;
+  return {
+    frame: (kind, body) => {
+      if (kind === serviceFrames.awaited.kind && follows) {
+        link.waitFor(serviceFrames.awaited.read(body).position);
+        replica.pace.hurry();
+        return;
+      }
+      if (kind !== serviceFrames.follow.kind) throw new DecodeError(`a catalog sent a frame of kind ${kind}`);
+      if (follows) throw new DecodeError("a catalog sent a second follow request");
+      follows = true;
+      const { knownRules = 1, canReportAwaited } = serviceFrames.follow.read(body);
+      link.knownRules = knownRules;
+      if (canReportAwaited === true) link.askForAwaited();
+      replica.feed.follow(link);
+    },
+    closed: () => {
+      link.closed();
+      replica.feed.leave(link);
+    },
+  };
+}

@@ -1,0 +1,223 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import fc from "fast-check";
+import { someCommand } from "../../../lab/features/commands.test-support.ts";
+import {
+  acknowledgement,
+  changedItems,
+  goods,
+  inSession,
+  named,
+  openShop,
+  order,
+  tick,
+} from "../../app/fixture.test-support.ts";
+import type { Command } from "../../app/schema.ts";
+import { latestRules } from "../../app/schema.ts";
+import { OperatingFailure } from "../../lib/failure.ts";
+import { itemId, logIndex, orderNumber, term } from "../../lib/units.ts";
+import type { WriteSet } from "../../market/core/write-set.ts";
+import { allItems } from "../../market/state/market.ts";
+import { partsOf } from "../../market/tables/order-line.ts";
+import type { ItemRow } from "../../market/tables/rows.ts";
+import type { InvalidationScope } from "../../protocol/lease.ts";
+import { storeOf } from "../../storage/state-copy/copy.test-support.ts";
+import { invalidationOf, itemsToClaim, OrderItems, writeSetOf } from "./affected-items.ts";
+import { LeaderTerm } from "./leader-term.ts";
+
+const nothingAhead = {
+  ticks: 0,
+  additions: 0,
+  renames: 0,
+  orders: 0,
+  relinks: 0,
+  revised: [],
+  shortestTimer: Number.POSITIVE_INFINITY,
+};
+const unknown = (): undefined => undefined;
+const invalidationScope = (...given: Parameters<typeof writeSetOf<Command>>) =>
+  invalidationOf(writeSetOf(...given));
+const { market } = openShop();
+const addition: Command = {
+  kind: "add-item",
+  id: inSession(9),
+  item: { name: "New", priceMinor: 1, quantity: 1 },
+};
+
+/** Whether a cache that drops `scope` drops everything that these changed or new rows affect, lists included. */
+function covers(scope: InvalidationScope, rows: readonly ItemRow[], before: readonly ItemRow[]): boolean {
+  if (scope.kind === "all") return true;
+  return rows.every(({ id, topic }) => {
+    const earlier = before[id - 1];
+    const listed = scope.kind === "lists" || (earlier !== undefined && earlier.topic === topic);
+    return listed && (earlier === undefined || scope.items.includes(id));
+  });
+}
+
+test("every change of an entry is announced when it is appended, with the right position", () => {
+  const entries = fc.array(fc.array(someCommand, { minLength: 1, maxLength: 6 }), { maxLength: 25 });
+  const lags = fc.infiniteStream(fc.integer({ min: 0, max: 3 }));
+  fc.assert(
+    fc.property(entries, lags, (list, lag) => {
+      const shop = openShop();
+      const leaderTerm = new LeaderTerm(term(1), shop.market.position);
+      const appended: { commands: readonly Command[]; position: number; scope: InvalidationScope }[] = [];
+      let applied = 0;
+      const applyNext = (): void => {
+        const next = appended[applied++];
+        assert.ok(next);
+        const itemsBefore = allItems(shop.market);
+        const { rows } = shop.run(next.commands);
+        assert.equal(shop.market.position, next.position);
+        assert.ok(covers(next.scope, changedItems(rows), itemsBefore), JSON.stringify(next.scope));
+        leaderTerm.applied(logIndex(applied), shop.market.position, changedItems(rows));
+      };
+      for (const commands of list) {
+        const writeSet = writeSetOf(shop.market, commands, leaderTerm.unapplied, (command) =>
+          "order" in command && command.order < shop.orders.length
+            ? partsOf(shop.orders[command.order]?.lines ?? []).map(({ id }) => id)
+            : undefined,
+        );
+        leaderTerm.appended(logIndex(appended.length + 1), commands.length, writeSet);
+        appended.push({ commands, position: leaderTerm.position, scope: invalidationOf(writeSet) });
+        const behind: number = lag.next().value;
+        while (appended.length - applied > behind) applyNext();
+      }
+      while (applied < appended.length) applyNext();
+      assert.deepEqual(leaderTerm.unapplied, nothingAhead);
+    }),
+  );
+});
+
+test("orders affect each of their items once, by whatever name they refer to it", () => {
+  const commands = [
+    order(inSession(1), "buy", named("rope", 1), named("Lamp", 1)),
+    order(inSession(2), "sell", named("ROPE", 1)),
+    order(inSession(3), "buy", { item: { kind: "id", id: 1 as never }, quantity: 1 }),
+  ];
+  assert.deepEqual(invalidationScope(market, commands, nothingAhead, unknown), {
+    kind: "items",
+    items: [2, 1],
+  });
+});
+
+test("sessions, acknowledgements and orders of unknown items affect nothing", () => {
+  const commands: Command[] = [
+    { kind: "open-session" },
+    acknowledgement(3),
+    order(inSession(1), "buy", named("Unknown", 1)),
+  ];
+  assert.deepEqual(invalidationScope(market, commands, nothingAhead, unknown), { kind: "items", items: [] });
+});
+
+test("an unknown item may be one that is being added, by an earlier entry or by the same one", () => {
+  const buysNew = order(inSession(1), "buy", named("New", 1));
+  assert.deepEqual(invalidationScope(market, [buysNew], { ...nothingAhead, additions: 1 }, unknown), {
+    kind: "all",
+  });
+  assert.deepEqual(invalidationScope(market, [addition, buysNew], nothingAhead, unknown), { kind: "all" });
+  const known = order(inSession(1), "buy", named("Lamp", 1));
+  assert.deepEqual(invalidationScope(market, [addition, known], { ...nothingAhead, additions: 1 }, unknown), {
+    kind: "lists",
+    items: [1],
+  });
+});
+
+test("a tick affects everything if the restock rule runs at it, counting unapplied ticks", () => {
+  const every = goods.restock?.everyTicks;
+  assert.equal(every, 3);
+  const touches = [0, 1, 2, 3].map(
+    (ticks) => invalidationScope(market, [tick], { ...nothingAhead, ticks }, unknown).kind,
+  );
+  assert.deepEqual(touches, ["items", "items", "all", "items"]);
+  assert.equal(invalidationScope(market, [tick, tick, tick], nothingAhead, unknown).kind, "all");
+});
+
+test("a cancellation affects the order's items, or everything if the order is not known yet", () => {
+  const cancel: Command = { kind: "cancel", id: inSession(1), order: orderNumber(3) };
+  const itemsOf = (command: Command) => ("order" in command && command.order === 3 ? [itemId(2)] : undefined);
+  const unapplied = { ...nothingAhead, orders: 5 };
+  assert.deepEqual(invalidationScope(market, [cancel], unapplied, itemsOf), { kind: "items", items: [2] });
+  const other: Command = { ...cancel, order: orderNumber(4) };
+  assert.equal(invalidationScope(market, [cancel, other], unapplied, itemsOf).kind, "all");
+});
+
+test("a cancellation of an order that cannot exist yet affects nothing", () => {
+  const cancel: Command = { kind: "cancel", id: inSession(1), order: orderNumber(1) };
+  const place = order(inSession(2), "buy", named("Lamp", 1));
+  const one = { ...nothingAhead, orders: 1 };
+  assert.deepEqual(invalidationScope(market, [cancel], one, unknown), { kind: "items", items: [] });
+  assert.deepEqual(invalidationScope(market, [cancel, place], one, unknown), { kind: "items", items: [1] });
+  assert.equal(invalidationScope(market, [place, cancel], one, unknown).kind, "all");
+});
+
+test("a change affects its item, and every list if the item may move between topics", () => {
+  const item = { kind: "name", name: "rope" } as const;
+  const reprice: Command = { kind: "change-item", id: inSession(1), item, priceMinor: 3 };
+  assert.deepEqual(invalidationScope(market, [reprice], nothingAhead, unknown), {
+    kind: "items",
+    items: [2],
+  });
+  const move: Command = { ...reprice, topic: "Home" };
+  assert.deepEqual(invalidationScope(market, [move], nothingAhead, unknown), { kind: "lists", items: [2] });
+});
+
+test("bootstrapping a market affects everything", () => {
+  assert.equal(
+    invalidationScope(
+      market,
+      [{ kind: "found", rules: latestRules, definition: goods }],
+      nothingAhead,
+      unknown,
+    ).kind,
+    "all",
+  );
+});
+
+const cancelling = (number: number): Command => ({
+  kind: "cancel",
+  id: inSession(1),
+  order: orderNumber(number),
+});
+
+test("the items of an order to be cancelled are known after the store was asked", async () => {
+  const store = storeOf(5);
+  const [items, command] = [new OrderItems(store), cancelling(3)];
+  assert.equal(items.itemsOfOrder(command), undefined);
+  await items.load(command);
+  const state = await store.order(orderNumber(3));
+  assert.deepEqual(
+    items.itemsOfOrder(command),
+    state?.order.lines.map(({ id }) => id),
+  );
+  assert.equal(items.load(tick), undefined);
+});
+
+test("the items are unknown if the store does not have the order, or is overloaded", async () => {
+  const busy = {
+    ordersNumbered: () => Promise.reject(new OperatingFailure("unavailable", "too many reads wait")),
+  };
+  for (const store of [storeOf(5), busy]) {
+    const [items, command] = [new OrderItems(store), cancelling(1e6)];
+    await items.load(command);
+    assert.equal(items.itemsOfOrder(command), undefined);
+  }
+});
+
+test("claims cover an entry only if its items are certain, keep their names, and are used by no other", () => {
+  const shop = openShop().market;
+  const toClaim = (
+    ahead: Partial<typeof nothingAhead> = {},
+    change: Partial<Pick<WriteSet, "all" | "lists">> = {},
+  ) => {
+    const writeSet = Object.assign(writeSetOf(shop, [], { ...nothingAhead, ...ahead }, unknown), change);
+    writeSet.items.add(itemId(1));
+    return itemsToClaim(writeSet)?.map(({ id }) => id);
+  };
+  assert.deepEqual(toClaim(), [1]);
+  for (const pending of ["additions", "renames", "relinks"])
+    assert.equal(toClaim({ [pending]: 1 }), undefined);
+  for (const wider of ["all", "lists"]) assert.equal(toClaim({}, { [wider]: true }), undefined);
+  shop.users.set(itemId(1), 1);
+  assert.equal(toClaim(), undefined);
+});

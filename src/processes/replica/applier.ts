@@ -1,0 +1,218 @@
+/**
+ * Applies committed log entries to the market and writes the changed rows to the store, in log order. Nothing else
+ * changes the market. If the log no longer holds the next entry, the applier replaces the market with another
+ * replica's state and continues reading the log from there.
+ */
+
+import { setImmediate } from "node:timers/promises";
+import type { Command, Reply } from "../../app/schema.ts";
+import { apply, commandWork } from "../../app/schema.ts";
+import { assert } from "../../lib/assert.ts";
+import { OperatingFailure } from "../../lib/failure.ts";
+import { type LogIndex, logIndex, type Term } from "../../lib/units.ts";
+import type { ApplyResult, Batch } from "../../market/core/apply.ts";
+import { type Market, replaceMarket } from "../../market/state/market.ts";
+import type { StoredRowCache } from "../../market/state/stored-rows.ts";
+import type { ItemRow } from "../../market/tables/rows.ts";
+import { EventLoopTurn, workPerPart } from "../../market/values/work.ts";
+import { EntryError } from "../../protocol/crash.ts";
+import type { CommittedEntry, ReplicatedLog } from "../../replication/log/port.ts";
+import type { CopiedState } from "../../storage/state-copy/copy-state.ts";
+import { loadKnownRows, readBatch } from "../../storage/store/entry-input.ts";
+import type { Store } from "../../storage/store/port.ts";
+import type { AppliedProgress } from "./applied-progress.ts";
+import type { ApplyPace } from "./apply-pace.ts";
+import type { ProposedEntry } from "./proposals.ts";
+
+/**
+ * The log is compacted only after this many further entries became durable in the store: each compaction has a cost.
+ */
+const compactEntries = 64;
+
+/** The outcome of applying one entry. */
+export interface AppliedEntry {
+  readonly index: LogIndex;
+  readonly term: Term;
+  readonly commands: readonly Command[];
+  /**
+   * The replies to its commands (none for an entry of the log itself), and who waits for them if this replica
+   * proposed it.
+   */
+  readonly replies: readonly Reply[];
+  readonly proposed: ProposedEntry | undefined;
+  /** The items that it changed, in their new state. */
+  readonly items: readonly ItemRow[];
+}
+
+export interface ApplierHost {
+  readonly log: ReplicatedLog;
+  readonly store: Store;
+  readonly market: Market;
+  readonly applied: AppliedProgress;
+  readonly pace: ApplyPace;
+  /** See `ReplicaOptions`. */
+  readonly copying: boolean;
+  copyState(atLeast: LogIndex, signal: AbortSignal): Promise<CopiedState>;
+  /** Removes and returns the proposal with this token, if this replica made it and still waits for it. */
+  take(token: number): ProposedEntry | undefined;
+  /** Asked before each entry. After `true` the applier ends, and the market stays as it is. */
+  readonly stopsBefore?: ((index: LogIndex) => boolean) | undefined;
+  /** Called after each entry, with the market in the state after it. */
+  onEntry(entry: AppliedEntry): void;
+  /** Called when another replica's state, at least as new, has replaced the market. */
+  onCopied(): void;
+  /** How far the log may be compacted if the store has everything up to `flushed`. */
+  compactable(flushed: LogIndex): LogIndex;
+  /** Called when these entries are applied. */
+  onBatch(from: LogIndex, to: LogIndex): void;
+}
+
+interface Decoded {
+  readonly index: LogIndex;
+  readonly term: Term;
+  readonly batch: Batch<Command> | undefined;
+  readonly proposed: ProposedEntry | undefined;
+  readonly work: number;
+}
+
+const nothing: readonly never[] = [];
+
+export class Applier {
+  readonly #host: ApplierHost;
+  readonly #closing = new AbortController();
+  #copying = false;
+  /** The index up to which the log was last compacted. */
+  #compacted = logIndex(0);
+
+  constructor(host: ApplierHost) {
+    this.#host = host;
+  }
+
+  /** Resolves when the applier and its log are closed. A rejection is fatal: the market may be partly updated. */
+  async run(): Promise<void> {
+    const { log, applied, copying } = this.#host;
+    if (copying) await this.#copy(applied.index);
+    while (!this.#closed) {
+      await this.#applyCommitted();
+      if (this.#closed || log.behind === undefined) return;
+      await this.#copy(log.behind);
+    }
+  }
+
+  /** Whether another replica's state is being copied. No entry is applied meanwhile. */
+  get copying(): boolean {
+    return this.#copying;
+  }
+
+  /** Aborts a running copy. `run` resolves once the log is closed too. */
+  close(): void {
+    this.#closing.abort();
+    this.#host.pace.hurry();
+  }
+
+  get #closed(): boolean {
+    return this.#closing.signal.aborted;
+  }
+
+  async #copy(atLeast: LogIndex): Promise<void> {
+    const { log, market, applied, onCopied } = this.#host;
+    this.#copying = true;
+    const copied = await this.#fetchState(atLeast);
+    if (copied === undefined) return;
+    const { index, term, state } = copied;
+    assert(
+      index >= atLeast && state.counters.position >= market.position,
+      () =>
+        `copied the state at ${index}, which is older than ${atLeast} or the applied index ${applied.index}`,
+    );
+    replaceMarket(market, state);
+    // Any further entries applied here were the log's own. They change nothing, so the index need not go back.
+    applied.advance(index > applied.index ? index : applied.index, market.position);
+    onCopied();
+    await log.restore(index, term);
+    this.#copying = false;
+  }
+
+  /** Returns `undefined` if the applier is closing. The next start resumes an aborted copy. */
+  async #fetchState(atLeast: LogIndex): Promise<CopiedState | undefined> {
+    try {
+      const copied = await this.#host.copyState(atLeast, this.#closing.signal);
+      return this.#closed ? undefined : copied;
+    } catch (error) {
+      if (this.#closed) return undefined;
+      throw error;
+    }
+  }
+
+  async #applyCommitted(): Promise<void> {
+    const { log, store, applied, pace, onBatch, stopsBefore } = this.#host;
+    const decoding = new EventLoopTurn();
+    const applying = new EventLoopTurn();
+    for await (const entries of log.committed(applied.index)) {
+      // Yield between entries: a replica that catches up must still answer heartbeats, and a leader its followers.
+      const decoded: Decoded[] = [];
+      for (const entry of entries) {
+        const one = this.#decode(entry);
+        decoded.push(one);
+        if (one.proposed === undefined && decoding.shouldYieldAfter(one.work)) await setImmediate();
+      }
+      const known = await loadKnownRows(this.#host, decoded);
+      let batchWork = 0;
+      for (const entry of decoded) {
+        if (stopsBefore?.(entry.index)) return this.close();
+        const work = this.#apply(entry, known);
+        batchWork += work;
+        if (!applying.shouldYieldAfter(work)) continue;
+        await setImmediate();
+        // Short entries may produce large rows.
+        await store.waitForCapacity();
+      }
+      const [first, last] = [decoded.at(0), decoded.at(-1)];
+      assert(first !== undefined && last !== undefined, "a batch has entries");
+      onBatch(first.index, last.index);
+      this.#compact();
+      await store.waitForCapacity();
+      // A log may deliver a backlog in small batches.
+      if (this.#closed || applied.index < log.commitIndex) continue;
+      await pace.restAfter(batchWork);
+    }
+  }
+
+  #decode({ index, term, payload, token }: CommittedEntry): Decoded {
+    const proposed = token === undefined ? undefined : this.#host.take(token);
+    // This replica's own proposals are not decoded again: their bytes are the same.
+    const batch = payload.length === 0 ? undefined : (proposed ?? readBatch(payload, index));
+    let work = 0;
+    for (const command of batch?.commands ?? []) work += commandWork(command);
+    return { index, term, batch, proposed, work };
+  }
+
+  /** Returns the work, including the parts that the commands have moved without naming them. */
+  #apply({ index, term, batch, proposed, work }: Decoded, known: StoredRowCache): number {
+    const { market, store, applied, onEntry } = this.#host;
+    if (batch === undefined) {
+      applied.advance(index, market.position);
+      onEntry({ index, term, commands: nothing, replies: nothing, proposed, items: nothing });
+      return work;
+    }
+    let result: ApplyResult<Reply>;
+    try {
+      result = apply(market, batch, known);
+      known.remember(result.rows);
+      store.append(index, term, result.rows);
+    } catch (error) {
+      throw error instanceof OperatingFailure ? error : new EntryError(index, batch.commands, error);
+    }
+    const { replies, items, movements } = result;
+    applied.advance(index, market.position);
+    onEntry({ index, term, commands: batch.commands, replies, proposed, items });
+    return Math.max(work, workPerPart * movements.length);
+  }
+
+  #compact(): void {
+    const { log, store } = this.#host;
+    if (store.flushed < this.#compacted + compactEntries) return;
+    this.#compacted = store.flushed;
+    log.compact(this.#host.compactable(store.flushed));
+  }
+}

@@ -1,0 +1,97 @@
+/**
+ * The file `founding`: the commands that create a large market, encoded as in the log. `up` writes it when it creates
+ * the cluster. The leader reads the commands one by one and appends them, so no process holds all items in memory at
+ * once.
+ *
+ * Format: the version, the number of items in each command, the number of commands (u32 each); the length of each
+ * command (u32); then the commands, each after its hash.
+ */
+
+import { type FileHandle, open } from "node:fs/promises";
+import type { Command } from "../../app/schema.ts";
+import { decodeCommand, encodeCommand, latestRules } from "../../app/schema.ts";
+import { ByteReader, ByteWriter, DecodeError } from "../../lib/bytes.ts";
+import { OperatingFailure, systemCode } from "../../lib/failure.ts";
+import { hash128 } from "../../lib/hash128.ts";
+import { bootstrapCommand } from "../../market/core/bootstrap.ts";
+import type { MarketDefinition } from "../../market/definition/definition.ts";
+import { itemsPerBootstrapCommand } from "../../market/definition/definition-head.ts";
+import type { BootstrapCommands } from "./bootstrapper.ts";
+
+const version = 1;
+const headBytes = 12;
+const hashBytes = 16;
+const lengthBytes = 4;
+
+export function encodeBootstrapFile(definition: MarketDefinition): Uint8Array {
+  const commands = [encodeCommand(bootstrapCommand(latestRules, definition, undefined))];
+  for (
+    let there = itemsPerBootstrapCommand;
+    there < definition.items.length;
+    there += itemsPerBootstrapCommand
+  ) {
+    commands.push(encodeCommand(bootstrapCommand(latestRules, definition, there)));
+  }
+  const writer = new ByteWriter(1024 * 1024);
+  for (const number of [version, itemsPerBootstrapCommand, commands.length]) writer.u32(number);
+  for (const { length } of commands) writer.u32(length);
+  for (const command of commands) {
+    for (const word of hash128(command)) writer.u32(word);
+    writer.raw(command);
+  }
+  return writer.peek();
+}
+
+/** Reads each command from the file when it is requested, which only the leader of an incomplete market does. */
+export function readBootstrapFile(path: string): BootstrapCommands {
+  return async (there) => {
+    try {
+      const file = await open(path);
+      try {
+        return await readCommand(file, there);
+      } finally {
+        await file.close();
+      }
+    } catch (error) {
+      if (!(error instanceof DecodeError) && systemCode(error) === undefined) throw error;
+      throw new OperatingFailure(
+        "wrong-data",
+        `The initial items of the market cannot be read from ${path}: ${(error as Error).message}. ` +
+          "The market has no orders yet: create it again with another --data DIR.",
+        { cause: error },
+      );
+    }
+  };
+}
+
+/** `there`: how many items the market has; `undefined`: it does not exist yet. */
+async function readCommand(file: FileHandle, there: number | undefined): Promise<Command> {
+  const head = new ByteReader(await read(file, 0, headBytes));
+  if (head.u32() !== version) throw new DecodeError("it has an unknown version");
+  const items = head.u32();
+  const count = head.u32();
+  const { size } = await file.stat();
+  if (items === 0 || count * lengthBytes > size) throw new DecodeError("its header is damaged");
+  const table = new ByteReader(await read(file, headBytes, count * lengthBytes));
+  const lengths = Array.from({ length: count }, () => hashBytes + table.u32());
+  const start = headBytes + count * lengthBytes;
+  const end = start + sum(lengths);
+  if (end !== size) throw new DecodeError(`it has ${size} bytes instead of ${end}`);
+  const wanted = there === undefined ? 0 : there / items;
+  const length = lengths[wanted];
+  if (length === undefined) throw new DecodeError(`it has no command for a market of ${there} items`);
+  const bytes = await read(file, start + sum(lengths.slice(0, wanted)), length);
+  const hash = new ByteReader(bytes);
+  const command = bytes.subarray(hashBytes);
+  if (hash128(command).some((word) => word !== hash.u32())) throw new DecodeError("it is damaged");
+  return decodeCommand(command);
+}
+
+const sum = (lengths: readonly number[]): number => lengths.reduce((all, length) => all + length, 0);
+
+async function read(file: FileHandle, offset: number, length: number): Promise<Uint8Array> {
+  const bytes = new Uint8Array(length);
+  const { bytesRead } = await file.read(bytes, 0, length, offset);
+  if (bytesRead < length) throw new DecodeError("it ends too early");
+  return bytes;
+}

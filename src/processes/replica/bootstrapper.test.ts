@@ -1,0 +1,127 @@
+/** Tests bootstrappers over a fake log, in which the test decides when appended commands are applied. */
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { setImmediate } from "node:timers/promises";
+import { goods } from "../../app/fixture.test-support.ts";
+import type { Command } from "../../app/schema.ts";
+import { apply, emptyMarket, latestRules, schema } from "../../app/schema.ts";
+import { OperatingFailure } from "../../lib/failure.ts";
+import { bootstrapCommand } from "../../market/core/bootstrap.ts";
+import type { MarketDefinition } from "../../market/definition/definition.ts";
+import { isBootstrapped } from "../../market/state/market.ts";
+import { StoredRowCache } from "../../market/state/stored-rows.ts";
+import { Bootstrapper } from "./bootstrapper.ts";
+
+const items = Array.from({ length: 20 }, (_, i) => ({ name: `item ${i}.`, priceMinor: 1, quantity: 1 }));
+const large: MarketDefinition = { ...goods, items };
+
+function log() {
+  const market = emptyMarket();
+  const waiting: Command[] = [];
+  const state = { refuses: false, unreadable: false, appended: 0, problems: [] as string[] };
+  const leader = () => {
+    const leaderTerm = { leads: true };
+    const bootstrapper = new Bootstrapper({
+      market,
+      commands: async (there) => {
+        if (state.unreadable) throw new OperatingFailure("wrong-data", "no items");
+        return bootstrapCommand(latestRules, large, there, 2);
+      },
+      leads: () => leaderTerm.leads,
+      append: (command) => {
+        if (state.refuses) throw new OperatingFailure("unavailable", "no room");
+        state.appended++;
+        waiting.push(command);
+      },
+      onProblem: (reason) => state.problems.push(reason),
+      onFatal: (error) => assert.fail(String(error)),
+    });
+    return { leaderTerm, bootstrapper };
+  };
+  /** Commits and applies the next entry. */
+  const applyNext = () => {
+    const command = waiting.shift();
+    assert.ok(command, "nothing is appended");
+    apply(market, { at: 1, commands: [command] }, new StoredRowCache(schema));
+  };
+  return { market, waiting, state, leader, applyNext };
+}
+
+const names = items.map(({ name }) => name);
+
+test("a leader appends each command once, and never more at a time than allowed", async () => {
+  const { market, waiting, state, leader, applyNext } = log();
+  const { bootstrapper } = leader();
+  bootstrapper.proceed();
+  while (!isBootstrapped(market)) {
+    await setImmediate();
+    assert.ok(waiting.length <= 4);
+    applyNext();
+    bootstrapper.proceed();
+  }
+  await setImmediate();
+  assert.equal(state.appended, 10);
+  assert.deepEqual(
+    market.items.map(({ name }) => name),
+    names,
+  );
+});
+
+test("a new leader continues from the market's applied items, whatever its predecessor had in flight", async () => {
+  for (let applied = 0; applied <= 3; applied++) {
+    const { market, waiting, leader, applyNext } = log();
+    const first = leader();
+    first.bootstrapper.proceed();
+    await setImmediate();
+    for (let i = 0; i < applied; i++) applyNext();
+    // Entries that are not applied when the next leader starts are lost.
+    first.leaderTerm.leads = false;
+    waiting.length = 0;
+    first.bootstrapper.proceed();
+    const { bootstrapper } = leader();
+    while (!isBootstrapped(market)) {
+      bootstrapper.proceed();
+      await setImmediate();
+      applyNext();
+    }
+    assert.deepEqual(
+      market.items.map(({ name }) => name),
+      names,
+    );
+  }
+});
+
+test("a leader that cannot append now continues at the next call", async () => {
+  const { market, state, leader, applyNext } = log();
+  const { bootstrapper } = leader();
+  state.refuses = true;
+  bootstrapper.proceed();
+  await setImmediate();
+  assert.equal(state.appended, 0);
+  state.refuses = false;
+  while (!isBootstrapped(market)) {
+    bootstrapper.proceed();
+    await setImmediate();
+    applyNext();
+  }
+  assert.equal(market.items.length, items.length);
+});
+
+test("a leader that cannot read the items reports it once, and continues when it can", async () => {
+  const { market, state, leader, applyNext } = log();
+  const { bootstrapper } = leader();
+  state.unreadable = true;
+  for (let i = 0; i < 3; i++) {
+    bootstrapper.proceed();
+    await setImmediate();
+  }
+  assert.deepEqual(state.problems, ["no items"]);
+  state.unreadable = false;
+  while (!isBootstrapped(market)) {
+    bootstrapper.proceed();
+    await setImmediate();
+    applyNext();
+  }
+  assert.equal(market.items.length, items.length);
+});

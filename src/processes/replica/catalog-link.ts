@@ -1,0 +1,157 @@
+/**
+ * A replica's connection to one catalog. All items together can be many megabytes, so the replica sends them in
+ * parts, as fast as the catalog reads and without blocking the event loop. Changes that occur meanwhile are queued
+ * behind them. A leader delays changes by up to `applyRestMs` to send them in bulk, unless a reader waits.
+ */
+
+import { ByteReader } from "../../lib/bytes.ts";
+import type { Connection } from "../../lib/net/connection.ts";
+import type { Outgoing } from "../../lib/net/frame.ts";
+import { encoded } from "../../lib/net/frame.ts";
+import type { LogIndex, Position } from "../../lib/units.ts";
+import type { ItemRow } from "../../market/tables/rows.ts";
+import { itemsTable } from "../../market/tables/rows.ts";
+import { encodeRows } from "../../protocol/reads/pages.ts";
+import type { LeadershipNotice } from "../../protocol/service.ts";
+import { serviceFrames } from "../../protocol/service.ts";
+import { applyRestMs } from "./apply-pace.ts";
+
+const encodedChange = encoded(serviceFrames.change);
+
+const limits = {
+  /** Per part: a few milliseconds of work. */
+  partRows: 5_000,
+  partBytes: 1024 * 1024,
+  /** No further part is sent while this many bytes wait in the connection's queue. */
+  unreadBytes: 4 * 1024 * 1024,
+  /** Changes queued behind the last part. Beyond this limit the catalog is disconnected. */
+  queuedChangeBytes: 32 * 1024 * 1024,
+  /** How often to check whether the catalog has read enough for the next part. */
+  pollMs: 10,
+} as const;
+
+/** All items in one state. The rows are immutable, so they can be sent later. */
+export interface ItemsSnapshot {
+  readonly index: LogIndex;
+  readonly position: Position;
+  readonly rows: readonly ItemRow[];
+}
+
+export class CatalogLink {
+  /** The newest version of the market's rules that the catalog supports, by its own account. */
+  knownRules = 1;
+  #awaited = Number.POSITIVE_INFINITY;
+  /** The position of the last change that was sent or queued. */
+  #position = 0;
+  readonly #connection: Pick<Connection, "send" | "close" | "closed" | "queuedBytes">;
+  /** Set while there are parts to send. */
+  #snapshot: ItemsSnapshot | undefined;
+  /** How many of the snapshot's rows are sent. */
+  #sent = 0;
+  #queued: Uint8Array[] = [];
+  #queuedChangeBytes = 0;
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(connection: Pick<Connection, "send" | "close" | "closed" | "queuedBytes">) {
+    this.#connection = connection;
+  }
+
+  /** The position that the catalog's readers wait for. A catalog that does not report it may wait for any. */
+  get awaited(): number {
+    return this.#awaited;
+  }
+
+  /** The catalog reports that a reader waits for this position. */
+  waitFor(position: Position): void {
+    this.#awaited = position;
+    if (this.#snapshot === undefined) this.#sendQueued();
+  }
+
+  /** Asks the catalog to report from now on which position it waits for. */
+  askForAwaited(): void {
+    this.#awaited = 0;
+    this.#send(serviceFrames.reportAwaited, {});
+  }
+
+  sendNotice(notice: LeadershipNotice): void {
+    this.#send(serviceFrames.leadership, notice);
+  }
+
+  /** Sends all items of a state. Later calls of `sendChange` continue from this state. To be called once. */
+  sendItems(state: ItemsSnapshot): void {
+    this.#snapshot = state;
+    this.#sendParts();
+  }
+
+  /** Sends the change that leads to `position`, or queues a copy of it. `mayWait`: it may be sent with later ones. */
+  sendChange(body: Uint8Array, position: Position, mayWait: boolean): void {
+    const isAwaited = this.#awaited > this.#position;
+    this.#position = position;
+    if (this.#snapshot === undefined) {
+      if (!mayWait || isAwaited || this.#queuedChangeBytes + body.length > limits.partBytes) {
+        this.#sendQueued();
+        this.#sendChangeFrame(body);
+        return;
+      }
+      this.#timer ??= setTimeout(() => this.#sendQueued(), applyRestMs);
+    }
+    this.#queued.push(body.slice());
+    this.#queuedChangeBytes += body.length;
+    if (this.#queuedChangeBytes > limits.queuedChangeBytes)
+      this.disconnect("the catalog does not read its items");
+  }
+
+  /** Closes the connection. The catalog reconnects and starts again with all items. */
+  disconnect(reason: string): void {
+    this.closed();
+    this.#connection.close(new Error(reason));
+  }
+
+  /** To be called when the connection is closed. */
+  closed(): void {
+    clearTimeout(this.#timer);
+    this.#snapshot = undefined;
+    this.#queued = [];
+    this.#queuedChangeBytes = 0;
+  }
+
+  #sendParts(): void {
+    const state = this.#snapshot;
+    if (state === undefined) return;
+    const full = this.#connection.queuedBytes > limits.unreadBytes;
+    const last = !full && this.#sendPart(state);
+    if (!last) this.#timer = setTimeout(() => this.#sendParts(), full ? limits.pollMs : 0);
+    else this.#sendQueued();
+  }
+
+  /** Returns whether this was the last part. */
+  #sendPart(state: ItemsSnapshot): boolean {
+    const { index, position } = state;
+    const next = state.rows.slice(this.#sent, this.#sent + limits.partRows);
+    const { rows } = encodeRows(next, itemsTable.row.write, limits.partBytes);
+    this.#sent += new ByteReader(rows).varint();
+    const more = this.#sent < state.rows.length;
+    if (!more) this.#snapshot = undefined;
+    const part = { index, position, last: !more, rows };
+    this.#send(serviceFrames.feedItems, part);
+    return !more;
+  }
+
+  #sendQueued(): void {
+    clearTimeout(this.#timer);
+    this.#timer = undefined;
+    const queued = this.#queued;
+    this.#queued = [];
+    this.#queuedChangeBytes = 0;
+    for (const body of queued) this.#sendChangeFrame(body);
+  }
+
+  #sendChangeFrame(body: Uint8Array): void {
+    this.#send(encodedChange, body);
+  }
+
+  #send<T>(frame: Outgoing<T>, value: T): void {
+    if (this.#connection.closed || this.#connection.send(frame, value)) return;
+    this.disconnect("the catalog does not read the change feed");
+  }
+}

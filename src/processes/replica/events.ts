@@ -1,0 +1,158 @@
+/** Translates the events of an order replica's log, store and leases to those that `watch` shows. */
+import { unreachable } from "../../lib/assert.ts";
+import type { LogIndex } from "../../lib/units.ts";
+import type { Market } from "../../market/state/market.ts";
+import { orderCount } from "../../market/state/order-numbers.ts";
+import type { ProcessEvent, ProcessHost } from "../../protocol/process.ts";
+import type { EmbeddedEvent } from "../../replication/embedded/embedded-log-options.ts";
+import type { EngineLogEvent } from "../../replication/external/engine-log.ts";
+import type { LeaseTable } from "./lease-table.ts";
+import { groupMembers } from "./status.ts";
+
+/** While someone watches, commits are reported at most this often. */
+const commitEventEveryMs = 100;
+
+/** All events but `room`: the store may lack disk space too, so `diskSpaceEvents` combines both. */
+export function processEvent(event: Exclude<EmbeddedEvent, { readonly kind: "room" }>): ProcessEvent {
+  switch (event.kind) {
+    case "peer-connected":
+    case "peer-lost":
+      return { kind: event.kind, peer: `order-${event.peer}` };
+    case "role-changed": {
+      const { role, term, leader } = event;
+      return { kind: "state-changed", state: role, term, leader: leader ?? null };
+    }
+    case "transfer-started":
+      return { kind: "leadership-transferred", to: event.to };
+    case "quorum-lost":
+      return {
+        kind: "warning",
+        message: `steps down as leader of term ${event.term}: no majority answers`,
+      };
+    case "disk-hangs":
+      return {
+        kind: "warning",
+        message: "its disk does not respond: another replica leads if one can",
+      };
+    case "disk-answers":
+      return {
+        kind: "warning",
+        message: `its disk responds again after ${(event.afterMs / 1_000).toFixed(1)} s`,
+      };
+    case "log-lost": {
+      const { reason, setAside } = event;
+      const kept = setAside === undefined ? "" : ` What was left of it was set aside as ${setAside}.`;
+      return { kind: "recovery-started", what: "log", reason: `${reason}${kept}` };
+    }
+    case "recovered":
+      return { kind: "recovery-finished", what: "log" };
+    case "members-changed":
+      return { kind: "members-changed", members: groupMembers(event.members) };
+    case "compacted":
+      return { kind: "log-compacted", through: event.through };
+    default:
+      return event;
+  }
+}
+
+/** The event of a log on an external engine. */
+export function engineEvent(event: EngineLogEvent): ProcessEvent {
+  switch (event.kind) {
+    case "role-changed": {
+      const { role, term, leader } = event;
+      return { kind: "state-changed", state: role, term, leader: leader ?? null };
+    }
+    case "compacted":
+      return { kind: "log-compacted", through: event.through };
+    case "engine-lost":
+      return {
+        kind: "warning",
+        message: "the engine that keeps the log does not answer: orders wait, or are refused",
+      };
+    case "engine-refuses":
+      return { kind: "warning", message: `the engine that keeps the log: ${event.reason}` };
+    case "engine-found":
+      return { kind: "warning", message: "the engine that keeps the log answers again" };
+    default:
+      return unreachable(event);
+  }
+}
+
+/** Reports the disk as full while the log, the store or both lack space on it. */
+export function diskSpaceEvents(host: ProcessHost): (part: "log" | "store", room: boolean) => void {
+  const lacking = new Set<string>();
+  return (part, room) => {
+    const wasFull = lacking.size > 0;
+    if (room) lacking.delete(part);
+    else lacking.add(part);
+    const isFull = lacking.size > 0;
+    if (isFull !== wasFull) host.emit({ kind: isFull ? "disk-full" : "disk-freed" });
+  };
+}
+
+/**
+ * Reports commits and cache invalidations, several in one event: a busy log commits thousands of entries a second. Call the
+ * returned function for each range of entries that was applied.
+ */
+export function commitEvents(
+  host: ProcessHost,
+  market: () => Market,
+  leases: () => Pick<LeaseTable, "invalidations" | "holders">,
+): (from: LogIndex, to: LogIndex) => void {
+  let from: LogIndex | undefined;
+  let reportedAt = 0;
+  let invalidationsReported = 0;
+  return (first, last) => {
+    const { invalidations, holders } = leases();
+    if (!host.watched) {
+      invalidationsReported = invalidations;
+      return;
+    }
+    from ??= first;
+    const now = performance.now();
+    if (now - reportedAt < commitEventEveryMs) return;
+    const [position, orders] = [market().position, orderCount(market())];
+    host.emit({ kind: "entries-committed", from, to: last, position, orders });
+    from = undefined;
+    reportedAt = now;
+    const entries = invalidations - invalidationsReported;
+    if (entries > 0) host.emit({ kind: "items-invalidated", entries, holders });
+    invalidationsReported = invalidations;
+  };
+}
+
+/** A store that is being rebuilt from the log. */
+export interface StoreRecovery {
+  readonly underWay: boolean;
+  /** The replica has applied the entries up to `index`. */
+  applied(index: LogIndex): void;
+}
+
+/**
+ * Emits `recovery-finished` once a rebuilt store includes the entries up to `through`, the log's last one when the
+ * rebuild began. `finish` makes that durable; it resolves to false if that fails before this process ends, and the
+ * next start then goes on.
+ */
+export function storeRecovery(
+  host: ProcessHost,
+  through: LogIndex,
+  finish: () => Promise<boolean>,
+): StoreRecovery {
+  let underWay = true;
+  let finishing = false;
+  const end = async (): Promise<void> => {
+    if (!(await finish())) return;
+    underWay = false;
+    host.emit({ kind: "recovery-finished", what: "store" });
+  };
+  return {
+    get underWay() {
+      return underWay;
+    },
+    applied: (index) => {
+      if (finishing || index < through) return;
+      finishing = true;
+      void end();
+    },
+  };
+}

@@ -1,0 +1,48 @@
+/** A replica's connection to one front-end. The outcomes of consecutive entries are sent in one frame. */
+import type { FailureCode } from "../../lib/failure.ts";
+import type { Connection } from "../../lib/net/connection.ts";
+import type { Outgoing } from "../../lib/net/frame.ts";
+import {
+  FrameBatcher,
+  type Requester,
+  requesterAt,
+  sendOrDisconnect,
+} from "../../protocol/reads/frame-batcher.ts";
+import { type SubmissionOutcome, serviceFrames } from "../../protocol/service.ts";
+
+export class FrontendLink {
+  readonly name: string;
+  /** Receives the replies to the front-end's read requests. */
+  readonly requester: Requester;
+  /** The newest version of the market's rules that the front-end supports, by its own account. */
+  knownRules = 1;
+  readonly #connection: Connection;
+  readonly #outcomes: FrameBatcher<SubmissionOutcome>;
+
+  constructor(name: string, connection: Connection) {
+    this.name = name;
+    this.requester = requesterAt(connection);
+    this.#connection = connection;
+    this.#outcomes = new FrameBatcher(connection, serviceFrames.outcomes, (outcome) =>
+      outcome.kind === "reply" ? outcome.reply.length : 0,
+    );
+  }
+
+  reply(correlationId: number, reply: Uint8Array): void {
+    this.#outcomes.add({ kind: "reply", correlationId, reply });
+  }
+
+  fail(correlationId: number, code: FailureCode): void {
+    this.#outcomes.add({ kind: "failed", correlationId, code });
+  }
+
+  /** Sends a frame at once. A front-end that does not read is disconnected. */
+  send<T>(frame: Outgoing<T>, value: T): void {
+    sendOrDisconnect(this.#connection, frame, value);
+  }
+
+  /** The same, but the frame leaves only with the next one. */
+  sendWithNext<T>(frame: Outgoing<T>, value: T): void {
+    if (!this.#connection.sendWithNext(frame, value)) this.send(frame, value);
+  }
+}

@@ -1,0 +1,77 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { goods, inSession, named, openShop, order } from "../../app/fixture.test-support.ts";
+import type { Command } from "../../app/schema.ts";
+import { logIndex, position, term } from "../../lib/units.ts";
+import { allItems } from "../../market/state/market.ts";
+import { writeSetOf } from "./affected-items.ts";
+import { LeaderTerm } from "./leader-term.ts";
+
+const tick: Command = { kind: "tick" };
+const session: Command = { kind: "open-session" };
+const { market } = openShop({ ...goods, restock: { everyTicks: 100, when: 0, to: 1 } });
+
+function append(leaderTerm: LeaderTerm, index: number, commands: readonly Command[]): void {
+  const writeSet = writeSetOf(market, commands, leaderTerm.unapplied, () => undefined);
+  leaderTerm.appended(logIndex(index), commands.length, writeSet);
+}
+
+test("a change of an item that was not announced ends the replica", () => {
+  const leaderTerm = new LeaderTerm(term(1), position(0));
+  append(leaderTerm, 1, [order(inSession(0), "buy", named("Lamp", 1))]);
+  assert.throws(
+    () => leaderTerm.applied(logIndex(1), position(1), allItems(market)),
+    /changed item 2 outside its write set/,
+  );
+});
+
+test("the leader knows the positions of its commands before they are applied", () => {
+  const leaderTerm = new LeaderTerm(term(4), position(10));
+  append(leaderTerm, 7, [session, tick]);
+  append(leaderTerm, 9, [tick]);
+  assert.equal(leaderTerm.position, 13);
+  assert.deepEqual(leaderTerm.unapplied, {
+    ticks: 2,
+    additions: 0,
+    renames: 0,
+    relinks: 0,
+    revised: [],
+    orders: 0,
+    shortestTimer: Number.POSITIVE_INFINITY,
+  });
+  leaderTerm.applied(logIndex(7), position(12), []);
+  // The log appends an entry of its own between two of the leader's.
+  leaderTerm.applied(logIndex(8), position(12), []);
+  assert.deepEqual(leaderTerm.unapplied, {
+    ticks: 1,
+    additions: 0,
+    renames: 0,
+    relinks: 0,
+    revised: [],
+    orders: 0,
+    shortestTimer: Number.POSITIVE_INFINITY,
+  });
+  leaderTerm.applied(logIndex(9), position(13), []);
+  assert.deepEqual(leaderTerm.unapplied, {
+    ticks: 0,
+    additions: 0,
+    renames: 0,
+    relinks: 0,
+    revised: [],
+    orders: 0,
+    shortestTimer: Number.POSITIVE_INFINITY,
+  });
+  assert.equal(leaderTerm.position, 13);
+});
+
+test("an unexpected position ends the replica", () => {
+  const leaderTerm = new LeaderTerm(term(1), position(0));
+  append(leaderTerm, 1, [tick]);
+  assert.throws(() => leaderTerm.applied(logIndex(1), position(2), []), /was to end at 1/);
+});
+
+test("a skipped entry ends the replica", () => {
+  const leaderTerm = new LeaderTerm(term(1), position(0));
+  append(leaderTerm, 1, [tick]);
+  assert.throws(() => leaderTerm.applied(logIndex(2), position(1), []), /entry 1 was to end/);
+});

@@ -1,0 +1,76 @@
+/**
+ * The term in which this replica leads. It begins once the replica has applied everything that earlier leaders
+ * appended. From then on only this replica appends commands, so it knows the position of each command long before it
+ * is applied.
+ */
+
+import { assert } from "../../lib/assert.ts";
+import { type LogIndex, type Position, position, type Term } from "../../lib/units.ts";
+import type { Forecast } from "../../market/core/write-set.ts";
+import { sumForecasts, type WriteSet } from "../../market/core/write-set.ts";
+import type { ItemRow } from "../../market/tables/rows.ts";
+
+/** An entry of this term that is appended and not yet applied. */
+interface Pending {
+  readonly index: LogIndex;
+  /** The position of its last command. */
+  readonly position: Position;
+  readonly writeSet: WriteSet;
+  /** The number of items when it was appended. */
+  readonly itemCount: number;
+}
+
+export class LeaderTerm {
+  readonly term: Term;
+  /** Monotonic milliseconds. */
+  readonly startedMs = performance.now();
+  #position: Position;
+  /** Ascending by index. The log limits how many uncommitted entries there are. */
+  readonly #pending: Pending[] = [];
+
+  /** `applied`: the position after everything that was in the log when the term began. */
+  constructor(term: Term, applied: Position) {
+    this.term = term;
+    this.#position = applied;
+  }
+
+  /** The position of the newest appended command. */
+  get position(): Position {
+    return this.#position;
+  }
+
+  /** Of the commands that are appended and not yet applied. */
+  get unapplied(): Forecast {
+    return sumForecasts(this.#pending.map(({ writeSet }) => writeSet.forecast));
+  }
+
+  /** To be called when this replica has appended an entry of so many commands in this term. */
+  appended(index: LogIndex, commands: number, writeSet: WriteSet): void {
+    this.#position = position(this.#position + commands);
+    this.#pending.push({
+      index,
+      position: this.#position,
+      writeSet,
+      itemCount: writeSet.market.items.length,
+    });
+  }
+
+  /** To be called when an entry of this term is applied. `reached` is the market's position after it. */
+  applied(index: LogIndex, reached: Position, changed: readonly ItemRow[]): void {
+    const [first] = this.#pending;
+    if (first === undefined || first.index > index) return;
+    assert(
+      first.index === index && first.position === reached,
+      () =>
+        `entry ${index} ended at position ${reached}, but entry ${first.index} was to end at ${first.position}`,
+    );
+    this.#pending.shift();
+    const { writeSet, itemCount } = first;
+    // Otherwise a cache could go on showing the item as it was.
+    for (const { id } of writeSet.all ? [] : changed)
+      assert(
+        id > itemCount ? writeSet.lists : writeSet.items.has(id),
+        () => `entry ${index} changed item ${id} outside its write set`,
+      );
+  }
+}

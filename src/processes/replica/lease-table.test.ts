@@ -1,0 +1,309 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { emptyMarket } from "../../app/schema.ts";
+import { itemId, type LogIndex, logIndex, position, term } from "../../lib/units.ts";
+import { sumForecasts } from "../../market/core/write-set.ts";
+import type { InvalidationScope, LeaseGrant } from "../../protocol/lease.ts";
+import { claimLimits } from "../../protocol/lease.ts";
+import { serviceFrames } from "../../protocol/service.ts";
+import { writeSetOf } from "./affected-items.ts";
+import { FakeConnection } from "./fake-connection.test-support.ts";
+import { FrontendLink } from "./frontend-link.ts";
+import { LeaderTerm } from "./leader-term.ts";
+import { penaltyLimits } from "./lease-penalties.ts";
+import { LeaseTable } from "./lease-table.ts";
+
+const leaseMs = 200;
+
+/** A fake log that grants leases and records the calls. */
+class FakeLeases {
+  readonly live = new Set<number>();
+  readonly calls: string[] = [];
+  granting = true;
+  recall: () => void = () => {};
+
+  grant(holder: number, fresh: boolean): number | undefined {
+    if (!this.granting || (!fresh && !this.live.has(holder))) return undefined;
+    this.live.add(holder);
+    return leaseMs;
+  }
+  acknowledge(holder: number, through: LogIndex): void {
+    this.calls.push(`${holder} acknowledges ${through}`);
+  }
+  end(holder: number): void {
+    this.live.delete(holder);
+    this.calls.push(`${holder} ends`);
+  }
+  onRecall(listener: () => void): void {
+    this.recall = listener;
+  }
+}
+
+function desk() {
+  const leases = new FakeLeases();
+  const events: string[] = [];
+  const state = { leaderTerm: new LeaderTerm(term(3), position(40)) as LeaderTerm | undefined, now: 1_000 };
+  const table = new LeaseTable({
+    leases,
+    leaderTerm: () => state.leaderTerm,
+    now: () => state.now,
+    onEvent: ({ kind, holder, session }) => events.push(`${kind} ${holder} ${session}`),
+  });
+  const frontend = (name: string) => {
+    const connection = new FakeConnection();
+    const link = new FrontendLink(name, connection.asConnection());
+    let requests = 0;
+    return {
+      connection,
+      link,
+      ask: (session: number): LeaseGrant | undefined => {
+        const before = connection.sent(serviceFrames.leaseGrant).length;
+        table.request(link, { request: ++requests, session });
+        return connection.sent(serviceFrames.leaseGrant)[before];
+      },
+      invalidations: () => connection.sent(serviceFrames.invalidation),
+    };
+  };
+  return { leases, events, state, table, frontend };
+}
+
+const scope: InvalidationScope = { kind: "items", items: [itemId(5)] };
+
+test("a session starts at the newest appended position, and can be renewed", () => {
+  const { state, events, frontend } = desk();
+  state.leaderTerm?.appended(
+    logIndex(9),
+    1,
+    writeSetOf(emptyMarket(), [], sumForecasts([]), () => undefined),
+  );
+  const one = frontend("frontend-1");
+  assert.deepEqual(one.ask(0), { request: 1, term: 3, session: 1, remainingMs: leaseMs, start: 41 });
+  state.leaderTerm?.appended(
+    logIndex(10),
+    1,
+    writeSetOf(emptyMarket(), [], sumForecasts([]), () => undefined),
+  );
+  assert.deepEqual(one.ask(1), { request: 2, term: 3, session: 1, remainingMs: leaseMs, start: 41 });
+  assert.deepEqual(events, ["lease-granted frontend-1 1"]);
+});
+
+test("each front-end has its own session, and gets a new one if the old one cannot be renewed", () => {
+  const { leases, events, frontend } = desk();
+  const [one, two] = [frontend("a"), frontend("b")];
+  assert.deepEqual([one.ask(0)?.session, two.ask(0)?.session], [1, 2]);
+  leases.live.delete(1);
+  assert.equal(one.ask(1)?.session, 3);
+  // A session number is valid only on its own connection.
+  assert.equal(two.ask(2)?.session, 2);
+  assert.deepEqual(events, [
+    "lease-granted a 1",
+    "lease-granted b 2",
+    "lease-ended a 1",
+    "lease-granted a 3",
+  ]);
+});
+
+test("no lease is granted, and no request answered, while this replica may not append", () => {
+  const { state, table, frontend } = desk();
+  state.leaderTerm = undefined;
+  assert.equal(frontend("a").ask(0), undefined);
+  assert.equal(table.held, false);
+});
+
+test("a request sent before the first grant arrived does not start a second session", () => {
+  const { state, frontend } = desk();
+  const one = frontend("a");
+  assert.equal(one.ask(0)?.session, 1);
+  assert.equal(one.ask(0), undefined);
+  assert.equal(one.ask(1)?.session, 1);
+  // The front-end knows its session but requests another, so it has lost the first.
+  assert.equal(one.ask(0)?.session, 2);
+  // That session expired before the front-end knew of it, so the next lease is delayed.
+  state.now += 2 * leaseMs;
+  assert.equal(one.ask(0), undefined);
+  state.now += penaltyLimits.penaltyMs;
+  assert.ok(one.ask(0) !== undefined);
+});
+
+test("a holder that delays writes gets no lease for a while", () => {
+  const { state, table, frontend } = desk();
+  const one = frontend("a");
+  one.ask(0);
+  one.ask(1);
+  table.invalidate(logIndex(7), position(41), scope);
+  state.now += penaltyLimits.slowMs + 1;
+  assert.equal(one.ask(1), undefined, "it has not acknowledged yet");
+  table.acknowledge(one.link, { session: 1, index: logIndex(7) });
+  assert.equal(one.ask(1), undefined, "nor is it forgiven when it does");
+  state.now += penaltyLimits.penaltyMs;
+  assert.equal(one.ask(0)?.session, 2);
+});
+
+test("acknowledging only the first of two entries counts as a delay too", () => {
+  const { state, table, frontend } = desk();
+  const one = frontend("a");
+  one.ask(0);
+  one.ask(1);
+  table.invalidate(logIndex(7), position(41), scope);
+  table.invalidate(logIndex(8), position(42), scope);
+  table.acknowledge(one.link, { session: 1, index: logIndex(7) });
+  state.now += penaltyLimits.slowMs + 1;
+  assert.equal(one.ask(1), undefined);
+});
+
+test("a holder that acknowledges in time keeps its lease, however many entries there are", () => {
+  const { state, table, frontend } = desk();
+  const one = frontend("a");
+  one.ask(0);
+  for (let i = 0; i < 100; i++) {
+    table.invalidate(logIndex(7 + i), position(41 + i), scope);
+    state.now += penaltyLimits.slowMs / 4;
+    table.acknowledge(one.link, { session: 1, index: logIndex(7 + i) });
+    assert.equal(one.ask(1)?.session, 1);
+  }
+});
+
+test("every holder is told at once which items an entry may change", () => {
+  const { table, frontend } = desk();
+  const [one, two, three] = [frontend("a"), frontend("b"), frontend("c")];
+  one.ask(0);
+  two.ask(0);
+  table.invalidate(logIndex(7), position(41), scope);
+  const expected = [{ index: 7, position: 41, scope }];
+  assert.deepEqual(
+    [one.invalidations(), two.invalidations(), three.invalidations()],
+    [expected, expected, []],
+  );
+});
+
+test("a holder whose lease has expired receives no more messages", () => {
+  const { state, table, events, frontend } = desk();
+  const one = frontend("a");
+  one.ask(0);
+  state.now += leaseMs;
+  table.invalidate(logIndex(7), position(41), scope);
+  assert.equal(one.invalidations().length, 1);
+  state.now += leaseMs;
+  table.invalidate(logIndex(8), position(42), scope);
+  assert.equal(one.invalidations().length, 1);
+  assert.deepEqual([table.held, events.at(-1)], [false, "lease-ended a 1"]);
+});
+
+test("only acknowledgements and ends of the current session reach the log", () => {
+  const { leases, table, frontend } = desk();
+  const one = frontend("a");
+  one.ask(0);
+  table.acknowledge(one.link, { session: 1, index: logIndex(7) });
+  table.acknowledge(one.link, { session: 9, index: logIndex(8) });
+  table.acknowledge(frontend("b").link, { session: 1, index: logIndex(9) });
+  table.end(one.link, { session: 9 });
+  table.end(one.link, { session: 1 });
+  table.end(one.link, { session: 1 });
+  assert.deepEqual(leases.calls, ["1 acknowledges 7", "1 ends"]);
+  assert.equal(table.held, false);
+});
+
+test("a closed connection does not end the lease", () => {
+  const { leases, table, frontend } = desk();
+  const one = frontend("a");
+  one.ask(0);
+  table.leave(one.link);
+  assert.deepEqual([leases.calls, [...leases.live], table.held], [[], [1], false]);
+});
+
+test("a recall asks every holder to give up its lease, even one that was refused a renewal meanwhile", () => {
+  const { leases, table, frontend } = desk();
+  const one = frontend("a");
+  one.ask(0);
+  leases.granting = false;
+  leases.recall();
+  assert.deepEqual(one.connection.sent(serviceFrames.leaseRecall), [{ session: 1 }]);
+  assert.equal(one.ask(1), undefined);
+  table.invalidate(logIndex(7), position(41), scope);
+  assert.equal(one.invalidations().length, 1);
+  table.end(one.link, { session: 1 });
+  assert.deepEqual(leases.calls, ["1 ends"]);
+});
+
+test("session numbers are never reused, not even in another term", () => {
+  const { state, table, frontend } = desk();
+  const one = frontend("a");
+  assert.equal(one.ask(0)?.session, 1);
+  table.dropAll();
+  state.leaderTerm = new LeaderTerm(term(5), position(50));
+  assert.deepEqual(one.ask(1), { request: 2, term: 5, session: 2, remainingMs: leaseMs, start: 50 });
+});
+
+/** A session that has claimed item 5 by name. `append` appends an entry that changes these items. */
+function claiming() {
+  const made = desk();
+  const { table, frontend } = made;
+  const one = frontend("a");
+  one.ask(0);
+  table.claim(one.link, { session: 1, number: 1, keys: ["item5"] });
+  const append = (index: number, ...ids: readonly number[]): void => {
+    const items = ids.map((id) => ({ id: itemId(id), name: `Item${id}` }));
+    const changed = { kind: "items", items: ids.map(itemId) } as const;
+    table.invalidate(logIndex(index), position(40 + index), changed, items);
+  };
+  return { ...made, one, append };
+}
+
+test("a covered entry is acknowledged at once for its holder, who is told with the next frame", () => {
+  const { leases, table, frontend, one, append } = claiming();
+  const other = frontend("b");
+  other.ask(0);
+  append(1, 5);
+  table.endClaims();
+  assert.deepEqual([leases.calls, one.connection.frames.length], [["1 acknowledges 1"], 1]);
+  one.ask(1);
+  other.ask(2);
+  const { leaseGrant, invalidation, coveredInvalidation, claimsEnd } = serviceFrames;
+  assert.deepEqual(
+    [one, other].map(({ connection }) => connection.frames.map(({ kind }) => kind)),
+    [
+      [leaseGrant.kind, coveredInvalidation.kind, claimsEnd.kind, leaseGrant.kind],
+      [leaseGrant.kind, invalidation.kind, leaseGrant.kind],
+    ],
+  );
+});
+
+test("an entry is not covered by a part of its items, an ended claim, or a claim of another session", () => {
+  const cases: readonly ((made: ReturnType<typeof claiming>) => void)[] = [
+    ({ append }) => append(1, 5, 6),
+    ({ table }) => table.invalidate(logIndex(1), position(41), scope),
+    ({ table, append }) => {
+      table.endClaims();
+      append(1);
+    },
+    ({ one, append }) => {
+      one.ask(1);
+      append(1, 5);
+    },
+    ({ table, one, append }) => {
+      table.claim(one.link, { session: 2, number: 2, keys: [itemId(6)] });
+      append(1, 6);
+    },
+    ({ table, one, append }) => {
+      const keys = Array.from({ length: claimLimits.itemsPerSession }, (_, i) => itemId(i + 1));
+      table.claim(one.link, { session: 1, number: 2, keys });
+      append(1, 5);
+    },
+  ];
+  for (const run of cases) {
+    const made = claiming();
+    run(made);
+    assert.deepEqual([made.leases.calls, made.one.invalidations().length], [[], 1]);
+  }
+});
+
+test("a covered entry is acknowledged together with the entry before it, and never counts as slow", () => {
+  const { leases, state, table, one, append } = claiming();
+  append(1, 6);
+  append(2, 5);
+  assert.deepEqual(leases.calls, []);
+  table.acknowledge(one.link, { session: 1, index: logIndex(1) });
+  assert.deepEqual(leases.calls, ["1 acknowledges 2"]);
+  state.now += penaltyLimits.slowMs + 1;
+  assert.equal(one.ask(1)?.session, 1);
+});

@@ -1,0 +1,150 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { Command } from "../../app/schema.ts";
+import { commandWork, decodeBatch, encodeCommand } from "../../app/schema.ts";
+import { OperatingFailure } from "../../lib/failure.ts";
+import { itemId, sessionId, type Term, term } from "../../lib/units.ts";
+import { workPerTurn } from "../../market/values/work.ts";
+import type { FrontendLink } from "./frontend-link.ts";
+import { Proposals } from "./proposals.ts";
+
+const command: Command = { kind: "open-session" };
+const bytes = encodeCommand(command);
+const settled = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+
+/** Proposals over a fake log, which is a list, and a link that records its answers. */
+function desk(options: { refuses?: OperatingFailure; parts?: number } = {}) {
+  const appended: { payload: Uint8Array; token: number }[] = [];
+  const failed: string[] = [];
+  const state: { fence: Term | undefined } = { fence: term(1) };
+  const proposals = new Proposals({
+    fence: () => state.fence,
+    append: (payload, _commands, _fence, token) => {
+      if (options.refuses !== undefined) throw options.refuses;
+      appended.push({ payload, token });
+    },
+    wallClock: () => 1_000,
+    partsOfOrder: () => options.parts,
+  });
+  const link = {
+    fail: (correlationId: number, code: string) => failed.push(`${correlationId} ${code}`),
+  } as unknown as FrontendLink;
+  const add = (...correlationIds: number[]): void => {
+    for (const correlationId of correlationIds) proposals.add(command, bytes, { link, correlationId });
+  };
+  return { proposals, appended, failed, state, add };
+}
+
+test("commands that arrive in the same turn form one entry", async () => {
+  const { appended, add } = desk();
+  add(1, 2, 3);
+  await settled();
+  assert.equal(appended.length, 1);
+  assert.equal(decodeBatch((appended[0] as { payload: Uint8Array }).payload).commands.length, 3);
+});
+
+test("while two entries are in flight, commands collect for the next one, which is appended after a commit", async () => {
+  const { proposals, appended, add } = desk();
+  for (const correlationId of [1, 2, 3, 4]) {
+    add(correlationId);
+    await settled();
+  }
+  assert.equal(appended.length, 2);
+  proposals.take((appended[0] as { token: number }).token);
+  await settled();
+  assert.equal(appended.length, 3);
+  assert.equal(decodeBatch((appended[2] as { payload: Uint8Array }).payload).commands.length, 2);
+});
+
+test("a command that comes with a tick overtakes those that wait, and replaces that of an earlier tick", async () => {
+  const { proposals, appended, add } = desk();
+  const tick: Command = { kind: "tick" };
+  const offers = (id: number): Command => ({ kind: "make-offers", items: [itemId(id)] });
+  add(1);
+  for (const own of [tick, offers(1), tick, offers(2)]) proposals.add(own, encodeCommand(own), undefined);
+  await settled();
+  assert.deepEqual(
+    appended.flatMap(({ payload }) => decodeBatch(payload).commands),
+    [tick, offers(2), tick, command],
+  );
+});
+
+test("a committed entry returns its submitters once", async () => {
+  const { proposals, appended, add } = desk();
+  add(7, 8);
+  await settled();
+  const { token } = appended[0] as { token: number };
+  assert.deepEqual(
+    proposals.take(token)?.submitters.map((submitter) => submitter?.correlationId),
+    [7, 8],
+  );
+  assert.equal(proposals.take(token), undefined);
+});
+
+test("when leadership ends, appended commands fail as unknown and waiting ones as not carried out", async () => {
+  const { proposals, failed, add } = desk();
+  add(1);
+  await settled();
+  add(2);
+  await settled();
+  add(3);
+  proposals.abandon();
+  assert.deepEqual(failed, ["1 outcome-unknown", "2 outcome-unknown", "3 not-leader"]);
+});
+
+test("if the log refuses an entry, its submitters get the log's failure code", async () => {
+  const { failed, add } = desk({ refuses: new OperatingFailure("unavailable", "full") });
+  add(1, 2);
+  await settled();
+  assert.deepEqual(failed, ["1 unavailable", "2 unavailable"]);
+});
+
+test("without a term to append in, every submitter is told that this replica does not lead", async () => {
+  const { appended, failed, state, add } = desk();
+  state.fence = undefined;
+  add(1, 2);
+  await settled();
+  assert.deepEqual(appended, []);
+  assert.deepEqual(failed, ["1 not-leader", "2 not-leader"]);
+});
+
+test("beyond the limit of waiting commands, further ones are refused and certainly not carried out", () => {
+  const { failed, add } = desk();
+  for (let correlationId = 1; correlationId <= 100_001; correlationId++) add(correlationId);
+  assert.deepEqual(failed, ["100001 unavailable"]);
+});
+
+test("large orders are split over several entries, each applied without a pause, and keep their sequence", async () => {
+  const { proposals, appended } = desk();
+  const lines = Array.from(
+    { length: 100 },
+    () => ({ item: { kind: "id", id: itemId(1) }, quantity: 1 }) as const,
+  );
+  const orders = Array.from({ length: 300 }, (_, i): Command => {
+    const id = { kind: "session", session: sessionId(1), sequence: i } as const;
+    return { kind: "place", id, side: "buy", shape: "lines", lines };
+  });
+  for (const order of orders) proposals.add(order, encodeCommand(order), undefined);
+  const commands: Command[] = [];
+  for (let taken = 0; commands.length < orders.length; taken++) {
+    await settled();
+    const { payload, token } = appended[taken] ?? assert.fail("no further entry");
+    const entry = decodeBatch(payload).commands;
+    assert.ok(entry.reduce((sum, command) => sum + commandWork(command), 0) <= workPerTurn);
+    commands.push(...entry);
+    proposals.take(token);
+  }
+  assert.deepEqual(commands, orders);
+});
+
+test("the parts of the orders that commands name limit each entry, and the commands that may wait", async () => {
+  const { appended, failed, add } = desk({ parts: 1_000 });
+  for (let correlationId = 0; correlationId < 2_000; correlationId++) add(correlationId);
+  await settled();
+  assert.deepEqual(
+    appended.map(({ payload }) => decodeBatch(payload).commands.length),
+    [2, 2],
+  );
+  add(2_000);
+  assert.deepEqual([failed[0], failed.at(-1)], ["1497 unavailable", "1999 unavailable"]);
+});

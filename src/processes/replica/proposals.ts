@@ -1,0 +1,206 @@
+/**
+ * Groups submitted commands into log entries. While the maximum number of entries is in flight, further commands
+ * collect for the next entry. So the size of entries adapts to the load, and no command waits for an entry to fill
+ * up.
+ */
+
+import type { Command } from "../../app/schema.ts";
+import { commandWork, encodeBatch, schema } from "../../app/schema.ts";
+import { DurationHistogram } from "../../lib/duration-histogram.ts";
+import { OperatingFailure } from "../../lib/failure.ts";
+import type { Term } from "../../lib/units.ts";
+import type { Market } from "../../market/state/market.ts";
+import { workPerPart, workPerTurn } from "../../market/values/work.ts";
+import type { FrontendLink } from "./frontend-link.ts";
+
+const limits = {
+  /**
+   * Entries that are appended and not yet returned as committed. A higher limit makes entries smaller and each order
+   * costlier. With 1 the disk idles while the next entry is formed. Under 64 connections, 1, 2 and 3 measure alike.
+   */
+  entriesInFlight: 2,
+  /** Every replica applies an entry without a pause, so a large batch is split over several entries. */
+  workPerEntry: workPerTurn,
+  bytesPerEntry: 1024 * 1024,
+  /** Commands that wait for an entry. At either limit a command is refused, and is certain not to be carried out. */
+  waitingCommands: 100_000,
+  waitingBytes: 64 * 1024 * 1024,
+  /** The same for the commands of clients: some seconds of work. Those behind it would miss their deadlines. */
+  waitingWork: 3_000_000,
+} as const;
+
+/** The connection that submitted a command, and its correlation id there. The replica's own commands have no submitter. */
+export interface Submitter {
+  readonly link: FrontendLink;
+  readonly correlationId: number;
+}
+
+interface Proposal {
+  readonly bytes: Uint8Array;
+  readonly command: Command;
+  /** Its share of the waiting work. Entries are filled by a new estimate, because items may change meanwhile. */
+  readonly work: number;
+  readonly submitter: Submitter | undefined;
+}
+
+/** An entry proposed by this replica, kept until it is committed. */
+export interface ProposedEntry {
+  readonly at: number;
+  /** Monotonic milliseconds. */
+  readonly appendedMs: number;
+  readonly commands: readonly Command[];
+  readonly submitters: readonly (Submitter | undefined)[];
+}
+
+export interface ProposalsHost {
+  readonly market?: Market;
+  /** The term in which this replica may append; `undefined` if it may not. */
+  fence(): Term | undefined;
+  /** `payload` is the encoded `commands`. Throws as the log's `append` does. */
+  append(payload: Uint8Array, commands: readonly Command[], fence: Term, token: number): void;
+  /** Unix milliseconds, recorded in the entry as `at`. */
+  wallClock(): number;
+  /** The number of parts of the order that the command cancels or returns, if it is known. */
+  partsOfOrder?(command: Command): number | undefined;
+  /** For trials: less than `limits.workPerEntry`. */
+  readonly entryWork?: number | undefined;
+}
+
+export class Proposals {
+  /** How long each entry took from being appended to being returned as committed. */
+  readonly durations = new DurationHistogram();
+  readonly #host: ProposalsHost;
+  #waiting: Proposal[] = [];
+  #waitingBytes = 0;
+  /** Of the commands that have submitters. */
+  #waitingWork = 0;
+  readonly #inFlight = new Map<number, ProposedEntry>();
+  #lastToken = 0;
+  #scheduled = false;
+
+  constructor(host: ProposalsHost) {
+    this.#host = host;
+  }
+
+  /** Number of commands that wait for an entry. */
+  get waiting(): number {
+    return this.#waiting.length;
+  }
+
+  /** `bytes` is the encoded `command`. The submitter always gets a reply or a failure. */
+  add(command: Command, bytes: Uint8Array, submitter: Submitter | undefined): void {
+    const isBusy = submitter !== undefined && this.#waitingWork >= limits.waitingWork;
+    if (
+      isBusy ||
+      this.#waiting.length >= limits.waitingCommands ||
+      this.#waitingBytes >= limits.waitingBytes
+    ) {
+      submitter?.link.fail(submitter.correlationId, "unavailable");
+      return;
+    }
+    const proposal = { command, bytes, submitter, work: submitter === undefined ? 0 : this.#workOf(command) };
+    this.#waitingWork += proposal.work;
+    // Time does not wait: a hold that queues behind a tick would lose that second.
+    if (command.kind === "tick") this.#waiting.unshift(proposal);
+    else if (submitter === undefined && schema.kindOf(command).propose) this.#addBehindTick(proposal);
+    else this.#waiting.push(proposal);
+    this.#waitingBytes += bytes.length;
+    this.#schedule();
+  }
+
+  /** It was decided on the present state, so it overtakes the clients' commands, and replaces that of an earlier tick. */
+  #addBehindTick(proposal: Proposal): void {
+    const older = this.#waiting.findIndex(({ command }) => command.kind === proposal.command.kind);
+    if (older >= 0) this.#waitingBytes -= this.#waiting.splice(older, 1)[0]?.bytes.length ?? 0;
+    this.#waiting.splice(1, 0, proposal);
+  }
+
+  /** Removes and returns the committed entry with this token; `undefined` if it was abandoned before. */
+  take(token: number): ProposedEntry | undefined {
+    const proposed = this.#inFlight.get(token);
+    this.#inFlight.delete(token);
+    if (proposed !== undefined) this.durations.add(performance.now() - proposed.appendedMs);
+    if (this.#waiting.length > 0) this.#schedule();
+    return proposed;
+  }
+
+  /**
+   * Leadership has ended: the outcome of appended commands is unknown, and waiting commands were certainly not
+   * carried out.
+   */
+  abandon(): void {
+    for (const { submitters } of this.#inFlight.values()) {
+      for (const submitter of submitters) submitter?.link.fail(submitter.correlationId, "outcome-unknown");
+    }
+    this.#inFlight.clear();
+    this.#refuseWaiting("not-leader");
+  }
+
+  /** Runs after the current turn, so that all commands of one frame go into one entry. */
+  #schedule(): void {
+    if (this.#scheduled) return;
+    this.#scheduled = true;
+    queueMicrotask(() => {
+      this.#scheduled = false;
+      this.#propose();
+    });
+  }
+
+  #propose(): void {
+    while (this.#waiting.length > 0 && this.#inFlight.size < limits.entriesInFlight) {
+      const fence = this.#host.fence();
+      if (fence === undefined) {
+        this.#refuseWaiting("not-leader");
+        return;
+      }
+      const entry = this.#nextEntry();
+      const at = this.#host.wallClock();
+      const token = ++this.#lastToken;
+      const payload = encodeBatch(
+        at,
+        entry.map((proposal) => proposal.bytes),
+      );
+      const commands = entry.map((proposal) => proposal.command);
+      const submitters = entry.map((proposal) => proposal.submitter);
+      this.#inFlight.set(token, { at, appendedMs: performance.now(), commands, submitters });
+      try {
+        this.#host.append(payload, commands, fence, token);
+      } catch (error) {
+        if (!(error instanceof OperatingFailure)) throw error;
+        this.#inFlight.delete(token);
+        for (const { submitter } of entry) submitter?.link.fail(submitter.correlationId, error.code);
+      }
+    }
+  }
+
+  #workOf(command: Command): number {
+    return commandWork(command, this.#host.market) + workPerPart * (this.#host.partsOfOrder?.(command) ?? 0);
+  }
+
+  #nextEntry(): readonly Proposal[] {
+    const waiting = this.#waiting;
+    const { entryWork = limits.workPerEntry } = this.#host;
+    let count = 0;
+    let bytes = 0;
+    let work = 0;
+    for (; count < waiting.length; count++) {
+      const proposal = waiting[count] as Proposal;
+      const { length } = proposal.bytes;
+      work += this.#workOf(proposal.command);
+      if (count > 0 && (work > entryWork || bytes + length > limits.bytesPerEntry)) break;
+      bytes += length;
+      this.#waitingWork -= proposal.work;
+    }
+    this.#waitingBytes -= bytes;
+    this.#waiting = waiting.slice(count);
+    return count === waiting.length ? waiting : waiting.slice(0, count);
+  }
+
+  #refuseWaiting(code: "not-leader"): void {
+    const waiting = this.#waiting;
+    this.#waiting = [];
+    this.#waitingBytes = 0;
+    this.#waitingWork = 0;
+    for (const { submitter } of waiting) submitter?.link.fail(submitter.correlationId, code);
+  }
+}

@@ -1,0 +1,143 @@
+/**
+ * Answers front-ends' read requests from this replica's state: orders, changes and reports from the store, all else from memory. Each answer
+ * comes from a state that is fresh enough for the request, and never includes uncommitted changes.
+ *
+ * The store can hold more than the current state: rows of a copy that is not yet verified and installed, or of an
+ * entry that is applied while the store searches. So orders from the market's `nextOrder` on are left out, and a
+ * cancellation later than the answer's position is ignored.
+ */
+
+import { schema } from "../../app/schema.ts";
+import { present } from "../../lib/assert.ts";
+import { ByteWriter } from "../../lib/bytes.ts";
+import { varint } from "../../lib/codec.ts";
+import { OperatingFailure } from "../../lib/failure.ts";
+import { orderNumber, type Position, position as toPosition } from "../../lib/units.ts";
+import { changesAsOf } from "../../market/changes/order-changes.ts";
+import { lookUpByCleanName } from "../../market/items/item-table.ts";
+import { revenueReport } from "../../market/revenue/revenue-report.ts";
+import { type Item, isBootstrapped, itemRow, type Market } from "../../market/state/market.ts";
+import { hasOrder } from "../../market/state/order-numbers.ts";
+import type { OrderState } from "../../market/tables/rows.ts";
+import { orderStateRow } from "../../market/tables/rows.ts";
+import { queryItems } from "../../protocol/reads/item-queries.ts";
+import type { ListQueue, ListTask } from "../../protocol/reads/list-queue.ts";
+import { emptyPage, encodeRow, encodeRows, type Page } from "../../protocol/reads/pages.ts";
+import type { Query } from "../../protocol/reads/read-request.ts";
+import { isItemQuery } from "../../protocol/reads/read-request.ts";
+import { orderTimes } from "../../protocol/request-deadlines.ts";
+import type { OrderFilter, OrdersPage, Store } from "../../storage/store/port.ts";
+import type { AppliedProgress } from "./applied-progress.ts";
+
+export interface ReplicaReadHost {
+  readonly market: Market;
+  readonly store: Store;
+  readonly applied: AppliedProgress;
+  /**
+   * Resolves when this replica has applied every write acknowledged before the call. Rejects if it cannot establish
+   * that.
+   */
+  readPoint(): Promise<void>;
+  readonly lists: ListQueue;
+}
+
+/** The order as it was at `position`, at which it existed. */
+function asOf(position: Position, state: OrderState): OrderState {
+  return { order: state.order, ...changesAsOf(state, position) };
+}
+
+/** Runs a query of a front-end, see `RunQuery`. */
+export function runQuery({ market, store }: ReplicaReadHost, query: Query): Page | Promise<Page> | ListTask {
+  const { position } = market;
+  // Until all initial items are there, "not found" could be wrong.
+  if (!isBootstrapped(market))
+    return Promise.reject(new OperatingFailure("unavailable", "The market is still being bootstrapped."));
+  if (isItemQuery(query)) return queryItems(() => market, itemRow, query);
+  switch (query.kind) {
+    case "order":
+      if (!hasOrder(market, query.number)) return emptyPage;
+      return store
+        .order(orderNumber(query.number))
+        .then((state) =>
+          state === undefined ? emptyPage : encodeRow(asOf(position, state), orderStateRow.write),
+        );
+    case "orders": {
+      const filter = orderFilter(market, query);
+      if (filter === undefined) return emptyPage;
+      const { withinMs } = query;
+      const deadlineMs = performance.now() + (withinMs ?? orderTimes.readDeadlineMs);
+      return store.orders(filter, deadlineMs).then((page) => encodeOrders(page, withinMs !== undefined));
+    }
+    case "changes": {
+      const { after, customer, key, order, limit, withinMs } = query;
+      const item = query.item === undefined ? undefined : findNamed(market, query.item);
+      // Without `next`: there is no such item or order.
+      if (query.item !== undefined && item === undefined) return emptyPage;
+      if (order !== undefined && !hasOrder(market, order)) return emptyPage;
+      const filter = {
+        after: toPosition(after),
+        through: position,
+        limit,
+        ...(item && { item: item.id }),
+        ...(customer !== undefined && { customer }),
+        ...(key && { key }),
+        ...(order !== undefined && { order }),
+      };
+      return store
+        .changes(filter, performance.now() + withinMs)
+        .then(({ rows, next }) => ({ rows, more: false, next }));
+    }
+    case "sales-report":
+      return store
+        .revenue(query.bounds, performance.now() + query.withinMs)
+        .then((report) => encodeRow(report, revenueReport.write));
+    case "answered-at":
+      return store
+        .answers([query.key])
+        .then(([answer]) => (answer === undefined ? emptyPage : encodeRow(answer.position, varint().write)));
+    default: {
+      const { run, row } = present(
+        schema.queries.find(({ name }) => name === query.kind),
+        "a feature's query",
+      );
+      return encodeRows(run(market, query), row.write);
+    }
+  }
+}
+
+/**
+ * Without `supportsNext` the requester can only continue after the last order of a page, so the page must not be
+ * empty.
+ */
+function encodeOrders({ numbers, rows, next }: OrdersPage, supportsNext: boolean): Page {
+  if (next !== undefined && !supportsNext && numbers.length === 0) {
+    throw new OperatingFailure("unavailable", "The search for these orders takes too long.");
+  }
+  const page = new ByteWriter(rows.length + 8);
+  page.varint(numbers.length);
+  page.raw(rows);
+  const more = next !== undefined;
+  return { rows: page.finish(), more, ...(more && supportsNext && { next }) };
+}
+
+const findNamed = (market: Market, name: string): Item | undefined =>
+  lookUpByCleanName(market, { kind: "name", name });
+
+/** Returns `undefined` if no order can match because the item does not exist. */
+function orderFilter(
+  market: Market,
+  { item, customer, reference, after, before, time, limit }: Extract<Query, { kind: "orders" }>,
+): OrderFilter | undefined {
+  const found = item === undefined ? undefined : findNamed(market, item);
+  if (item !== undefined && found === undefined) return undefined;
+  return {
+    ...(found !== undefined && { item: found.id }),
+    ...(customer !== undefined && { customer }),
+    ...(reference !== undefined && { reference }),
+    ...(after !== undefined && { after: orderNumber(after) }),
+    before: orderNumber(Math.min(before ?? market.nextOrder, market.nextOrder)),
+    ...time,
+    asOf: market.position,
+    limit,
+  };
+}

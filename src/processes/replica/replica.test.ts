@@ -1,0 +1,462 @@
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import { setTimeout, setImmediate as turn } from "node:timers/promises";
+import { goods, inSession, named, order, underKey } from "../../app/fixture.test-support.ts";
+import type { Command, Reply } from "../../app/schema.ts";
+import { decodeReply, emptyMarket, encodeBatch, encodeCommand, latestRules } from "../../app/schema.ts";
+import { EncodedOrders } from "../../features/orders/encoded-orders.ts";
+import {
+  itemId,
+  type LogIndex,
+  logIndex,
+  position,
+  type ReplicaId,
+  replicaId,
+  term,
+} from "../../lib/units.ts";
+import { bootstrapCommand } from "../../market/core/bootstrap.ts";
+import type { MarketDefinition } from "../../market/definition/definition.ts";
+import { itemsPerBootstrapCommand } from "../../market/definition/definition-head.ts";
+import { isBootstrapped, marketState } from "../../market/state/market.ts";
+import { serviceFrames } from "../../protocol/service.ts";
+import { MemoryLogGroup } from "../../replication/log/memory-log.test-support.ts";
+import type { CopiedState } from "../../storage/state-copy/copy-state.ts";
+import { openMemoryStore } from "../../storage/store/doubles/memory-store.ts";
+import { CatalogLink } from "./catalog-link.ts";
+import { FakeConnection } from "./fake-connection.test-support.ts";
+import { FrontendLink } from "./frontend-link.ts";
+import { Replica, type ReplicaOptions } from "./replica.ts";
+import { SteeredLog } from "./steered-log.test-support.ts";
+
+interface Start {
+  readonly behind?: LogIndex;
+  readonly copying?: boolean;
+  readonly copyState?: ReplicaOptions["copyState"];
+}
+
+const session: Command = { kind: "open-session" };
+
+/**
+ * Replicas that share one memory log. None is started yet. `performance.now` stands still until the test calls `pass`, so
+ * that no lease expires because the machine is busy.
+ */
+function groupOf(t: TestContext, definition: MarketDefinition = goods) {
+  let clockMs = performance.now();
+  const { mock: clock } = t.mock.method(performance, "now", () => clockMs);
+  const pass = (ms: number): void => {
+    clockMs += ms;
+  };
+  const logs = new MemoryLogGroup();
+  const start = (id: ReplicaId, { behind, copying = false, copyState }: Start = {}) => {
+    const log = new SteeredLog(logs.join(id), behind);
+    const store = openMemoryStore();
+    const { promise: failed, reject } = Promise.withResolvers<never>();
+    failed.catch(() => {});
+    const replica = new Replica({
+      log,
+      store,
+      market: emptyMarket(),
+      applied: logIndex(0),
+      copying,
+      copyState: copyState ?? (() => assert.fail("nothing is to be copied")),
+      rulesKnownElsewhere: () => assert.fail("a market that is bootstrapped anew has the latest rules"),
+      bootstrapCommands: async (there) => bootstrapCommand(latestRules, definition, there),
+      wallClock: () => 1_000,
+      onFatal: reject,
+      onApplied: () => {},
+    });
+    t.after(() => replica.close());
+    return { id, log, store, replica, failed };
+  };
+  return { logs, start, pass, clock };
+}
+
+type Member = ReturnType<ReturnType<typeof groupOf>["start"]>;
+
+/** A front-end's connection to a replica. */
+function frontendOf({ replica, failed }: Member) {
+  const connection = new FakeConnection();
+  const link = new FrontendLink("frontend-1", connection.asConnection());
+  replica.join(link);
+  let correlationId = 0;
+  const orFailure = <T>(awaited: Promise<T>): Promise<T> => Promise.race([awaited, failed]);
+  return {
+    connection,
+    link,
+    /** Resolves when the replica announces that it accepts commands. */
+    leading: () => orFailure(connection.first(serviceFrames.leadership, (n) => n.leading)),
+    /** Submits a command. Resolves to its reply or its failure. */
+    submit: async (command: Command): Promise<Reply | string> => {
+      const mine = ++correlationId;
+      replica.submit(link, [{ correlationId: mine, command: encodeCommand(command) }]);
+      const results = await orFailure(
+        connection.first(serviceFrames.outcomes, (all) => all.some((one) => one.correlationId === mine)),
+      );
+      const result = results.find((one) => one.correlationId === mine);
+      assert.ok(result);
+      return result.kind === "reply" ? decodeReply(result.reply) : result.code;
+    },
+    /** Requests a lease until one is granted. */
+    lease: async () => {
+      replica.leases.request(link, { request: 1, session: 0 });
+      return orFailure(connection.first(serviceFrames.leaseGrant));
+    },
+    invalidated: (at: number) =>
+      orFailure(connection.first(serviceFrames.invalidation, (one) => one.position === at)),
+    changed: (at: number) => orFailure(connection.first(serviceFrames.change, (one) => one.position === at)),
+  };
+}
+
+const lamp = (word: number): Command => order(underKey(word), "buy", named("lamp", 1));
+
+test("a leader bootstraps the market and then accepts commands", async (t) => {
+  const { logs, start } = groupOf(t);
+  const member = start(replicaId(1));
+  const frontend = frontendOf(member);
+  assert.equal(await frontend.submit(session), "not-leader");
+  logs.elect(member.id);
+  await frontend.leading();
+  const reply = await frontend.submit(session);
+  assert.deepEqual(reply, { kind: "session-opened", position: 2, session: 2 });
+});
+
+test("lease holders drop an entry's items before its command is answered, and then receive the changed rows", async (t) => {
+  const { logs, start } = groupOf(t);
+  const member = start(replicaId(1));
+  logs.elect(member.id);
+  const frontend = frontendOf(member);
+  await frontend.leading();
+  const grant = await frontend.lease();
+  assert.deepEqual([grant.session, grant.term, grant.start], [1, 1, 1]);
+  const replied = frontend.submit(lamp(7));
+  const { index, scope } = await frontend.invalidated(2);
+  assert.deepEqual(scope, { kind: "items", items: [1] });
+  assert.equal(member.replica.market.position, 1);
+  const { leases } = member.replica;
+  leases.acknowledge(frontend.link, { session: 1, index });
+  const reply = await replied;
+  assert.ok(typeof reply !== "string" && reply.kind === "placed");
+  const change = await frontend.changed(2);
+  assert.equal(change.index, index);
+});
+
+test("a new leader accepts commands only after applying its predecessor's entries, and knows the positions", async (t) => {
+  const { logs, start, pass } = groupOf(t);
+  const [one, two] = [start(replicaId(1)), start(replicaId(2))];
+  logs.elect(one.id);
+  const former = frontendOf(one);
+  await former.leading();
+  await former.lease();
+  // The holder does not acknowledge, so the commit of this entry is delayed.
+  const unknown = former.submit(lamp(1));
+  await former.invalidated(2);
+  logs.elect(two.id);
+  pass(10_000);
+  assert.equal(await unknown, "outcome-unknown");
+  const frontend = frontendOf(two);
+  assert.equal(await frontend.submit(session), "not-leader");
+  await frontend.leading();
+  assert.equal(two.replica.market.position, 2);
+  assert.equal((await frontend.lease()).start, 2);
+  const replied = frontend.submit(lamp(2));
+  const { index } = await frontend.invalidated(3);
+  two.replica.leases.acknowledge(frontend.link, { session: 1, index });
+  const reply = await replied;
+  assert.ok(typeof reply !== "string" && reply.kind === "placed");
+  assert.equal(reply.order.number, 1);
+});
+
+/** The orders of a batch under one client key, each so long that fifty fill an entry. */
+function longBatch(count: number, quantity = 1): readonly Command[] {
+  const line = { item: { kind: "id", id: itemId(1) }, quantity } as const;
+  const order = { side: "buy", shape: "lines", lines: new Array(100).fill(line) } as const;
+  const encoded = new EncodedOrders();
+  for (let i = 0; i < count; i++) encoded.add(order);
+  const content = encoded.contentHash();
+  return Array.from({ length: count }, (_, place): Command => {
+    const id = { kind: "client", key: [7, 1, 2, 3], batch: { place, content }, earlier: [] } as const;
+    return { kind: "place", id, ...order };
+  });
+}
+
+test("if a leader fails between two entries of a batch, the next leader completes it, and each order exists once", async (t) => {
+  const lamps = { ...goods, maxQuantity: 1_000_000, maxPerOrder: 1_000 };
+  const items = [{ name: "Lamp", priceMinor: 500, quantity: 100_000 }];
+  const { logs, start, pass } = groupOf(t, { ...lamps, items });
+  const [one, two] = [start(replicaId(1)), start(replicaId(2))];
+  logs.elect(one.id);
+  const former = frontendOf(one);
+  await former.leading();
+  // The holder does not acknowledge, so commits are delayed: two entries are in flight, and the rest of the batch
+  // waits.
+  await former.lease();
+  const batch = longBatch(150);
+  const cut = Promise.all(batch.map(former.submit));
+  await turn();
+  logs.elect(two.id);
+  pass(10_000);
+  const fates = await cut;
+  const appended = fates.lastIndexOf("outcome-unknown") + 1;
+  assert.ok(appended > 0 && appended < batch.length, `${appended} orders were appended`);
+  assert.ok(fates.slice(appended).every((fate) => fate === "not-leader"));
+
+  const next = frontendOf(two);
+  await next.leading();
+  const kinds = async (commands: readonly Command[]): Promise<readonly string[]> => {
+    const replies = await Promise.all(commands.map(next.submit));
+    return replies.map((reply) => (typeof reply === "string" ? reply : reply.kind));
+  };
+  assert.deepEqual(new Set(await kinds(longBatch(150, 2))), new Set(["key-reused"]));
+  assert.deepEqual(
+    await kinds(batch),
+    batch.map((_, place) => (place < appended ? "replayed" : "placed")),
+  );
+  assert.deepEqual(new Set(await kinds(batch)), new Set(["replayed"]));
+  assert.equal(two.replica.market.nextOrder, batch.length);
+  assert.equal(two.replica.market.items[0]?.quantity, 100_000 - 100 * batch.length);
+});
+
+test("a replica that catches up on the bootstrap of a large market lets its event loop run in between", async (t) => {
+  const count = 30_000;
+  const items = Array.from({ length: count }, (_, i) => ({ name: `item ${i}.`, priceMinor: 1, quantity: 1 }));
+  const large = { ...goods, items };
+  const { logs, start } = groupOf(t, large);
+  const bootstrapper = logs.join(replicaId(2));
+  logs.elect(bootstrapper.id);
+  for (let there: number | undefined; (there ?? 0) < count; there = (there ?? 0) + itemsPerBootstrapCommand)
+    bootstrapper.append(
+      encodeBatch(1_000, [encodeCommand(bootstrapCommand(latestRules, large, there))]),
+      bootstrapper.leadership.term,
+      0,
+    );
+  const { replica, failed } = start(replicaId(1));
+  let turns = 0;
+  while (!isBootstrapped(replica.market)) {
+    await Promise.race([turn(), failed]);
+    turns++;
+  }
+  assert.ok(turns > count / itemsPerBootstrapCommand, `${turns} turns`);
+});
+
+test("after a failed leadership transfer the leader continues in the same term, with its earlier entries", async (t) => {
+  const { logs, start } = groupOf(t);
+  const member = start(replicaId(1));
+  logs.elect(member.id);
+  const frontend = frontendOf(member);
+  await frontend.leading();
+  await frontend.lease();
+  const before = frontend.submit(lamp(1));
+  const { index } = await frontend.invalidated(2);
+  member.log.handOver(true);
+  assert.equal(await before, "outcome-unknown");
+  assert.equal(await frontend.submit(session), "not-leader");
+  member.replica.leases.request(frontend.link, { request: 2, session: 1 });
+  assert.equal(frontend.connection.sent(serviceFrames.leaseGrant).length, 1);
+  member.log.handOver(false);
+  const after = frontend.submit(lamp(2));
+  const next = await frontend.invalidated(3);
+  assert.ok(next.index > index);
+  member.replica.leases.acknowledge(frontend.link, { session: 1, index: next.index });
+  const reply = await after;
+  assert.ok(typeof reply !== "string" && reply.kind === "placed" && reply.order.number === 1);
+});
+
+/** The state of a market with this many open sessions, as another replica of the same log has it. */
+async function stateOf(member: Member, sessions: number): Promise<CopiedState> {
+  const frontend = frontendOf(member);
+  await frontend.leading();
+  for (let i = 0; i < sessions; i++) await frontend.submit(session);
+  return {
+    index: member.replica.appliedIndex,
+    term: term(1),
+    state: marketState(member.replica.market),
+  };
+}
+
+/** Installs a whole copy into the store, as `copyState` promises. */
+async function install({ store }: Pick<Member, "store">, copied: CopiedState): Promise<CopiedState> {
+  const copy = await store.beginCopy();
+  await copy.install(copied.index, copied.term, copied.state);
+  return copied;
+}
+
+test("a replica that is behind installs a copied state, wakes those who wait for it, and continues from there", async (t) => {
+  const { logs, start } = groupOf(t);
+  const leader = start(replicaId(1));
+  logs.elect(leader.id);
+  const copied = await stateOf(leader, 3);
+  const asked: number[] = [];
+  const permitted = Promise.withResolvers<void>();
+  const late = start(replicaId(2), {
+    behind: logIndex(2),
+    copyState: async (atLeast) => {
+      asked.push(atLeast);
+      await permitted.promise;
+      return install(late, copied);
+    },
+  });
+  const catalog = new FakeConnection();
+  late.replica.feed.follow(new CatalogLink(catalog));
+  const frontend = frontendOf(late);
+  const query = { kind: "item", item: "Lamp" } as const;
+  const freshness = { kind: "at-least", position: position(4) } as const;
+  late.replica.read(frontend.link, [{ correlationId: 5, freshness, query }]);
+  permitted.resolve();
+  const [answer] = await frontend.connection.first(serviceFrames.readReplies);
+  assert.ok(answer?.kind === "rows" && answer.position >= 4);
+  assert.deepEqual(asked, [2]);
+  // There was no market to follow before.
+  const items = await catalog.first(serviceFrames.feedItems);
+  assert.deepEqual([items.index, items.last], [copied.index, true]);
+  const others = frontendOf(leader);
+  await others.submit(session);
+  late.replica.read(frontend.link, [
+    { correlationId: 6, freshness: { kind: "at-least", position: position(5) }, query },
+  ]);
+  await frontend.connection.first(serviceFrames.readReplies, ([one]) => one?.correlationId === 6);
+  assert.deepEqual(late.log.restored, [[copied.index, 1]]);
+  assert.deepEqual(late.replica.hashes(), leader.replica.hashes());
+});
+
+test("a copy that was interrupted by a restart is completed before any entry is applied", async (t) => {
+  const { logs, start } = groupOf(t);
+  const leader = start(replicaId(1));
+  logs.elect(leader.id);
+  const copied = await stateOf(leader, 2);
+  const permitted = Promise.withResolvers<CopiedState>();
+  const late = start(replicaId(2), { copying: true, copyState: () => permitted.promise });
+  const frontend = frontendOf(late);
+  late.replica.read(frontend.link, [
+    { correlationId: 1, freshness: { kind: "at-least", position: position(3) }, query: { kind: "position" } },
+  ]);
+  assert.equal(late.replica.appliedIndex, 0);
+  permitted.resolve(install(late, copied));
+  await frontend.connection.first(serviceFrames.readReplies);
+  assert.equal(late.replica.market.position, 3);
+  assert.equal((await late.store.load()).index, copied.index);
+});
+
+test("a replica that finds a newer version's command in the log stops, and says what to do", async (t) => {
+  const { logs, start } = groupOf(t);
+  const newer = logs.join(replicaId(2));
+  logs.elect(newer.id);
+  const unknownCommand = new Uint8Array([254]);
+  newer.append(encodeBatch(1_000, [unknownCommand]), newer.leadership.term, 0);
+  const { failed } = start(replicaId(1));
+  await assert.rejects(
+    failed,
+    /^OperatingFailure: Entry 1 of the log was written by a newer version .*unknown kind 254/,
+  );
+});
+
+test("closing a replica aborts a running copy", async (t) => {
+  const { start } = groupOf(t);
+  const copyState = (_: LogIndex, signal: AbortSignal): Promise<CopiedState> =>
+    new Promise((_resolve, reject) => {
+      signal.addEventListener("abort", () => reject(signal.reason));
+    });
+  const member = start(replicaId(1), { copying: true, copyState });
+  await member.replica.close();
+  assert.equal(await Promise.race([member.failed, Promise.resolve("closed")]), "closed");
+});
+
+test("the log is compacted up to what the store holds durably", async (t) => {
+  const { logs, start } = groupOf(t);
+  const member = start(replicaId(1));
+  logs.elect(member.id);
+  const frontend = frontendOf(member);
+  await frontend.leading();
+  for (let i = 0; i < 150; i++) await frontend.submit(session);
+  const { compacted } = member.log;
+  assert.equal(compacted.length, 2);
+  assert.ok((compacted[0] ?? 0) >= 64 && (compacted[1] ?? 0) >= (compacted[0] ?? 0) + 64);
+});
+
+test("a second passes between a new leader's first tick and whatever its predecessor appended", async (t) => {
+  const { logs, start, clock } = groupOf(t);
+  clock.restore();
+  const member = start(replicaId(1));
+  // The replica's timer has run for a while when it is elected.
+  await setTimeout(600);
+  logs.elect(member.id);
+  await frontendOf(member).leading();
+  const began = performance.now();
+  while (member.replica.market.ticks === 0) await setTimeout(5);
+  const passed = performance.now() - began;
+  assert.ok(passed > 950, `the first tick came after ${passed} ms`);
+});
+
+test("an order in a session that another leader opened is counted in the positions", async (t) => {
+  const { logs, start } = groupOf(t);
+  const [one, two] = [start(replicaId(1)), start(replicaId(2))];
+  logs.elect(one.id);
+  const first = frontendOf(one);
+  await first.leading();
+  await first.submit(session);
+  logs.elect(two.id);
+  const second = frontendOf(two);
+  await second.leading();
+  const reply = await second.submit(order(inSession(1), "buy", named("rope", 2)));
+  assert.ok(typeof reply !== "string" && reply.kind === "placed");
+  assert.equal(reply.position, 3);
+});
+
+/** A follower whose rests end only if somebody ends them. `order` resolves when the follower could have applied it. */
+async function restingFollower(t: TestContext) {
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  const { logs, start } = groupOf(t);
+  const [leader, follower] = [start(replicaId(1)), start(replicaId(2))];
+  logs.elect(leader.id);
+  const frontend = frontendOf(leader);
+  await frontend.leading();
+  const settle = async (): Promise<number> => {
+    for (let i = 0; i < 10; i++) await turn();
+    return leader.replica.market.position - follower.replica.market.position;
+  };
+  let keys = 0;
+  const order = async (): Promise<number> => {
+    await frontend.submit(lamp(++keys));
+    return settle();
+  };
+  await settle();
+  t.mock.timers.tick(20);
+  await settle();
+  await order();
+  return { leader, follower, order, settle };
+}
+
+test("a follower applies entries in bulk, and at once if a read waits for them", async (t) => {
+  const { leader, follower, order, settle } = await restingFollower(t);
+  const behind = await order();
+  assert.ok(behind > 0);
+  assert.equal(await order(), behind + 1);
+  t.mock.timers.tick(20);
+  assert.equal(await settle(), 0);
+  assert.equal(await order(), 1);
+  const freshness = { kind: "at-least", position: leader.replica.market.position } as const;
+  follower.replica.read(frontendOf(follower).link, [
+    { correlationId: 1, freshness, query: { kind: "position" } },
+  ]);
+  assert.equal(await settle(), 0);
+});
+
+test("a follower does not rest while a catalog waits, or cannot say whether it does", async (t) => {
+  const { leader, follower, order } = await restingFollower(t);
+  const catalog = new CatalogLink(new FakeConnection());
+  follower.replica.feed.follow(catalog);
+  t.mock.timers.tick(20);
+  assert.deepEqual([await order(), await order()], [0, 0]);
+  catalog.askForAwaited();
+  catalog.waitFor(position(leader.replica.market.position + 2));
+  assert.deepEqual([await order(), await order(), await order()], [0, 0, 1]);
+});
+
+test("a follower does not rest between the small batches of a backlog", async (t) => {
+  const { follower, order, settle } = await restingFollower(t);
+  follower.log.entriesPerBatch = 1;
+  await order();
+  await order();
+  assert.ok((await order()) >= 3);
+  t.mock.timers.tick(20);
+  assert.equal(await settle(), 0);
+});

@@ -1,0 +1,523 @@
+/**
+ * One order replica: a deterministic state machine (the market) over the replicated log, with its rows in a store.
+ *
+ * Every replica applies the same entries in log order. Only the leader also proposes entries and answers the commands
+ * in them. It answers a command after applying it, so every answer is committed and durable on a majority.
+ */
+
+import type { Command } from "../../app/schema.ts";
+import {
+  decodeCommand,
+  encodeBatch,
+  encodeCommand,
+  encodeReply,
+  proposedWithTick,
+  requiredRules,
+  schema,
+} from "../../app/schema.ts";
+import { assert } from "../../lib/assert.ts";
+import { DecodeError } from "../../lib/bytes.ts";
+import { OperatingFailure } from "../../lib/failure.ts";
+import { formatHash } from "../../lib/hash128.ts";
+import { listSlices } from "../../lib/pacing.ts";
+import type { LogIndex, Term } from "../../lib/units.ts";
+import type { CommandKind } from "../../market/core/command.ts";
+import { counters, isBootstrapped, type Market } from "../../market/state/market.ts";
+import { hasParts } from "../../market/stock/locations.ts";
+import type { ProcessEvent } from "../../protocol/process.ts";
+import { answerReads, refuseReads } from "../../protocol/reads/answer-reads.ts";
+import { ListQueue } from "../../protocol/reads/list-queue.ts";
+import type { ReadRequest } from "../../protocol/reads/read-request.ts";
+import type { GateNotice } from "../../protocol/service.ts";
+import {
+  type LeadershipNotice,
+  latestProtocol,
+  openGate,
+  type Submission,
+  serviceFrames,
+} from "../../protocol/service.ts";
+import { LostLog } from "../../replication/log/lost-log.ts";
+import type { ReplicatedLog } from "../../replication/log/port.ts";
+import type { Shipper } from "../../storage/archive/shipping/shipper.ts";
+import type { Store } from "../../storage/store/port.ts";
+import { invalidationOf, itemsToClaim, OrderItems, writeSetOf } from "./affected-items.ts";
+import { AppliedProgress } from "./applied-progress.ts";
+import { type AppliedEntry, Applier, type ApplierHost } from "./applier.ts";
+import { ApplyPace } from "./apply-pace.ts";
+import { type BootstrapCommands, Bootstrapper } from "./bootstrapper.ts";
+import { ChangeFeed } from "./change-feed.ts";
+import type { FrontendLink } from "./frontend-link.ts";
+import { LeaderTerm } from "./leader-term.ts";
+import { LeaseTable, type LeaseTableHost } from "./lease-table.ts";
+import { Proposals } from "./proposals.ts";
+import { type ReplicaReadHost, runQuery } from "./replica-reads.ts";
+import { RulesUpgrade } from "./rules-upgrade.ts";
+
+/** The leader appends a tick command at this interval, by its monotonic clock. */
+const tickMs = 1_000;
+
+export interface ReplicaOptions {
+  readonly log: ReplicatedLog;
+  readonly store: Store;
+  /** Changed in place, also when a copied state replaces it. */
+  readonly market: Market;
+  /** The log index that `market` and `store` include. */
+  readonly applied: LogIndex;
+  /** Whether an unfinished copy was found at startup. It must be completed before any entry is applied. */
+  readonly copying: boolean;
+  /**
+   * Copies another replica's state, which must include the entry at `atLeast`. When it resolves, the store holds that
+   * state durably. When it rejects, as it does when `signal` is aborted, nothing is running any more.
+   */
+  readonly copyState: ApplierHost["copyState"];
+  /** The newest version of the rules that all other replicas and the processes connected to them support. */
+  readonly rulesKnownElsewhere: () => Promise<number>;
+  /** The commands that create the market in an empty log. */
+  readonly bootstrapCommands: BootstrapCommands;
+  /** For trials: the most work per entry. */
+  readonly entryWork?: number | undefined;
+  readonly wallClock: () => number;
+  /** The highest position that the market has ever reached, as somebody outside the replicas and their log remembers it. */
+  readonly highestPosition?: { get(): number; raise(position: number): void };
+  /** The log ends before that position. This replica takes no more commands, and must exit. */
+  readonly onLostLog?: (found: LostLog) => void;
+  /** Set if the market has an archive. */
+  readonly shipper?: Pick<Shipper, "add" | "compactable"> | undefined;
+  readonly stopsBefore?: ApplierHost["stopsBefore"];
+  readonly onFatal: (error: unknown) => void;
+  readonly onApplied: (from: LogIndex, to: LogIndex) => void;
+  readonly onEvent?: (
+    event: Parameters<LeaseTableHost["onEvent"]>[0] | Extract<ProcessEvent, { kind: "warning" }>,
+  ) => void;
+}
+
+interface Announcement {
+  readonly bootstrapped: boolean;
+  readonly rules: number;
+  readonly hasWork: boolean;
+  readonly stalled: boolean;
+  readonly gate: GateNotice;
+  readonly hasParts: boolean;
+}
+
+/** A leader counts as stalled once it has proposed this many ticks without applying anything. */
+const stalledAfterTicks = 3;
+
+/** The token of entries without submitters. */
+const noToken = 0;
+
+export class Replica {
+  readonly leases: LeaseTable;
+  readonly feed: ChangeFeed;
+  readonly pace: ApplyPace = new ApplyPace(
+    () => this.#leaderTerm !== undefined || this.#applied.isAwaited || this.feed.isAwaited,
+  );
+  readonly #options: ReplicaOptions;
+  readonly #log: ReplicatedLog;
+  readonly #market: Market;
+  readonly #applied: AppliedProgress;
+  readonly #proposals: Proposals;
+  readonly #orderItems: OrderItems;
+  readonly #applier: Applier;
+  readonly #readHost: ReplicaReadHost;
+  readonly #links = new Set<FrontendLink>();
+  readonly #rulesUpgrade: RulesUpgrade;
+  readonly #ticker: NodeJS.Timeout;
+  readonly #applying: Promise<void>;
+  /**
+   * Set while this replica leads in the current term, also while it may not append because of a leadership transfer.
+   */
+  #leaderTerm: LeaderTerm | undefined;
+  /** Bootstraps the market in this term. */
+  #bootstrapper: Bootstrapper | undefined;
+  /** The term for which this replica is still applying the entries of earlier leaders. */
+  #startingTerm: Term | undefined;
+  /** What front-ends were last told. */
+  #announced: Announcement;
+  /** Ticks that this replica has proposed since it last applied an entry. */
+  #unappliedTicks = 0;
+  #isLogLost = false;
+
+  constructor(options: ReplicaOptions) {
+    const { log, market, store, wallClock } = options;
+    this.#options = options;
+    this.#log = log;
+    this.#market = market;
+    this.#applied = new AppliedProgress(options.applied, market.position, () => this.pace.hurry());
+    this.#announced = this.#announcement();
+    this.leases = new LeaseTable({
+      leases: log.leases,
+      leaderTerm: () => (this.#fence() === undefined ? undefined : this.#leaderTerm),
+      now: () => performance.now(),
+      onEvent: (event) => options.onEvent?.(event),
+    });
+    this.feed = new ChangeFeed({
+      market,
+      applied: this.#applied,
+      leases: this.leases,
+      notice: () => this.#notice(),
+      leads: () => this.#leaderTerm !== undefined,
+    });
+    this.#proposals = new Proposals({
+      market: this.#market,
+      fence: () => this.#fence(),
+      append: (payload, commands, fence, token) => this.#append(payload, commands, fence, token),
+      wallClock,
+      partsOfOrder: (command) => this.#orderItems.itemsOfOrder(command)?.length,
+      entryWork: options.entryWork,
+    });
+    this.#orderItems = new OrderItems(store);
+    this.#rulesUpgrade = new RulesUpgrade({
+      market,
+      knownHere: () => this.knownRules,
+      knownElsewhere: options.rulesKnownElsewhere,
+      propose: (command) => this.#propose(command),
+    });
+    this.#readHost = {
+      market,
+      store,
+      applied: this.#applied,
+      readPoint: () => this.#readPoint(),
+      lists: new ListQueue(listSlices.replica),
+    };
+    this.#applier = new Applier({
+      log,
+      store,
+      market,
+      applied: this.#applied,
+      pace: this.pace,
+      copying: options.copying,
+      copyState: options.copyState,
+      take: (token) => this.#proposals.take(token),
+      stopsBefore: options.stopsBefore,
+      onEntry: (entry) => this.#entryApplied(entry),
+      onCopied: () => this.#stateCopied(),
+      compactable: (flushed) => options.shipper?.compactable(flushed) ?? flushed,
+      onBatch: options.onApplied,
+    });
+    log.onLeadership(() => this.#leadershipChanged());
+    this.#ticker = setInterval(() => this.#tick(), tickMs);
+    this.#applying = this.#applier.run().catch(options.onFatal);
+    this.#leadershipChanged();
+  }
+
+  get market(): Market {
+    return this.#market;
+  }
+
+  /** Whether this replica is copying another replica's state. */
+  get copying(): boolean {
+    return this.#applier.copying;
+  }
+
+  get appliedIndex(): LogIndex {
+    return this.#applied.index;
+  }
+
+  /** Figures about its work as leader. */
+  get proposals(): Pick<Proposals, "waiting" | "durations"> {
+    return this.#proposals;
+  }
+
+  /** Figures about queued lists of items. */
+  get lists(): Pick<ListQueue, "samples"> {
+    return this.#readHost.lists;
+  }
+
+  /** The newest version of the rules that this replica and every process connected to it support. */
+  get knownRules(): number {
+    return Math.min(this.feed.knownRules, ...Array.from(this.#links, (link) => link.knownRules));
+  }
+
+  /** Adds a front-end after its hello. It is told who leads, now and at every change. */
+  join(link: FrontendLink): void {
+    this.#links.add(link);
+    link.send(serviceFrames.leadership, this.#notice());
+  }
+
+  /** An older front-end would serve a closed market to everybody. */
+  serves(link: FrontendLink): boolean {
+    return link.knownRules >= this.#announced.gate.rules;
+  }
+
+  leave(link: FrontendLink): void {
+    this.#links.delete(link);
+    this.leases.leave(link);
+  }
+
+  /**
+   * Submits commands. All of them are decoded before any is accepted, because every replica must be able to apply
+   * what is in the log. Throws `DecodeError` if one is malformed: a correct front-end never sends that.
+   */
+  submit(link: FrontendLink, submissions: readonly Submission[]): void {
+    if (this.#fence() === undefined || !this.serves(link)) {
+      for (const { correlationId } of submissions)
+        link.fail(correlationId, this.serves(link) ? "not-leader" : "unavailable");
+      return;
+    }
+    const commands = submissions.map(({ command }) => decodeSubmitted(command));
+    submissions.forEach(({ correlationId, command: bytes }, i) => {
+      const command = commands[i] as Command;
+      if (requiredRules(command) > this.#market.rules.version) {
+        link.fail(correlationId, "unavailable");
+        return;
+      }
+      const add = (): void => this.#proposals.add(command, bytes, { link, correlationId });
+      const loading =
+        this.leases.held || this.#announced.hasParts ? this.#orderItems.load(command) : undefined;
+      if (loading === undefined) add();
+      else void loading.then(add);
+    });
+  }
+
+  read(link: FrontendLink, requests: readonly ReadRequest[]): void {
+    if (this.serves(link)) answerReads(this.#readHost, runQuery, link.requester, requests);
+    else refuseReads(link.requester, requests);
+  }
+
+  /** For the status: the current state hash, and the published ones. */
+  hashes(): { readonly stateHash: string; readonly hashes: { position: number; hash: string }[] } {
+    return {
+      stateHash: formatHash(counters(this.#market).hash),
+      hashes: this.#market.hashes.map(({ position: at, hash }) => ({ position: at, hash: formatHash(hash) })),
+    };
+  }
+
+  async close(): Promise<void> {
+    clearInterval(this.#ticker);
+    if (this.#leaderTerm !== undefined) this.#options.highestPosition?.raise(this.#market.position);
+    this.#proposals.abandon();
+    this.#applier.close();
+    await this.#log.close();
+    this.#applied.close();
+    this.#readHost.lists.close();
+    await this.#applying;
+    await this.#options.store.close();
+  }
+
+  /**
+   * The term in which this replica may append commands, or `undefined`. It must lead, must have applied all entries
+   * of earlier leaders, and the market must have all of its initial items.
+   */
+  #fence(): Term | undefined {
+    const { leading, term } = this.#log.leadership;
+    const established = leading && this.#leaderTerm?.term === term && !this.#isLogLost;
+    return established && isBootstrapped(this.#market) ? term : undefined;
+  }
+
+  #notice(): LeadershipNotice {
+    const { term, leader } = this.#log.leadership;
+    const { rules, earlierKeysUntil, ticks } = this.#market;
+    const { hasWork, stalled, gate, hasParts } = this.#announcement();
+    const earlierKeys = ticks <= earlierKeysUntil && earlierKeysUntil > 0;
+    return {
+      term,
+      leader,
+      leading: this.#fence() !== undefined,
+      rules: { version: rules.version, earlierKeys },
+      protocol: latestProtocol,
+      ...((hasWork || stalled) && { hasWork }),
+      ...(stalled && { stalled }),
+      ...(gate.changed > 0 && { hasWork, stalled, gate }),
+      ...(hasParts && { hasWork, stalled, gate, hasParts }),
+    };
+  }
+
+  #announce(): void {
+    const notice = this.#notice();
+    for (const link of this.#links) link.send(serviceFrames.leadership, notice);
+    this.feed.announce(notice);
+  }
+
+  #leadershipChanged(): void {
+    const { leading, term } = this.#log.leadership;
+    if (this.#leaderTerm !== undefined && this.#leaderTerm.term !== term) {
+      this.#leaderTerm = undefined;
+      this.#bootstrapper = undefined;
+      this.leases.dropAll();
+    }
+    if (leading) this.#startTerm(term);
+    else this.#proposals.abandon();
+    this.#announce();
+  }
+
+  /**
+   * Starts this replica's term as leader once everything that earlier leaders appended is applied here. A leader that
+   * could not append during a failed leadership transfer continues in the same term. That is safe: a term has only
+   * one leader, and its entries stay in the order in which it appended them, so the positions that it has counted
+   * remain right.
+   */
+  #startTerm(term: Term): void {
+    if (this.#leaderTerm !== undefined) {
+      this.#bootstrapper?.proceed();
+      return;
+    }
+    if (this.#startingTerm === term) return;
+    this.#startingTerm = term;
+    const finished = (): void => {
+      if (this.#startingTerm === term) this.#startingTerm = undefined;
+    };
+    this.#checkLog().then(
+      () => {
+        finished();
+        if (this.#log.leadership.term !== term || this.#isLogLost) return;
+        const leaderTerm = new LeaderTerm(term, this.#market.position);
+        this.#leaderTerm = leaderTerm;
+        this.pace.hurry();
+        this.#bootstrapper = this.#createBootstrapper(leaderTerm);
+        this.#bootstrapper.proceed();
+        this.#announce();
+      },
+      (error) => {
+        // This replica no longer leads, or reaches no majority. If it still leads, the next tick tries again.
+        ignoreOperatingFailure(error);
+        finished();
+      },
+    );
+  }
+
+  /**
+   * Applies everything that is committed, and compares it with the highest position. That is read before the barrier, so a
+   * log that has lost nothing includes it, even if this replica was replaced meanwhile. Rejects as the barrier does.
+   */
+  async #checkLog(): Promise<void> {
+    const highest = this.#options.highestPosition?.get() ?? 0;
+    await this.#readPoint();
+    const { position } = this.#market;
+    if (position >= highest || this.#isLogLost) return;
+    this.#isLogLost = true;
+    this.#proposals.abandon();
+    this.#announce();
+    const found = `The log ends at position ${position}, but the market had reached position ${highest}: it was replaced by an older copy, or has lost its end.`;
+    this.#options.onLostLog?.(new LostLog(found));
+  }
+
+  /** Bootstraps the market if the log holds none, or only a part of it. */
+  #createBootstrapper(leaderTerm: LeaderTerm): Bootstrapper {
+    const { bootstrapCommands, wallClock, onFatal, onEvent } = this.#options;
+    return new Bootstrapper({
+      market: this.#market,
+      commands: bootstrapCommands,
+      leads: () => this.#leaderTerm === leaderTerm && this.#log.leadership.leading,
+      append: (command) => {
+        const payload = encodeBatch(wallClock(), [encodeCommand(command)]);
+        this.#append(payload, [command], leaderTerm.term, noToken);
+      },
+      onProblem: (message) => onEvent?.({ kind: "warning", message }),
+      onFatal,
+    });
+  }
+
+  #tick(): void {
+    const { leading, term } = this.#log.leadership;
+    if (!leading) return;
+    if (this.#fence() === undefined) {
+      this.#startTerm(term);
+      return;
+    }
+    const { highestPosition } = this.#options;
+    highestPosition?.raise(this.#market.position);
+    // Another host may have reported a higher position since the term began. Without a barrier, the next tick tries again.
+    if ((highestPosition?.get() ?? 0) > this.#market.position) this.#checkLog().catch(ignoreOperatingFailure);
+    // A predecessor may have appended the last tick only now. A hold must not end early.
+    if (performance.now() - (this.#leaderTerm?.startedMs ?? 0) < tickMs) return;
+    this.#propose({ kind: "tick" });
+    this.#unappliedTicks++;
+    this.#announceIfChanged();
+    for (const command of proposedWithTick(this.#market)) this.#propose(command);
+    for (const kind of schema.commands) this.#proposeDue(kind);
+    void this.#rulesUpgrade.proposeIfSupported();
+  }
+
+  #proposeDue({ name, due }: CommandKind): void {
+    for (let left = due?.(this.#market) ?? 0; left > 0; left--) this.#propose({ kind: name } as Command);
+  }
+
+  /** Proposes a command of the leader itself. */
+  #propose(command: Command): void {
+    if (this.#fence() !== undefined) this.#proposals.add(command, encodeCommand(command), undefined);
+  }
+
+  /** All appends of this replica go through here, so that it can count the positions of its commands. */
+  #append(payload: Uint8Array, commands: readonly Command[], fence: Term, token: number): void {
+    const leaderTerm = this.#leaderTerm;
+    assert(leaderTerm?.term === fence, () => `append in term ${fence}, in which this replica does not lead`);
+    const index = this.#log.append(payload, fence, token);
+    const writeSet = writeSetOf(this.#market, commands, leaderTerm.unapplied, this.#orderItems.itemsOfOrder);
+    leaderTerm.appended(index, commands.length, writeSet);
+    if (!this.leases.held) return;
+    const toClaim = this.leases.hasClaims ? itemsToClaim(writeSet) : undefined;
+    this.leases.invalidate(index, leaderTerm.position, invalidationOf(writeSet), toClaim);
+    if (this.#proposals.waiting === 0) this.leases.endClaims();
+  }
+
+  async #readPoint(): Promise<void> {
+    await this.#applied.whenIndex(await this.#log.barrier());
+  }
+
+  #entryApplied({ index, term, commands, replies, proposed, items }: AppliedEntry): void {
+    this.#options.shipper?.add(index, commands.some(isNoTick));
+    if (this.#leaderTerm?.term === term) this.#leaderTerm.applied(index, this.#market.position, items);
+    if (proposed !== undefined) {
+      for (let i = 0; i < replies.length; i++) {
+        const submitter = proposed.submitters[i];
+        const reply = replies[i];
+        if (submitter !== undefined && reply !== undefined)
+          submitter.link.reply(submitter.correlationId, encodeReply(reply));
+      }
+      // Such a command does a limited amount of work, and the next one continues it.
+      const first = proposed.commands[0] && schema.kindOf(proposed.commands[0]);
+      if (first?.from === "leader") this.#proposeDue(first);
+    }
+    this.#unappliedTicks = 0;
+    this.feed.publish(index, items);
+    this.#bootstrapper?.proceed();
+    this.#announceIfChanged();
+  }
+
+  #stateCopied(): void {
+    this.feed.restart();
+    this.#announceIfChanged();
+  }
+
+  #announcement(): Announcement {
+    const { rules } = this.#market;
+    const hasWork = schema.features.some(({ needsFrontends }) => needsFrontends?.(this.#market));
+    const stalled = this.#unappliedTicks >= stalledAfterTicks;
+    const gate = schema.gate?.state(this.#market) ?? openGate;
+    return {
+      bootstrapped: isBootstrapped(this.#market),
+      rules: rules.version,
+      hasWork,
+      stalled,
+      gate,
+      hasParts: hasParts(this.#market),
+    };
+  }
+
+  #announceIfChanged(): void {
+    const before = this.#announced;
+    const now = this.#announcement();
+    const isSame =
+      before.bootstrapped === now.bootstrapped &&
+      before.rules === now.rules &&
+      before.hasWork === now.hasWork &&
+      before.hasParts === now.hasParts;
+    if (isSame && before.stalled === now.stalled && before.gate.changed === now.gate.changed) return;
+    this.#announced = now;
+    this.#announce();
+  }
+}
+
+const isNoTick = ({ kind }: Command): boolean => kind !== "tick";
+
+function ignoreOperatingFailure(error: unknown): void {
+  if (!(error instanceof OperatingFailure)) throw error;
+}
+
+function decodeSubmitted(bytes: Uint8Array): Command {
+  const command = decodeCommand(bytes);
+  if (schema.kindOf(command).from === "leader")
+    throw new DecodeError(`a front-end may not submit ${command.kind}`);
+  return command;
+}

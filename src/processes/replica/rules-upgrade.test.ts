@@ -1,0 +1,163 @@
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import { setImmediate as turn } from "node:timers/promises";
+import { goods } from "../../app/fixture.test-support.ts";
+import type { Command } from "../../app/schema.ts";
+import { emptyMarket, encodeBatch, encodeCommand, latestRules, rulesOf } from "../../app/schema.ts";
+import { Listener } from "../../lib/net/listener.ts";
+import { logIndex, type ReplicaId, replicaId } from "../../lib/units.ts";
+import { bootstrapCommand } from "../../market/core/bootstrap.ts";
+import { MemoryLogGroup } from "../../replication/log/memory-log.test-support.ts";
+import { copierHello, openSource, storeOf } from "../../storage/state-copy/copy.test-support.ts";
+import { rulesKnownBy } from "../../storage/state-copy/copy-client.ts";
+import { openMemoryStore } from "../../storage/store/doubles/memory-store.ts";
+import { Replica } from "./replica.ts";
+import { RulesUpgrade } from "./rules-upgrade.ts";
+
+/** A host whose requests to other replicas are answered by the test. */
+function steered(here = latestRules) {
+  const questions: PromiseWithResolvers<number>[] = [];
+  const proposed: Command[] = [];
+  const host = {
+    market: { rules: rulesOf(1) },
+    here,
+    knownHere: () => host.here,
+    knownElsewhere: () => {
+      const question = Promise.withResolvers<number>();
+      questions.push(question);
+      return question.promise;
+    },
+    propose: (command: Command) => proposed.push(command),
+  };
+  const rulesUpgrade = new RulesUpgrade(host);
+  /** Runs one check, and answers the request that it must send to the other replicas. */
+  const answered = async (known: number): Promise<void> => {
+    const checked = rulesUpgrade.proposeIfSupported();
+    const question = questions.at(-1);
+    assert.ok(question !== undefined, "a question");
+    question.resolve(known);
+    await checked;
+  };
+  return { host, rulesUpgrade, questions, proposed, answered };
+}
+
+const newest: Command = { kind: "adopt-rules", version: latestRules };
+
+test("new rules are proposed only when every participant supports them", async () => {
+  const { proposed, answered } = steered();
+  await answered(1);
+  assert.deepEqual(proposed, []);
+  await answered(latestRules);
+  assert.deepEqual(proposed, [newest]);
+});
+
+test("other replicas are not asked while a process connected to this one does not support the rules", async () => {
+  const { host, rulesUpgrade, questions, proposed, answered } = steered(1);
+  await rulesUpgrade.proposeIfSupported();
+  assert.equal(questions.length, 0);
+  host.here = latestRules;
+  await answered(latestRules);
+  assert.deepEqual(proposed, [newest]);
+});
+
+test("a process that connects while others are asked counts too", async () => {
+  const { host, rulesUpgrade, questions, proposed } = steered();
+  const checked = rulesUpgrade.proposeIfSupported();
+  host.here = 1;
+  questions[0]?.resolve(latestRules);
+  await checked;
+  assert.deepEqual(proposed, []);
+});
+
+test("only one request runs at a time, and none once the market has the newest rules", async () => {
+  const { host, rulesUpgrade, questions, proposed } = steered();
+  const checked = rulesUpgrade.proposeIfSupported();
+  await rulesUpgrade.proposeIfSupported();
+  assert.equal(questions.length, 1);
+  questions[0]?.resolve(latestRules);
+  await checked;
+  host.market.rules = rulesOf(latestRules);
+  await rulesUpgrade.proposeIfSupported();
+  assert.equal(questions.length, 1);
+  assert.equal(proposed.length, 1);
+});
+
+test("a replica answers for itself and its connected processes; one of an older version disconnects, and counts as 1", async (t) => {
+  const [two, three] = await Promise.all(
+    [2, 3].map((id) => openSource(t, id, storeOf(1), { knownRules: () => id })),
+  );
+  assert.ok(two !== undefined && three !== undefined);
+  assert.equal(await rulesKnownBy([two.address, three.address], copierHello), 2);
+  const host = "127.0.0.1";
+  const earlier = await Listener.open({ host, port: 0 }, (connection) => {
+    let frames = 0;
+    return {
+      frame: () => {
+        // A hello, followed by a request that the older version does not know.
+        if (++frames === 2) connection.close();
+      },
+      closed: () => {},
+    };
+  });
+  t.after(() => earlier.close());
+  const address = { id: 4, name: "order-4", host, port: earlier.port };
+  assert.equal(await rulesKnownBy([two.address, address], copierHello), 1);
+  await three.close();
+  assert.equal(await rulesKnownBy([two.address, three.address], copierHello), 1, "nobody answers there");
+});
+
+/** Replicas of a market with the first version of the rules. */
+function earlierMarket(t: TestContext) {
+  const logs = new MemoryLogGroup();
+  const bootstrapper = logs.join(replicaId(9));
+  logs.elect(replicaId(9));
+  const found: Command = { kind: "found", rules: 1, definition: goods };
+  bootstrapper.append(encodeBatch(1_000, [encodeCommand(found)]), bootstrapper.leadership.term, 0);
+  const start = (id: ReplicaId) => {
+    const questions: PromiseWithResolvers<number>[] = [];
+    const market = emptyMarket();
+    const replica = new Replica({
+      log: logs.join(id),
+      store: openMemoryStore(),
+      market,
+      applied: logIndex(0),
+      copying: false,
+      copyState: () => assert.fail("nothing is to be copied"),
+      rulesKnownElsewhere: () => {
+        const question = Promise.withResolvers<number>();
+        questions.push(question);
+        return question.promise;
+      },
+      bootstrapCommands: async (there) => bootstrapCommand(latestRules, goods, there),
+      wallClock: () => 1_000,
+      onFatal: (error) => assert.fail(`${error}`),
+      onApplied: () => {},
+    });
+    t.after(() => replica.close());
+    return { market, questions };
+  };
+  return { logs, start };
+}
+
+test("a leader that was replaced while asking proposes nothing; the next leader asks again and upgrades", async (t) => {
+  t.mock.timers.enable({ apis: ["setInterval"] });
+  const { logs, start } = earlierMarket(t);
+  const [one, two] = [start(replicaId(1)), start(replicaId(2))];
+  const ticksUntil = async (isSo: () => boolean): Promise<void> => {
+    while (!isSo()) {
+      t.mock.timers.tick(1_000);
+      await turn();
+    }
+  };
+  logs.elect(replicaId(1));
+  await ticksUntil(() => one.questions.length > 0);
+  logs.elect(replicaId(2));
+  one.questions[0]?.resolve(latestRules);
+  await ticksUntil(() => two.questions.length > 0);
+  const { position } = two.market;
+  await ticksUntil(() => one.market.position > position && two.market.position > position);
+  assert.deepEqual([one.market.rules.version, two.market.rules.version], [1, 1]);
+  two.questions[0]?.resolve(latestRules);
+  await ticksUntil(() => [one, two].every(({ market }) => market.rules.version === latestRules));
+  assert.equal(one.questions.length, 1);
+});

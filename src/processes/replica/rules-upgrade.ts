@@ -1,0 +1,41 @@
+/**
+ * Upgrades the market to the newest version of its rules that every participant supports: all replicas (voters and
+ * learners), and all front-ends and catalogs connected to them. So an operator can replace the processes of a running
+ * system one by one with a newer version, and the new rules take effect after the last one.
+ *
+ * A process that does not answer counts as supporting only version 1. The answers hold only for the moment: a process
+ * of an older version that joins later finds a command that it does not know, and stops without harm.
+ */
+import type { Command } from "../../app/schema.ts";
+import { latestRules } from "../../app/schema.ts";
+import type { Market } from "../../market/state/market.ts";
+
+export interface RulesUpgradeHost {
+  readonly market: Pick<Market, "rules">;
+  /** The newest version that this replica and every process connected to it support. */
+  knownHere(): number;
+  /** The lowest answer of all other replicas to the same question. Never rejects. */
+  knownElsewhere(): Promise<number>;
+  /** Proposes the command if this replica still leads. */
+  propose(command: Command): void;
+}
+
+export class RulesUpgrade {
+  readonly #host: RulesUpgradeHost;
+  #asking = false;
+
+  constructor(host: RulesUpgradeHost) {
+    this.#host = host;
+  }
+
+  /** To be called periodically by the leader. */
+  async proposeIfSupported(): Promise<void> {
+    const { market, knownHere, knownElsewhere, propose } = this.#host;
+    const isNewer = (known: number): boolean => known > market.rules.version;
+    if (this.#asking || !isNewer(latestRules) || !isNewer(knownHere())) return;
+    this.#asking = true;
+    const known = Math.min(await knownElsewhere(), knownHere());
+    this.#asking = false;
+    if (isNewer(known)) propose({ kind: "adopt-rules", version: known });
+  }
+}

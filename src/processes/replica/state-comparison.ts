@@ -1,0 +1,99 @@
+/**
+ * Compares the state hashes of replicas. Pure functions. A replica's state at a given position never changes, so
+ * hashes that were collected at different times can be compared.
+ */
+import type { ClusterStatus } from "../../protocol/process.ts";
+
+/** The hash of one replica's state at one position. */
+export interface StateSighting {
+  readonly name: string;
+  readonly position: number;
+  /** 32 hexadecimal digits. */
+  readonly hash: string;
+}
+
+type ReplicaStatus = ClusterStatus["processes"][number];
+
+/** The hashes that a replica publishes at fixed positions: every 1,024 commands, of which it keeps the last sixteen. */
+function publishedHashes({ name, hashes = [] }: ReplicaStatus): readonly StateSighting[] {
+  return hashes.map((published) => ({ name, ...published }));
+}
+
+/** All state hashes in a replica's status. */
+export function sightingsOf(status: ReplicaStatus): readonly StateSighting[] {
+  const { name, position, stateHash } = status;
+  const published = publishedHashes(status);
+  if (position === undefined || stateHash === undefined) return published;
+  return [...published, { name, position, hash: stateHash }];
+}
+
+export type StateComparison =
+  /** There is no position for which every replica's hash is known. */
+  | { readonly kind: "no-common-position" }
+  | { readonly kind: "equal"; readonly position: number; readonly hash: string }
+  | { readonly kind: "different"; readonly position: number; readonly hashes: readonly StateSighting[] };
+
+/** The hashes grouped by position, the highest first. */
+function byPosition(
+  sightings: readonly StateSighting[],
+): readonly (readonly [number, readonly StateSighting[]])[] {
+  const positions = new Map<number, StateSighting[]>();
+  for (const sighting of sightings) {
+    const at = positions.get(sighting.position);
+    if (at === undefined) positions.set(sighting.position, [sighting]);
+    else at.push(sighting);
+  }
+  return [...positions].sort(([a], [b]) => b - a);
+}
+
+/**
+ * Compare the replicas `names` at the highest position for which every hash is known. A difference between any two
+ * replicas, at any position, takes precedence: those replicas have diverged.
+ */
+export function compareStates(
+  names: readonly string[],
+  sightings: readonly StateSighting[],
+): StateComparison {
+  let common: StateComparison = { kind: "no-common-position" };
+  for (const [position, there] of byPosition(sightings)) {
+    const [first] = there;
+    if (first === undefined) continue;
+    if (there.some(({ hash }) => hash !== first.hash)) {
+      const perName = [
+        ...new Map(there.map((sighting) => [sighting.name + sighting.hash, sighting])).values(),
+      ];
+      return { kind: "different", position, hashes: perName };
+    }
+    const seen = new Set(there.map(({ name }) => name));
+    if (common.kind === "no-common-position" && names.every((name) => seen.has(name))) {
+      common = { kind: "equal", position, hash: first.hash };
+    }
+  }
+  return common;
+}
+
+/**
+ * Given hashes at one position, the replicas whose hash differs from that of a majority; none if no hash has a
+ * majority. `of`: the number of all replicas, including those without a hash at this position.
+ */
+export function outvoted(hashes: readonly StateSighting[], of = hashes.length): readonly string[] {
+  const holders = new Map<string, string[]>();
+  for (const { name, hash } of hashes) holders.set(hash, [...(holders.get(hash) ?? []), name]);
+  const [majority] = [...holders].filter(([, names]) => names.length * 2 > of);
+  return majority === undefined
+    ? []
+    : hashes.filter(({ hash }) => hash !== majority[0]).map(({ name }) => name);
+}
+
+/**
+ * The highest position at which a majority of all replicas has a different state than the replica `name`;
+ * `undefined`: there is none. Older positions are compared too, because under load few replicas have reached the
+ * newest one.
+ */
+export function divergedAt(name: string, { processes }: ClusterStatus): number | undefined {
+  const replicas = processes.filter(({ role }) => role === "order");
+  const contradicted = byPosition(replicas.flatMap(publishedHashes)).find(([, there]) =>
+    outvoted(there, replicas.length).includes(name),
+  );
+  return contradicted?.[0];
+}

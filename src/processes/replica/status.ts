@@ -1,0 +1,119 @@
+/** The status and the metrics that an order replica reports to its supervisor. */
+import { schema } from "../../app/schema.ts";
+import { orderCount } from "../../market/state/order-numbers.ts";
+import type { ArchiveStatus } from "../../protocol/archive.ts";
+import type { Sample } from "../../protocol/metrics.ts";
+import type { ProcessStatus, ReplicaState } from "../../protocol/process.ts";
+import type { GroupMember } from "../../protocol/process-events.ts";
+import type { OperatedLog } from "../../replication/log/operated-log.ts";
+import { raftTimes } from "../../replication/raft/raft-times.ts";
+import type { Store } from "../../storage/store/port.ts";
+import type { Replica } from "./replica.ts";
+
+function stateOf(role: OperatedLog["role"]): ReplicaState {
+  return role === "pre-candidate" ? "candidate" : role;
+}
+
+export function groupMembers(members: OperatedLog["members"]): readonly GroupMember[] {
+  return (members ?? []).map(({ id, role }) => ({ id, role }));
+}
+
+/** What the replica is still recovering, as text; `undefined`: nothing. */
+function recovering(log: OperatedLog, { copying }: Replica, refilling: boolean): string | undefined {
+  if (log.recovering !== undefined) {
+    return `its log was lost; it does not vote yet and waits for ${log.recovering}`;
+  }
+  if (copying) return "it is copying the state of another replica";
+  return refilling ? "its database was set aside and is being rebuilt from the log" : undefined;
+}
+
+/** `refilling`: the store is being rebuilt, and does not yet include every entry that the log had at the start. */
+export function orderStatus(log: OperatedLog, replica: Replica, refilling: boolean): ProcessStatus {
+  const { term, leader } = log.leadership;
+  const lacking = recovering(log, replica, refilling);
+  const paused = (log.leadership.leading ? schema.features : []).flatMap(
+    (feature) => feature.paused?.(replica.market).map((each) => ({ feature: feature.name, ...each })) ?? [],
+  );
+  return {
+    incarnation: log.incarnation,
+    state: lacking === undefined ? stateOf(log.role) : "recovering",
+    term,
+    ...(leader !== undefined && { leader }),
+    position: replica.market.position,
+    commitIndex: log.commitIndex,
+    lastIndex: log.lastIndex,
+    ...replica.hashes(),
+    orders: orderCount(replica.market),
+    rules: replica.market.rules.version,
+    ...(lacking !== undefined && { recovering: lacking }),
+    ...(paused.length > 0 && { paused }),
+    ...(log.inDoubt && { inDoubt: true }),
+    members: groupMembers(log.members),
+    membersCommitted: log.membersCommitted,
+    ...(!log.hasRoom && { diskFull: true }),
+    ...(log.writePendingMs >= raftTimes.diskHangsMs && { diskHangsMs: Math.round(log.writePendingMs) }),
+    ...(log.engineProblem !== undefined && { engineProblem: log.engineProblem }),
+    rssBytes: process.memoryUsage.rss(),
+  };
+}
+
+const states: readonly ReplicaState[] = ["leader", "follower", "candidate", "recovering"];
+
+/** The metrics of an order replica, besides those of every process. */
+export function orderSamples(
+  status: ProcessStatus,
+  log: OperatedLog,
+  { appliedIndex, market, proposals, leases, lists }: Replica,
+  store: Pick<Store, "flushed">,
+): readonly Sample[] {
+  const files = log.stats;
+  return [
+    ...states.map(
+      (state): Sample => ({
+        name: "bazaar_replica_state",
+        labels: { state },
+        value: status.state === state ? 1 : 0,
+      }),
+    ),
+    { name: "bazaar_replica_in_doubt", value: log.inDoubt ? 1 : 0 },
+    { name: "bazaar_term", value: log.leadership.term },
+    { name: "bazaar_log_last_index", value: log.lastIndex },
+    { name: "bazaar_log_commit_index", value: log.commitIndex },
+    { name: "bazaar_log_applied_index", value: appliedIndex },
+    { name: "bazaar_log_size_bytes", value: files.bytes },
+    { name: "bazaar_log_write_duration_seconds", value: files.writes },
+    { name: "bazaar_log_write_pending_seconds", value: log.writePendingMs / 1_000 },
+    { name: "bazaar_position", value: market.position },
+    { name: "bazaar_replica_orders", value: orderCount(market) },
+    ...schema.features
+      .flatMap(({ gauges = {} }) => Object.entries(gauges))
+      .map(([name, { help, of }]): Sample => ({ name, family: { type: "gauge", help }, value: of(market) })),
+    { name: "bazaar_engine_failing", value: status.engineProblem === undefined ? 0 : 1 },
+    { name: "bazaar_commit_duration_seconds", value: proposals.durations.counts() },
+    { name: "bazaar_proposals_waiting", value: proposals.waiting },
+    { name: "bazaar_store_behind_entries", value: Math.max(0, appliedIndex - store.flushed) },
+    { name: "bazaar_disk_full", value: log.hasRoom ? 0 : 1 },
+    { name: "bazaar_leases", value: leases.holders },
+    { name: "bazaar_invalidations_total", value: leases.invalidations },
+    ...lists.samples,
+    ...(status.archive === undefined ? [] : archiveSamples(status.archive)),
+  ];
+}
+
+function archiveSamples({
+  lagMs,
+  problem,
+  isRestorable,
+  fullCopyAtMs = 0,
+  gaps = [],
+  warnings = [],
+}: ArchiveStatus): readonly Sample[] {
+  return [
+    { name: "bazaar_archive_lag_seconds", value: lagMs / 1_000 },
+    { name: "bazaar_archive_failing", value: problem === undefined ? 0 : 1 },
+    { name: "bazaar_archive_restorable", value: isRestorable ? 1 : 0 },
+    { name: "bazaar_archive_full_copy_timestamp_seconds", value: fullCopyAtMs / 1_000 },
+    { name: "bazaar_archive_gaps", value: gaps.length },
+    { name: "bazaar_archive_warnings", value: warnings.length },
+  ];
+}

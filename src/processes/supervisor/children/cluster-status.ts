@@ -1,0 +1,61 @@
+/** Combines the status of the whole market from the supervisor's knowledge and the last status of each process. */
+import type { LinkRules } from "../../../lib/net/link-faults.ts";
+import type { ClusterStatus } from "../../../protocol/process.ts";
+import type { SupervisedProcess } from "./supervised-process.ts";
+
+type Row = ClusterStatus["processes"][number];
+
+/** The market's name, the path of its items in the API, and its replication protocol. */
+export interface NamedMarket {
+  readonly name: string;
+  readonly resource: string;
+  readonly engine: string;
+}
+
+/** `responded`: the processes that have just sent their status. */
+export function clusterStatus(
+  market: NamedMarket,
+  processes: readonly SupervisedProcess[],
+  responded: ReadonlySet<SupervisedProcess>,
+  links: LinkRules,
+): ClusterStatus {
+  const rows = processes.map((process): Row => {
+    const { plan, name, role, life, pid = null, restarts, failure, certificateProblem } = process;
+    const { failedEntry, crashing } = process;
+    return {
+      ...{ name, role, id: plan.id, pid, address: plan.host, port: plan.port, up: life === "ready", life },
+      ...(life === "ready" && !responded.has(process) && { silent: true }),
+      ...(process.isDraining && { draining: true }),
+      ...(certificateProblem !== undefined && { certificateProblem }),
+      restarts,
+      ...(failure !== undefined && { failure }),
+      ...(failedEntry !== undefined && { failedEntry }),
+      ...(crashing !== undefined && { crashing }),
+      // The last status of a process that has exited or is starting is out of date.
+      ...((life === "ready" || life === "paused") && process.lastStatus),
+    };
+  });
+  // An old leader may not know yet that it was replaced: of the ready replicas that claim to lead, the one with the
+  // highest term leads.
+  const [leader] = rows
+    .filter(({ up, state }) => up && state === "leader")
+    .sort((a, b) => (b.term ?? 0) - (a.term ?? 0));
+  return {
+    market: market.name,
+    resource: market.resource,
+    engine: market.engine,
+    leader: leader?.name ?? null,
+    term: Math.max(0, ...rows.map(({ term = 0 }) => term)),
+    ...((links.cuts.length > 0 || links.slows.length > 0) && { links }),
+    processes: withMemberships(rows, leader),
+  };
+}
+
+/** Adds to each order replica its role in the group, if the leader has reported the members. */
+export function withMemberships(rows: readonly Row[], leader: Row | undefined): readonly Row[] {
+  const members = leader?.members;
+  return rows.map((row) => {
+    const membership = members?.find(({ id }) => id === row.id)?.role ?? "none";
+    return row.role === "order" && members ? { ...row, membership } : row;
+  });
+}

@@ -1,0 +1,43 @@
+/** Joins the status of all hosts of a market. */
+
+import type { ClusterStatus } from "../../../protocol/process.ts";
+import { withMemberships } from "./cluster-status.ts";
+
+export interface HostStatus {
+  readonly host: string;
+  /** `undefined`: it did not answer. */
+  readonly cluster: ClusterStatus | undefined;
+}
+
+const roles = ["order", "catalog", "frontend", "course"];
+
+/**
+ * `own`: of the host that asks. Its processes are listed first among those of the same role. The highest term decides
+ * who leads, because a former leader may not know yet that it was replaced.
+ */
+export function joinedStatus(own: ClusterStatus, others: readonly HostStatus[]): ClusterStatus {
+  if (others.length === 0) return own;
+  const answered = others.flatMap(({ host, cluster }) => (cluster === undefined ? [] : [{ host, cluster }]));
+  const leading = [own, ...answered.map(({ cluster }) => cluster)]
+    .filter(({ leader }) => leader !== null)
+    .sort((a, b) => b.term - a.term)
+    .at(0);
+  const processes = [
+    ...own.processes,
+    ...answered.flatMap(({ host, cluster }) => cluster.processes.map((row) => ({ ...row, host }))),
+  ].sort((a, b) => roles.indexOf(a.role) - roles.indexOf(b.role));
+  const silent = others.filter(({ cluster }) => cluster === undefined).map(({ host }) => host);
+  const disks = [
+    ...(own.disks ?? []),
+    ...answered.flatMap(({ host, cluster }) => cluster.disks?.map((disk) => ({ ...disk, host })) ?? []),
+  ];
+  const leader = leading?.processes.find(({ name }) => name === leading.leader);
+  return {
+    ...own,
+    leader: leading?.leader ?? null,
+    term: Math.max(own.term, ...answered.map(({ cluster }) => cluster.term)),
+    ...(silent.length > 0 && { silentHosts: silent }),
+    ...(disks.length > 0 && { disks }),
+    processes: withMemberships(processes, leader),
+  };
+}

@@ -1,0 +1,294 @@
+/** Plans the processes of a start: their names, ports, commands and configurations. */
+
+import { randomBytes } from "node:crypto";
+import { mkdirSync } from "node:fs";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { present } from "../../../lib/assert.ts";
+import { programFolder } from "../../../lib/module-url.ts";
+import type { Address, ServiceAddress } from "../../../lib/net/address.ts";
+import { seededRandom } from "../../../lib/random.ts";
+import type { ArchiveConfig } from "../../../protocol/archive.ts";
+import type { CourseConfig } from "../../../protocol/course.ts";
+import type { DialectName } from "../../../protocol/dialects.ts";
+import type { OrderConfig, ProcessConfig } from "../../../protocol/process.ts";
+import type { Tokens } from "../data-directory/access-token.ts";
+import { isLoopback } from "../data-directory/access-token.ts";
+import type { CertificateFiles } from "../data-directory/certificate-files.ts";
+import type { Engine } from "../data-directory/cluster-file.ts";
+import { type OpenedCluster, orderName } from "../data-directory/data-directory.ts";
+import { firstIdOf } from "../data-directory/host-record.ts";
+import { internalHost, PortBlocks, requirePublicPort } from "./ports.ts";
+import { type HostOutput, ProcessLog } from "./process-log.ts";
+import type { ProcessPlan } from "./supervised-process.ts";
+
+/**
+ * V8 lets the young generation of a busy process grow to some hundred megabytes. This limit keeps a replica's memory
+ * constant. With half as much, the orders of batches survive collections, and take a tenth more processor time.
+ */
+const youngGeneration = "--max-semi-space-size=16";
+/**
+ * V8 would create orders and their answers in the old generation, because many survive one collection. But they die
+ * soon after, and only collections of the whole heap would free them.
+ */
+const noPretenuring = "--no-allocation-site-pretenuring";
+/**
+ * By default each process has four threads that compile and collect garbage, and stops until all of them have finished a
+ * collection. With six processes on a busy machine, one of these threads is often waiting for a processor.
+ */
+const fewHelpers = ["--v8-pool-size=1", "--no-parallel-scavenge"];
+/**
+ * V8's memory reducer compacts the heap by a timer, which is due in all replicas at once. With 100,000 items that stops
+ * orders for about 100 ms. Ordinary collections still free memory.
+ */
+const noMemoryReducer = "--no-memory-reducer";
+/** Under a light load V8 would mark the whole heap whenever it has grown by 8 MB, up to several times a second. */
+const heapGrowth = "--heap-growing-percent=100";
+/** Node warns that its function for stripping types is experimental; see lib/threads/start-thread.ts. */
+const quiet = "--disable-warning=ExperimentalWarning";
+const entry = fileURLToPath(new URL("bin/bazaar.mjs", programFolder));
+
+/** Settings that are not stored in the data directory and may differ at each start. */
+export interface RunShape {
+  readonly frontends: number;
+  readonly catalogs: number;
+  /** Number of replies that each front-end caches; 0: none; undefined: the front-end's default. */
+  readonly cache: number | undefined;
+  readonly dialect: DialectName | undefined;
+  /** See `FrontendConfig`. */
+  readonly guardsSells: boolean;
+  readonly allowedOrigins: readonly string[];
+  readonly keepAliveMs: number;
+  readonly hasAccessLog: boolean;
+  /** The values of the features' settings (lib/command-line/setting.ts), by their keys. */
+  readonly settings: object;
+  /** See `OrderConfig`. */
+  readonly keptLogBytes: number;
+  readonly segmentBytes: number;
+  readonly archive?: ArchiveConfig | undefined;
+}
+
+export interface LayoutOptions {
+  /** The data directory. */
+  readonly directory: string;
+  readonly host: string;
+  /** 0: any free one. */
+  readonly port: number;
+  /** Present: the front-ends speak TLS. */
+  readonly certificates?: CertificateFiles | undefined;
+  readonly engine: Engine;
+  /** The address of an external engine. */
+  readonly engineUrl?: string | undefined;
+  /** How the market's other hosts reach this one, and its number among them. */
+  readonly outside?: OutsideAddress | undefined;
+  readonly shape: RunShape;
+  readonly output: HostOutput;
+}
+
+export interface OutsideAddress {
+  readonly address: string;
+  /** Of the connections between hosts. */
+  readonly key: string;
+  readonly hostNumber: number;
+}
+
+export interface Layout {
+  readonly run: string;
+  /** The source of ports for replicas that are added later. */
+  readonly ports: PortBlocks;
+  readonly publicAddress: Address;
+  /**
+   * With TLS: a port on loopback that speaks plain HTTP, for the subcommands and the console. They could not verify the
+   * certificate, which names the market's public host and may be self-signed.
+   */
+  readonly plainAddress: Address | undefined;
+  readonly orders: readonly ServiceAddress[];
+  readonly catalogs: readonly ServiceAddress[];
+  /** A single front-end has the public address; several have one address each. */
+  readonly frontends: readonly ServiceAddress[];
+  /** Where other hosts reach the order replicas, by name, and this supervisor. */
+  readonly outside: Map<string, Required<Address>>;
+  readonly control: Required<Address> | undefined;
+  readonly plans: readonly ProcessPlan[];
+}
+
+/** `replicas`: the ids of the order replicas. Throws `CommandFailure` if the public port is not available. */
+export async function layOut(options: LayoutOptions, replicas: readonly number[]): Promise<Layout> {
+  const { directory, host, shape } = options;
+  const ports = new PortBlocks(seededRandom(randomBytes(6).readUIntBE(0, 6)));
+  await requirePublicPort(host, options.port);
+  const publicAddress = { host, port: options.port || (await ports.choose(host)) };
+  const services = async (ids: readonly number[], role: string): Promise<readonly ServiceAddress[]> => {
+    const made: ServiceAddress[] = [];
+    for (const id of ids) {
+      const port = await ports.choose(internalHost, publicAddress.port);
+      made.push({ id, name: `${role}-${id}`, host: internalHost, port });
+    }
+    return made;
+  };
+  const firstId = firstIdOf(options.outside?.hostNumber ?? 1);
+  const upTo = (count: number): readonly number[] => Array.from({ length: count }, (_, i) => firstId + i);
+  const orders = await services(replicas, "order");
+  const catalogs = await services(upTo(shape.catalogs), "catalog");
+  const frontends =
+    shape.frontends === 1
+      ? [{ id: firstId, name: `frontend-${firstId}`, ...publicAddress }]
+      : await services(upTo(shape.frontends), "frontend");
+  const plainAddress = options.certificates && {
+    host: internalHost,
+    port: await ports.choose(internalHost, publicAddress.port),
+  };
+  const outside = new Map<string, Required<Address>>();
+  for (const { name } of orders) {
+    const address = await outsideAddress(options, ports);
+    if (address !== undefined) outside.set(name, address);
+  }
+  const control = await outsideAddress(options, ports);
+  const run = randomBytes(8).toString("hex");
+  mkdirSync(join(directory, "logs"), { recursive: true, mode: 0o700 });
+  const plans = [
+    ...orders.map((service) => planOf(options, run, "order", service)),
+    ...catalogs.map((service) => planOf(options, run, "catalog", service)),
+    ...frontends.map((service) => planOf(options, run, "frontend", service)),
+  ];
+  return { run, ports, publicAddress, plainAddress, orders, catalogs, frontends, outside, control, plans };
+}
+
+/** A free port for other hosts; `undefined`: there are none. */
+async function outsideAddress(
+  { outside }: LayoutOptions,
+  ports: PortBlocks,
+): Promise<Required<Address> | undefined> {
+  if (outside === undefined) return undefined;
+  const { address: host, key } = outside;
+  return { host, port: await ports.choose(host), key };
+}
+
+function planOf(
+  { directory, engine, output }: LayoutOptions,
+  run: string,
+  role: ProcessPlan["role"],
+  service: ServiceAddress,
+): ProcessPlan {
+  const { name } = service;
+  const program = [
+    process.execPath,
+    youngGeneration,
+    noPretenuring,
+    ...fewHelpers,
+    noMemoryReducer,
+    heapGrowth,
+    quiet,
+    entry,
+  ];
+  const kind = ["process", "--role", role, "--log", engine];
+  const identity = ["--name", name, "--data", directory, "--run", run];
+  const log = new ProcessLog(join(directory, "logs", `${name}.log`), name, output);
+  return { ...service, role, command: [...program, ...kind, ...identity], log };
+}
+
+/** The opened cluster, with what its processes need besides. */
+export interface ConfiguredCluster extends OpenedCluster, Tokens {
+  /** See `FrontendConfig`. */
+  readonly localToken?: string;
+  /** The file with the commands that create a large market. */
+  readonly bootstrapFile: string | undefined;
+}
+
+/** Another order replica, with a free port. `orders`: the existing ones. */
+export async function layOutReplica(
+  options: LayoutOptions,
+  { run, ports, publicAddress, outside: outsides }: Layout,
+  cluster: ConfiguredCluster,
+  id: number,
+  orders: readonly ServiceAddress[],
+): Promise<{ readonly address: ServiceAddress; readonly plan: ProcessPlan; readonly config: OrderConfig }> {
+  const port = await ports.choose(internalHost, publicAddress.port);
+  const address = { id, name: orderName(id), host: internalHost, port };
+  const outside = await outsideAddress(options, ports);
+  if (outside !== undefined) outsides.set(address.name, outside);
+  const config = orderConfig(options, cluster, [...orders, address], address, outside);
+  return { address, plan: planOf(options, run, "order", address), config };
+}
+
+function orderConfig(
+  { directory, engineUrl, shape: { keptLogBytes, segmentBytes, archive } }: LayoutOptions,
+  { file: { cluster, market }, bootstrapFile }: ConfiguredCluster,
+  orders: readonly ServiceAddress[],
+  { id, name }: ServiceAddress,
+  outside: Address | undefined,
+): OrderConfig {
+  const own = { directory: join(directory, name), keptLogBytes, segmentBytes, ...(archive && { archive }) };
+  const bootstrap = bootstrapFile === undefined ? { market } : { founding: bootstrapFile };
+  const log = {
+    ...(engineUrl !== undefined && { engine: engineUrl }),
+    ...(outside !== undefined && { outside }),
+  };
+  return { role: "order", name, id, cluster, orders, ...own, ...bootstrap, ...log };
+}
+
+/** The configurations of all processes. `elsewhere`: the order replicas of other hosts. */
+export function configsOf(
+  options: LayoutOptions,
+  layout: Layout,
+  configured: ConfiguredCluster,
+  elsewhere: readonly ServiceAddress[] = [],
+): readonly ProcessConfig[] {
+  if (options.engine === "course") return courseConfigsOf(options, layout, configured);
+  const { catalogs, frontends, outside, plainAddress } = layout;
+  const orders = [...layout.orders, ...elsewhere];
+  const { cache, dialect, guardsSells, settings, allowedOrigins, keepAliveMs, hasAccessLog } = options.shape;
+  const { token, earlierTokenHash, localToken, secret, file } = configured;
+  const start = {
+    directory: options.directory,
+    run: Number.parseInt(layout.run.slice(0, 12), 16),
+    isPublic: !isLoopback(layout.publicAddress.host),
+  };
+  const { cluster, restorations } = file;
+  const market = { ...file.market, items: [] };
+  const listen = ({ host, port }: ServiceAddress): Address => ({ host, port });
+  return [
+    ...layout.orders.map((service) =>
+      orderConfig(options, configured, orders, service, outside.get(service.name)),
+    ),
+    ...catalogs.map((service): ProcessConfig => {
+      const { id, name } = service;
+      return { role: "catalog", name, id, cluster, orders, listen: listen(service) };
+    }),
+    ...frontends.map((service): ProcessConfig => {
+      const { id, name } = service;
+      const reached = { orders, catalogs, listen: listen(service) };
+      const served = { market, cache, guardsSells, allowedOrigins, keepAliveMs, hasAccessLog, secret };
+      return {
+        ...settings,
+        ...{ role: "frontend" as const, name, id, cluster, ...reached, ...served, ...start },
+        ...(localToken !== undefined && { localToken }),
+        ...(plainAddress !== undefined && { tls: { plainPort: plainAddress.port } }),
+        ...(dialect !== undefined && { dialect }),
+        ...(token !== undefined && { token }),
+        ...(earlierTokenHash !== undefined && { earlierTokenHash }),
+        ...(restorations !== undefined && { restorations }),
+      };
+    }),
+  ];
+}
+
+/** The published protocol (lab/course) has one front-end, one catalog, and the replicas. */
+function courseConfigsOf(
+  { directory, shape: { cache = 64 } }: LayoutOptions,
+  { orders, catalogs: [first], frontends }: Layout,
+  { file: { cluster, market } }: ConfiguredCluster,
+): readonly CourseConfig[] {
+  const catalog = present(first, "the catalog of the published protocol");
+  const common = ({ name, id }: ServiceAddress) => ({ log: "course", name, id, cluster }) as const;
+  const own = ({ name }: ServiceAddress): string => join(directory, name);
+  return [
+    ...orders.map((order): CourseConfig => {
+      return { ...common(order), role: "order", orders, catalog, directory: own(order) };
+    }),
+    { ...common(catalog), role: "catalog", listen: catalog, directory: own(catalog), market },
+    ...frontends.map((frontend): CourseConfig => {
+      return { ...common(frontend), role: "frontend", orders, catalog, listen: frontend, cache, market };
+    }),
+  ];
+}

@@ -1,0 +1,89 @@
+/**
+ * The life of a process across restarts, as a state machine. Pure: the clock is an argument.
+ *
+ *     down ──spawned──▶ starting ──ready──▶ ready ◀──pause, resume──▶ paused
+ *      ▲                   │                  │                          │
+ *      └──────exited───────┴──────────────────┴──────────────────────────┘
+ *
+ * A process that exits is restarted, unless it was told to stay down. The first restart is immediate, because the
+ * cluster tolerates one fault less while a replica is down. Further restarts wait twice as long each time, so that a
+ * process that keeps crashing does not overload the machine. A process whose start cannot succeed, or that exits
+ * several times during startup, has `failed` and is not restarted: endless retries would hide that an operator has to
+ * look.
+ */
+import type { ClusterStatus } from "../../../protocol/process.ts";
+
+export type LifecycleState = ClusterStatus["processes"][number]["life"];
+
+export interface Lifecycle {
+  readonly state: LifecycleState;
+  /** Whether the process is restarted when it exits. */
+  readonly desired: "running" | "down";
+  /** The number of all restarts after an exit. */
+  readonly restarts: number;
+  /** When the process became ready; `undefined`: it is still starting. */
+  readonly readyAtMs: number | undefined;
+  /** Why the start cannot succeed, as the process reported it. */
+  readonly failure: string | undefined;
+  /** The delay before the next restart. */
+  readonly delayMs: number;
+  /** The number of consecutive exits before the process was ready. */
+  readonly exitsBeforeReady: number;
+}
+
+export const restartTimes = {
+  backoffFirstMs: 100,
+  backoffMaxMs: 5_000,
+  /** A process that was ready for this long is restarted immediately again. */
+  stableAfterMs: 10_000,
+  exitsBeforeReadyMax: 5,
+} as const;
+
+const noExits = { delayMs: 0, exitsBeforeReady: 0 } as const;
+
+export const neverStarted: Lifecycle = {
+  state: "down",
+  desired: "running",
+  restarts: 0,
+  readyAtMs: undefined,
+  failure: undefined,
+  ...noExits,
+};
+
+export function spawned(life: Lifecycle): Lifecycle {
+  return { ...life, state: "starting", desired: "running", readyAtMs: undefined, failure: undefined };
+}
+
+export function becameReady(life: Lifecycle, nowMs: number): Lifecycle {
+  return { ...life, state: "ready", readyAtMs: nowMs, failure: undefined };
+}
+
+/** An operator starts the process: its earlier exits do not count any more. */
+export function requested(life: Lifecycle): Lifecycle {
+  return { ...life, desired: "running", ...noExits };
+}
+
+/** Whether the process has exited three times in a row without becoming stable, and is still being restarted. */
+export function keepsExiting({ state, desired, readyAtMs, delayMs }: Lifecycle, nowMs: number): boolean {
+  if (desired === "down" || state === "failed" || delayMs < 4 * restartTimes.backoffFirstMs) return false;
+  return state === "down" || nowMs - (readyAtMs ?? nowMs) < restartTimes.stableAfterMs;
+}
+
+/** `restartInMs`: the delay before the next start; `null`: there is none. */
+export function exited(
+  life: Lifecycle,
+  nowMs: number,
+): { readonly life: Lifecycle; readonly restartInMs: number | null } {
+  if (life.desired === "down") return { life: { ...life, state: "down" }, restartInMs: null };
+  const { readyAtMs } = life;
+  const exitsBeforeReady = readyAtMs === undefined ? life.exitsBeforeReady + 1 : 0;
+  if (life.failure !== undefined || exitsBeforeReady >= restartTimes.exitsBeforeReadyMax) {
+    return { life: { ...life, state: "failed" }, restartInMs: null };
+  }
+  const wasStable = readyAtMs !== undefined && nowMs - readyAtMs >= restartTimes.stableAfterMs;
+  const restartInMs = wasStable ? 0 : life.delayMs;
+  const doubledMs = Math.max(restartInMs * 2, restartTimes.backoffFirstMs);
+  const delayMs = Math.min(doubledMs, restartTimes.backoffMaxMs);
+  const restarts = life.restarts + 1;
+  return { life: { ...life, state: "down", restarts, delayMs, exitsBeforeReady }, restartInMs };
+}

@@ -1,0 +1,85 @@
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import {
+  closeSync,
+  constants,
+  mkdtempSync,
+  openSync,
+  readFileSync,
+  readSync,
+  rmSync,
+  statSync,
+} from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { systemCode } from "../../../lib/failure.ts";
+import { LogFile } from "./log-file.ts";
+
+function pathOf(t: TestContext): string {
+  const directory = mkdtempSync(join(tmpdir(), "bazaar-log-"));
+  t.after(() => rmSync(directory, { recursive: true }));
+  return join(directory, "order-1.log");
+}
+
+test("when the file is closed it has all lines in order, and later ones are dropped", async (t) => {
+  // On a busy machine `close` would give up waiting.
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  const path = pathOf(t);
+  const file = new LogFile(path);
+  const lines = Array.from({ length: 100 }, (_, i) => `${i}\n`);
+  for (const line of lines) file.append(Buffer.from(line));
+  await file.close();
+  file.append(Buffer.from("late\n"));
+  assert.equal(readFileSync(path, "utf8"), lines.join(""));
+});
+
+test("the log uses at most two files of 4 MiB, and keeps the newest lines", async (t) => {
+  const path = pathOf(t);
+  const file = new LogFile(path);
+  for (let i = 0; i < 50; i++) {
+    file.append(Buffer.from(`${i} ${"x".repeat(256 * 1024)}\n`));
+    await file.written();
+  }
+  await file.close();
+  const bytes = [path, `${path}.1`].map((each) => statSync(each).size);
+  assert.ok(
+    bytes.every((size) => size > 0 && size <= 4 * 1024 * 1024),
+    String(bytes),
+  );
+  assert.match(readFileSync(path, "utf8"), /\n49 x+\n$/);
+});
+
+/** The current content of the pipe. Waiting for more would block the event loop. */
+function readSome(pipe: number, into: Buffer): number {
+  try {
+    return readSync(pipe, into);
+  } catch (error) {
+    if (systemCode(error) === "EAGAIN") return 0;
+    throw error;
+  }
+}
+
+test("a hung disk does not block callers, and excess lines are dropped", async (t) => {
+  const path = pathOf(t);
+  execFileSync("mkfifo", [path]);
+  // Nothing reads the pipe until the end, so writes block when the pipe's buffer is full.
+  const pipe = openSync(path, constants.O_RDWR | constants.O_NONBLOCK);
+  t.after(() => closeSync(pipe));
+  const file = new LogFile(path);
+  const line = Buffer.alloc(64 * 1024, "x");
+  for (let i = 0; i < 1_000; i++) file.append(line);
+  await file.close();
+  // Let the pending write finish: its thread would keep this process from exiting.
+  const written = file.written();
+  let isWritten = false;
+  void written.then(() => {
+    isWritten = true;
+  });
+  let bytes = 0;
+  while (!isWritten) {
+    bytes += readSome(pipe, line);
+    await new Promise(setImmediate);
+  }
+  assert.ok(bytes < 3 * 1024 * 1024, `${bytes} bytes were kept`);
+});

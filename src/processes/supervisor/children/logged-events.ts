@@ -1,0 +1,27 @@
+/** Reads past events from the log files of the processes (process-log.ts). */
+
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { parseJsonObject } from "../../../lib/json-object.ts";
+import type { TimelineEvent } from "../../../protocol/timeline.ts";
+
+/** Parses a time such as `2026-12-17T06:44:11.295123Z`. `Date.parse` ignores the microseconds. */
+function unixMs(time: string): number {
+  return Date.parse(time) + Number(time.slice(23, 26)) / 1_000;
+}
+
+function readLine(line: string): readonly TimelineEvent[] {
+  const { time, level: _, process, event: kind, ...fields } = parseJsonObject(line) ?? {};
+  // A line is incomplete after the disk was full or the supervisor was killed.
+  if (typeof time !== "string" || typeof process !== "string" || kind === "printed") return [];
+  return [{ at: unixMs(time), process, event: { kind, ...fields } as TimelineEvent["event"] }];
+}
+
+/** All events in the log files of this directory, sorted by time. */
+export function readLoggedEvents(directory: string): readonly TimelineEvent[] {
+  const files = readdirSync(directory).filter((name) => /\.log(\.1)?$/.test(name));
+  return files
+    .flatMap((name) => readFileSync(join(directory, name), "utf8").split("\n"))
+    .flatMap((line) => (line === "" ? [] : readLine(line)))
+    .sort((a, b) => a.at - b.at);
+}

@@ -1,0 +1,26 @@
+/** The limit on this process's open files. Node raises the soft limit to the hard one when it starts. */
+import { readTextFile } from "../../../lib/files/text-file.ts";
+
+interface Limits {
+  readonly userLimits?: { readonly open_files?: { readonly soft?: number | string } };
+}
+
+/** `undefined`: there is no limit, or it is not known. */
+export function openFilesMax(): number | undefined {
+  const onLinux = /^Max open files\s+(\S+)/m.exec(readTextFile("/proc/self/limits") ?? "")?.[1];
+  const limit = Number(onLinux ?? reportedLimit());
+  return Number.isSafeInteger(limit) && limit > 0 ? limit : undefined;
+}
+
+/** Takes about 10 ms. Without `excludeNetwork` it would also wait for a name server. */
+function reportedLimit(): number | string | undefined {
+  // Node's types lack this property.
+  const report = process.report as NodeJS.ProcessReport & { excludeNetwork: boolean };
+  const { excludeNetwork } = report;
+  report.excludeNetwork = true;
+  try {
+    return (report.getReport() as Limits).userLimits?.open_files?.soft;
+  } finally {
+    report.excludeNetwork = excludeNetwork;
+  }
+}

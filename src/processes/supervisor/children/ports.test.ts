@@ -1,0 +1,19 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { seededRandom } from "../../../lib/random.ts";
+import { internalHost, PortBlocks } from "./ports.ts";
+
+test("two markets never choose the same ports, even while nothing listens there", async () => {
+  const chosen = new Set<number>();
+  for (const ports of [new PortBlocks(seededRandom(1)), new PortBlocks(seededRandom(1))]) {
+    // More ports than one block has.
+    for (let i = 0; i < 100; i++) chosen.add(await ports.choose(internalHost));
+  }
+  assert.equal(chosen.size, 200);
+});
+
+test("an excluded port is not chosen", async () => {
+  const ports = new PortBlocks(seededRandom(2));
+  const next = (await ports.choose(internalHost)) + 1;
+  assert.notEqual(await ports.choose(internalHost, next), next);
+});

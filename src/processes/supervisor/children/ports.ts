@@ -1,0 +1,130 @@
+/**
+ * Chooses ports on this machine. A replica keeps its port for as long as the market runs, so the port must still be
+ * free when the replica restarts. Ports are therefore chosen outside the kernel's range for outgoing connections, and
+ * in a block that no other market uses.
+ */
+
+import { createServer } from "node:net";
+import { usageFailure } from "../../../lib/command-line/command-failure.ts";
+import { systemCode } from "../../../lib/failure.ts";
+import { readTextFile } from "../../../lib/files/text-file.ts";
+import { closeServer, listen } from "../../../lib/net/server-socket.ts";
+import { integerBetween, type Random } from "../../../lib/random.ts";
+
+/** The address on which the processes of a market communicate. */
+export const internalHost = "127.0.0.1";
+
+const lowest = 20_000;
+const highest = 32_000;
+const blockSize = 64;
+const attemptsMax = 500;
+
+/** The operating system's code if the port cannot be listened on, `undefined` if it can. */
+async function portProblem(host: string, port: number): Promise<string | undefined> {
+  const server = createServer();
+  try {
+    await listen(server, { host, port });
+  } catch (error) {
+    return systemCode(error) ?? String(error);
+  }
+  await closeServer(server);
+  return undefined;
+}
+
+/** Occupy the port until this process exits, and close every connection to it. False if the port is in use. */
+async function keepPort(port: number): Promise<boolean> {
+  const server = createServer((socket) => socket.destroy()).unref();
+  return await listen(server, { host: internalHost, port }).then(
+    () => true,
+    () => false,
+  );
+}
+
+/**
+ * The lowest and highest port to choose from: below the kernel's range for outgoing connections, if there is enough
+ * space.
+ */
+function portRange(): readonly [number, number] {
+  // Elsewhere than on Linux, the usual ranges begin at 32768 or 49152, above `highest`.
+  const kernelRange = readTextFile("/proc/sys/net/ipv4/ip_local_port_range");
+  const kernelLowest = Number.parseInt(kernelRange ?? "", 10);
+  if (kernelLowest > lowest + 1_000) return [lowest, Math.min(highest, kernelLowest - 1)];
+  if (kernelLowest > 10_000) return [5_000, kernelLowest - 1];
+  return [lowest, highest];
+}
+
+/**
+ * The ports of one market, from one block of consecutive ports. This process occupies the first port of the block
+ * until it exits. So another market chooses another block, even while a process of this one is down and its port
+ * looks free.
+ */
+export class PortBlocks {
+  readonly #random: Random;
+  /** The ports of the current block that were not tried yet. */
+  #untried: number[] = [];
+
+  constructor(random: Random) {
+    this.#random = random;
+  }
+
+  /** A free port that was not chosen before and is not `except`. */
+  async choose(host: string, except?: number): Promise<number> {
+    for (let attempt = 0; attempt < attemptsMax; attempt++) {
+      const port = this.#untried.shift();
+      if (port === undefined) await this.#takeBlock(except);
+      else if (port !== except) {
+        const problem = await portProblem(host, port);
+        if (problem === undefined) return port;
+        if (problem === "EADDRNOTAVAIL" || problem === "ENOTFOUND")
+          throw usageFailure(
+            `${host} is not an address of this machine.`,
+            "Choose another with --host-address.",
+          );
+      }
+    }
+    throw usageFailure(`No free port was found on ${host}.`);
+  }
+
+  /** Choose a block at random. Does nothing if its first port is in use or is `except`; the caller then tries again. */
+  async #takeBlock(except: number | undefined): Promise<void> {
+    const [low, high] = portRange();
+    const blocks = Math.floor((high - low) / blockSize);
+    const first = low + blockSize * integerBetween(this.#random, 0, blocks - 1);
+    if (first === except || !(await keepPort(first))) return;
+    this.#untried = Array.from({ length: blockSize - 1 }, (_, i) => first + 1 + i);
+  }
+}
+
+/** The refusal for an unavailable public port, by the operating system's error code. */
+export function publicPortRefusal(host: string, port: number, problem: string): Error {
+  switch (problem) {
+    case "EADDRINUSE":
+      return usageFailure(
+        `Port ${port} on ${host} is taken by another program.`,
+        "Choose another port with `bazaar up --port N` and your other flags; 0 chooses any free port.",
+      );
+    case "EACCES":
+      return usageFailure(
+        `You have no permission to listen on port ${port}.`,
+        "Choose a port above 1023 with `bazaar up --port N` and your other flags.",
+      );
+    case "EADDRNOTAVAIL":
+    case "ENOTFOUND":
+    case "EAI_AGAIN":
+      return usageFailure(
+        `${host} is not an address of this machine.`,
+        "Choose another address with `bazaar up --host ADDRESS` and your other flags, for example 127.0.0.1 or 0.0.0.0.",
+      );
+    default:
+      return usageFailure(
+        `Listening on port ${port} of ${host} failed: ${problem}.`,
+        "Choose another port with `bazaar up --port N` and your other flags.",
+      );
+  }
+}
+
+/** Throws `CommandFailure` if the public port is not available. */
+export async function requirePublicPort(host: string, port: number): Promise<void> {
+  const problem = await portProblem(host, port);
+  if (problem !== undefined) throw publicPortRefusal(host, port, problem);
+}

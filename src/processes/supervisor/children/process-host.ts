@@ -1,0 +1,301 @@
+/**
+ * A process's end of the IPC channel to its supervisor: receives the configuration, starts the role, answers
+ * requests, and exits when the channel closes. A process must not outlive its supervisor, because nothing would
+ * restart or stop it.
+ */
+import { Socket } from "node:net";
+import { latestRules } from "../../../app/schema.ts";
+import { OperatingFailure } from "../../../lib/failure.ts";
+import type { ServiceAddress } from "../../../lib/net/address.ts";
+import { linkFaults } from "../../../lib/net/link-faults.ts";
+import { within } from "../../../lib/waiting.ts";
+import { type Crash, crashOf } from "../../../protocol/crash.ts";
+import { logLine } from "../../../protocol/log-record.ts";
+import type { ProcessMetrics, Sample } from "../../../protocol/metrics.ts";
+import type {
+  Certificate,
+  ClusterStatus,
+  Fitness,
+  FromProcess,
+  ProcessConfig,
+  ProcessEvent,
+  ProcessHost,
+  RequestRecord,
+  RunningProcess,
+  StateDigest,
+  ToProcess,
+} from "../../../protocol/process.ts";
+import { monotonicMs } from "./event-clock.ts";
+import { openFilesMax } from "./open-files.ts";
+import { PendingRequests } from "./pending-requests.ts";
+import { RequestLines } from "./request-lines.ts";
+
+/** Starts the role that a configuration describes; resolves once it is ready. */
+export type StartRole = (config: ProcessConfig, host: ProcessHost) => Promise<RunningProcess>;
+
+/** How long to wait for a response of the supervisor. */
+const answerWithinMs = 2_000;
+
+/** A process that stops waits this long until the supervisor has the last lines of its access log. */
+const lastLinesWithinMs = 250;
+
+/** The supervisor repeats its verdict on a replica every second. If it stands still, an old one must not block the market. */
+const fitnessValidMs = 10_000;
+
+function answered<Answer>(answer: Answer | undefined): Answer {
+  if (answer !== undefined) return answer;
+  throw new OperatingFailure("unavailable", "The supervisor does not respond.");
+}
+
+/** The metrics that every process has. */
+function processSamples(): readonly Sample[] {
+  const { user, system } = process.cpuUsage();
+  const startedMs = performance.timeOrigin;
+  return [
+    { name: "process_resident_memory_bytes", value: process.memoryUsage.rss() },
+    { name: "process_cpu_seconds_total", value: (user + system) / 1e6 },
+    { name: "process_start_time_seconds", value: Math.round(startedMs) / 1_000 },
+    {
+      name: "bazaar_event_loop_busy_seconds_total",
+      value: performance.eventLoopUtilization().active / 1_000,
+    },
+  ];
+}
+
+export class SupervisedHost implements ProcessHost {
+  readonly openFilesMax = openFilesMax();
+  readonly #start: StartRole;
+  readonly #clusters = new PendingRequests<ClusterStatus>();
+  readonly #metrics = new PendingRequests<readonly ProcessMetrics[]>();
+  readonly #requestLines = new RequestLines(
+    (lines, dropped) => new Promise((resolve) => this.#send({ kind: "requests", lines, dropped }, resolve)),
+  );
+  certificate: Certificate | undefined;
+  repeatedCrash: Crash | undefined;
+  #name = "";
+  #highestPosition = 0;
+  #verdict: { readonly fitness: Fitness; readonly untilMs: number } = { fitness: "fit", untilMs: 0 };
+  #watched = false;
+  #heardSignals = false;
+  #running: RunningProcess | undefined;
+  #stopping = false;
+  /** The order replicas, if they have changed since the start. */
+  #orders: readonly ServiceAddress[] | undefined;
+  #onReplicas: (orders: readonly ServiceAddress[]) => void = () => {};
+  #isDraining = false;
+  #onDraining: (isDraining: boolean) => void = () => {};
+
+  constructor(start: StartRole) {
+    this.#start = start;
+    // The supervisor handles Ctrl-C, and signals that a service manager sends to all processes: it stops them in the
+    // right order.
+    process.on("SIGINT", () => undefined);
+    for (const signal of ["SIGTERM", "SIGHUP"] as const) {
+      process.on(signal, () => {
+        // An older supervisor does not know this message, and expects each process to stop by itself.
+        if (this.#heardSignals) this.#send({ kind: "told-to-end" });
+        else void this.#stop();
+      });
+    }
+    process.on("uncaughtException", (error) => this.fatal(error));
+    process.on("disconnect", () => process.exit(1));
+    process.on("message", (message, handle) => this.#receive(message as ToProcess, handle));
+    // The channel may have closed before the listener was added.
+    if (!process.connected) process.exit(1);
+  }
+
+  get watched(): boolean {
+    return this.#watched;
+  }
+
+  get highestPosition(): number {
+    return this.#highestPosition;
+  }
+
+  get fitness(): Fitness {
+    return performance.now() < this.#verdict.untilMs ? this.#verdict.fitness : "fit";
+  }
+
+  reached(position: number, isLogLost = false): void {
+    this.#send({ kind: "reached", position, isLogLost });
+  }
+
+  emit(event: ProcessEvent): void {
+    this.#send({ kind: "event", monotonicMs: monotonicMs(), event });
+  }
+
+  logRequest(fields: RequestRecord): void {
+    const level = fields.status < 500 ? "info" : "warn";
+    this.#requestLines.add(logLine({ at: Date.now(), level, process: this.#name, event: "request", fields }));
+  }
+
+  onReplicas(listener: (orders: readonly ServiceAddress[]) => void): void {
+    this.#onReplicas = listener;
+    if (this.#orders !== undefined) listener(this.#orders);
+  }
+
+  onDraining(listener: (isDraining: boolean) => void): void {
+    this.#onDraining = listener;
+    listener(this.#isDraining);
+  }
+
+  async cluster(): Promise<ClusterStatus> {
+    return answered(
+      await this.#clusters.share(answerWithinMs, (ticket) => this.#send({ kind: "ask-cluster", ticket })),
+    );
+  }
+
+  async metrics(): Promise<readonly ProcessMetrics[]> {
+    return answered(
+      await this.#metrics.share(answerWithinMs, (ticket) => this.#send({ kind: "ask-all-metrics", ticket })),
+    );
+  }
+
+  fatal(error: unknown): void {
+    const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
+    // Writes to a pipe are synchronous, so the text is written before the process exits.
+    process.stderr.write(`fatal: ${text}\n`);
+    this.#send({ kind: "crashed", crash: crashOf(error) });
+    process.exit(1);
+  }
+
+  fail(message: string, entry?: number): void {
+    process.stderr.write(`${message}\n`);
+    process.send?.({ kind: "failed", message, entry } satisfies FromProcess, () => process.exit(1));
+  }
+
+  #receive(message: ToProcess, handle: unknown): void {
+    switch (message.kind) {
+      case "start":
+        this.#heardSignals = message.hearsSignals === true;
+        this.#name = message.config.name;
+        void this.#run(message.config);
+        return;
+      case "links":
+        linkFaults.set(message.self, message.rules);
+        return;
+      case "highest-position":
+        this.#highestPosition = message.position;
+        return;
+      case "repeated-crash":
+        this.repeatedCrash = message.crash;
+        return;
+      case "fitness":
+        this.#verdict = { fitness: message.fitness, untilMs: performance.now() + fitnessValidMs };
+        return;
+      case "drain":
+        this.#isDraining = message.on;
+        this.#onDraining(message.on);
+        return;
+      case "ask-status":
+        if (this.#running === undefined) return;
+        this.#send({
+          kind: "status",
+          ticket: message.ticket,
+          status: { ...this.#running.status(), knownRules: latestRules },
+        });
+        return;
+      case "ask-metrics": {
+        const samples = [...processSamples(), ...(this.#running?.metrics?.() ?? [])];
+        this.#send({ kind: "metrics", ticket: message.ticket, samples });
+        return;
+      }
+      case "ask-digest":
+        void this.#answerDigest(message.ticket);
+        return;
+      case "ping":
+        this.#send({ kind: "pong", ...(this.#running?.isFull?.() === true && { isFull: true }) });
+        return;
+      case "connection":
+        this.#take(handle);
+        return;
+      case "certificate":
+        this.certificate = message.certificate;
+        return;
+      case "cluster":
+        this.#clusters.settle(message.ticket, message.cluster);
+        return;
+      case "all-metrics":
+        this.#metrics.settle(message.ticket, message.processes);
+        return;
+      case "replicas":
+        this.#orders = message.orders;
+        this.#onReplicas(message.orders);
+        return;
+      case "change-members": {
+        const refusal =
+          this.#running === undefined ? "not-leading" : this.#running.changeMembers?.(message.change);
+        this.#send({ kind: "change-answered", ticket: message.ticket, refusal: refusal ?? null });
+        return;
+      }
+      case "lead-on": {
+        const { ticket, forMs } = message;
+        const leadsOn = this.#running !== undefined && (this.#running.leadOn?.(forMs) ?? true);
+        this.#send({ kind: "lead-on-answered", ticket, leadsOn });
+        return;
+      }
+      case "watch":
+        this.#watched = message.on;
+        return;
+      case "stop":
+        void this.#stop();
+        return;
+      default:
+        // Ignore messages of a newer supervisor.
+        message satisfies never;
+    }
+  }
+
+  async #run(config: ProcessConfig): Promise<void> {
+    try {
+      this.#running = await this.#start(config, this);
+    } catch (error) {
+      if (error instanceof OperatingFailure && error.code === "wrong-data") this.fail(error.message);
+      else this.fatal(error);
+      return;
+    }
+    if (!this.#stopping) this.#send({ kind: "ready" });
+    else await this.#stop();
+  }
+
+  /** Acknowledges the connection before reading from it: see `taken` in protocol/process.ts. */
+  #take(handle: unknown): void {
+    const taken: FromProcess = { kind: "taken" };
+    process.send?.(taken, undefined, undefined, () => {
+      // A connection that was closed during the transfer arrives without its socket.
+      if (!(handle instanceof Socket)) return;
+      // The default for accepted connections: a client may close its sending side and still read the reply.
+      handle.allowHalfOpen = true;
+      if (this.#running?.connection === undefined) handle.destroy();
+      else this.#running.connection(handle);
+    });
+  }
+
+  async #answerDigest(ticket: number): Promise<void> {
+    const recomputed = this.#running?.digest?.() as Promise<StateDigest> | undefined;
+    const digest = await recomputed?.catch((error: unknown) => {
+      return { error: error instanceof Error ? error.message : String(error) };
+    });
+    this.#send({ kind: "digest", ticket, ...(digest && { digest }) });
+  }
+
+  async #stop(): Promise<void> {
+    const again = this.#stopping;
+    this.#stopping = true;
+    // Still starting: no request was accepted, and the files are crash-safe at any time.
+    if (this.#running === undefined) process.exit(0);
+    if (again) return;
+    try {
+      await this.#running.stop();
+    } catch (error) {
+      this.fatal(error);
+    }
+    await within(lastLinesWithinMs, this.#requestLines.sent());
+    process.exit(0);
+  }
+
+  #send(message: FromProcess, sent: () => void = () => undefined): void {
+    // If the channel is closing, "disconnect" ends the process.
+    if (process.connected) process.send?.(message, undefined, undefined, () => sent());
+  }
+}

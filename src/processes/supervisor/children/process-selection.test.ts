@@ -1,0 +1,104 @@
+/** Subcommands with `leader` or `followers` during a leadership transfer, and without a leader. The replicas are small Node scripts. */
+import assert from "node:assert/strict";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
+import { HighestPosition } from "../data-directory/highest-position.ts";
+import { type ControlledMarket, handleControlRequest } from "../requests/control-requests.ts";
+import { StoreRepair } from "../requests/store-repair.ts";
+import { ProcessLog } from "./process-log.ts";
+import { processesNamed } from "./process-selection.ts";
+import { Supervisor } from "./supervisor.ts";
+
+/** order-1 leads and is transferring leadership to order-3, which takes over when order-1 is asked to keep leading. */
+const replica = `
+const { existsSync, writeFileSync } = require("node:fs");
+const [, id, handedOver, knownRules] = process.argv;
+const leads = () => id === (existsSync(handedOver) ? "3" : "1");
+process.on("message", ({ kind, ticket }) => {
+  if (kind === "stop") process.exit(0);
+  if (kind === "ask-status") {
+    const status = { role: "order", state: leads() ? "leader" : "follower", term: id === "3" && leads() ? 2 : 1 };
+    if (knownRules !== undefined) status.knownRules = Number(knownRules);
+    process.send({ kind: "status", ticket, status });
+  }
+  if (kind === "lead-on" && knownRules === undefined) process.exit(1);
+  if (kind === "lead-on") {
+    const leadsOn = id !== "1" && leads();
+    if (id === "1") writeFileSync(handedOver, "");
+    process.send({ kind: "lead-on-answered", ticket, leadsOn });
+  }
+});
+process.on("disconnect", () => process.exit(1));
+process.send({ kind: "ready" });
+`;
+
+/** Without `knownRules`, the replicas are of an older version, which exits when it gets the unknown request. */
+async function handingOver(t: TestContext, ...knownRules: readonly string[]): Promise<Supervisor> {
+  const directory = mkdtempSync(join(tmpdir(), "bazaar-named-"));
+  const plans = [1, 2, 3].map((id) => {
+    const name = `order-${id}`;
+    const command = [process.execPath, "-e", replica, `${id}`, join(directory, "handed-over"), ...knownRules];
+    const log = new ProcessLog(join(directory, `${name}.log`), name);
+    return { name, role: "order", id, host: "127.0.0.1", port: 0, command, log } as const;
+  });
+  const market = { name: "stocks", resource: "stocks", engine: "embedded" };
+  const supervisor = new Supervisor(
+    market,
+    "no-such-run",
+    plans,
+    new HighestPosition(directory),
+    () => undefined,
+  );
+  t.after(async () => {
+    await supervisor.stop();
+    rmSync(directory, { recursive: true, force: true });
+  });
+  await supervisor.started;
+  assert.equal((await supervisor.status()).leader, "order-1");
+  return supervisor;
+}
+
+const marketOf = (supervisor: Supervisor): ControlledMarket => ({
+  supervisor,
+  repairs: new StoreRepair(supervisor, () => undefined),
+  replicas: undefined,
+  stop: () => assert.fail("nobody stops it"),
+});
+
+test("`cut leader` applies to the next leader while leadership is being transferred", async (t) => {
+  const supervisor = await handingOver(t, "2");
+  const request = { verb: "cut", a: "leader", b: "followers", oneWay: true } as const;
+  const reply = await handleControlRequest(marketOf(supervisor), request);
+  assert.deepEqual(supervisor.links.cuts, [
+    { from: "order-3", to: "order-1" },
+    { from: "order-3", to: "order-2" },
+  ]);
+  assert.match(reply.kind === "done" ? reply.message : "", /traffic from order-3 to order-1 is blocked/);
+});
+
+test("`kill leader` does so too, and names the process that it killed", async (t) => {
+  const supervisor = await handingOver(t, "2");
+  const request = { verb: "kill", name: "leader", stayDown: true } as const;
+  const reply = await handleControlRequest(marketOf(supervisor), request);
+  assert.match(reply.kind === "done" ? reply.message : "", /^order-3 was killed/);
+});
+
+test("while there is no leader, `start followers` names the replicas that are down and `start all`", async (t) => {
+  const supervisor = await handingOver(t, "2");
+  for (const name of ["order-1", "order-3"]) supervisor.process(name)?.kill(true);
+  while (supervisor.processes.some(({ pid }, i) => i !== 1 && pid !== undefined)) await sleep(5);
+  assert.match(
+    String(processesNamed("followers", supervisor.processes, null)),
+    /no leader.*order-1, order-3 are down.*`bazaar start all`/,
+  );
+});
+
+test("`kill leader` does not wait for an older version that does not know the request", async (t) => {
+  const supervisor = await handingOver(t);
+  const request = { verb: "kill", name: "leader", stayDown: true } as const;
+  const reply = await handleControlRequest(marketOf(supervisor), request);
+  assert.match(reply.kind === "done" ? reply.message : "", /^order-1 was killed/);
+});

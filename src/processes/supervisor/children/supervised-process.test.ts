@@ -1,0 +1,183 @@
+/** One supervised process with a real child process: a small Node script that speaks the supervisor's protocol. */
+import assert from "node:assert/strict";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
+import { present } from "../../../lib/assert.ts";
+import type { ObservedEvent } from "../../../protocol/timeline.ts";
+import { ProcessLog } from "./process-log.ts";
+import { isStopped, SupervisedProcess } from "./supervised-process.ts";
+
+const program = `
+process.on("message", ({ kind }) => { if (kind === "stop") process.exit(0); });
+process.on("disconnect", () => process.exit(1));
+process.send({ kind: "ready" });
+`;
+
+interface Started {
+  readonly process: SupervisedProcess;
+  /** Resolves when the process has become ready again since the last call. */
+  ready(): Promise<void>;
+}
+
+/** Exits with code 1 while it works, as after a failed fsync. */
+const failing = `
+process.on("message", ({ kind }) => { if (kind === "watch") process.exit(1); });
+process.send({ kind: "ready" });
+`;
+
+/** The first run exits right after it has sent `ready`; the second one sends nothing. */
+const hasty = `
+const { existsSync, writeFileSync } = require("node:fs");
+const lived = process.argv[1] + ".lived";
+if (existsSync(lived)) process.on("message", () => {});
+else {
+  writeFileSync(lived, "");
+  process.send({ kind: "ready" }, () => process.kill(process.pid, "SIGKILL"));
+}
+`;
+
+function start(
+  t: TestContext,
+  script = program,
+  happened: (kind: ObservedEvent["event"]["kind"]) => void = () => undefined,
+): Started {
+  const directory = mkdtempSync(join(tmpdir(), "bazaar-supervised-"));
+  const log = new ProcessLog(join(directory, "order-1.log"), "order-1");
+  let next = Promise.withResolvers<void>();
+  const supervised = new SupervisedProcess(
+    {
+      name: "order-1",
+      role: "order",
+      id: 1,
+      host: "127.0.0.1",
+      port: 0,
+      command: [process.execPath, "-e", script, join(directory, "order-1")],
+      log,
+    },
+    {
+      onEvent: ({ event }) => {
+        happened(event.kind);
+        if (event.kind === "process-ready") next.resolve();
+      },
+      changed: () => undefined,
+      reached: () => undefined,
+      cluster: () => Promise.reject(new Error("nobody asks")),
+      metrics: () => Promise.reject(new Error("nobody asks")),
+    },
+  );
+  t.after(async () => {
+    supervised.kill(true);
+    await supervised.stop();
+    await log.close();
+    rmSync(directory, { recursive: true, force: true });
+  });
+  supervised.spawn();
+  const ready = async (): Promise<void> => {
+    await next.promise;
+    next = Promise.withResolvers<void>();
+  };
+  return { process: supervised, ready };
+}
+
+function isAlive(pid: number): boolean {
+  try {
+    return process.kill(pid, 0);
+  } catch {
+    return false; // no such process any more
+  }
+}
+
+test("a process that was killed and restarted has exited when `stop` resolves", async (t) => {
+  const { process: supervised, ready } = start(t);
+  await ready();
+  const first = supervised.pid;
+  supervised.kill(false);
+  await ready();
+  const second = supervised.pid;
+  assert.ok(second !== undefined && second !== first);
+  await supervised.stop();
+  assert.equal(supervised.pid, undefined);
+  assert.equal(isAlive(second), false);
+  assert.equal(supervised.life, "down");
+});
+
+test("a process that was killed with --stay-down can be started immediately", async (t) => {
+  const { process: supervised, ready } = start(t);
+  await ready();
+  const first = supervised.pid;
+  supervised.kill(true);
+  assert.ok(supervised.restart());
+  await ready();
+  assert.notEqual(supervised.pid, first);
+  assert.equal(supervised.restart(), false);
+});
+
+test("a process that is killed, started and stopped immediately stays down", async (t) => {
+  const { process: supervised, ready } = start(t);
+  await ready();
+  supervised.kill(true);
+  assert.ok(supervised.restart());
+  await supervised.stop();
+  assert.equal(supervised.life, "down");
+  assert.equal(supervised.restart() && supervised.life, "starting");
+});
+
+test("a replica that exits by itself, as after a failed fsync, is restarted each time", async (t) => {
+  const { process: supervised, ready } = start(t, failing);
+  for (let lives = 1; lives <= 4; lives++) {
+    await ready();
+    assert.equal(supervised.restarts, lives - 1);
+    assert.equal(supervised.life, "ready");
+    supervised.set({ kind: "watch", on: true });
+    supervised.set({ kind: "watch", on: false });
+  }
+});
+
+test("a late `ready` message from before a restart is ignored", async (t) => {
+  // While this process is busy, several children exit. Their last messages are read after that.
+  const busy = (): void => {
+    const untilMs = performance.now() + 10;
+    while (performance.now() < untilMs);
+  };
+  const processes = Array.from({ length: 8 }, () => start(t, hasty, busy).process);
+  while (processes.some(({ restarts }) => restarts === 0)) await sleep(10);
+  await sleep(50);
+  assert.deepEqual(new Set(processes.map(({ life }) => life)), new Set(["starting"]));
+});
+
+test("the event of a resume precedes all events of the resumed process", async (t) => {
+  const wasStopped: boolean[] = [];
+  const { process: supervised, ready } = start(t, program, (kind) => {
+    if (kind === "process-resumed") wasStopped.push(isStopped(present(supervised.pid, "its id")));
+  });
+  await ready();
+  const pid = present(supervised.pid, "its id");
+  assert.ok(supervised.pause());
+  while (!isStopped(pid)) await sleep(1);
+  assert.ok(supervised.resume());
+  assert.deepEqual(wasStopped, [true]);
+  while (isStopped(pid)) await sleep(1);
+});
+
+test("unknown messages of a newer process are ignored", async (t) => {
+  const later = `process.send({ kind: "of a later version" });${program}`;
+  const { process: supervised, ready } = start(t, later);
+  await ready();
+  assert.equal(supervised.life, "ready");
+});
+
+test("a process that keeps crashing without an error is reported with its signal, until it is told to stay down", async (t) => {
+  const { process: supervised, ready } = start(t);
+  for (let crashes = 0; crashes < 3; crashes++) {
+    await ready();
+    assert.equal(supervised.crashing, undefined);
+    process.kill(present(supervised.pid, "a pid"), "SIGKILL");
+  }
+  await ready();
+  assert.equal(supervised.crashing, "signal SIGKILL");
+  await supervised.stop();
+  assert.equal(supervised.crashing, undefined);
+});

@@ -1,0 +1,443 @@
+/**
+ * One process of the market, across restarts: starts it, exchanges messages with it, detects when it exits, and
+ * restarts it. lifecycle.ts decides when.
+ */
+
+import { type ChildProcess, spawn } from "node:child_process";
+import { assert } from "../../../lib/assert.ts";
+import { readTextFile } from "../../../lib/files/text-file.ts";
+import type { ServiceAddress } from "../../../lib/net/address.ts";
+import type { Crash } from "../../../protocol/crash.ts";
+import type { ProcessMetrics, Sample } from "../../../protocol/metrics.ts";
+import type {
+  ClusterStatus,
+  FromProcess,
+  ProcessConfig,
+  ProcessStatus,
+  ToProcess,
+} from "../../../protocol/process.ts";
+import type { ObservedEvent, SupervisorEvent } from "../../../protocol/timeline.ts";
+import { ConnectionTarget } from "./connection-target.ts";
+import { monotonicMs } from "./event-clock.ts";
+import {
+  becameReady,
+  exited,
+  keepsExiting,
+  type LifecycleState,
+  neverStarted,
+  requested,
+  spawned,
+} from "./lifecycle.ts";
+import { PendingRequests } from "./pending-requests.ts";
+import type { ProcessLog } from "./process-log.ts";
+
+export interface ProcessPlan {
+  readonly name: string;
+  readonly role: ProcessConfig["role"];
+  readonly id: number;
+  readonly host: string;
+  readonly port: number;
+  /** The program and all its arguments. */
+  readonly command: readonly string[];
+  readonly log: ProcessLog;
+}
+
+/** Whether a process was stopped by a signal. In proc(5), the state follows the name in parentheses. */
+export function isStopped(pid: number): boolean {
+  // Without /proc only pauses by `pause` are known.
+  const stat = readTextFile(`/proc/${pid}/stat`) ?? "";
+  return stat.startsWith("T", stat.lastIndexOf(")") + 2);
+}
+
+export interface SupervisedEvents {
+  onEvent(event: ObservedEvent): void;
+  /** The lifecycle state or the process id has changed. */
+  changed(): void;
+  /** An order replica has applied the commands up to this position. */
+  reached(position: number): void;
+  cluster(): Promise<ClusterStatus>;
+  metrics(): Promise<readonly ProcessMetrics[]>;
+}
+
+/** Messages with the settings of a process, in the order in which it receives them when it starts. */
+const settingKinds = [
+  "links",
+  "highest-position",
+  "repeated-crash",
+  "fitness",
+  "certificate",
+  "drain",
+  "start",
+  "watch",
+] as const;
+type Setting = Extract<ToProcess, { readonly kind: (typeof settingKinds)[number] }>;
+
+/** Each request to a process with the kind of its response. */
+interface Responses {
+  readonly "ask-status": "status";
+  readonly "ask-metrics": "metrics";
+  readonly "ask-digest": "digest";
+  readonly "change-members": "change-answered";
+  readonly "lead-on": "lead-on-answered";
+}
+type ResponseTo<Kind extends keyof Responses> = Extract<FromProcess, { readonly kind: Responses[Kind] }>;
+type RequestOf<Kind extends keyof Responses> = Omit<
+  Extract<ToProcess, { readonly kind: Kind }>,
+  "ticket" | "kind"
+>;
+
+/** Messages that remain valid after the process that sent them has ended. */
+const validAfterExit: ReadonlySet<FromProcess["kind"]> = new Set([
+  "event",
+  "requests",
+  "taken",
+  "reached",
+  "crashed",
+  "failed",
+]);
+
+const respondWithinMs = 300;
+/**
+ * When a process receives SIGTERM, the signal may have been sent to all processes. The supervisor waits this long for
+ * its own signal, on which it stops all of them in the right order. Without one it stops only this process.
+ */
+const ownSignalWithinMs = 500;
+const stopWithinMs = 5_000;
+const lastLinesShown = 5;
+
+export class SupervisedProcess {
+  readonly plan: ProcessPlan;
+  readonly name: string;
+  readonly role: ProcessPlan["role"];
+  /** Passes connections of the public port to the process, if it is one of several front-ends. */
+  readonly connections = new ConnectionTarget(() => this.#life.state === "ready");
+  /** See `ClusterStatus`. */
+  certificateProblem: string | undefined;
+  readonly #events: SupervisedEvents;
+  readonly #requests = new PendingRequests<FromProcess>();
+  /** The last message of each kind. They are sent again after every start. */
+  readonly #settings = new Map<Setting["kind"], Setting>();
+  #child: ChildProcess | undefined;
+  #life = neverStarted;
+  /** SIGKILL was sent by `kill --stay-down`, and the process has not exited yet. */
+  #killed = false;
+  #isLogLost = false;
+  /** The last crash that was reported, and by which run. */
+  #crash: (Crash & { readonly child: ChildProcess }) | undefined;
+  /** The last run that has ended. */
+  #previous: ChildProcess | undefined;
+  #failedEntry: number | undefined;
+  #startedAtMs = 0;
+  #lastStatus: ProcessStatus | undefined;
+  #restartTimer: NodeJS.Timeout | undefined;
+  #ended: PromiseWithResolvers<void> | undefined;
+
+  constructor(plan: ProcessPlan, events: SupervisedEvents) {
+    this.plan = plan;
+    this.name = plan.name;
+    this.role = plan.role;
+    this.#events = events;
+  }
+
+  /** `paused` too if the process was stopped by a signal from outside, where /proc shows it. */
+  get life(): LifecycleState {
+    const { state } = this.#life;
+    return state === "ready" && this.pid !== undefined && isStopped(this.pid) ? "paused" : state;
+  }
+
+  get pid(): number | undefined {
+    return this.#child?.pid;
+  }
+
+  get restarts(): number {
+    return this.#life.restarts;
+  }
+
+  /** Why the process has failed; `undefined`: it has not. */
+  get failure(): string | undefined {
+    return this.#life.state === "failed" ? this.#reason() : undefined;
+  }
+
+  /** See `ClusterStatus`. */
+  get failedEntry(): number | undefined {
+    return this.#life.state === "failed" ? this.#failedEntry : undefined;
+  }
+
+  /** See `ClusterStatus`. */
+  get crashing(): string | undefined {
+    const last = this.#previous;
+    if (last === undefined || !keepsExiting(this.#life, performance.now())) return undefined;
+    if (this.#crash?.child === last) return this.#crash.error;
+    if (last.killed || last.exitCode === 0) return undefined;
+    return last.signalCode === null ? `exit code ${last.exitCode}` : `signal ${last.signalCode}`;
+  }
+
+  /** Whether it is an order replica that has found that the log lacks committed entries. */
+  get isLogLost(): boolean {
+    return this.#isLogLost;
+  }
+
+  /** Whether it is a front-end of a host that is draining. */
+  get isDraining(): boolean {
+    const setting = this.#settings.get("drain");
+    return setting?.kind === "drain" && setting.on;
+  }
+
+  /** The last status that the running process reported; a paused process keeps it. */
+  get lastStatus(): ProcessStatus | undefined {
+    return this.#lastStatus;
+  }
+
+  /** Start the program, which then waits for its configuration. */
+  spawn(): void {
+    assert(this.#child === undefined, `${this.plan.name} is already running`);
+    clearTimeout(this.#restartTimer);
+    const [program, ...args] = this.plan.command;
+    assert(program !== undefined, "a command has a program");
+    this.#life = spawned(this.#life);
+    this.#killed = false;
+    this.#isLogLost = false;
+    this.#failedEntry = undefined;
+    this.#lastStatus = undefined;
+    this.#startedAtMs = performance.now();
+    this.plan.log.clearTail();
+    // `detached` gives the process its own session, so that Ctrl-C reaches only the supervisor, which stops all in order.
+    const child = spawn(program, args, { stdio: ["ignore", "pipe", "pipe", "ipc"], detached: true });
+    this.#child = child;
+    this.#ended = Promise.withResolvers<void>();
+    child.stdout?.on("data", (chunk: Buffer) => this.plan.log.logOutput(chunk));
+    child.stderr?.on("data", (chunk: Buffer) => this.plan.log.logOutput(chunk));
+    child.on("message", (message) => this.#receive(child, message as FromProcess));
+    this.connections.attach(child);
+    // Unlike "close", "exit" does not wait for grandchildren that hold the pipes open. Remaining output is still read.
+    child.once("exit", (code, signal) => this.#exited(child, code, signal));
+    child.on("error", (error) => {
+      this.plan.log.logOutput(Buffer.from(`${error.message}\n`));
+      if (child.pid === undefined) this.#exited(child, null, null);
+    });
+    if (child.pid !== undefined) this.emit({ kind: "process-started", pid: child.pid });
+    this.#events.changed();
+    for (const setting of settingKinds.flatMap((kind) => this.#settings.get(kind) ?? [])) this.#send(setting);
+  }
+
+  /** Replace a setting of the process, now and for its later starts. */
+  set(setting: Setting): void {
+    this.#settings.set(setting.kind, setting);
+    this.#send(setting);
+  }
+
+  /** An order replica was added or removed. */
+  replicasChanged(orders: readonly ServiceAddress[]): void {
+    const start = this.#settings.get("start");
+    if (start?.kind !== "start" || !("orders" in start.config)) return;
+    this.#settings.set("start", { ...start, config: { ...start.config, orders } as ProcessConfig });
+    this.#send({ kind: "replicas", orders });
+  }
+
+  /** Send a request to the process. `undefined`: it is not ready, or did not respond in time. */
+  async ask<Kind extends keyof Responses>(
+    kind: Kind,
+    request: RequestOf<Kind>,
+    withinMs = respondWithinMs,
+  ): Promise<ResponseTo<Kind> | undefined> {
+    if (this.#life.state !== "ready") return undefined;
+    const response = await this.#requests.open(withinMs, (ticket) =>
+      this.#send({ kind, ticket, ...request } as unknown as ToProcess),
+    );
+    return response as ResponseTo<Kind> | undefined;
+  }
+
+  /** The supervisor's metrics of the process and, if it responds in time, the process's own. */
+  async askMetrics(): Promise<ProcessMetrics> {
+    const own = await this.ask("ask-metrics", {});
+    const observed: readonly Sample[] = [
+      { name: "bazaar_process_up", value: this.life === "ready" ? 1 : 0 },
+      { name: "bazaar_process_restarts_total", value: this.restarts },
+      ...(this.role === "frontend"
+        ? [{ name: "bazaar_draining", value: Number(this.isDraining) } as const]
+        : []),
+    ];
+    return { process: this.plan.name, role: this.plan.role, samples: [...observed, ...(own?.samples ?? [])] };
+  }
+
+  /** Add an event to the timeline that the supervisor caused or observed. */
+  emit(event: SupervisorEvent): void {
+    this.#emitAt(monotonicMs(), event);
+  }
+
+  /** Send SIGKILL. Without `stayDown` the process is restarted, as after any crash. */
+  kill(stayDown: boolean): void {
+    if (stayDown) {
+      this.disableRestart();
+      if (this.#child === undefined) this.#setState("down");
+    }
+    if (this.#child === undefined) return;
+    this.#killed ||= stayDown;
+    this.emit({ kind: "process-killed" });
+    this.#child.kill("SIGKILL");
+  }
+
+  /**
+   * Start a process that is down, has failed or waits for its next restart, and forget its earlier exits. If it was
+   * just killed, it is started as soon as it has exited. False if it is running.
+   */
+  restart(): boolean {
+    if (this.#child !== undefined && !this.#killed) return false;
+    this.#life = requested(this.#life);
+    this.#crash = undefined;
+    this.#settings.delete("repeated-crash");
+    if (this.#child === undefined) this.spawn();
+    return true;
+  }
+
+  pause(): boolean {
+    if (this.#life.state !== "ready") return false;
+    this.#child?.kill("SIGSTOP");
+    this.#setState("paused");
+    this.emit({ kind: "process-paused" });
+    return true;
+  }
+
+  resume(): boolean {
+    if (this.life !== "paused") return false;
+    // Emitted first, so that it precedes all events of the resumed process on the timeline.
+    this.emit({ kind: "process-resumed" });
+    this.#child?.kill("SIGCONT");
+    this.#setState("ready");
+    return true;
+  }
+
+  /** Do not restart the process when it exits. */
+  disableRestart(): void {
+    this.#life = { ...this.#life, desired: "down" };
+    this.#killed = false;
+    clearTimeout(this.#restartTimer);
+  }
+
+  /** Ask the process to stop, and kill it if it does not within `withinMs`. Resolves when it has exited. */
+  async stop(withinMs = stopWithinMs): Promise<void> {
+    this.disableRestart();
+    const child = this.#child;
+    if (child === undefined) return;
+    // A paused process could not receive the message. A running one ignores SIGCONT.
+    child.kill("SIGCONT");
+    this.#send({ kind: "stop" });
+    const timer = setTimeout(() => child.kill("SIGKILL"), withinMs);
+    await this.#ended?.promise;
+    clearTimeout(timer);
+  }
+
+  /** The process received SIGTERM or SIGHUP. Unless all are being stopped by then, stop it cleanly; it is restarted. */
+  #stopAfterSignal(child: ChildProcess): void {
+    setTimeout(() => {
+      if (child === this.#child && this.#life.desired === "running") this.#send({ kind: "stop" });
+    }, ownSignalWithinMs).unref();
+  }
+
+  #emitAt(at: number, event: ObservedEvent["event"]): void {
+    this.#events.onEvent({ monotonicMs: at, process: this.plan.name, event });
+  }
+
+  #send(message: ToProcess): void {
+    // The callback ignores the error of a closing channel: "exit" reports the end of the process.
+    if (this.#child?.connected) this.#child.send(message, () => undefined);
+  }
+
+  #receive(child: ChildProcess, message: FromProcess): void {
+    // Messages of a process that has exited may arrive after its successor was started, and do not describe the successor.
+    if (child !== this.#child && !validAfterExit.has(message.kind)) return;
+    switch (message.kind) {
+      case "ready": {
+        const nowMs = performance.now();
+        this.#life = becameReady(this.#life, nowMs);
+        this.#events.changed();
+        this.emit({ kind: "process-ready", tookMs: Math.round(nowMs - this.#startedAtMs) });
+        this.connections.responded();
+        return;
+      }
+      case "pong":
+        this.connections.responded(message.isFull);
+        return;
+      case "taken":
+        this.connections.acknowledged();
+        return;
+      case "event":
+        this.#emitAt(message.monotonicMs, message.event);
+        return;
+      case "requests":
+        this.plan.log.logRequests(message.lines, message.dropped);
+        return;
+      case "status":
+        this.#lastStatus = message.status;
+        this.#requests.settle(message.ticket, message);
+        return;
+      case "metrics":
+      case "digest":
+      case "change-answered":
+      case "lead-on-answered":
+        this.#requests.settle(message.ticket, message);
+        return;
+      case "ask-cluster":
+        void this.#events.cluster().then((cluster) => {
+          this.#send({ kind: "cluster", ticket: message.ticket, cluster });
+        });
+        return;
+      case "ask-all-metrics":
+        void this.#events.metrics().then((processes) => {
+          this.#send({ kind: "all-metrics", ticket: message.ticket, processes });
+        });
+        return;
+      case "reached":
+        this.#isLogLost = message.isLogLost === true;
+        this.#events.reached(message.position);
+        return;
+      case "told-to-end":
+        this.#stopAfterSignal(child);
+        return;
+      case "crashed": {
+        const { crash } = message;
+        if (crash.entry !== undefined && crash.entry === this.#crash?.entry)
+          this.set({ kind: "repeated-crash", crash });
+        this.#crash = { ...crash, child };
+        return;
+      }
+      case "failed":
+        this.#failedEntry = message.entry;
+        this.#life = { ...this.#life, failure: message.message };
+        return;
+      default:
+        // Ignore messages of a newer version, which may have been installed while the supervisor runs.
+        message satisfies never;
+    }
+  }
+
+  #exited(child: ChildProcess, code: number | null, signal: string | null): void {
+    if (this.#child !== child) return;
+    // Read before a restart replaces it.
+    const ended = this.#ended;
+    this.#child = undefined;
+    this.#previous = child;
+    this.#requests.abandon();
+    const { life, restartInMs } = exited(this.#life, performance.now());
+    this.#life = life;
+    this.emit({ kind: "process-exited", code, signal, wanted: life.desired === "down", restartInMs });
+    if (restartInMs === 0) this.spawn();
+    else if (restartInMs !== null) this.#restartTimer = setTimeout(() => this.spawn(), restartInMs);
+    else if (life.state === "failed") this.emit({ kind: "process-failed", message: this.#reason() });
+    ended?.resolve();
+    this.#events.changed();
+  }
+
+  /** Why the process failed, as far as known. */
+  #reason(): string {
+    if (this.#life.failure !== undefined) return this.#life.failure;
+    const lines = this.plan.log.lastLines(lastLinesShown);
+    const output = lines.length === 0 ? "" : ` Its last output:\n  ${lines.join("\n  ")}`;
+    return `It exited several times during startup; see ${this.plan.log.path}.${output}`;
+  }
+
+  #setState(state: LifecycleState): void {
+    this.#life = { ...this.#life, state };
+    this.#events.changed();
+  }
+}

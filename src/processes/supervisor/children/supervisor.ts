@@ -1,0 +1,323 @@
+/**
+ * Owns all processes of a running market: starts them in parallel, restarts those that exit, stops them in order, and
+ * reports the status of the whole.
+ */
+
+import { present } from "../../../lib/assert.ts";
+import type { ServiceAddress } from "../../../lib/net/address.ts";
+import { type LinkRules, noLinkRules } from "../../../lib/net/link-faults.ts";
+import { within } from "../../../lib/waiting.ts";
+import type { ProcessMetrics, Sample } from "../../../protocol/metrics.ts";
+import type { Certificate, ClusterStatus, DiskUsage, ProcessConfig } from "../../../protocol/process.ts";
+import type { ObservedEvent, TimelineEvent } from "../../../protocol/timeline.ts";
+import type { NamedDigest } from "../control/control.ts";
+import { digestWithinMs } from "../control/control.ts";
+import type { HighestPosition } from "../data-directory/highest-position.ts";
+import { clusterStatus, type NamedMarket } from "./cluster-status.ts";
+import type { ConnectionTarget } from "./connection-target.ts";
+import { EventClock, monotonicMs } from "./event-clock.ts";
+import { type HostStatus, joinedStatus } from "./joined-status.ts";
+import { rulesFor } from "./link-rules.ts";
+import { type ProcessPlan, SupervisedProcess } from "./supervised-process.ts";
+import { Watchdog } from "./watchdog.ts";
+
+/**
+ * A process that has not stopped within this time is killed, which loses no data. The sum stays below the ten seconds
+ * after which `docker stop` kills everything.
+ */
+const stopWithinMs = { frontend: 4_500, catalog: 1_000, order: 2_500 } as const;
+
+/**
+ * A killed process that waits for a hung disk exits only when the disk responds. The supervisor does not wait longer
+ * than this.
+ */
+const killedWithinMs = 1_000;
+
+/** Somebody on this host, somebody on another one, or the output of `up`. */
+type Watcher = "here" | "elsewhere" | "output";
+
+export type HostFindings = Pick<ClusterStatus, "engineProblem" | "clockOffsets">;
+
+/** What this supervisor knows of the processes on other hosts. */
+export interface Elsewhere {
+  statuses(): Promise<readonly HostStatus[]>;
+  findings(): HostFindings;
+  /** Whether a replica of another host could take over the leadership. */
+  readonly hasSuccessor: boolean;
+  metrics(): Promise<readonly ProcessMetrics[]>;
+}
+
+/** What is measured of this host as a whole. */
+export interface HostGauges {
+  disk(): Promise<DiskUsage | undefined>;
+  samples(): Promise<readonly Sample[]>;
+}
+
+export class Supervisor {
+  readonly highestPosition: HighestPosition;
+  readonly #market: NamedMarket;
+  readonly #watchdog: Watchdog;
+  #processes: readonly SupervisedProcess[];
+  readonly #timeline: (event: TimelineEvent) => void;
+  readonly #clock = new EventClock();
+  readonly #started: PromiseWithResolvers<void> = Promise.withResolvers();
+  #links = noLinkRules;
+  #drainingSinceMs: number | undefined;
+  #watched = false;
+  readonly #watchers = new Set<Watcher>();
+  /** The order replicas of this host, if they have changed since the start, and of the others. */
+  #orders: readonly ServiceAddress[] | undefined;
+  #ordersElsewhere: readonly ServiceAddress[] = [];
+  /** Unset: the market runs on this host alone. */
+  elsewhere: Elsewhere | undefined;
+  gauges: HostGauges | undefined;
+
+  /** Starts every process. `run`: the token in every plan's command (see watchdog.ts). */
+  constructor(
+    market: NamedMarket,
+    run: string,
+    plans: readonly ProcessPlan[],
+    highestPosition: HighestPosition,
+    timeline: (event: TimelineEvent) => void,
+  ) {
+    this.highestPosition = highestPosition;
+    this.#market = market;
+    this.#timeline = timeline;
+    this.#processes = plans.map((plan) => this.#create(plan));
+    this.#watchdog = new Watchdog(run);
+    for (const process of this.#processes) process.spawn();
+  }
+
+  #create(plan: ProcessPlan): SupervisedProcess {
+    const process = new SupervisedProcess(plan, {
+      reached: (position) => this.reached(position),
+      onEvent: (event) => plan.log.logEvent(this.#publish(event)),
+      changed: () => this.#changed(),
+      cluster: () => this.wholeStatus(),
+      metrics: () => this.wholeMetrics(),
+    });
+    this.#sendHighestPosition(process);
+    return process;
+  }
+
+  /** A replica of any host has applied the commands up to this position. */
+  reached(position: number): void {
+    if (this.highestPosition.raise(position))
+      for (const process of this.#processes) this.#sendHighestPosition(process);
+  }
+
+  #sendHighestPosition(process: SupervisedProcess): void {
+    if (process.plan.role === "order")
+      process.set({ kind: "highest-position", position: this.highestPosition.value });
+  }
+
+  #publish({ monotonicMs, process, event }: ObservedEvent): TimelineEvent {
+    const published = { at: this.#clock.unixMs(monotonicMs), process, event };
+    this.#timeline(published);
+    return published;
+  }
+
+  /** Add an event of the supervisor about a process, which may have been removed. */
+  emit(process: string, event: ObservedEvent["event"]): void {
+    const published = this.#publish({ monotonicMs: monotonicMs(), process, event });
+    this.process(process)?.plan.log.logEvent(published);
+  }
+
+  /** Start another process. It is listed after the others with the same role. */
+  add(plan: ProcessPlan, config: ProcessConfig): void {
+    const process = this.#create(plan);
+    const last = this.#processes.findLastIndex(({ plan: { role } }) => role === plan.role);
+    this.#processes = this.#processes.toSpliced(last + 1, 0, process);
+    process.spawn();
+    process.set({ kind: "start", config, hearsSignals: true });
+    if (this.#ordersElsewhere.length > 0)
+      process.replicasChanged([...(this.#orders ?? []), ...this.#ordersElsewhere]);
+    process.set({ kind: "watch", on: this.#watched });
+  }
+
+  /** Stop a process, and remove it from the list. */
+  async remove(name: string): Promise<void> {
+    const process = this.process(name);
+    if (process === undefined) return;
+    await process.stop();
+    this.#processes = this.#processes.filter((each) => each !== process);
+    await process.plan.log.close();
+  }
+
+  replicasChanged(orders: readonly ServiceAddress[]): void {
+    this.#orders = orders;
+    const all = [...orders, ...this.#ordersElsewhere];
+    for (const process of this.#processes) process.replicasChanged(all);
+  }
+
+  /** `own`: the replicas of this host at the start. */
+  replicasElsewhereChanged(own: readonly ServiceAddress[], orders: readonly ServiceAddress[]): void {
+    this.#ordersElsewhere = orders;
+    this.replicasChanged(this.#orders ?? own);
+  }
+
+  /** The metrics of this host and its processes. */
+  async ownMetrics(): Promise<readonly ProcessMetrics[]> {
+    const asked = Promise.all(this.#processes.map((process) => process.askMetrics()));
+    const samples = (await this.gauges?.samples()) ?? [];
+    return [...(await asked), { process: "supervisor", role: "supervisor", samples }];
+  }
+
+  get processes(): readonly SupervisedProcess[] {
+    return this.#processes;
+  }
+
+  /** Resolves when every process is ready, paused or has failed. */
+  get started(): Promise<void> {
+    return this.#started.promise;
+  }
+
+  process(name: string): SupervisedProcess | undefined {
+    return this.#processes.find(({ plan }) => plan.name === name);
+  }
+
+  get #frontends(): readonly SupervisedProcess[] {
+    return this.#processes.filter(({ role }) => role === "frontend");
+  }
+
+  /** One target for each front-end. */
+  get connectionTargets(): readonly ConnectionTarget[] {
+    return this.#frontends.map(({ connections }) => connections);
+  }
+
+  configure(configs: readonly ProcessConfig[]): void {
+    for (const config of configs) {
+      present(this.process(config.name), config.name).set({ kind: "start", config, hearsSignals: true });
+    }
+  }
+
+  /** For the front-ends' new connections. Call it before `configure`, and at every change. */
+  setCertificate(certificate: Certificate): void {
+    for (const process of this.#frontends) {
+      process.certificateProblem = undefined;
+      process.set({ kind: "certificate", certificate });
+    }
+  }
+
+  /** The certificate's files cannot be used. The status shows that until `setCertificate`. */
+  setCertificateProblem(message: string): void {
+    for (const process of this.#frontends) process.certificateProblem = message;
+    this.emit("supervisor", { kind: "warning", message });
+  }
+
+  get isDraining(): boolean {
+    return this.#drainingSinceMs !== undefined;
+  }
+
+  /** Tells the front-ends. The replicas follow after the next exchanges with the other hosts (hosts/leader-advice.ts). */
+  setDraining(on: boolean): void {
+    if (on === this.isDraining) return;
+    this.#drainingSinceMs = on ? performance.now() : undefined;
+    for (const process of this.#frontends) process.set({ kind: "drain", on });
+    this.emit("supervisor", { kind: "warning", message: `this host is ${on ? "" : "no longer "}draining` });
+  }
+
+  setWatched(watches: boolean, by: Watcher = "here"): void {
+    if (watches) this.#watchers.add(by);
+    else this.#watchers.delete(by);
+    const on = this.#watchers.size > 0;
+    if (on === this.#watched) return;
+    this.#watched = on;
+    for (const process of this.#processes) process.set({ kind: "watch", on });
+  }
+
+  /** The links that were cut or slowed on purpose. */
+  get links(): LinkRules {
+    return this.#links;
+  }
+
+  /**
+   * Replace the rules for links. Resolves when every affected process has applied its rules or did not respond in
+   * time. A paused process applies them when it is resumed, before any later message.
+   */
+  async setLinks(rules: LinkRules): Promise<void> {
+    const before = this.#links;
+    this.#links = rules;
+    const affected = this.#processes.filter(({ plan: { name } }) => {
+      return rulesFor(before, name) !== noLinkRules || rulesFor(rules, name) !== noLinkRules;
+    });
+    for (const process of affected) {
+      const { name: self } = process.plan;
+      process.set({ kind: "links", self, rules: rulesFor(rules, self) });
+    }
+    await Promise.all(affected.map((process) => process.ask("ask-status", {})));
+  }
+
+  /** The metrics of all hosts. */
+  async wholeMetrics(): Promise<readonly ProcessMetrics[]> {
+    const [own, others = []] = await Promise.all([this.ownMetrics(), this.elsewhere?.metrics()]);
+    return [...own, ...others];
+  }
+
+  /** The status of all hosts. */
+  async wholeStatus(): Promise<ClusterStatus> {
+    const [own, others = []] = await Promise.all([this.status(), this.elsewhere?.statuses()]);
+    return { ...joinedStatus(own, others), ...this.elsewhere?.findings() };
+  }
+
+  #drain(): Pick<ClusterStatus, "drain"> {
+    if (this.#drainingSinceMs === undefined) return {};
+    const forMs = Math.round(performance.now() - this.#drainingSinceMs);
+    return { drain: { forMs, hasSuccessor: this.elsewhere?.hasSuccessor ?? false } };
+  }
+
+  /** The status of the processes on this host. */
+  async status(): Promise<ClusterStatus> {
+    // First, so that the processes' answers do not grow old while the disk is measured.
+    const disk = await this.gauges?.disk();
+    const processes = this.#processes;
+    const answers = await Promise.all(processes.map((process) => process.ask("ask-status", {})));
+    const responded = new Set(processes.filter((_, i) => answers[i] !== undefined));
+    return {
+      ...clusterStatus(this.#market, processes, responded, this.#links),
+      ...(disk && { disks: [disk] }),
+      ...this.#drain(),
+    };
+  }
+
+  async digests(): Promise<readonly NamedDigest[]> {
+    const replicas = this.#processes.filter(({ plan }) => plan.role === "order");
+    return await Promise.all(
+      replicas.map(async (replica) => {
+        const response = await replica.ask("ask-digest", {}, digestWithinMs);
+        return { name: replica.plan.name, ...(response?.digest && { digest: response.digest }) };
+      }),
+    );
+  }
+
+  /** Front-ends stop first, so that catalogs and replicas can still answer the requests that they accepted. */
+  async stop(): Promise<void> {
+    for (const process of this.#processes) process.disableRestart();
+    for (const role of ["frontend", "catalog", "order"] as const) {
+      const ofRole = this.#processes.filter(({ plan }) => plan.role === role);
+      await Promise.all(ofRole.map((process) => this.#stopInTime(process, stopWithinMs[role])));
+    }
+    await within(killedWithinMs, this.highestPosition.written());
+    await this.#watchdog.close();
+    await Promise.all(this.#processes.map(({ plan }) => plan.log.close()));
+  }
+
+  async #stopInTime(process: SupervisedProcess, withinMs: number): Promise<void> {
+    if ((await within(withinMs + killedWithinMs, process.stop(withinMs))) !== "late") return;
+    const message = `was killed but has not exited (pid ${process.pid}): it waits for a disk that does not respond`;
+    this.emit(process.plan.name, { kind: "warning", message });
+  }
+
+  /** Kill all processes at once. */
+  killAll(): void {
+    for (const process of this.#processes) process.kill(true);
+  }
+
+  #changed(): void {
+    // The constructor's calls of `spawn` lead here too, after the watchdog was created and before all processes run.
+    this.#watchdog.watch(this.#processes.flatMap(({ pid }) => pid ?? []));
+    if (this.#processes.every(({ life }) => life === "ready" || life === "failed" || life === "paused")) {
+      this.#started.resolve();
+    }
+  }
+}

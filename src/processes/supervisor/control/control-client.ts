@@ -1,0 +1,129 @@
+/** The client side of the control socket, for subcommands. */
+import { existsSync } from "node:fs";
+import { connect, type Socket } from "node:net";
+import { join, resolve as resolvePath } from "node:path";
+import { CommandFailure, exitCodes } from "../../../lib/command-line/command-failure.ts";
+import { LineReader } from "../../../lib/line-reader.ts";
+import type { ClusterStatus } from "../../../protocol/process.ts";
+import { readSupervisorFile } from "../data-directory/supervisor-file.ts";
+import { type ControlReply, type ControlRequest, controlLimits, digestWithinMs } from "./control.ts";
+
+/** No supervisor runs for this data directory. */
+export class NotRunning extends Error {
+  override readonly name = "NotRunning";
+}
+
+async function open(directory: string): Promise<Socket> {
+  const file = readSupervisorFile(directory);
+  if (file === undefined) {
+    throw new NotRunning(
+      existsSync(join(directory, "cluster.json"))
+        ? `No market is running in ${directory}.`
+        : `There is no Bazaar data directory at ${directory}.`,
+    );
+  }
+  const socket = connect(file.socket);
+  const { promise, resolve, reject } = Promise.withResolvers<Socket>();
+  socket.once("connect", () => resolve(socket));
+  socket.once("error", (error) => {
+    reject(
+      new NotRunning(`No market is running in ${directory} (its last supervisor was killed).`, {
+        cause: error,
+      }),
+    );
+  });
+  return await promise;
+}
+
+/**
+ * Send one request, and call `receive` with every reply until it returns `"done"`, `stop` is aborted, or the supervisor
+ * closes the connection. Rejects with the error of the connection.
+ */
+async function converse(
+  socket: Socket,
+  request: ControlRequest,
+  receive: (reply: ControlReply) => "more" | "done",
+  stop?: AbortSignal,
+): Promise<void> {
+  const { promise, resolve, reject } = Promise.withResolvers<void>();
+  const reader = new LineReader(controlLimits.replyBytes, (line) => {
+    if (receive(JSON.parse(line) as ControlReply) === "done") socket.destroy();
+  });
+  socket.on("data", (chunk: Buffer) => {
+    if (!reader.push(chunk)) socket.destroy(new Error("The supervisor's reply is too long."));
+  });
+  socket.on("error", reject);
+  socket.on("close", () => resolve());
+  socket.write(`${JSON.stringify(request)}\n`);
+  if (stop?.aborted) socket.destroy();
+  stop?.addEventListener("abort", () => socket.destroy(), { once: true });
+  await promise;
+}
+
+/** The reply to one request; `undefined`: the connection ended without one, or `limit` was aborted. */
+export async function askOver(
+  socket: Socket,
+  request: ControlRequest,
+  limit: AbortSignal,
+): Promise<ControlReply | undefined> {
+  let answer: ControlReply | undefined;
+  const receive = (reply: ControlReply): "done" => {
+    answer = reply;
+    return "done";
+  };
+  await converse(socket, request, receive, limit);
+  return answer;
+}
+
+/** Each is longer than the supervisor's own limit for that request. */
+function replyWithinMs({ verb }: ControlRequest): number {
+  if (verb === "digests") return digestWithinMs + 30_000;
+  return verb === "member-add" || verb === "member-remove" ? 90_000 : 30_000;
+}
+
+/** Send one request, and return its reply. Rejects with `CommandFailure` if none comes in time. */
+export async function askSupervisor(
+  directory: string,
+  request: ControlRequest,
+  withinMs = replyWithinMs(request),
+): Promise<ControlReply> {
+  const limit = AbortSignal.timeout(withinMs);
+  const answer = await askOver(await open(directory), request, limit);
+  if (answer === undefined && limit.aborted) {
+    throw new CommandFailure(
+      exitCodes.unreachable,
+      `The supervisor of ${directory} has not answered within ${withinMs / 1_000} s. It may still carry out the request.`,
+      [`Check whether process ${readSupervisorFile(directory)?.pid} is suspended, or waits for a disk.`],
+    );
+  }
+  if (answer === undefined) throw new NotRunning(`The supervisor of ${directory} stopped before it replied.`);
+  return answer;
+}
+
+/**
+ * Like `askSupervisor`, for a subcommand's flag `--data`. The reply is never `refused`: that is thrown as `CommandFailure`.
+ */
+export async function ask(data: string, request: ControlRequest): Promise<ControlReply> {
+  const reply = await askSupervisor(resolvePath(data), request);
+  if (reply.kind === "refused") throw new CommandFailure(exitCodes.failure, reply.message);
+  return reply;
+}
+
+export async function askStatus(data: string): Promise<ClusterStatus> {
+  const reply = await ask(data, { verb: "status" });
+  if (reply.kind === "status") return reply.cluster;
+  throw new CommandFailure(exitCodes.failure, "The supervisor did not return a status.");
+}
+
+/** Receives events until the supervisor stops, or until `stop`. `from`: its data directory, or a connection to it. */
+export async function watchSupervisor(
+  from: string | Socket,
+  receive: (reply: Extract<ControlReply, { kind: "event" | "dropped" }>) => void,
+  stop?: AbortSignal,
+): Promise<void> {
+  const take = (reply: ControlReply): "more" => {
+    if (reply.kind === "event" || reply.kind === "dropped") receive(reply);
+    return "more";
+  };
+  await converse(typeof from === "string" ? await open(from) : from, { verb: "watch" }, take, stop);
+}

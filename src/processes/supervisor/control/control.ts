@@ -1,0 +1,107 @@
+/**
+ * The protocol between subcommands and a running supervisor, over a Unix socket in the data directory: one JSON object per
+ * line. Each request has one reply. After the reply to `watch`, events follow until the client disconnects.
+ */
+
+import { parseJsonObject } from "../../../lib/json-object.ts";
+import { type LinkRules, linkLimits } from "../../../lib/net/link-faults.ts";
+import type { ProcessMetrics } from "../../../protocol/metrics.ts";
+import type { ClusterStatus, DigestFailure, StateDigest } from "../../../protocol/process.ts";
+import type { TimelineEvent } from "../../../protocol/timeline.ts";
+
+const text = (value: unknown): value is string => typeof value === "string";
+const flag = (value: unknown): value is boolean => typeof value === "boolean";
+const upTo =
+  (max: number) =>
+  (value: unknown): value is number =>
+    typeof value === "number" && value >= 0 && value <= max;
+
+const isLinkRules = (value: unknown): value is LinkRules =>
+  typeof value === "object" && value !== null && "cuts" in value && "slows" in value;
+
+/** All requests with the checks of their fields. `name`, `a` and `b` may stand for several processes, as `followers`. */
+const requestFields = {
+  status: {},
+  digests: {},
+  watch: {},
+  kill: { name: text, stayDown: flag },
+  start: { name: text },
+  pause: { name: text },
+  resume: { name: text },
+  cut: { a: text, b: text, oneWay: flag },
+  slow: { name: text, delayMs: upTo(linkLimits.delayMsMax), loss: upTo(linkLimits.lossMax) },
+  heal: {},
+  "member-add": {},
+  "member-remove": { name: text },
+  repair: { name: text },
+  /** The reply comes at once. `status` shows the progress. */
+  drain: { on: flag },
+  metrics: {},
+  /** Between supervisors: replace the rules for links. */
+  links: { rules: isLinkRules },
+  /** The reply comes when all processes have stopped. */
+  down: {},
+} as const;
+
+export type ControlVerb = keyof typeof requestFields;
+
+type ValueOf<Check> = Check extends (value: unknown) => value is infer Value ? Value : never;
+type FieldsOf<Checks> = { readonly [Name in keyof Checks]: ValueOf<Checks[Name]> };
+
+export type ControlRequest<Verb extends ControlVerb = ControlVerb> = {
+  [V in Verb]: { readonly verb: V } & FieldsOf<(typeof requestFields)[V]>;
+}[Verb];
+
+/** The response of an order replica to `check --deep`. */
+export interface NamedDigest {
+  readonly name: string;
+  /** Absent: the replica is not ready, or did not respond. */
+  readonly digest?: StateDigest | DigestFailure;
+}
+
+export type ControlReply =
+  | { readonly kind: "status"; readonly cluster: ClusterStatus }
+  | { readonly kind: "digests"; readonly digests: readonly NamedDigest[] }
+  | { readonly kind: "metrics"; readonly processes: readonly ProcessMetrics[] }
+  /** `message` says what was done. */
+  | { readonly kind: "done"; readonly message: string }
+  /** `message` says why the request could not be carried out. */
+  | { readonly kind: "refused"; readonly message: string }
+  | { readonly kind: "event"; readonly event: TimelineEvent }
+  /** `count` events were skipped at this point, because the watcher reads too slowly. */
+  | { readonly kind: "dropped"; readonly count: number };
+
+export const done = (message: string): ControlReply => ({ kind: "done", message });
+export const refused = (message: string): ControlReply => ({ kind: "refused", message });
+
+/** One reply for several processes. It is a refusal only if all of theirs are. */
+export function combined(replies: readonly ControlReply[]): ControlReply {
+  const messages = (kind: "done" | "refused"): string =>
+    replies.flatMap((reply) => (reply.kind === kind ? reply.message : [])).join("\n");
+  return replies.some(({ kind }) => kind === "done") ? done(messages("done")) : refused(messages("refused"));
+}
+
+/**
+ * Order replicas in a cluster. With seven, three may fail. More replicas would slow down every order for little
+ * extra protection.
+ */
+export const orderReplicasMax = 7;
+
+/** A digest takes long, because the replica reads all rows of its database. */
+export const digestWithinMs = 10 * 60_000;
+
+export const controlLimits = {
+  requestBytes: 64 * 1024,
+  replyBytes: 16 * 1024 * 1024,
+  clients: 64,
+  /** The send queue of one watcher. Beyond this size, events are skipped and counted. */
+  watcherBytes: 1024 * 1024,
+} as const;
+
+/** `undefined`: the line is not a valid request. */
+export function parseRequest(line: string): ControlRequest | undefined {
+  const given = parseJsonObject(line) ?? {};
+  if (typeof given.verb !== "string" || !Object.hasOwn(requestFields, given.verb)) return undefined;
+  const checks = Object.entries<(value: unknown) => boolean>(requestFields[given.verb as ControlVerb]);
+  return checks.every(([name, isValid]) => isValid(given[name])) ? (given as ControlRequest) : undefined;
+}

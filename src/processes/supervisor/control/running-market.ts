@@ -1,0 +1,108 @@
+/** The public API of the market that runs in a data directory. */
+
+import { randomUUID } from "node:crypto";
+import { join, resolve } from "node:path";
+import { CommandFailure, exitCodes } from "../../../lib/command-line/command-failure.ts";
+import { readTextFile } from "../../../lib/files/text-file.ts";
+import { parseJsonObject } from "../../../lib/json-object.ts";
+import { readClusterFile } from "../data-directory/data-directory.ts";
+import { readSupervisorFile } from "../data-directory/supervisor-file.ts";
+import { askStatus, NotRunning } from "./control-client.ts";
+
+/** Throws `NotRunning` if there is none. */
+export async function urlOfRunning(data: string): Promise<string> {
+  // A killed supervisor may have left the file, or it may be a copy from another market. Do not send orders there.
+  await askStatus(data);
+  const running = readSupervisorFile(resolve(data));
+  if (running === undefined) throw new NotRunning(`No market is running in ${resolve(data)}.`);
+  return running.url;
+}
+
+/** A token with which the operator may do everything. Without `BAZAAR_TOKEN`, it may be valid only until the market stops. */
+export function tokenOf(data: string): string | undefined {
+  return (
+    process.env.BAZAAR_TOKEN ||
+    readSupervisorFile(resolve(data))?.localToken ||
+    // An older supervisor names no token.
+    readTextFile(join(data, "token"))?.trim()
+  );
+}
+
+/** Sends a request to the market's API. `path` is what follows `/api/`. */
+export type MarketRequest = (path: string, init?: RequestInit) => Promise<Response>;
+
+const patienceMs = 15_000;
+const olderSupervisor =
+  "The supervisor is of an older version, and gives subcommands no token. Set BAZAAR_TOKEN to the market's, or run `bazaar down` and start it again.";
+
+/**
+ * A function that sends requests as the operator of the market that runs now. `RESOURCE` in a path stands for the items.
+ * It says so if a reply is slow to begin, and `fetch` gives up after five silent minutes.
+ */
+export async function operatorOf(data: string): Promise<MarketRequest> {
+  const url = await urlOfRunning(data);
+  const cluster = readClusterFile(resolve(data));
+  const resource = cluster?.kind === "valid" ? cluster.file.market.resource : "stocks";
+  const token = tokenOf(data);
+  return async (path, init = {}) => {
+    const headers = new Headers(init.headers);
+    if (token !== undefined) headers.set("authorization", `Bearer ${token}`);
+    const slow = setTimeout(() => {
+      console.error(
+        `Still waiting for ${url}, for at most 5 minutes. \`bazaar status\` shows its processes.`,
+      );
+    }, patienceMs);
+    try {
+      return await fetch(`${url}/api/${path.replace("RESOURCE", resource)}`, { ...init, headers });
+    } catch (error) {
+      const why =
+        error instanceof Error && error.cause instanceof Error ? error.cause.message : String(error);
+      throw new CommandFailure(exitCodes.unreachable, `${url} cannot be reached: ${why}`);
+    } finally {
+      clearTimeout(slow);
+    }
+  };
+}
+
+/** Sends one request as the market's operator. */
+export async function requestAsOperator(
+  data: string,
+  path: string,
+  init: RequestInit = {},
+): Promise<Response> {
+  return await (await operatorOf(data))(path, init);
+}
+
+/** Sends one request with a JSON body, or none, and returns the reply's `data`. An error becomes a `CommandFailure`. */
+export async function callAsOperator<Data>(
+  data: string,
+  { method, path, body }: { readonly method: string; readonly path: string; readonly body?: object },
+  ...advice: string[]
+): Promise<Data> {
+  const headers = { "idempotency-key": randomUUID(), ...(body && { "content-type": "application/json" }) };
+  const init = { method, headers, ...(body && { body: JSON.stringify(body) }) };
+  let response = await requestAsOperator(data, path, init);
+  // The user cannot repeat it under this key, and a second run of the subcommand could make a second secret.
+  for (let repeats = 0; response.status === 504 && repeats < 2; repeats++) {
+    await response.body?.cancel();
+    response = await requestAsOperator(data, path, init);
+  }
+  const isOlder = response.status === 401 && readSupervisorFile(resolve(data))?.localToken === undefined;
+  if (!response.ok)
+    throw new CommandFailure(
+      exitCodes.failure,
+      await messageOf(response),
+      isOlder ? [olderSupervisor] : advice,
+    );
+  return ((await response.json()) as { readonly data: Data }).data;
+}
+
+/** Each run of a subcommand has a new key, so its user cannot act on that advice. */
+export const withoutAdviceOnKeys = (message: string): string =>
+  message.replace(/ To try again, use a new Idempotency-Key\b.*$/, "");
+
+/** The message of an error reply. */
+export async function messageOf(response: Response): Promise<string> {
+  const error = parseJsonObject(await response.text())?.error as { readonly message: string } | undefined;
+  return withoutAdviceOnKeys(error?.message ?? `The market answered with status ${response.status}.`);
+}

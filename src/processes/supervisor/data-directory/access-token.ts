@@ -1,0 +1,78 @@
+/**
+ * The token that requests must send if they change items, cancel orders or list them. It comes from the environment
+ * variable BAZAAR_TOKEN. Its hash is stored, so that a start without the variable does not leave the market open.
+ *
+ * Without the variable, a market that had it or that other machines can reach creates a token of its own, in a file from
+ * which the subcommands read it.
+ */
+import { hash, randomBytes } from "node:crypto";
+import { readFileSync, rmSync } from "node:fs";
+import { isIP } from "node:net";
+import { join } from "node:path";
+import { systemCode } from "../../../lib/failure.ts";
+import { writeDurably } from "../../../lib/files/durable-file.ts";
+
+const hashFile = "token-hash";
+
+/** All are absent in a market without protection. */
+export interface Tokens {
+  readonly token?: string;
+  /** Where `token` is, if it was created. */
+  readonly tokenFile?: string;
+  /** The hash of the BAZAAR_TOKEN of an earlier start, which is accepted too. */
+  readonly earlierTokenHash?: string;
+}
+
+export function isLoopback(host: string): boolean {
+  return host === "localhost" || host === "::1" || (isIP(host) === 4 && host.startsWith("127."));
+}
+
+function givenToken(): string | undefined {
+  return process.env.BAZAAR_TOKEN || undefined;
+}
+
+/** `undefined`: the file does not exist. */
+function readText(path: string): string | undefined {
+  try {
+    return readFileSync(path, "utf8").trim();
+  } catch (error) {
+    if (systemCode(error) === undefined) throw error;
+    return systemCode(error) === "ENOENT" || systemCode(error) === "ENOTDIR" ? undefined : "";
+  }
+}
+
+/** The hash of the last BAZAAR_TOKEN; `undefined`: there was none. A damaged file protects too, and matches no token. */
+export function rememberedToken(directory: string): string | undefined {
+  const text = readText(join(directory, hashFile));
+  return text === undefined || /^[0-9a-f]{64}$/.test(text) ? text : "0".repeat(64);
+}
+
+/** `undefined` forgets it. */
+export function rememberToken(directory: string, tokenHash: string | undefined): void {
+  if (tokenHash === rememberedToken(directory)) return;
+  if (tokenHash === undefined) rmSync(join(directory, hashFile));
+  else writeDurably(join(directory, hashFile), `${tokenHash}\n`);
+}
+
+/** Whether the market will have a token if it listens on this address. `forgets`: `--no-token`. */
+export function hasToken(directory: string, host: string, forgets: boolean): boolean {
+  return (
+    givenToken() !== undefined || !isLoopback(host) || (!forgets && rememberedToken(directory) !== undefined)
+  );
+}
+
+/** The tokens of this start. What later starts need is stored durably. */
+export function settleTokens(directory: string, host: string, forgets: boolean): Tokens {
+  const given = givenToken();
+  if (given !== undefined || forgets) rememberToken(directory, given && hash("sha256", given));
+  if (given !== undefined) return { token: given };
+  if (!hasToken(directory, host, forgets)) return {};
+  const tokenFile = join(directory, "token");
+  let token = readText(tokenFile);
+  if (!token) {
+    token = randomBytes(24).toString("base64url");
+    writeDurably(tokenFile, `${token}\n`);
+  }
+  const earlierTokenHash = rememberedToken(directory);
+  return { token, tokenFile, ...(earlierTokenHash !== undefined && { earlierTokenHash }) };
+}

@@ -1,0 +1,141 @@
+/**
+ * The files of `--tls-cert` and `--tls-key`. The supervisor reads them and passes their content on, so all front-ends have the
+ * same certificate, and one that restarts while the files are broken gets the last good one. The files are polled, because
+ * notifications miss a symbolic link that is replaced further up the path, and changes on network file systems.
+ */
+import { createPrivateKey, X509Certificate } from "node:crypto";
+import { readFile } from "node:fs/promises";
+import { resolve } from "node:path";
+import { isDeepStrictEqual } from "node:util";
+import { usageFailure } from "../../../lib/command-line/command-failure.ts";
+import { systemCode } from "../../../lib/failure.ts";
+import { dayMs } from "../../../lib/iso-time.ts";
+import type { Certificate } from "../../../protocol/process.ts";
+
+export interface CertificatePaths {
+  readonly cert: string;
+  readonly key: string;
+}
+
+type Problem = { readonly problem: string };
+
+const pollEveryMs = 1_000;
+
+async function readPair(paths: CertificatePaths): Promise<Certificate | Problem> {
+  const texts = { cert: "", key: "" };
+  for (const name of ["cert", "key"] as const) {
+    try {
+      texts[name] = await readFile(paths[name], "utf8");
+    } catch (error) {
+      return { problem: `--tls-${name} ${paths[name]} cannot be read: ${systemCode(error) ?? error}.` };
+    }
+  }
+  return texts;
+}
+
+/** The pair, if a TLS server can use it. */
+async function checked(pair: Certificate | Problem, paths: CertificatePaths): Promise<Certificate | Problem> {
+  if ("problem" in pair) return pair;
+  // Loaded on demand, because most supervisors have no certificate.
+  const { createSecureContext } = await import("node:tls");
+  let problem = `--tls-cert ${paths.cert} has no certificate in PEM format.`;
+  try {
+    const leaf = new X509Certificate(pair.cert);
+    problem = `--tls-key ${paths.key} has no private key in PEM format, or the key has a passphrase.`;
+    // OpenSSL itself accepts a key of another type than the certificate's, and then fails every handshake.
+    if (!leaf.checkPrivateKey(createPrivateKey(pair.key)))
+      return { problem: `--tls-key ${paths.key} is not the key of the first certificate in ${paths.cert}.` };
+    problem = `--tls-cert ${paths.cert} has an incomplete chain, or a certificate that is too weak.`;
+    createSecureContext(pair);
+    return pair;
+  } catch {
+    return { problem };
+  }
+}
+
+/** Why clients refuse the certificate now, as the end of a sentence. */
+function invalidity({ validFromDate: from, validToDate: to }: X509Certificate): string | undefined {
+  if (Date.now() < from.getTime()) return `is not valid before ${from.toISOString()}`;
+  return Date.now() > to.getTime() ? `expired at ${to.toISOString()}` : undefined;
+}
+
+/** A renewal that fails often leaves the files as they are, so only the date shows it. */
+function overdue(leaf: X509Certificate): string | undefined {
+  const { validFromDate: from, validToDate: to } = leaf;
+  const marginMs = Math.min(7 * dayMs, (to.getTime() - from.getTime()) / 10);
+  const state =
+    invalidity(leaf) ?? (Date.now() > to.getTime() - marginMs && `expires at ${to.toISOString()}`);
+  return state ? `The certificate in use ${state}.` : undefined;
+}
+
+export interface CertificateListener {
+  /** Gets the first certificate at once, and then each new one. */
+  use(certificate: Certificate): void;
+  /** Called once for each reason why the files cannot be used, or are overdue. `use` ends the warning. */
+  warn(message: string): void;
+}
+
+export class CertificateFiles {
+  readonly #paths: CertificatePaths;
+  readonly #first: Certificate;
+  #timer: NodeJS.Timeout | undefined;
+  #isClosed = false;
+
+  private constructor(paths: CertificatePaths, first: Certificate) {
+    this.#paths = paths;
+    this.#first = first;
+  }
+
+  /** Throws `CommandFailure` if the files cannot be used. */
+  static async open({ cert, key }: CertificatePaths): Promise<CertificateFiles> {
+    const paths = { cert: resolve(cert), key: resolve(key) };
+    const first = await checked(await readPair(paths), paths);
+    if ("problem" in first) throw usageFailure(first.problem, "docs/tls.md says what the two files contain.");
+    return new CertificateFiles(paths, first);
+  }
+
+  /** Call this once. A content counts when two polls in a row have seen it, so that a renewal can write both files first. */
+  watch({ use, warn }: CertificateListener, everyMs = pollEveryMs): void {
+    let seen: Certificate | Problem = this.#first;
+    let handled: Certificate | Problem = this.#first;
+    let inUse = new X509Certificate(this.#first.cert);
+    let found: Certificate | Problem = this.#first;
+    let used = this.#first;
+    let warned: string | undefined;
+    /** A certificate that clients would refuse does not replace a valid one. It is judged again at each poll. */
+    const adopt = (): string | undefined => {
+      if ("problem" in found) return found.problem;
+      if (found === used) return undefined;
+      const leaf = new X509Certificate(found.cert);
+      if (invalidity(leaf) && !invalidity(inUse))
+        return `--tls-cert ${this.#paths.cert} ${invalidity(leaf)}.`;
+      [used, inUse, warned] = [found, leaf, undefined];
+      use(used);
+      return undefined;
+    };
+    const poll = async (): Promise<void> => {
+      const before = seen;
+      seen = await readPair(this.#paths);
+      if (isDeepStrictEqual(seen, before) && !isDeepStrictEqual(seen, handled)) {
+        handled = seen;
+        found = await checked(seen, this.#paths);
+      }
+      const problem = adopt();
+      const warning =
+        problem === undefined ? overdue(inUse) : `${problem} The earlier certificate stays in use.`;
+      if (warning !== warned) {
+        if (warning === undefined) use(used);
+        else warn(warning);
+      }
+      warned = warning;
+      if (!this.#isClosed) this.#timer = setTimeout(() => void poll(), everyMs).unref();
+    };
+    use(this.#first);
+    void poll();
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    clearTimeout(this.#timer);
+  }
+}

@@ -1,0 +1,37 @@
+import assert from "node:assert/strict";
+import { chmodSync, mkdirSync, mkdtempSync, rmSync, statSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { runUnprivileged } from "../../../lib/unprivileged.test-support.ts";
+import { prepareDirectory, prepareForRestore } from "./data-directory.ts";
+
+function volume(t: TestContext, mode: number): string {
+  const root = mkdtempSync(join(tmpdir(), "bazaar-test-"));
+  t.after(() => rmSync(root, { recursive: true }));
+  mkdirSync(join(root, "lost+found"), 0o700);
+  chmodSync(root, mode);
+  return root;
+}
+
+const skip = process.getuid?.() !== 0 && "only root can act as another user";
+
+for (const prepare of [prepareDirectory, prepareForRestore]) {
+  test(`${prepare.name} accepts a volume's root with lost+found, and makes it private`, (t) => {
+    const root = volume(t, 0o755);
+    prepare(root);
+    assert.equal(statSync(root).mode & 0o777, 0o700);
+  });
+
+  test(`${prepare.name} accepts another user's volume if it is writable, and keeps its contents private`, {
+    skip,
+  }, async (t) => {
+    const root = volume(t, 0o777);
+    const code = `${prepare.name}(".");
+      (await import("node:child_process")).execSync("mkdir order-1");
+      try { ${prepare.name}(${JSON.stringify(volume(t, 0o755))}); } catch ({ message }) { console.log(message); }`;
+    const output = await runUnprivileged(new URL("./data-directory.ts", import.meta.url), root, code);
+    assert.equal(statSync(join(root, "order-1")).mode & 0o777, 0o700);
+    assert.match(output, /cannot be used: EACCES/);
+  });
+}

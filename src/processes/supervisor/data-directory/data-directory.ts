@@ -1,0 +1,380 @@
+/**
+ * Creates and opens the data directory.
+ *
+ * A cluster is created in three durable steps: a marker file; the secret and the replicas' directories; and
+ * `cluster.json`, which completes the creation. No process runs before the last step. So after a crash in between, the
+ * next start can delete what the marker covers and create it again. Without the marker nothing is ever deleted. The
+ * marker is `creating` or, for a cluster that is restored from a backup, `restoring`, so that `up` does not replace an
+ * interrupted restore by a new market.
+ */
+
+import { randomBytes } from "node:crypto";
+import { accessSync, chmodSync, constants, existsSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { present } from "../../../lib/assert.ts";
+import { usageFailure } from "../../../lib/command-line/command-failure.ts";
+import { OperatingFailure, systemCode } from "../../../lib/failure.ts";
+import { writeDurably } from "../../../lib/files/durable-file.ts";
+import { makeDirectory, syncDirectory } from "../../../lib/files/sync-directory.ts";
+import { readTextFile } from "../../../lib/files/text-file.ts";
+import { formatHash } from "../../../lib/hash128.ts";
+import type { MarketDefinition } from "../../../market/definition/definition.ts";
+import { definitionHash } from "../../../market/definition/definition-codec.ts";
+import { definitionHead } from "../../../market/definition/definition-head.ts";
+import type { NewReplica } from "../../../protocol/process.ts";
+import type { Restoration } from "../../../protocol/restoration.ts";
+import {
+  type ClusterFile,
+  clusterDifferences,
+  clusterJson,
+  dataFormat,
+  type Engine,
+  type HostIdentity,
+  isEditedMarket,
+  isExternal,
+  largeDataFormat,
+  marketHash,
+  type ParsedClusterFile,
+  parseClusterFile,
+} from "./cluster-file.ts";
+import { firstIdOf } from "./host-record.ts";
+
+export const orderName = (id: number): string => `order-${id}`;
+
+/** Functions that write files whose formats this folder does not know. */
+export interface SystemFormats {
+  /** Create the directory of one replica, durably. */
+  readonly format: (directory: string, identity: NewReplica) => Promise<void>;
+  /** Write the commands that create this market to a file, durably. */
+  readonly writeBootstrapFile: (path: string, market: MarketDefinition) => void;
+}
+
+export interface OpenedCluster {
+  readonly file: ClusterFile;
+  /** 64 hexadecimal digits. */
+  readonly secret: string;
+}
+
+/** The cluster that the flags of `up` ask for. An unset field accepts what the existing cluster has. */
+export interface RequestedCluster {
+  readonly orders?: number;
+  readonly market?: MarketDefinition;
+  /**
+   * Default: embedded, even if the existing cluster has the other one, because the unsafe protocol must be requested
+   * at each start.
+   */
+  readonly engine?: Engine;
+}
+
+const creatingMarker = "creating";
+/** The line of the marker file that names the market. */
+const marketLine = /^Its market: (".*")$/m;
+const restoringMarker = "restoring";
+const secretFile = "secret";
+/** The commands that create a market with many items. */
+const bootstrapFileName = "founding";
+/** Files that a directory without a cluster may contain: the lock, leftovers of an interrupted creation, and a volume's own folders. */
+const ignoredEntries =
+  /^(lock\.sqlite(-[a-z]+)?|.*\.tmp|logs|archive-notes|supervisor\.json|control\.sock|lost\+found|\.snapshots?|\.zfs)$/;
+
+const isReplica = (entry: string): boolean => /^order-\d+$/.test(entry);
+
+/** Use the directory. A system error, such as a missing permission, becomes a `CommandFailure` with this advice. */
+function accessing<T>(directory: string, advice: string, use: () => T): T {
+  try {
+    return use();
+  } catch (error) {
+    if (systemCode(error) === undefined) throw error;
+    throw usageFailure(
+      `The data directory ${directory} cannot be used: ${(error as Error).message}.`,
+      advice,
+    );
+  }
+}
+
+/** Keeps other users from reading the market. */
+function makePrivate(directory: string): void {
+  try {
+    chmodSync(directory, 0o700);
+  } catch (error) {
+    if (systemCode(error) !== "EPERM") throw error;
+    // It belongs to another user, as a volume's root does. So its contents become private; child processes inherit the mask.
+    accessSync(directory, constants.W_OK);
+    process.umask(0o077);
+    for (const entry of readdirSync(directory).filter(isReplica)) chmodSync(join(directory, entry), 0o700);
+  }
+}
+
+/**
+ * Create the directory if it does not exist, and make it accessible to the owner alone. Throws `CommandFailure` if it
+ * has other files.
+ */
+export function prepareDirectory(directory: string): void {
+  accessing(directory, "Choose another directory with `bazaar up --data DIR`.", () => {
+    makeDirectory(directory, 0o700);
+    const entries = readdirSync(directory);
+    if (!entries.includes(clusterJson) && !entries.includes(creatingMarker))
+      refuseOtherFiles(directory, entries);
+    makePrivate(directory);
+  });
+}
+
+/** Create the directory if it does not exist. Throws `CommandFailure` if it contains anything but an interrupted restore. */
+export function prepareForRestore(directory: string): void {
+  const entries = accessing(directory, "Choose another directory with --data DIR.", () => {
+    makeDirectory(directory, 0o700);
+    return readdirSync(directory);
+  });
+  const advice = "Restore into an empty or new directory with --data DIR. Nothing was changed.";
+  if (entries.includes(clusterJson)) throw usageFailure(`${directory} already contains a market.`, advice);
+  const some = entries.filter((entry) => !ignoredEntries.test(entry)).slice(0, 3);
+  if (some.length > 0 && !entries.includes(restoringMarker)) {
+    throw usageFailure(`${directory} is not empty (it contains ${some.join(", ")}).`, advice);
+  }
+  accessing(directory, advice, () => makePrivate(directory));
+}
+
+export const isBeingRestored = (directory: string): boolean => existsSync(join(directory, restoringMarker));
+
+/** Throws `CommandFailure` if a restore was interrupted here. */
+export function refuseInterruptedRestore(directory: string): void {
+  if (isBeingRestored(directory)) {
+    throw usageFailure(
+      `A backup was being restored in ${directory}, and that was interrupted.`,
+      `Restore it again with \`bazaar restore FILE --data ${directory}\`.`,
+    );
+  }
+}
+
+function refuseOtherFiles(directory: string, entries: readonly string[]): void {
+  const others = entries.filter((entry) => !ignoredEntries.test(entry));
+  if (others.length === 0) return;
+  refuseInterruptedRestore(directory);
+  const some = others.slice(0, 3).join(", ");
+  if (others.some(isReplica)) {
+    throw usageFailure(
+      `${directory} contains replicas (${some}) but no ${clusterJson}, so it cannot be started.`,
+      `Restore its ${clusterJson}, or create a new market in another directory with \`bazaar up --data DIR\`. Nothing was changed.`,
+    );
+  }
+  throw usageFailure(
+    `${directory} is neither empty nor a data directory of Bazaar (it contains ${some}).`,
+    "Choose an empty or new directory with `bazaar up --data DIR`.",
+  );
+}
+
+/** `undefined`: it is missing or damaged. */
+export function readSecret(directory: string): string | undefined {
+  const secret = readTextFile(join(directory, secretFile))?.trim() ?? "";
+  return /^[0-9a-f]{64}$/.test(secret) ? secret : undefined;
+}
+
+/** The content of cluster.json; `undefined`: it does not exist, or cannot be read. */
+export function readClusterFile(directory: string): ParsedClusterFile | undefined {
+  const text = readTextFile(join(directory, clusterJson));
+  return text === undefined ? undefined : parseClusterFile(text);
+}
+
+/**
+ * The cluster of a locked directory; `undefined` if there is none. Throws `CommandFailure` if it does not match
+ * `requested`.
+ */
+export function readCluster(directory: string, requested: RequestedCluster): OpenedCluster | undefined {
+  if (!holdsCluster(directory)) return undefined;
+  const path = join(directory, clusterJson);
+  const parsed = readClusterFile(directory);
+  if (parsed === undefined) throw new OperatingFailure("storage", `${path} cannot be read.`);
+  if (parsed.kind === "invalid") {
+    const lines = parsed.problems.map(({ path: where, problem }) => `  ${where}: ${problem}`);
+    throw usageFailure(
+      `${path} is invalid:\n${lines.join("\n")}`,
+      "Repair the file, or create a new market in another directory with `bazaar up --data DIR`. Nothing was changed.",
+    );
+  }
+  const differences = clusterDifferences(parsed.file, requested);
+  if (differences.length > 0) {
+    const { engine, market } = parsed.file;
+    const toChangeItems =
+      `To change the items of this market, start it without --market, and send \`POST /${market.resource}\` to add an item and ` +
+      `\`PATCH /${market.resource}/NAME\` to change one: see docs/market-files.md.`;
+    throw usageFailure(
+      `The market in ${directory} does not match the flags: ${differences.join("; ")}.`,
+      ...(isEditedMarket(parsed.file, requested.market)
+        ? ["A market file is read only when its market is created.", toChangeItems]
+        : []),
+      engine === (requested.engine ?? "embedded")
+        ? "Leave the flag out to continue with this market, or create a new one with another --data DIR."
+        : `Continue with this market by --log ${engine}${isExternal(engine) ? "://HOST" : ""}, or create a new one with another --data DIR.`,
+    );
+  }
+  rmSync(join(directory, creatingMarker), { force: true });
+  const secret = readSecret(directory);
+  if (secret !== undefined) return { file: parsed.file, secret };
+  throw usageFailure(
+    `${join(directory, secretFile)} is missing or is not 64 hexadecimal digits.`,
+    "Restore the file. A new secret would invalidate the keys that clients received for retries.",
+  );
+}
+
+/**
+ * The path of the file with the commands that create the market, if that is a large one; otherwise `undefined`. If an
+ * earlier version created the cluster, the file is written now: that version may have failed to create the market
+ * with a single log entry.
+ */
+export function bootstrapFileOf(
+  directory: string,
+  { engine, market }: ClusterFile,
+  writeBootstrapFile: SystemFormats["writeBootstrapFile"],
+): string | undefined {
+  if (engine === "course" || (definitionHead(market) === market && market.itemCount === undefined))
+    return undefined;
+  const path = join(directory, bootstrapFileName);
+  if (market.itemCount === undefined && !existsSync(path)) writeBootstrapFile(path, market);
+  return path;
+}
+
+/** Replace cluster.json. Durable when this returns. */
+export function rewriteCluster(directory: string, file: ClusterFile): void {
+  writeDurably(join(directory, clusterJson), `${JSON.stringify(file, undefined, 2)}\n`);
+}
+
+export function holdsCluster(directory: string): boolean {
+  return existsSync(join(directory, clusterJson));
+}
+
+/**
+ * Throws `CommandFailure` if the creation of another market was interrupted here: the default market must not silently
+ * replace it.
+ */
+export function refuseInterrupted(directory: string, defaultMarket: MarketDefinition): void {
+  const path = join(directory, creatingMarker);
+  // Markers of earlier versions do not name the market.
+  const [, name] = existsSync(path) ? (marketLine.exec(readFileSync(path, "utf8")) ?? []) : [];
+  if (name === undefined || name === JSON.stringify(defaultMarket.name)) return;
+  throw usageFailure(
+    `The market ${name} was being created in ${directory}, and that was interrupted.`,
+    "Create it again with the same --market, or create another market with another --data DIR. The market had no orders yet.",
+  );
+}
+
+/** A replica that `build` creates, with its directory. */
+type PlannedReplica = Required<NewReplica> & { readonly directory: string };
+
+/** What a new data directory is made for. */
+interface NewCluster {
+  readonly orders: number;
+  readonly secret: string;
+  readonly host?: HostIdentity | undefined;
+  /** The id of the cluster that this host joins; absent: a new one. */
+  readonly cluster?: string;
+}
+
+/**
+ * Create a cluster in a locked directory that does not contain one, with the steps described at the top. `build`
+ * creates the directories of the replicas, durably, and returns the rest of cluster.json.
+ */
+async function buildCluster(
+  directory: string,
+  marker: { readonly name: string; readonly text: string },
+  { orders, secret, host, cluster = randomBytes(16).toString("hex") }: NewCluster,
+  build: (replicas: readonly PlannedReplica[]) => Promise<Omit<ClusterFile, "cluster" | "orders">>,
+): Promise<OpenedCluster> {
+  writeDurably(join(directory, marker.name), marker.text);
+  for (const entry of readdirSync(directory).filter(isReplica))
+    rmSync(join(directory, entry), { recursive: true });
+  writeDurably(join(directory, secretFile), `${secret}\n`);
+  const bootstrapIds = replicaIds(orders, host);
+  const replicas = bootstrapIds.map((replica) => {
+    return { cluster, replica, bootstrapIds, directory: join(directory, orderName(replica)) };
+  });
+  const { format, engine, ...others } = await build(replicas);
+  syncDirectory(directory);
+  const file: ClusterFile = {
+    format,
+    cluster,
+    engine,
+    orders,
+    ...others,
+    ...(host && ofHost(host, bootstrapIds)),
+  };
+  rewriteCluster(directory, file);
+  rmSync(join(directory, marker.name), { force: true });
+  return { file, secret };
+}
+
+/** The ids of a new host's order replicas; without a host, those of a market on one machine. */
+export function replicaIds(orders: number, host: HostIdentity | undefined): readonly number[] {
+  const first = firstIdOf(host?.number ?? 1);
+  return Array.from({ length: orders }, (_, i) => first + i);
+}
+
+function ofHost(
+  host: HostIdentity,
+  ids: readonly number[],
+): Pick<ClusterFile, "host" | "replicas" | "nextReplica"> {
+  const replicas = ids.map((id) => ({ id, standing: "member" as const }));
+  return { host, replicas, nextReplica: (ids.at(-1) ?? 0) + 1 };
+}
+
+/** Create the data directory of another host of an existing market. `shared`: the market as its other hosts know it. */
+export async function joinCluster(
+  directory: string,
+  shared: ClusterFile,
+  joining: NewCluster,
+  { format }: Pick<SystemFormats, "format">,
+): Promise<OpenedCluster> {
+  const text = `This host is joining a market; see cluster.json when it is done.\nIts market: ${JSON.stringify(shared.market.name)}\n`;
+  const marker = { name: creatingMarker, text };
+  return await buildCluster(directory, marker, { ...joining, cluster: shared.cluster }, async (replicas) => {
+    for (const { directory: own, cluster, replica } of replicas) await format(own, { cluster, replica });
+    // This includes `orders`, which stays the number of replicas that the market was created with.
+    return shared;
+  });
+}
+
+/** Create a new cluster. `external`: this host, and how to begin the log, if that is on an external engine. */
+export async function createCluster(
+  directory: string,
+  market: MarketDefinition,
+  { orders, secret }: { readonly orders: number; readonly secret: string },
+  engine: Engine,
+  { format, writeBootstrapFile }: SystemFormats,
+  external?: { readonly host: HostIdentity; readonly beginLog: (cluster: string) => Promise<void> },
+): Promise<OpenedCluster> {
+  const text = `A cluster is being created here; see cluster.json when it is done.\nIts market: ${JSON.stringify(market.name)}\n`;
+  return await buildCluster(
+    directory,
+    { name: creatingMarker, text },
+    { orders, secret, host: external?.host },
+    async (replicas) => {
+      await external?.beginLog(present(replicas[0], "a replica").cluster);
+      await Promise.all(replicas.map(({ directory: own, ...identity }) => format(own, identity)));
+      // The published protocol reads its items from cluster.json, so the whole definition is stored there.
+      const head = engine === "course" ? market : definitionHead(market);
+      const stored = { engine, market: head, marketHash: marketHash(head) };
+      if (head === market) return { format: dataFormat, ...stored };
+      writeBootstrapFile(join(directory, bootstrapFileName), market);
+      return { format: largeDataFormat, ...stored, definitionHash: formatHash(definitionHash(market)) };
+    },
+  );
+}
+
+/**
+ * Create a cluster from a backup. `build` creates the directories of all replicas, durably, and returns the market's
+ * definition.
+ */
+export async function createRestoredCluster(
+  directory: string,
+  properties: NewCluster,
+  engine: Engine,
+  build: (
+    replicas: readonly PlannedReplica[],
+  ) => Promise<{ readonly market: MarketDefinition; readonly restorations: readonly Restoration[] }>,
+): Promise<void> {
+  const text = "A backup is being restored here. If that was interrupted, restore it again.\n";
+  await buildCluster(directory, { name: restoringMarker, text }, properties, async (replicas) => {
+    rmSync(join(directory, creatingMarker), { force: true });
+    const { market, restorations } = await build(replicas);
+    return { format: dataFormat, engine, restorations, market, marketHash: marketHash(market) };
+  });
+}

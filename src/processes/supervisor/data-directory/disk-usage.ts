@@ -1,0 +1,108 @@
+/**
+ * How large a host's data is, and how much space its disk has left. Nothing here blocks, because the supervisor must keep
+ * answering while a disk hangs.
+ */
+import { lstat, readdir, stat, statfs } from "node:fs/promises";
+import { join } from "node:path";
+import { within } from "../../../lib/waiting.ts";
+import type { Sample } from "../../../protocol/metrics.ts";
+import type { DiskUsage } from "../../../protocol/process.ts";
+
+/** The limits of the alerts DiskLow and DiskFillsUp in docs/alerts.yml. */
+const diskLimits = { freeBytesMin: 1024 ** 3, fullInSecondsMin: 4 * 24 * 3_600 } as const;
+
+/** `stat` counts blocks of this size on every file system. */
+const statBlockBytes = 512;
+const answerWithinMs = 100;
+/** A measurement is reused for this long. */
+const freshMs = 1_000;
+/** The rate at which the disk fills is taken over at least `minMs`, and at most `maxMs`. */
+const trend = { everyMs: 5 * 60_000, minMs: 3_600_000, maxMs: 6 * 3_600_000 } as const;
+
+/** Whether the operator should make room. */
+export function isDiskShort({ freeBytes, fullInSeconds = Number.POSITIVE_INFINITY }: DiskUsage): boolean {
+  return freeBytes < diskLimits.freeBytesMin || fullInSeconds < diskLimits.fullInSecondsMin;
+}
+
+/** The space that a file or a directory takes. One that vanishes meanwhile counts as empty. */
+async function bytesOf(path: string, statOf = lstat): Promise<number> {
+  const found = await statOf(path).catch(() => undefined);
+  let bytes = (found?.blocks ?? 0) * statBlockBytes;
+  if (found?.isDirectory())
+    for (const name of await readdir(path).catch(() => [])) bytes += await bytesOf(join(path, name));
+  return bytes;
+}
+
+/**
+ * Measures a data directory. A replica's directory may be a mount or a link to another disk: then its files count too, and
+ * the space is that of the disk with the least left. Rejects if the directory cannot be read.
+ */
+export async function measureDisk(directory: string): Promise<DiskUsage> {
+  let tightest = await statfs(directory);
+  let dataBytes = 0;
+  for (const name of await readdir(directory)) {
+    const path = join(directory, name);
+    const isReplica = /^order-\d+$/.test(name);
+    dataBytes += await bytesOf(path, isReplica ? stat : lstat);
+    const disk = isReplica ? await statfs(path).catch(() => undefined) : undefined;
+    if (disk !== undefined && disk.bavail * disk.bsize < tightest.bavail * tightest.bsize) tightest = disk;
+  }
+  const { bavail, blocks, bsize } = tightest;
+  return { dataBytes, freeBytes: bavail * bsize, totalBytes: blocks * bsize };
+}
+
+export function diskSamples({ dataBytes, freeBytes, totalBytes }: DiskUsage): readonly Sample[] {
+  return [
+    { name: "bazaar_data_size_bytes", value: dataBytes },
+    { name: "bazaar_disk_free_bytes", value: freeBytes },
+    { name: "bazaar_disk_size_bytes", value: totalBytes },
+  ];
+}
+
+/** Measures when it is asked, and every few minutes to know how fast the disk fills. */
+export class DiskMonitor {
+  readonly #measure: () => Promise<DiskUsage>;
+  readonly #now: () => number;
+  readonly #timer = setInterval(() => void this.usage(), trend.everyMs).unref();
+  #history: { readonly atMs: number; readonly freeBytes: number }[] = [];
+  #latest: DiskUsage | undefined;
+  #answered: Promise<unknown> | undefined;
+  #staleAtMs = 0;
+
+  /** `now`: monotonic milliseconds. */
+  constructor(measure: () => Promise<DiskUsage>, now: () => number) {
+    this.#measure = measure;
+    this.#now = now;
+  }
+
+  /** The previous figures if the disk is slow to answer; `undefined`: there are none. */
+  async usage(): Promise<DiskUsage | undefined> {
+    if (this.#now() >= this.#staleAtMs) this.#answered = within(answerWithinMs, this.#refresh());
+    await this.#answered;
+    return this.#latest;
+  }
+
+  close(): void {
+    clearInterval(this.#timer);
+  }
+
+  async #refresh(): Promise<void> {
+    // A hung disk must not collect measurements, each of which would occupy a thread.
+    this.#staleAtMs = Number.POSITIVE_INFINITY;
+    const usage = await this.#measure().catch(() => undefined);
+    this.#latest = usage && { ...usage, ...this.#forecast(usage) };
+    this.#staleAtMs = this.#now() + freshMs;
+  }
+
+  #forecast({ freeBytes }: DiskUsage): Pick<DiskUsage, "fullInSeconds"> {
+    const nowMs = this.#now();
+    this.#history = this.#history.filter(({ atMs }) => nowMs - atMs <= trend.maxMs);
+    const last = this.#history.at(-1);
+    if (last === undefined || nowMs - last.atMs >= trend.everyMs)
+      this.#history.push({ atMs: nowMs, freeBytes });
+    const [first] = this.#history;
+    if (first === undefined || nowMs - first.atMs < trend.minMs || first.freeBytes <= freeBytes) return {};
+    const bytesPerSecond = (first.freeBytes - freeBytes) / ((nowMs - first.atMs) / 1_000);
+    return { fullInSeconds: Math.round(freeBytes / bytesPerSecond) };
+  }
+}

@@ -1,0 +1,67 @@
+/**
+ * The highest position that the market is known to have reached. It is kept in a file outside the replicas' directories,
+ * so it outlasts them and the log. A leader whose log ends before it does not take orders (processes/replica/replica.ts).
+ *
+ * The file is about a second behind, and is written in the background: no order waits for it.
+ */
+
+import { rename, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { systemCode } from "../../../lib/failure.ts";
+import { readTextFile } from "../../../lib/files/text-file.ts";
+
+/** All that a host knows when it has just joined: the market was bootstrapped. */
+export const newHostPosition = 1;
+
+const pathIn = (directory: string): string => join(directory, "highest-position");
+
+/** 0 if the file is missing or damaged. */
+export function readHighestPosition(directory: string): number {
+  return Number(/^\d{1,16}(?=\n$)/.exec(readTextFile(pathIn(directory)) ?? "")?.[0] ?? 0);
+}
+
+export class HighestPosition {
+  readonly #path: string;
+  #value: number;
+  #written: number;
+  #writing: Promise<void> | undefined;
+
+  constructor(directory: string) {
+    this.#path = pathIn(directory);
+    this.#value = readHighestPosition(directory);
+    this.#written = this.#value;
+  }
+
+  get value(): number {
+    return this.#value;
+  }
+
+  /** Returns whether the position is higher than the one known so far. */
+  raise(position: number): boolean {
+    if (!(position > this.#value)) return false;
+    this.#value = position;
+    this.#writing ??= this.#write();
+    return true;
+  }
+
+  /** Resolves when the file has the value, or cannot be written. */
+  async written(): Promise<void> {
+    await this.#writing;
+  }
+
+  async #write(): Promise<void> {
+    try {
+      while (this.#written < this.#value) {
+        const value = this.#value;
+        await writeFile(`${this.#path}.tmp`, `${value}\n`, { mode: 0o600, flush: true });
+        await rename(`${this.#path}.tmp`, this.#path);
+        this.#written = value;
+      }
+    } catch (error) {
+      // A full or failing disk, which the replicas report. The next position is another attempt.
+      if (systemCode(error) === undefined) throw error;
+    } finally {
+      this.#writing = undefined;
+    }
+  }
+}

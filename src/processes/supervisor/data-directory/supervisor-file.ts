@@ -1,0 +1,89 @@
+/**
+ * `supervisor.json`: how to reach the supervisor of a data directory. It exists while a supervisor runs, and remains if
+ * that was killed.
+ */
+
+import { mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { basename, dirname, join, resolve } from "node:path";
+import type { SettingInForce } from "../../../lib/command-line/setting.ts";
+import { writeDurably } from "../../../lib/files/durable-file.ts";
+import { readTextFile } from "../../../lib/files/text-file.ts";
+import { parseJsonObject } from "../../../lib/json-object.ts";
+
+export interface SupervisorFile {
+  readonly pid: number;
+  /** The token on the command line of every process of this run. */
+  readonly run: string;
+  /** The path of the control socket. */
+  readonly socket: string;
+  /** Where the subcommands reach the market's API: its public address or, if that speaks TLS, its plain port on loopback. */
+  readonly url: string;
+  /** The public address, if it speaks TLS. */
+  readonly publicUrl?: string;
+  /** With it, the subcommands on this machine may do everything. Older supervisors have none. */
+  readonly localToken?: string;
+  /** What the market was started with. Older supervisors record none. */
+  readonly settings?: readonly SettingInForce[];
+}
+
+const fileName = "supervisor.json";
+/** A Unix socket's path is at most 107 bytes on Linux and 103 on macOS. */
+const socketPathBytesMax = 100;
+const socketName = "control.sock";
+const socketDirectoryPrefix = "bazaar-";
+
+export function readSupervisorFile(directory: string): SupervisorFile | undefined {
+  const { pid, run, socket, url, publicUrl, localToken, settings } =
+    parseJsonObject(readTextFile(join(directory, fileName)) ?? "") ?? {};
+  const valid = typeof pid === "number" && typeof run === "string" && typeof url === "string";
+  return valid && typeof socket === "string"
+    ? {
+        pid,
+        run,
+        socket: resolve(directory, socket),
+        url,
+        ...(typeof publicUrl === "string" && { publicUrl }),
+        ...(typeof localToken === "string" && { localToken }),
+        ...(Array.isArray(settings) && { settings }),
+      }
+    : undefined;
+}
+
+/** Durable when this returns. */
+export function writeSupervisorFile(directory: string, { socket, ...others }: SupervisorFile): void {
+  // A relative name inside the directory: subcommands for a copy of the directory must not reach the original's supervisor.
+  const file = { ...others, socket: dirname(socket) === directory ? socketName : socket };
+  writeDurably(join(directory, fileName), `${JSON.stringify(file)}\n`);
+}
+
+/** Remove all files that refer to a control socket that was closed. */
+export function removeSupervisorFile(directory: string, socket: string): void {
+  rmSync(join(directory, fileName), { force: true });
+  if (dirname(socket) !== directory) removeSocketDirectory(socket);
+}
+
+/**
+ * The path of the control socket: in the data directory or, if that path is too long for a socket, in a private
+ * temporary directory.
+ */
+export function chooseSocket(directory: string): string {
+  const inside = join(directory, socketName);
+  if (Buffer.byteLength(inside) <= socketPathBytesMax) return inside;
+  return join(mkdtempSync(join(tmpdir(), socketDirectoryPrefix)), socketName);
+}
+
+/**
+ * Remove the directory of a control socket if it was created only for that socket. The path may come from a copied
+ * data directory and lead into the data directory of the original.
+ */
+export function removeSocketDirectory(socket: string): void {
+  const directory = dirname(socket);
+  if (!basename(directory).startsWith(socketDirectoryPrefix)) return;
+  try {
+    if (readdirSync(directory).some((name) => name !== socketName)) return;
+  } catch {
+    return; // It does not exist any more.
+  }
+  rmSync(directory, { recursive: true, force: true });
+}

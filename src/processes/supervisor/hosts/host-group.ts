@@ -1,0 +1,236 @@
+/**
+ * This host as a part of a market that several hosts run: announces it, follows the others, and answers their supervisors.
+ */
+import { createHmac } from "node:crypto";
+import type { Address, ServiceAddress } from "../../../lib/net/address.ts";
+import type { ProcessMetrics } from "../../../protocol/metrics.ts";
+import type { TimelineEvent } from "../../../protocol/timeline.ts";
+import { type ObservedEngine, observeEngine } from "../../../replication/external/observed-engine.ts";
+import { openEngine } from "../../../replication/external/open-engine.ts";
+import type { HostStatus } from "../children/joined-status.ts";
+import type { Layout } from "../children/layout.ts";
+import type { Elsewhere, HostFindings, Supervisor } from "../children/supervisor.ts";
+import {
+  type ControlReply,
+  type ControlRequest,
+  type ControlVerb,
+  done,
+  refused,
+} from "../control/control.ts";
+import { ControlServer } from "../control/control-server.ts";
+import { orderName } from "../data-directory/data-directory.ts";
+import { addressesOf, type HostRecord } from "../data-directory/host-record.ts";
+import { type ControlledMarket, handleControlRequest } from "../requests/control-requests.ts";
+import { clockToleranceMs } from "./fitness.ts";
+import { hostMetrics } from "./host-metrics.ts";
+import { HostRegistry, type KnownHost } from "./host-registry.ts";
+import { LeaderAdvice } from "./leader-advice.ts";
+import { OtherHosts } from "./other-hosts.ts";
+import { routeRequest } from "./route-request.ts";
+
+/** The key of connections between hosts, which follows from the market's secret. */
+export const hostsKey = (secret: string): string =>
+  createHmac("sha256", secret).update("connections between hosts").digest("hex");
+
+export interface HostGroupOptions {
+  readonly url: string;
+  readonly name: string;
+  readonly cluster: string;
+  readonly layout: Layout;
+  readonly control: Required<Address>;
+  readonly market: () => ControlledMarket;
+  readonly supervisor: Supervisor;
+  /** Called with the events of other hosts while somebody watches here. */
+  readonly publish: (event: TimelineEvent) => void;
+}
+
+export class HostGroup implements Elsewhere {
+  readonly #options: HostGroupOptions;
+  readonly #engine: ObservedEngine;
+  readonly #others: OtherHosts;
+  readonly #registry: HostRegistry;
+  readonly #advice = new LeaderAdvice();
+  readonly #server: ControlServer;
+  #up = new Set<string>();
+  /** The addresses and states of the other hosts, as this host's processes last heard them. */
+  #announced = "";
+
+  private constructor(options: HostGroupOptions, server: ControlServer) {
+    const { url, control, supervisor } = options;
+    this.#options = options;
+    this.#server = server;
+    this.#engine = observeEngine(openEngine(url), (words) =>
+      this.#warn(options.name, `the engine that keeps the log: ${words}`),
+    );
+    this.#others = new OtherHosts(control.key, options.publish);
+    this.#registry = new HostRegistry({
+      engine: this.#engine,
+      self: () => this.#record(),
+      answers: (record) => this.#others.answers(record),
+      exchanged: (self, others) => this.#exchanged(self, others),
+    });
+    supervisor.elsewhere = this;
+  }
+
+  /** Resolves when the other hosts are known. */
+  static async join(options: HostGroupOptions): Promise<HostGroup> {
+    const { market, supervisor } = options;
+    const server = await ControlServer.openToHosts(options.control, {
+      request: (request) => handleControlRequest(market(), request),
+      watched: (on) => supervisor.setWatched(on, "elsewhere"),
+    });
+    const group = new HostGroup(options, server);
+    await group.#registry.start();
+    return group;
+  }
+
+  /** The order replicas of the other hosts. */
+  get orders(): readonly ServiceAddress[] {
+    const { key } = this.#options.control;
+    return this.#registry.others.flatMap(({ record, isAbandoned }) =>
+      isAbandoned ? [] : addressesOf(record, key),
+    );
+  }
+
+  get hasSuccessor(): boolean {
+    return this.#advice.hasSuccessor;
+  }
+
+  statuses(): Promise<readonly HostStatus[]> {
+    return this.#others.statuses();
+  }
+
+  findings(): HostFindings {
+    const engineProblem = this.#engine.problem();
+    const clockOffsets = this.#registry.others.flatMap(({ record: { name }, clockOffsetMs = 0 }) =>
+      Math.abs(clockOffsetMs) > clockToleranceMs
+        ? [{ host: name, seconds: Math.round(clockOffsetMs / 1_000) }]
+        : [],
+    );
+    return {
+      ...(engineProblem !== undefined && { engineProblem }),
+      ...(clockOffsets.length > 0 && { clockOffsets }),
+    };
+  }
+
+  async metrics(): Promise<readonly ProcessMetrics[]> {
+    const answers = await this.#others.metrics();
+    return hostMetrics(
+      this.#options.name,
+      this.#registry.others,
+      answers,
+      this.#engine.problem() !== undefined,
+    );
+  }
+
+  async request(request: ControlRequest<Exclude<ControlVerb, "watch">>): Promise<ControlReply> {
+    if (request.verb === "member-add" && (await this.#record()).isLogLost === true)
+      return refused("The log is lost, and a new replica would fail too. `bazaar status` says what to do.");
+    const retired = request.verb === "member-remove" ? await this.#retire(request.name) : undefined;
+    return retired ?? (await routeRequest(this.#options.market(), this.#others, request));
+  }
+
+  /** Somebody watches this host, or nobody does any more. */
+  setWatched(on: boolean): void {
+    this.#others.setWatching(on);
+  }
+
+  /** An event of this host, for supervisors that watch it. */
+  publish(event: TimelineEvent): void {
+    this.#server.publish(event);
+  }
+
+  async close(): Promise<void> {
+    this.#others.close();
+    await this.#registry.close();
+    await this.#server.close();
+  }
+
+  /** `member remove HOST`. `undefined`: the name is neither a host's nor that of a silent host's replica. */
+  async #retire(name: string): Promise<ControlReply | undefined> {
+    const { others } = this.#registry;
+    const host = others.find(({ record }) => record.name === name);
+    if (name === this.#options.name || host?.isUp === true)
+      return refused(
+        `The host ${name} is running. Stop it there with \`bazaar down\`, and remove it on another host some seconds later.`,
+      );
+    if (host === undefined) {
+      const owner = others.find(
+        ({ record, isUp }) => !isUp && record.orders.some((order) => order.name === name),
+      )?.record.name;
+      if (owner === undefined) return undefined;
+      return refused(
+        `${name} belongs to the host ${owner}, which does not answer. If that is gone for good, use \`bazaar member remove ${owner}\`.`,
+      );
+    }
+    try {
+      await this.#registry.remove(name);
+      return done(`the host ${name} and its replicas were removed; it joins again if it is started`);
+    } catch (error) {
+      return refused(
+        `The engine did not remove ${name}: ${(error as Error).message}. Try again when it works.`,
+      );
+    }
+  }
+
+  async #record(): Promise<Omit<HostRecord, "beat">> {
+    const { name, cluster, layout, control, supervisor } = this.#options;
+    const { processes } = await supervisor.status();
+    const working = processes.filter(({ up, silent }) => up && silent !== true);
+    const canLead = ({ role, state, diskFull }: (typeof processes)[number]): boolean =>
+      role === "order" && state !== "recovering" && diskFull !== true && !this.#advice.hasWrongClock;
+    return {
+      name,
+      cluster,
+      address: control.host,
+      controlPort: control.port,
+      // Replicas can be added and removed.
+      orders: processes.flatMap(({ id, name: order }) => {
+        const port = layout.outside.get(order)?.port;
+        return port === undefined ? [] : [{ id, name: order, port }];
+      }),
+      highestPosition: supervisor.highestPosition.value,
+      isLogLost: processes.some((each) => supervisor.process(each.name)?.isLogLost),
+      reaches: [...new Set(working.flatMap(({ reaches = [] }) => reaches))],
+      candidates: supervisor.isDraining ? [] : working.filter(canLead).map(({ id }) => id),
+      isDraining: supervisor.isDraining,
+    };
+  }
+
+  #exchanged(self: Omit<HostRecord, "beat">, hosts: readonly KnownHost[]): void {
+    const { supervisor, name } = this.#options;
+    // An older record says nothing: it is as old as the log beside it.
+    for (const { record, isCurrent } of hosts) if (isCurrent) supervisor.reached(record.highestPosition ?? 0);
+    const before = this.#advice.obstacle;
+    for (const [id, fitness] of this.#advice.judge(self, hosts))
+      supervisor.process(orderName(id))?.set({ kind: "fitness", fitness });
+    const { obstacle } = this.#advice;
+    if (obstacle !== undefined && obstacle !== before) this.#warn(name, obstacle);
+    const states = JSON.stringify(
+      hosts.map(({ record, isUp, isAbandoned }) => [
+        record.name,
+        record.address,
+        record.controlPort,
+        record.orders,
+        isUp,
+        isAbandoned,
+      ]),
+    );
+    if (states !== this.#announced) this.#changed(hosts);
+    this.#announced = states;
+  }
+
+  #changed(hosts: readonly KnownHost[]): void {
+    const { supervisor, layout } = this.#options;
+    this.#others.setHosts(hosts);
+    supervisor.replicasElsewhereChanged(layout.orders, this.orders);
+    const up = new Set(hosts.flatMap(({ record, isUp }) => (isUp ? [record.name] : [])));
+    for (const name of up) if (!this.#up.has(name)) this.#warn(name, "this host runs the market too");
+    for (const name of this.#up) if (!up.has(name)) this.#warn(name, "this host does not answer any more");
+    this.#up = up;
+  }
+
+  #warn(host: string, message: string): void {
+    this.#options.supervisor.emit(host, { kind: "warning", message });
+  }
+}

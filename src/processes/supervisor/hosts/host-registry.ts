@@ -1,0 +1,142 @@
+/**
+ * Announces this host to the others once a second, and follows their announcements. Whether a host runs is judged by
+ * changes of its record, never by comparing wall clocks, which may be wrong. If its record stands still, the host is asked
+ * directly, because the engine may be at fault.
+ */
+import type { Engine } from "../../../replication/external/port/engine.ts";
+import { type HostRecord, hostKey, hostsPrefix } from "../data-directory/host-record.ts";
+
+const renewMs = 1_000;
+/** A record that has not changed for this long is out of date. */
+export const currentForMs = 3_000;
+const silentAfterMs = 5_000;
+/** The replicas of a host that has been silent for this long no longer hold back the log's trimming and new rules. */
+const abandonedAfterMs = 24 * 60 * 60_000;
+
+export interface KnownHost {
+  readonly record: HostRecord;
+  /** Whether it has recently announced itself, or answered. */
+  readonly isUp: boolean;
+  /** Whether its record was seen to change just now, so that its contents are true. */
+  readonly isCurrent: boolean;
+  readonly isAbandoned: boolean;
+  /** How far its wall clock is ahead of this host's; `undefined`: unknown. */
+  readonly clockOffsetMs: number | undefined;
+}
+
+interface Observed {
+  record: HostRecord;
+  changedAt: number;
+  heardAt: number;
+  clockOffsetMs: number | undefined;
+  isAsked: boolean;
+}
+
+export interface HostRegistryOptions {
+  /** Closed together with the registry. Its failures must be reported elsewhere. */
+  readonly engine: Engine;
+  readonly self: () => Promise<Omit<HostRecord, "beat">>;
+  /** Resolves to whether the host answers a direct request. */
+  readonly answers: (record: HostRecord) => Promise<boolean>;
+  /** Called after each exchange, whether the engine answered or not. */
+  readonly exchanged: (self: Omit<HostRecord, "beat">, others: readonly KnownHost[]) => void;
+}
+
+const never = Number.NEGATIVE_INFINITY;
+const isOld = ({ beat }: HostRecord): boolean => Date.now() - beat > abandonedAfterMs;
+
+export class HostRegistry {
+  readonly #options: HostRegistryOptions;
+  readonly #observed = new Map<string, Observed>();
+  /** When the last successful read of the records began. */
+  #readAt = never;
+  #timer: NodeJS.Timeout | undefined;
+  #closed = false;
+
+  constructor(options: HostRegistryOptions) {
+    this.#options = options;
+  }
+
+  get others(): readonly KnownHost[] {
+    const now = performance.now();
+    return Array.from(this.#observed.values(), ({ record, changedAt, heardAt, clockOffsetMs }) => {
+      const isUp = now - heardAt < silentAfterMs;
+      const isCurrent = now - changedAt < currentForMs;
+      // A host that was seen to run is judged by this host's monotonic clock.
+      const isAbandoned = heardAt === never ? isOld(record) : now - heardAt > abandonedAfterMs;
+      return { record, isUp, isCurrent, isAbandoned, clockOffsetMs: isCurrent ? clockOffsetMs : undefined };
+    });
+  }
+
+  /** Resolves after the first exchange. Then repeats it. */
+  async start(): Promise<void> {
+    await this.#exchange();
+    if (!this.#closed) this.#timer = setTimeout(() => void this.start(), renewMs);
+  }
+
+  /** Removes the record of a host that is gone. Rejects if the engine does. */
+  async remove(name: string): Promise<void> {
+    await this.#options.engine.removeRecord(hostKey(name));
+    this.#observed.delete(name);
+  }
+
+  async close(): Promise<void> {
+    this.#closed = true;
+    clearTimeout(this.#timer);
+    await this.#options.engine.close();
+  }
+
+  async #exchange(): Promise<void> {
+    const { engine, exchanged } = this.#options;
+    const self = await this.#options.self();
+    // A full engine refuses writes, and still answers reads.
+    await engine
+      .putRecord(hostKey(self.name), JSON.stringify({ ...self, beat: Date.now() }))
+      .catch(() => undefined);
+    const readAt = performance.now();
+    const all = await engine
+      .records(hostsPrefix)
+      .then((texts) => Array.from(texts.values(), (text): HostRecord => JSON.parse(text)))
+      .catch(() => undefined);
+    if (all !== undefined) {
+      // Hosts of a former market may still write under the same name.
+      const isOther = ({ name, cluster = self.cluster }: HostRecord): boolean =>
+        name !== self.name && cluster === self.cluster;
+      const records = all.filter(isOther);
+      for (const record of records) this.#observe(record);
+      for (const name of this.#observed.keys())
+        if (!records.some((record) => record.name === name)) this.#observed.delete(name);
+      this.#readAt = readAt;
+    }
+    for (const observed of this.#observed.values()) void this.#askIfSilent(observed);
+    if (!this.#closed) exchanged(self, this.others);
+  }
+
+  #observe(record: HostRecord): void {
+    const now = performance.now();
+    const observed = this.#observed.get(record.name);
+    if (observed === undefined) {
+      // At first sight a record may be old. Its host counts as up until the record has stood still.
+      const heardAt = isOld(record) ? never : now;
+      this.#observed.set(record.name, {
+        record,
+        changedAt: never,
+        heardAt,
+        clockOffsetMs: undefined,
+        isAsked: false,
+      });
+    } else if (observed.record.beat !== record.beat) {
+      // It was written between the previous read and now.
+      const sinceMs = now - this.#readAt;
+      const clockOffsetMs = sinceMs < currentForMs ? record.beat + sinceMs / 2 - Date.now() : undefined;
+      Object.assign(observed, { record, changedAt: now, heardAt: now, clockOffsetMs });
+    }
+  }
+
+  async #askIfSilent(observed: Observed): Promise<void> {
+    if (observed.isAsked || this.#closed || performance.now() - observed.heardAt < 1.5 * renewMs) return;
+    observed.isAsked = true;
+    if (await this.#options.answers(observed.record)) observed.heardAt = performance.now();
+    observed.isAsked = false;
+  }
+}

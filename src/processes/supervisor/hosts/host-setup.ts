@@ -1,0 +1,135 @@
+/** Prepares this host for a market whose log is on an external engine, from the flags of `up`. */
+import { hostname } from "node:os";
+import { setTimeout as sleep } from "node:timers/promises";
+import { CommandFailure, usageFailure } from "../../../lib/command-line/command-failure.ts";
+import type { OutsideAddress } from "../children/layout.ts";
+import type { ClusterFile, HostIdentity } from "../data-directory/cluster-file.ts";
+import type { OpenedCluster } from "../data-directory/data-directory.ts";
+import { hostsKey } from "./host-group.ts";
+import { ownAddress } from "./own-address.ts";
+import {
+  beginLog,
+  claimLog,
+  hasMarket,
+  hostNumber,
+  isBootstrapped,
+  isRestored,
+  marketToJoin,
+  requireUnused,
+  sharedToken,
+  shareToken,
+} from "./shared-market.ts";
+
+interface Creator {
+  readonly name: string;
+  /** Called once, when this host begins to wait. */
+  readonly onWait: () => void;
+  /** Ends the wait. */
+  readonly isStopping: () => boolean;
+}
+
+const waitStepMs = 1_000;
+
+export interface HostFlags {
+  /** The address of the engine. */
+  readonly url: string;
+  /** Whether the host joins a market that other hosts run. */
+  readonly joins: boolean;
+  /** If the engine has no market to join, the host with this name creates it, and every other host waits. */
+  readonly creator?: Creator | undefined;
+  /** Default: the machine's name. */
+  readonly name: string | undefined;
+  /** Default: the address that this machine uses towards the engine. */
+  readonly address: string | undefined;
+  /** Of the market to join, or for the one that is created, from the environment. */
+  readonly secret: string | undefined;
+}
+
+export interface FirstStart {
+  readonly host: HostIdentity;
+  /** Unset: this host creates the market. */
+  readonly shared?: ClusterFile;
+  readonly secret?: string;
+  /** The hash of the token with which other hosts protect the market. */
+  readonly tokenHash?: string | undefined;
+}
+
+export class HostSetup {
+  readonly #flags: HostFlags;
+
+  constructor(flags: HostFlags) {
+    this.#flags = flags;
+  }
+
+  get url(): string {
+    return this.#flags.url;
+  }
+
+  /** Called if the data directory has no market yet. Changes nothing but the engine's list of hosts. */
+  async begin(): Promise<FirstStart> {
+    const { url, joins, secret } = this.#flags;
+    const whereItIs = "It is in the file `secret` in the data directory of each host that runs the market.";
+    if (secret !== undefined && !/^[0-9a-f]{64}$/.test(secret))
+      throw usageFailure("BAZAAR_SECRET must be 64 hexadecimal digits.", whereItIs);
+    if (joins && secret === undefined)
+      throw usageFailure("--join needs the market's secret in BAZAAR_SECRET.", whereItIs);
+    if (!joins || secret === undefined || (await this.#createsOrWaits())) {
+      await requireUnused(url);
+      return { host: await this.#identity(), ...(secret !== undefined && { secret }) };
+    }
+    const shared = await marketToJoin(url, secret);
+    return { host: await this.#identity(), shared, secret, tokenHash: await sharedToken(url) };
+  }
+
+  async outside({ number }: HostIdentity, secret: string): Promise<OutsideAddress> {
+    const { url, address } = this.#flags;
+    return { address: address ?? (await ownAddress(url)), key: hostsKey(secret), hostNumber: number };
+  }
+
+  beginLog(cluster: string): Promise<void> {
+    return beginLog(this.#flags.url, cluster);
+  }
+
+  claim({ file, secret }: OpenedCluster): Promise<void> {
+    return claimLog(this.#flags.url, file, secret);
+  }
+
+  /** Hosts that join later are protected like this one. */
+  async shareToken(tokenHash: string | undefined): Promise<void> {
+    const { url } = this.#flags;
+    try {
+      if (tokenHash !== (await sharedToken(url))) await shareToken(url, tokenHash);
+    } catch (error) {
+      // A full engine must not keep a host from starting. `status` shows the refusal, and the next start tries again.
+      if (!(error instanceof CommandFailure)) throw error;
+    }
+  }
+
+  /** Whether this host is to create the market that it was told to join. If another host is, waits for that. */
+  async #createsOrWaits(): Promise<boolean> {
+    const { url, creator } = this.#flags;
+    if (creator === undefined) return false;
+    if (creator.name === this.#name) {
+      if (await hasMarket(url)) return false;
+      if (!(await isRestored(url))) return true;
+      throw usageFailure(
+        "A market was restored to this engine, and has not been started yet. No empty one is created in its place.",
+        "Start the host on which it was restored first. If that has lost its data, restore again.",
+      );
+    }
+    for (let waits = 0; !(await isBootstrapped(url)); waits++) {
+      if (waits === 0) creator.onWait();
+      if (creator.isStopping()) throw usageFailure(`Stopped before ${creator.name} had created the market.`);
+      await sleep(waitStepMs);
+    }
+    return false;
+  }
+
+  get #name(): string {
+    return this.#flags.name ?? (hostname().replace(/[^\w.-]/g, "-") || "host");
+  }
+
+  async #identity(): Promise<HostIdentity> {
+    return { name: this.#name, number: await hostNumber(this.#flags.url, this.#name) };
+  }
+}

@@ -1,0 +1,86 @@
+/** Tells the replicas of this host, after each exchange with the other hosts, whether they should lead (fitness.ts). */
+import type { Fitness } from "../../../protocol/process.ts";
+import { newHostPosition } from "../data-directory/highest-position.ts";
+import type { HostRecord } from "../data-directory/host-record.ts";
+import { hasSuccessor, isClockContradicted, isPoorlyReached } from "./fitness.ts";
+import { currentForMs, type KnownHost } from "./host-registry.ts";
+
+/** Connections of a process that has just started take a moment. */
+const poorRoundsMin = 3;
+
+/**
+ * The exchange, of those in a row with a successor, in which a draining host hands over. It waits for one, so that hosts
+ * which begin to drain together learn of each other first. Its replicas are `unfit` for this one round, because a last resort
+ * that has recently given way would not resign. Afterwards they are a last resort, in case the successor does not take over.
+ */
+const handOverRound = 2;
+
+const obstacles = {
+  wrongClock: "most hosts contradict this host's clock: its replicas do not lead until the clock is set",
+  // This host may have continued on that log while the other one was away, and be past the highest position.
+  lostLog: "another host has found that the log lacks entries: no replica leads; see `bazaar status`",
+  newHost:
+    "a new host cannot tell whether the log is complete, so it leads only after it has met another host. " +
+    "Start one; if all are gone for good, remove each with `bazaar member remove HOST`",
+} as const;
+
+/** Whether the host knows how far the market had come. */
+const isOlder = ({ record }: KnownHost): boolean => record.highestPosition !== newHostPosition;
+
+export class LeaderAdvice {
+  readonly #startedAt = performance.now();
+  /** For each replica, the number of exchanges in a row in which another one was reached better. */
+  readonly #poorRounds = new Map<number, number>();
+  /** The number of exchanges in a row in which this host was draining and had a successor. */
+  #drainRounds = 0;
+  #hasSuccessor = false;
+  #isInformed = false;
+  #hasWrongClock = false;
+  #hasMetOlderHost = false;
+  #obstacle: string | undefined;
+
+  /** Why no replica of this host should lead, for the operator; `undefined`: they may, or soon will. */
+  get obstacle(): string | undefined {
+    return this.#obstacle;
+  }
+
+  /** Whether a majority of the running hosts contradicts this host's wall clock. */
+  get hasWrongClock(): boolean {
+    return this.#hasWrongClock;
+  }
+
+  /** Whether a replica of another host could take over. Without one, a draining host leads as usual. */
+  get hasSuccessor(): boolean {
+    return this.#hasSuccessor;
+  }
+
+  /** The fitness of each of this host's replicas, by id. */
+  judge(self: Omit<HostRecord, "beat">, others: readonly KnownHost[]): ReadonlyMap<number, Fitness> {
+    const current = others.filter(({ isCurrent }) => isCurrent);
+    // At its start a host first listens to the others: they may know that its clock is wrong, or that the log is too old.
+    this.#isInformed ||=
+      current.length === others.length || performance.now() - this.#startedAt > currentForMs;
+    this.#hasWrongClock = isClockContradicted(current.flatMap(({ clockOffsetMs }) => clockOffsetMs ?? []));
+    const hosts = [self, ...current.map(({ record }) => record)];
+    this.#hasMetOlderHost ||= current.some(isOlder);
+    const isUnchecked =
+      self.highestPosition === newHostPosition && !this.#hasMetOlderHost && others.some(isOlder);
+    if (this.#hasWrongClock) this.#obstacle = obstacles.wrongClock;
+    else if (current.some(({ record }) => record.isLogLost === true)) this.#obstacle = obstacles.lostLog;
+    else this.#obstacle = isUnchecked && this.#isInformed ? obstacles.newHost : undefined;
+    this.#hasSuccessor = hasSuccessor(
+      self.orders.map(({ id }) => id),
+      hosts,
+    );
+    this.#drainRounds = self.isDraining === true && this.#hasSuccessor ? this.#drainRounds + 1 : 0;
+    return new Map(
+      self.orders.map(({ id }) => {
+        const rounds = isPoorlyReached(id, hosts) ? (this.#poorRounds.get(id) ?? 0) + 1 : 0;
+        this.#poorRounds.set(id, rounds);
+        if (this.#obstacle !== undefined || !this.#isInformed) return [id, "unfit"];
+        if (this.#drainRounds === handOverRound) return [id, "unfit"];
+        return [id, rounds >= poorRoundsMin || this.#drainRounds > handOverRound ? "last-resort" : "fit"];
+      }),
+    );
+  }
+}

@@ -1,0 +1,126 @@
+/**
+ * The other hosts of the market as this supervisor sees them: their status, metrics and events, and requests for their
+ * processes. Each supervisor acts only on its own processes, and passes on what concerns others.
+ */
+
+import type { Socket } from "node:net";
+import { connectTo } from "../../../lib/net/secure-link.ts";
+import type { ProcessMetrics } from "../../../protocol/metrics.ts";
+import type { TimelineEvent } from "../../../protocol/timeline.ts";
+import type { HostStatus } from "../children/joined-status.ts";
+import type { NamedDigest } from "../control/control.ts";
+import { type ControlReply, type ControlRequest, digestWithinMs } from "../control/control.ts";
+import { askOver, watchSupervisor } from "../control/control-client.ts";
+import type { HostRecord } from "../data-directory/host-record.ts";
+import type { KnownHost } from "./host-registry.ts";
+
+/** A host that does not answer within this time is shown as silent. */
+const answerWithinMs = 1_000;
+
+export class OtherHosts {
+  readonly #key: string;
+  readonly #publish: (event: TimelineEvent) => void;
+  readonly #watched = new Map<string, () => void>();
+  #hosts: readonly KnownHost[] = [];
+  #isWatching = false;
+
+  /** `key`: of the connections between hosts. `publish`: called with their events while somebody watches. */
+  constructor(key: string, publish: (event: TimelineEvent) => void) {
+    this.#key = key;
+    this.#publish = publish;
+  }
+
+  setHosts(hosts: readonly KnownHost[]): void {
+    this.#hosts = hosts;
+    this.#followEvents();
+  }
+
+  setWatching(on: boolean): void {
+    this.#isWatching = on;
+    this.#followEvents();
+  }
+
+  /** The last known processes of a host that is down are left out: nobody knows anything about them. */
+  async statuses(): Promise<readonly HostStatus[]> {
+    return await Promise.all(
+      this.#hosts.map(async ({ record, isUp }) => {
+        const reply = isUp ? await this.#ask(record, { verb: "status" }) : undefined;
+        return { host: record.name, cluster: reply?.kind === "status" ? reply.cluster : undefined };
+      }),
+    );
+  }
+
+  async digests(): Promise<readonly NamedDigest[]> {
+    const replies = await this.askAll({ verb: "digests" }, digestWithinMs + 10 * answerWithinMs);
+    return replies.flatMap((reply) => (reply.kind === "digests" ? reply.digests : []));
+  }
+
+  /** By the name of each host that answers. */
+  async metrics(): Promise<ReadonlyMap<string, readonly ProcessMetrics[]>> {
+    const ask = async ({ record, isUp }: KnownHost) => {
+      const reply = isUp ? await this.#ask(record, { verb: "metrics" }) : undefined;
+      return reply?.kind === "metrics" ? [[record.name, reply.processes] as const] : [];
+    };
+    return new Map((await Promise.all(this.#hosts.map(ask))).flat());
+  }
+
+  async answers(record: HostRecord): Promise<boolean> {
+    return (await this.#ask(record, { verb: "status" })) !== undefined;
+  }
+
+  /** The replies of all hosts that answer. */
+  async askAll(request: ControlRequest, withinMs = answerWithinMs): Promise<readonly ControlReply[]> {
+    const up = this.#hosts.filter(({ isUp }) => isUp);
+    const replies = await Promise.all(up.map(({ record }) => this.#ask(record, request, withinMs)));
+    return replies.filter((reply) => reply !== undefined);
+  }
+
+  /** `undefined`: the host is unknown or did not answer. */
+  async askNamed(host: string, request: ControlRequest): Promise<ControlReply | undefined> {
+    const known = this.#hosts.find(({ record }) => record.name === host);
+    return known && (await this.#ask(known.record, request, 10 * answerWithinMs));
+  }
+
+  close(): void {
+    this.#hosts = [];
+    this.#isWatching = false;
+    this.#followEvents();
+  }
+
+  #connect({ address: host, controlPort: port }: HostRecord): Socket {
+    return connectTo({ host, port, key: this.#key }, () => {});
+  }
+
+  #ask(
+    record: HostRecord,
+    request: ControlRequest,
+    withinMs = answerWithinMs,
+  ): Promise<ControlReply | undefined> {
+    return askOver(this.#connect(record), request, AbortSignal.timeout(withinMs)).catch(() => undefined);
+  }
+
+  /** Watches every host that is up while somebody watches here. */
+  #followEvents(): void {
+    const meant = new Map(
+      this.#isWatching
+        ? this.#hosts.flatMap(({ record, isUp }) => (isUp ? [[record.name, record]] : []))
+        : [],
+    );
+    for (const [name, stop] of this.#watched) {
+      if (meant.has(name)) continue;
+      this.#watched.delete(name);
+      stop();
+    }
+    for (const [name, record] of meant) {
+      if (this.#watched.has(name)) continue;
+      const socket = this.#connect(record);
+      this.#watched.set(name, () => socket.destroy());
+      const receive = (reply: ControlReply) => reply.kind === "event" && this.#publish(reply.event);
+      const ended = (): void => {
+        this.#watched.delete(name);
+      };
+      // If it ends early, the next change of the hosts begins it again.
+      watchSupervisor(socket, receive).then(ended, ended);
+    }
+  }
+}

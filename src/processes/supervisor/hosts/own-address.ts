@@ -1,0 +1,47 @@
+/** Finds the address at which other hosts reach this one. */
+import { once } from "node:events";
+import { connect } from "node:net";
+import { setTimeout as sleep } from "node:timers/promises";
+import { usageFailure } from "../../../lib/command-line/command-failure.ts";
+import { type EngineAddress, parseEngineUrl } from "../../../replication/external/port/engine-url.ts";
+
+const connectWithinMs = 1_000;
+const attempts = 10;
+
+/** The own address on the way to a machine; `undefined`: it cannot be reached. */
+async function addressTowards({
+  host,
+  port,
+}: EngineAddress["endpoints"][number]): Promise<string | undefined> {
+  const socket = connect({ host, port, timeout: connectWithinMs });
+  socket.on("timeout", () => socket.destroy(new Error("timed out")));
+  try {
+    await once(socket, "connect");
+    return socket.localAddress?.replace(/^::ffff:/, "");
+  } catch {
+    return undefined;
+  } finally {
+    socket.destroy();
+  }
+}
+
+/**
+ * The address that this host uses towards the engine. It is on the loopback only if the whole engine is there. Throws
+ * `CommandFailure` if no machine of the engine can be reached: a wrong address would keep the other hosts away.
+ */
+export async function ownAddress(url: string): Promise<string> {
+  const parsed = parseEngineUrl(url);
+  const endpoints = typeof parsed === "string" ? [] : parsed.endpoints;
+  const isLoopback = (address: string): boolean => address === "::1" || address.startsWith("127.");
+  for (let left = attempts; left > 0; left--) {
+    const found = (await Promise.all(endpoints.map(addressTowards))).filter(
+      (address) => address !== undefined,
+    );
+    if (found.length > 0) return found.find((address) => !isLoopback(address)) ?? "127.0.0.1";
+    await sleep(connectWithinMs);
+  }
+  throw usageFailure(
+    "No machine of the engine that keeps the log can be reached.",
+    "Start them first, or name this host's address with --host-address.",
+  );
+}

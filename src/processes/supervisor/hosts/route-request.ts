@@ -1,0 +1,96 @@
+/**
+ * Carries out a control request on all hosts that it concerns. Names of processes are unique in the market, so a request
+ * goes to the host that runs the process.
+ */
+
+import { noLinkRules } from "../../../lib/net/link-faults.ts";
+import type { ClusterStatus } from "../../../protocol/process.ts";
+import { withSlow } from "../children/link-rules.ts";
+import { processesNamed } from "../children/process-selection.ts";
+import {
+  type ControlReply,
+  type ControlRequest,
+  type ControlVerb,
+  combined,
+  done,
+  refused,
+} from "../control/control.ts";
+import { type ControlledMarket, cutLinks, handleControlRequest } from "../requests/control-requests.ts";
+import type { OtherHosts } from "./other-hosts.ts";
+
+type Handled = ControlRequest<Exclude<ControlVerb, "watch">>;
+
+/** The processes that a name stands for, on any host; a text says why there are none. */
+const rowsNamed = ({ processes, leader }: ClusterStatus, name: string) =>
+  processesNamed(name, processes, leader);
+
+export async function routeRequest(
+  market: ControlledMarket,
+  others: OtherHosts,
+  request: Handled,
+): Promise<ControlReply> {
+  const { supervisor } = market;
+  const applyLinks = async (rules: typeof noLinkRules): Promise<void> => {
+    await Promise.all([supervisor.setLinks(rules), others.askAll({ verb: "links", rules })]);
+  };
+  switch (request.verb) {
+    case "status":
+      return { kind: "status", cluster: await supervisor.wholeStatus() };
+    case "metrics":
+      return { kind: "metrics", processes: await supervisor.wholeMetrics() };
+    case "digests": {
+      const digests = await Promise.all([supervisor.digests(), others.digests()]);
+      return { kind: "digests", digests: digests.flat() };
+    }
+    case "kill":
+    case "start":
+    case "pause":
+    case "resume":
+    case "repair":
+    case "member-remove": {
+      const rows = rowsNamed(await supervisor.wholeStatus(), request.name);
+      // The local handler also waits for a leader, and explains what is wrong.
+      if (typeof rows === "string" || rows.every(({ host }) => host === undefined))
+        return await handleControlRequest(market, request);
+      return combined(
+        await Promise.all(
+          rows.map(async ({ host, name }) => {
+            const one = { ...request, name };
+            if (host === undefined) return await handleControlRequest(market, one);
+            return (
+              (await others.askNamed(host, one)) ?? refused(`${host}, which runs ${name}, does not answer.`)
+            );
+          }),
+        ),
+      );
+    }
+    case "cut": {
+      const cluster = await supervisor.wholeStatus();
+      const [a, b] = [rowsNamed(cluster, request.a), rowsNamed(cluster, request.b)];
+      if (typeof a === "string") return refused(a);
+      if (typeof b === "string") return refused(b);
+      return await cutLinks(supervisor, a, b, request.oneWay, applyLinks);
+    }
+    case "slow": {
+      const { delayMs, loss } = request;
+      const rows = rowsNamed(await supervisor.wholeStatus(), request.name);
+      if (typeof rows === "string") return refused(rows);
+      await applyLinks(
+        rows.reduce((rules, { name }) => withSlow(rules, { name, delayMs, loss }), supervisor.links),
+      );
+      const names = rows.map(({ name }) => name).join(", ");
+      return done(`traffic of ${names} is delayed by ${delayMs} ms, with a loss of ${loss}, until \`heal\``);
+    }
+    case "heal": {
+      const reply = await handleControlRequest(market, request);
+      await applyLinks(noLinkRules);
+      return reply;
+    }
+    case "down":
+      await handleControlRequest(market, request);
+      return done("this host has stopped; the market runs while another one does");
+    default:
+      // These concern the host where the subcommand is used.
+      return await handleControlRequest(market, request);
+  }
+}

@@ -1,0 +1,210 @@
+/**
+ * What the hosts of a market share on the engine that keeps its log: what the market is, and a number for each host. So a
+ * new host needs only the engine's address and the market's secret.
+ */
+import { createHash } from "node:crypto";
+import { setTimeout as sleep } from "node:timers/promises";
+import { CommandFailure, usageFailure } from "../../../lib/command-line/command-failure.ts";
+import { bootstrapLog } from "../../../replication/external/bootstrap-log.ts";
+import { isForeign } from "../../../replication/external/check-history.ts";
+import { openEngine } from "../../../replication/external/open-engine.ts";
+import type { Engine } from "../../../replication/external/port/engine.ts";
+import { type ClusterFile, parseClusterFile } from "../data-directory/cluster-file.ts";
+import { newHostPosition } from "../data-directory/highest-position.ts";
+import { type HostRecord, hostKey, hostsPrefix } from "../data-directory/host-record.ts";
+
+const marketKey = "market";
+const tokenKey = "token-hash";
+const numbersPrefix = "numbers/";
+/** A host that runs renews its record more often than this. */
+const renewedWithinMs = 2_500;
+const hostsMax = 99;
+
+const restoreIt =
+  "If the engine had the market and lost it, do not create it anew: `bazaar status` on one of its hosts says how to restore it.";
+
+interface SharedRecord {
+  /** cluster.json, without what concerns one host. */
+  readonly file: string;
+  /** Shows whether a host has the right secret. */
+  readonly secretHash: string;
+}
+
+const hashOf = (secret: string): string => createHash("sha256").update(`bazaar ${secret}`).digest("hex");
+
+/** Some of the engine's machines may be down: each attempt asks another one. */
+const attempts = 6;
+const retryMs = 250;
+
+/** Errors of the engine become `CommandFailure`. `act` may run several times. */
+async function using<T>(url: string, act: (engine: Engine) => Promise<T>): Promise<T> {
+  let engine: Engine | undefined;
+  try {
+    engine = openEngine(url);
+    for (let left = attempts; ; left--) {
+      try {
+        return await act(engine);
+      } catch (error) {
+        if (error instanceof CommandFailure || left === 1) throw error;
+        await sleep(retryMs);
+      }
+    }
+  } catch (error) {
+    if (error instanceof CommandFailure) throw error;
+    throw usageFailure(
+      `The log at this address cannot be used: ${(error as Error).message}.`,
+      "Check the address, and that a majority of the engine's machines run.",
+    );
+  } finally {
+    await engine?.close();
+  }
+}
+
+async function readShared(
+  engine: Engine,
+): Promise<{ readonly file: ClusterFile; readonly secretHash: string } | undefined> {
+  const text = (await engine.records(marketKey)).get(marketKey);
+  if (text === undefined) return undefined;
+  const { file, secretHash } = JSON.parse(text) as SharedRecord;
+  const parsed = parseClusterFile(file);
+  if (parsed.kind === "valid") return { file: parsed.file, secretHash };
+  const [first] = parsed.problems;
+  throw usageFailure(
+    `The market on this engine cannot be read: ${first?.path} ${first?.problem}.`,
+    "Run the version of Bazaar that its other hosts run.",
+  );
+}
+
+export function hasMarket(url: string): Promise<boolean> {
+  return using(url, async (engine) => (await readShared(engine)) !== undefined);
+}
+
+/** Whether the log continues a backup. A restore bootstraps it, and only the first start records the market. */
+export function isRestored(url: string): Promise<boolean> {
+  return using(url, async (engine) => ((await engine.read())?.base.index ?? 0) > 0);
+}
+
+/**
+ * Whether some host has announced that the market's first entries are committed. A host that joined earlier could be
+ * elected first, and would take the empty log for a lost one.
+ */
+export function isBootstrapped(url: string): Promise<boolean> {
+  return using(url, async (engine) => {
+    const hosts = Array.from(
+      (await engine.records(hostsPrefix)).values(),
+      (text): HostRecord => JSON.parse(text),
+    );
+    // Hosts of older versions announce no position.
+    return hosts.some(
+      ({ highestPosition }) => highestPosition === undefined || highestPosition > newHostPosition,
+    );
+  });
+}
+
+/** Throws `CommandFailure` if the log belongs to a market already. To be called before another one is created. */
+export function requireUnused(url: string): Promise<void> {
+  return using(url, async (engine) => {
+    const found = await readShared(engine);
+    // Hosts that run announce themselves again in an engine that has lost its data.
+    if (found === undefined && (await engine.records(hostsPrefix)).size > 0)
+      throw usageFailure(
+        "Hosts of a market use this address, but the engine has lost that market.",
+        restoreIt,
+      );
+    if (found === undefined) return;
+    throw usageFailure(
+      `The log at this address belongs to the market "${found.file.market.name}".`,
+      "To run that market on this host too, use --join instead of --log. For another market, and to restore a backup, add a new name to the address: etcd://HOST/NAME or postgres://HOST/DATABASE?name=NAME.",
+    );
+  });
+}
+
+/** Begins the log of a new market. */
+export async function beginLog(url: string, cluster: string): Promise<void> {
+  // Another host may have created a market since the first check.
+  await requireUnused(url);
+  await using(url, (engine) => bootstrapLog(engine, cluster));
+}
+
+/** Stores the hash of the market's token for hosts that join later; `undefined` removes it. */
+export function shareToken(url: string, tokenHash: string | undefined): Promise<void> {
+  return using(url, (engine) =>
+    tokenHash === undefined ? engine.removeRecord(tokenKey) : engine.putRecord(tokenKey, tokenHash),
+  );
+}
+
+export function sharedToken(url: string): Promise<string | undefined> {
+  return using(url, async (engine) => (await engine.records(tokenKey)).get(tokenKey));
+}
+
+/**
+ * Makes the log the market's own. Throws `CommandFailure` if it belongs to another one. An engine without a log is left as
+ * it is: the replicas refuse it, and say what to do.
+ */
+export function claimLog(url: string, file: ClusterFile, secret: string): Promise<void> {
+  return using(url, async (engine) => {
+    const log = await engine.read();
+    if (log === undefined) return;
+    const { replicas: _, nextReplica: __, host: ___, ...common } = file;
+    const record: SharedRecord = { file: JSON.stringify(common), secretHash: hashOf(secret) };
+    // A market that was restored here claims the log at its first start.
+    if (!isForeign(log, file.cluster)) await engine.addRecord(marketKey, JSON.stringify(record));
+    const found = await readShared(engine);
+    if (found?.file.cluster === file.cluster) return;
+    throw usageFailure(
+      `The log at this address belongs to another market${found === undefined ? "" : `, "${found.file.market.name}"`}.`,
+      "Check the address and --data. If the engine has lost this market, restore it: see docs/several-machines.md.",
+    );
+  });
+}
+
+/** The market that a new host joins. Throws `CommandFailure` if there is none, or the secret is not the market's. */
+export function marketToJoin(url: string, secret: string): Promise<ClusterFile> {
+  return using(url, async (engine) => {
+    const found = await readShared(engine);
+    if (found === undefined)
+      throw usageFailure(
+        "There is no market on this engine yet.",
+        "Create it on the first host with `bazaar up --log URL`, then join it on the others.",
+        restoreIt,
+      );
+    if (found.secretHash !== hashOf(secret))
+      throw usageFailure(
+        `BAZAAR_SECRET is not the secret of the market "${found.file.market.name}".`,
+        "It is in the file `secret` of the data directory on each host that runs the market.",
+      );
+    return found.file;
+  });
+}
+
+/**
+ * The number of the host with this name: the one that it had before, or a new one. Throws `CommandFailure` if a host with
+ * this name is running.
+ */
+export function hostNumber(url: string, name: string): Promise<number> {
+  return using(url, async (engine) => {
+    const record = async (): Promise<HostRecord | undefined> => {
+      const text = (await engine.records(hostKey(name))).get(hostKey(name));
+      return text === undefined ? undefined : JSON.parse(text);
+    };
+    const before = await record();
+    if (before !== undefined) {
+      await sleep(renewedWithinMs);
+      const after = await record();
+      if (after !== undefined && after.beat !== before.beat)
+        throw usageFailure(
+          `A host with the name ${name} is running this market already.`,
+          "Give this one another name with --host-name NAME.",
+        );
+    }
+    for (let number = 1; number <= hostsMax; number++) {
+      const key = `${numbersPrefix}${number}`;
+      if (await engine.addRecord(key, name)) return number;
+      if ((await engine.records(key)).get(key) === name) return number;
+    }
+    throw usageFailure(
+      `This market has had ${hostsMax} hosts already.`,
+      "Give this host the name of one that is gone.",
+    );
+  });
+}

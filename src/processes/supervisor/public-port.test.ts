@@ -1,0 +1,276 @@
+/** The public port with real child processes: small Node scripts that accept connections as front-ends do. */
+import assert from "node:assert/strict";
+import { mkdtempSync, rmSync } from "node:fs";
+import { connect, type Socket } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { after, type TestContext, test } from "node:test";
+import { setImmediate, setTimeout as sleep } from "node:timers/promises";
+import { CommandFailure } from "../../lib/command-line/command-failure.ts";
+import type { SendOutcome } from "./children/connection-target.ts";
+import { ProcessLog } from "./children/process-log.ts";
+import { SupervisedProcess } from "./children/supervised-process.ts";
+import { PublicPort, type Target } from "./public-port.ts";
+
+/** Sends its own name on each connection, and then echoes all data. With the name "mute" it accepts no connections. */
+const program = `
+const name = process.argv[1];
+process.on("message", ({ kind }, socket) => {
+  if (kind === "stop") process.exit(0);
+  if (kind === "ping") process.send({ kind: "pong" });
+  if (kind !== "connection" || name === "mute") return;
+  process.send({ kind: "taken" }, undefined, undefined, () => {
+    if (!socket) return;
+    socket.on("error", () => undefined);
+    socket.write(name + "\\n");
+    socket.pipe(socket);
+  });
+});
+process.on("disconnect", () => process.exit(1));
+process.send({ kind: "ready" });
+`;
+
+/** All client sockets of this file, closed at its end. */
+const sockets = new Set<Socket>();
+after(() => {
+  for (const socket of sockets) socket.destroy();
+});
+
+interface Started {
+  readonly port: number;
+  readonly processes: readonly SupervisedProcess[];
+}
+
+async function until(what: string, holds: () => boolean): Promise<void> {
+  const giveUpMs = performance.now() + 10_000;
+  while (!holds()) {
+    assert.ok(performance.now() < giveUpMs, `waited in vain for: ${what}`);
+    await sleep(5);
+  }
+}
+
+const start = (t: TestContext, ...names: string[]): Promise<Started> => startWithin(2_000, t, ...names);
+
+/** Connections wait for a front-end for at most `waitMs`. */
+async function startWithin(waitMs: number, t: TestContext, ...names: string[]): Promise<Started> {
+  const directory = mkdtempSync(join(tmpdir(), "bazaar-public-port-"));
+  const publicPort = await PublicPort.open([{ host: "127.0.0.1", port: 0 }], { waiting: 1_000, waitMs });
+  const logs = names.map((_, i) => new ProcessLog(join(directory, `${i}.log`), `frontend-${i}`));
+  const processes = logs.map((log, i) => {
+    const name = names[i] ?? "";
+    const command = [process.execPath, "-e", program, name];
+    return new SupervisedProcess(
+      { name, role: "frontend", id: i + 1, host: "127.0.0.1", port: 0, command, log },
+      {
+        onEvent: () => undefined,
+        changed: () => undefined,
+        reached: () => undefined,
+        cluster: () => Promise.reject(new Error("nobody asks")),
+        metrics: () => Promise.reject(new Error("nobody asks")),
+      },
+    );
+  });
+  t.after(async () => {
+    publicPort.close();
+    for (const one of processes) one.kill(true);
+    await Promise.all(processes.map((one) => one.stop()));
+    await Promise.all(logs.map((log) => log.close()));
+    rmSync(directory, { recursive: true, force: true });
+  });
+  for (const one of processes) one.spawn();
+  publicPort.serve(processes.map(({ connections }) => connections));
+  await until("all to be ready", () => processes.every(({ life }) => life === "ready"));
+  return { port: publicPort.port, processes };
+}
+
+interface Client {
+  readonly socket: Socket;
+  /** The name of the front-end that serves the connection; "" if the connection was closed without one. */
+  readonly greeting: Promise<string>;
+  readonly tookMs: Promise<number>;
+}
+
+function client(port: number): Client {
+  const began = performance.now();
+  const socket = connect(port, "127.0.0.1");
+  sockets.add(socket);
+  const greeted = Promise.withResolvers<string>();
+  socket.once("data", (bytes: Buffer) => greeted.resolve(bytes.toString().trim()));
+  socket.on("error", () => undefined);
+  socket.once("close", () => greeted.resolve(""));
+  const tookMs = greeted.promise.then(() => performance.now() - began);
+  return { socket, greeting: greeted.promise, tookMs };
+}
+
+/** Accepts each connection after `turns` turns of the event loop, and always reports that it has just become busy. */
+class FakeTarget implements Target {
+  readonly isFull = false;
+  readonly #turns: number;
+  #isBusy = false;
+  taken = 0;
+
+  constructor(turns: number) {
+    this.#turns = turns;
+  }
+
+  onResponse(): void {}
+
+  ping(): void {}
+
+  isResponsive(): boolean {
+    return true;
+  }
+
+  get busySinceMs(): number | undefined {
+    return this.#isBusy ? performance.now() : undefined;
+  }
+
+  async send(): Promise<SendOutcome> {
+    this.#isBusy = true;
+    for (let i = 0; i < this.#turns; i++) await setImmediate();
+    this.#isBusy = false;
+    this.taken++;
+    return "taken";
+  }
+}
+
+async function greetings(port: number, count: number): Promise<string[]> {
+  const seen: string[] = [];
+  for (let i = 0; i < count; i++) seen.push(await client(port).greeting);
+  return seen;
+}
+
+/** Resolves when `text` has come back. */
+async function echoed(socket: Socket, text: string, sent = text): Promise<void> {
+  const { promise, resolve } = Promise.withResolvers<void>();
+  let received = "";
+  socket.on("data", (bytes: Buffer) => {
+    received += bytes.toString();
+    if (received.includes(text)) resolve();
+  });
+  socket.write(sent);
+  await promise;
+}
+
+test("connections go to the front-ends round robin, with all data that was sent before", async (t) => {
+  const { port } = await start(t, "a", "b");
+  const seen = await greetings(port, 4);
+  assert.deepEqual(seen.toSorted(), ["a", "a", "b", "b"]);
+  assert.notEqual(seen[0], seen[1]);
+  const early = client(port);
+  early.socket.write("early ");
+  await echoed(early.socket, "early late", "late");
+});
+
+test("a hundred connections at once are all served", async (t) => {
+  const { port } = await start(t, "a", "b");
+  const all = await Promise.all(Array.from({ length: 100 }, () => client(port).greeting));
+  assert.equal(all.filter((name) => name === "a" || name === "b").length, 100);
+});
+
+test("a burst of connections is divided equally, even if one front-end is quicker", async (t) => {
+  const publicPort = await PublicPort.open([{ host: "127.0.0.1", port: 0 }]);
+  t.after(() => publicPort.close());
+  const quick = new FakeTarget(0);
+  const slow = new FakeTarget(3);
+  publicPort.serve([quick, slow]);
+  const closed = Array.from({ length: 100 }, () => client(publicPort.port).greeting);
+  await Promise.all(closed);
+  assert.deepEqual([quick.taken, slow.taken], [50, 50]);
+});
+
+test("a paused front-end gets no new connections, keeps its own, and gets new ones again when resumed", async (t) => {
+  const { port, processes } = await start(t, "a", "b");
+  const kept = [client(port), client(port)];
+  const ofA = (await kept[0]?.greeting) === "a" ? kept[0] : kept[1];
+  const [a] = processes;
+  assert.ok(ofA !== undefined && a !== undefined);
+  assert.ok(a.pause());
+  const during = Array.from({ length: 10 }, () => client(port));
+  for (const one of during) assert.equal(await one.greeting, "b");
+  for (const one of during) assert.ok((await one.tookMs) < 1_000);
+  assert.ok(a.resume());
+  await echoed(ofA.socket, "still here");
+  await until("it to be in turn", () => a.connections.isResponsive(performance.now()));
+  assert.ok((await greetings(port, 2)).includes("a"));
+});
+
+test("a front-end that was stopped from outside delays at most one connection, and serves it when resumed", async (t) => {
+  const { port, processes } = await start(t, "a", "b");
+  const pid = processes[0]?.pid;
+  assert.ok(pid !== undefined);
+  process.kill(pid, "SIGSTOP");
+  const clients = Array.from({ length: 20 }, () => client(port));
+  let served = 0;
+  for (const { greeting } of clients) void greeting.then(() => served++);
+  await until("all but one to be served", () => served >= 19);
+  process.kill(pid, "SIGCONT");
+  const names = await Promise.all(clients.map(({ greeting }) => greeting));
+  assert.ok(names.filter((name) => name === "b").length >= 19);
+  assert.ok(!names.includes(""), "none was closed");
+});
+
+test("a connection that a killed front-end had not accepted is served by another one", async (t) => {
+  const { port, processes } = await start(t, "mute", "b");
+  const [mute] = processes;
+  // Round robin: each front-end gets one of the two connections.
+  const clients = [client(port), client(port)];
+  await Promise.race(clients.map(({ greeting }) => greeting));
+  assert.notEqual(mute?.connections.busySinceMs, undefined);
+  mute?.kill(true);
+  assert.deepEqual(await Promise.all(clients.map(({ greeting }) => greeting)), ["b", "b"]);
+});
+
+test("a killed front-end loses its own connections, and new ones succeed at once", async (t) => {
+  const { port, processes } = await start(t, "a", "b");
+  const pair = [client(port), client(port)];
+  const names = await Promise.all(pair.map(({ greeting }) => greeting));
+  const [ofA, ofB] = names[0] === "a" ? pair : pair.toReversed();
+  assert.ok(ofA !== undefined && ofB !== undefined);
+  const closed = new Promise((resolve) => ofA.socket.once("close", resolve));
+  processes[0]?.kill(true);
+  const next = client(port);
+  assert.equal(await next.greeting, "b");
+  assert.ok((await next.tookMs) < 1_000);
+  await closed;
+  await echoed(ofB.socket, "unharmed");
+});
+
+test("without a front-end a connection waits for one, up to a time limit", async (t) => {
+  const waitMs = 1_000;
+  const { port, processes } = await startWithin(waitMs, t, "a");
+  const [a] = processes;
+  assert.ok(a !== undefined);
+  assert.ok(a.pause());
+  const inVain = client(port);
+  assert.equal(await inVain.greeting, "");
+  const tookMs = await inVain.tookMs;
+  assert.ok(tookMs >= waitMs - 5 && tookMs < waitMs + 1_000, `${tookMs}`);
+  const patient = client(port);
+  await new Promise((resolve) => patient.socket.once("connect", resolve));
+  assert.ok(a.resume());
+  assert.equal(await patient.greeting, "a");
+});
+
+test("connections beyond the limit for waiting ones are closed at once", async (t) => {
+  const waitingMax = 8;
+  const publicPort = await PublicPort.open([{ host: "127.0.0.1", port: 0 }], {
+    waiting: waitingMax,
+    waitMs: 0,
+  });
+  t.after(() => publicPort.close());
+  // No front-end accepts them, and the time limit is not checked without `serve`.
+  const waiting = Array.from({ length: waitingMax }, () => client(publicPort.port));
+  await Promise.all(waiting.map(({ socket }) => new Promise((resolve) => socket.once("connect", resolve))));
+  assert.equal(await client(publicPort.port).greeting, "");
+  assert.ok(waiting.every(({ socket }) => !socket.closed));
+});
+
+test("a port in use is refused with advice", async (t) => {
+  const { port } = await start(t, "a");
+  await assert.rejects(PublicPort.open([{ host: "127.0.0.1", port }]), (error) => {
+    assert.ok(error instanceof CommandFailure);
+    assert.match(error.message, new RegExp(`Port ${port} on 127.0.0.1 is taken by another program`));
+    return true;
+  });
+});

@@ -1,0 +1,185 @@
+/**
+ * The public port of a market with several front-ends. The supervisor listens on it and passes each accepted socket
+ * to one of the front-ends that respond, round robin.
+ *
+ * Sockets are passed on instead of proxied. A proxy would copy every byte twice more, and all traffic would go
+ * through one process. A passed socket costs the supervisor work once; after that a busy or paused supervisor delays
+ * new connections, but no requests. The front-ends could also share the listening socket at no cost, but then the
+ * kernel would give connections to paused ones too.
+ *
+ * Pings show whether a front-end responds. When a front-end dies, only the connections that it had begun to serve are
+ * lost.
+ *
+ * The plain port of a market with TLS (layout.ts) is served in the same way.
+ */
+
+import { createServer, type Server, type Socket } from "node:net";
+import { present } from "../../lib/assert.ts";
+import { systemCode } from "../../lib/failure.ts";
+import type { Address } from "../../lib/net/address.ts";
+import { connectionsWithin } from "../../lib/net/connection-limit.ts";
+import { listen, portOf } from "../../lib/net/server-socket.ts";
+import type { ConnectionTarget } from "./children/connection-target.ts";
+import { publicPortRefusal } from "./children/ports.ts";
+
+const pingEveryMs = 50;
+/**
+ * How long to wait for a front-end whose turn it is while it still accepts its last connection. Without this wait,
+ * the quickest front-end would get most connections of a burst, and keep them for long. After it, the next front-end
+ * gets the connection.
+ */
+const turnWaitMs = 10;
+
+/**
+ * File descriptors that the supervisor needs for the channels, outputs and logs of its processes, and for the control
+ * socket.
+ */
+const reservedFiles = 256;
+
+interface PublicPortLimits {
+  /** Connections that wait for a front-end. Beyond this number new ones are closed at once. */
+  readonly waiting: number;
+  /** A connection that has waited this long is closed. */
+  readonly waitMs: number;
+}
+
+const publicPortLimits: PublicPortLimits = { waiting: 1_024, waitMs: 2_000 };
+
+/** The limits of a supervisor with this limit on open files. */
+export function limitsWithin(openFilesMax: number | undefined): PublicPortLimits {
+  const waiting = connectionsWithin(openFilesMax, reservedFiles, publicPortLimits.waiting);
+  return { ...publicPortLimits, waiting };
+}
+
+/** The part of a `ConnectionTarget` that the public port uses. */
+export type Target = Pick<
+  ConnectionTarget,
+  "onResponse" | "ping" | "isResponsive" | "isFull" | "busySinceMs" | "send"
+>;
+
+interface Waiting {
+  readonly socket: Socket;
+  readonly untilMs: number;
+}
+
+export class PublicPort {
+  readonly #servers: Server[] = [];
+  readonly #limits: PublicPortLimits;
+  #targets: readonly Target[] = [];
+  /** The index of the next target. */
+  #turn = 0;
+  /** Oldest first. */
+  #waiting: Waiting[] = [];
+  #pings: NodeJS.Timeout | undefined;
+  #turnTimer: NodeJS.Timeout | undefined;
+  #isClosed = false;
+
+  private constructor(limits: PublicPortLimits) {
+    this.#limits = limits;
+  }
+
+  /** Connections to all addresses wait in one queue. Throws `CommandFailure` if an address cannot be listened on. */
+  static async open(addresses: readonly Address[], limits = publicPortLimits): Promise<PublicPort> {
+    const port = new PublicPort(limits);
+    for (const address of addresses) {
+      // `pauseOnConnect`: only the front-end reads from a connection. `noDelay` stays in effect there.
+      const server = createServer({ pauseOnConnect: true, noDelay: true }, (socket) => port.#accept(socket));
+      port.#servers.push(server);
+      // The kernel queues as many again. A client that finds this queue full retries only after a second.
+      await listen(server, { ...address, backlog: limits.waiting }).catch((error: Error) => {
+        port.close();
+        throw publicPortRefusal(address.host, address.port, systemCode(error) ?? error.message);
+      });
+    }
+    return port;
+  }
+
+  /** The port of the first address, which is useful if port 0 was requested. */
+  get port(): number {
+    return portOf(present(this.#servers[0], "an address"));
+  }
+
+  /** Begin to pass connections to these targets; until then connections wait. Call this once. */
+  serve(targets: readonly Target[]): void {
+    this.#targets = targets;
+    for (const target of targets) target.onResponse(() => this.#dispatch());
+    this.#pings = setInterval(() => this.#tick(), pingEveryMs);
+  }
+
+  /** Stop listening and close waiting connections. Connections that were passed on stay open. */
+  close(): void {
+    this.#isClosed = true;
+    clearInterval(this.#pings);
+    clearTimeout(this.#turnTimer);
+    for (const server of this.#servers) server.close();
+    for (const { socket } of this.#waiting) socket.destroy();
+    this.#waiting = [];
+  }
+
+  #accept(socket: Socket): void {
+    // The client may disconnect while the connection waits.
+    socket.on("error", () => undefined);
+    if (this.#waiting.length >= this.#limits.waiting) {
+      socket.destroy();
+      return;
+    }
+    this.#waiting.push({ socket, untilMs: performance.now() + this.#limits.waitMs });
+    this.#dispatch();
+  }
+
+  #tick(): void {
+    for (const target of this.#targets) target.ping();
+    this.#dispatch();
+    const now = performance.now();
+    const expired = this.#waiting.filter(({ untilMs }) => untilMs <= now);
+    if (expired.length === 0) return;
+    this.#waiting = this.#waiting.filter(({ untilMs }) => untilMs > now);
+    for (const { socket } of expired) socket.destroy();
+  }
+
+  #dispatch(): void {
+    while (this.#waiting.length > 0) {
+      const target = this.#nextInTurn();
+      if (target === undefined) return;
+      const next = this.#waiting.shift();
+      if (next !== undefined) void this.#send(next, target);
+    }
+  }
+
+  /** The target for the next connection; `undefined`: none responds, or the next one in turn is still busy for a moment. */
+  #nextInTurn(): Target | undefined {
+    const now = performance.now();
+    // If all are full, send the connection to any of them: it answers the client with 503.
+    const hasRoom = this.#targets.some((target) => target.isResponsive(now) && !target.isFull);
+    for (let i = 0; i < this.#targets.length; i++) {
+      const at = (this.#turn + i) % this.#targets.length;
+      const target = this.#targets[at];
+      if (target?.isResponsive(now) !== true || (hasRoom && target.isFull)) continue;
+      const { busySinceMs } = target;
+      if (busySinceMs === undefined) {
+        this.#turn = at + 1;
+        return target;
+      }
+      const waitMs = busySinceMs + turnWaitMs - now;
+      if (waitMs > 0) {
+        this.#dispatchLater(waitMs);
+        return undefined;
+      }
+    }
+    return undefined;
+  }
+
+  #dispatchLater(afterMs: number): void {
+    this.#turnTimer ??= setTimeout(() => {
+      this.#turnTimer = undefined;
+      this.#dispatch();
+    }, afterMs);
+  }
+
+  async #send(connection: Waiting, target: Target): Promise<void> {
+    const outcome = await target.send(connection.socket);
+    if (outcome === "taken" || this.#isClosed) connection.socket.destroy();
+    else this.#waiting.unshift(connection);
+    this.#dispatch();
+  }
+}

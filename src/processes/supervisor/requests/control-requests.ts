@@ -1,0 +1,184 @@
+/** Carries out the requests that arrive on the control socket. One that is impossible gets the reply `refused`. */
+import type { NamedProcess } from "../../../lib/command-line/process-groups.ts";
+import { type LinkRules, noLinkRules } from "../../../lib/net/link-faults.ts";
+import { areLinked, rulesFor, withCut, withSlow } from "../children/link-rules.ts";
+import { selectProcesses } from "../children/process-selection.ts";
+import type { SupervisedProcess } from "../children/supervised-process.ts";
+import type { Supervisor } from "../children/supervisor.ts";
+import {
+  type ControlReply,
+  type ControlRequest,
+  type ControlVerb,
+  combined,
+  done,
+  refused,
+} from "../control/control.ts";
+import type { ReplicaChanges } from "./replica-changes.ts";
+import type { StoreRepair } from "./store-repair.ts";
+
+/** What the requests act on. */
+export interface ControlledMarket {
+  readonly supervisor: Supervisor;
+  readonly repairs: StoreRepair;
+  /** `undefined`: the market is still starting, or runs with --log course. */
+  readonly replicas: ReplicaChanges | undefined;
+  /** Stops all processes. */
+  readonly stop: () => Promise<void>;
+}
+
+/** `watch` has no handler: the control server itself publishes the events. */
+type HandledVerb = Exclude<ControlVerb, "watch">;
+type Handler<Verb extends HandledVerb> = (
+  market: ControlledMarket,
+  request: ControlRequest<Verb>,
+) => Promise<ControlReply>;
+
+const noMembers =
+  "Members can be changed only after the market has started, and not in a market with --log course.";
+const untilHeal = "until `heal`";
+
+/** Handles a request for each process that its `name` stands for. It is refused only if it is refused for all of them. */
+function forEach<Verb extends "kill" | "start" | "pause" | "resume" | "slow">(
+  act: (
+    process: SupervisedProcess,
+    request: ControlRequest<Verb>,
+    supervisor: Supervisor,
+  ) => ControlReply | Promise<ControlReply>,
+): Handler<Verb> {
+  return async ({ supervisor }, request) => {
+    const [processes = []] = await selectProcesses(supervisor, request.name);
+    if (typeof processes === "string") return refused(processes);
+    return combined(
+      await Promise.all(processes.map(async (process) => await act(process, request, supervisor))),
+    );
+  };
+}
+
+/** Handles a request for a single process. */
+function forOne<Verb extends "repair" | "member-remove">(
+  act: (name: string, market: ControlledMarket) => Promise<ControlReply>,
+): Handler<Verb> {
+  return async (market, request) => {
+    const [processes = []] = await selectProcesses(market.supervisor, request.name);
+    if (typeof processes === "string") return refused(processes);
+    const [process, another] = processes;
+    if (process === undefined || another !== undefined)
+      return refused("This is possible for one process at a time.");
+    return await act(process.name, market);
+  };
+}
+
+const handlers: { readonly [Verb in HandledVerb]: Handler<Verb> } = {
+  status: async ({ supervisor }) => ({ kind: "status", cluster: await supervisor.status() }),
+  digests: async ({ supervisor }) => ({ kind: "digests", digests: await supervisor.digests() }),
+  kill: forEach((process, { stayDown }) => {
+    const { name } = process;
+    if (process.pid === undefined && !stayDown) return refused(`${name} is not running.`);
+    process.kill(stayDown);
+    return done(`${name} was killed${stayDown ? ` and stays down until \`start ${name}\`` : ""}`);
+  }),
+  start: forEach((process) => {
+    const { name } = process;
+    return process.restart() ? done(`${name} is starting`) : refused(`${name} is already running.`);
+  }),
+  pause: forEach(async (process) => {
+    const { name } = process;
+    // `status` shows this last status while the process is paused.
+    await process.ask("ask-status", {});
+    if (process.pause()) return done(`${name} is paused until \`resume ${name}\``);
+    return refused(`${name} is ${process.life}; only a ready process can be paused.`);
+  }),
+  resume: forEach((process) => {
+    const { name } = process;
+    return process.resume()
+      ? done(`${name} was resumed`)
+      : refused(`${name} is ${process.life}, not paused.`);
+  }),
+  slow: forEach(async (process, { delayMs, loss }, supervisor) => {
+    const { name } = process;
+    process.emit({ kind: "link-slowed", delayMs, loss });
+    await supervisor.setLinks(withSlow(supervisor.links, { name, delayMs, loss }));
+    if (delayMs === 0 && loss === 0) return done(`traffic of ${name} is no longer slowed`);
+    const lossy = loss === 0 ? "" : `, with a loss probability of ${loss},`;
+    return done(`traffic of ${name} is delayed by ${delayMs} ms${lossy} ${untilHeal}`);
+  }),
+  cut: async ({ supervisor }, { a, b, oneWay }) => {
+    const [ones = [], others = []] = await selectProcesses(supervisor, a, b);
+    if (typeof ones === "string") return refused(ones);
+    if (typeof others === "string") return refused(others);
+    return await cutLinks(supervisor, ones, others, oneWay, (rules) => supervisor.setLinks(rules));
+  },
+  heal: async ({ supervisor }) => {
+    const affected = supervisor.processes.filter(
+      ({ plan }) => rulesFor(supervisor.links, plan.name) !== noLinkRules,
+    );
+    if (affected.length === 0) return done("no link was cut or slowed");
+    for (const process of affected) process.emit({ kind: "links-healed" });
+    await supervisor.setLinks(noLinkRules);
+    return done(`the links of ${affected.map(({ plan }) => plan.name).join(", ")} work again`);
+  },
+  "member-add": async ({ replicas }) => (await replicas?.add()) ?? refused(noMembers),
+  "member-remove": forOne(async (name, { replicas }) => (await replicas?.remove(name)) ?? refused(noMembers)),
+  repair: forOne((name, { repairs }) => repairs.repair(name)),
+  drain: async ({ supervisor }, { on }) => {
+    const message = on
+      ? "this host is draining"
+      : `this host ${supervisor.isDraining ? "is no longer" : "was not"} draining`;
+    supervisor.setDraining(on);
+    return done(message);
+  },
+  metrics: async ({ supervisor }) => ({ kind: "metrics", processes: await supervisor.ownMetrics() }),
+  links: async ({ supervisor }, { rules }) => {
+    await supervisor.setLinks(rules);
+    return done("the rules for links were replaced");
+  },
+  down: async ({ stop }) => {
+    await stop();
+    return done("the market has stopped");
+  },
+};
+
+export function handleControlRequest<Verb extends HandledVerb>(
+  market: ControlledMarket,
+  request: ControlRequest<Verb>,
+): Promise<ControlReply> {
+  const handle = handlers[request.verb] as Handler<Verb>;
+  return handle(market, request);
+}
+
+/** Cut the links between each process of the first group and each of the second, all at once. `apply`: the new rules. */
+export async function cutLinks(
+  supervisor: Supervisor,
+  ones: readonly NamedProcess[],
+  others: readonly NamedProcess[],
+  oneWay: boolean,
+  apply: (rules: LinkRules) => Promise<void>,
+): Promise<ControlReply> {
+  const allPairs = ones.flatMap((a) => others.map((b) => ({ a, b, from: a.name, to: b.name })));
+  // Two processes that are in both groups form two pairs. For a cut in both directions, one of them is enough.
+  const pairs = allPairs.filter(({ from, to }, i) => {
+    const back = allPairs.findIndex((pair) => pair.from === to && pair.to === from);
+    return oneWay || back < 0 || back >= i;
+  });
+  const linked = pairs.filter(({ a, b, from, to }) => from !== to && areLinked(a.role, b.role));
+  if (linked.length === 0) {
+    const refusals = pairs.map(({ from, to }) =>
+      from === to
+        ? `${from} cannot be cut off from itself.`
+        : `${from} and ${to} do not communicate, so there is no link to cut.`,
+    );
+    return refused(refusals.join("\n"));
+  }
+  let rules = supervisor.links;
+  for (const { from, to } of linked) {
+    supervisor.process(from)?.emit({ kind: "link-cut", peer: to, oneWay });
+    rules = withCut(rules, from, to, oneWay);
+  }
+  await apply(rules);
+  const lines = linked.map(({ from, to }) =>
+    oneWay
+      ? `traffic from ${from} to ${to} is blocked ${untilHeal}`
+      : `${from} and ${to} are cut off from each other ${untilHeal}`,
+  );
+  return done(lines.join("\n"));
+}

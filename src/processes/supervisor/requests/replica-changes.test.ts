@@ -1,0 +1,134 @@
+import assert from "node:assert/strict";
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { test } from "node:test";
+import {
+  type ClusterFile,
+  dataFormat,
+  marketHash,
+  nextReplicaOf,
+  parseClusterFile,
+  replicasOf,
+} from "../data-directory/cluster-file.ts";
+import { ReplicaChanges, type ReplicaChangesHost, removeUnfinishedReplicas } from "./replica-changes.ts";
+
+const market = { name: "fruit", resource: "products", currency: "USD", sides: ["buy"], items: [] } as const;
+const created: ClusterFile = {
+  format: dataFormat,
+  cluster: "0123456789abcdef0123456789abcdef",
+  engine: "embedded",
+  orders: 3,
+  market,
+  marketHash: marketHash(market),
+};
+
+/** A host for the replicas in `file`. Every call that a test does not expect fails. */
+function hostOf(file: ClusterFile, given: Partial<ReplicaChangesHost> = {}): ReplicaChangesHost {
+  const unasked = (): never => assert.fail("nothing is made");
+  const supervisor = {
+    add: unasked,
+    process: () => undefined,
+    remove: async () => undefined,
+    replicasChanged: () => undefined,
+    status: async () => assert.fail("nobody is asked"),
+    emit: () => assert.fail("nothing is told"),
+  };
+  const orders = replicasOf(file).map(({ id }) => ({ id, name: `order-${id}`, host: "127.0.0.1", port: id }));
+  const makers = { format: unasked, layOut: unasked };
+  return {
+    keepLog: true,
+    directory: "/nowhere",
+    supervisor,
+    file,
+    orders,
+    ...makers,
+    ...given,
+  };
+}
+
+test("a cluster has its initial replicas until they are changed", () => {
+  assert.deepEqual(
+    replicasOf(created).map(({ id }) => id),
+    [1, 2, 3],
+  );
+  assert.equal(nextReplicaOf(created), 4);
+});
+
+test("a start deletes a replica that was still forming, and does not reuse its id", (t) => {
+  const directory = mkdtempSync(join(tmpdir(), "bazaar-forming-"));
+  t.after(() => rmSync(directory, { recursive: true }));
+  mkdirSync(join(directory, "order-4"));
+  mkdirSync(join(directory, "order-5"));
+  const replicas = [
+    ...replicasOf(created),
+    { id: 4, standing: "joining" },
+    { id: 5, standing: "forming" },
+  ] as const;
+  const kept = removeUnfinishedReplicas(directory, { ...created, replicas, nextReplica: 6 });
+  assert.deepEqual(replicasOf(kept), replicas.slice(0, 4));
+  assert.equal(nextReplicaOf(kept), 6);
+  assert.deepEqual(
+    [4, 5].map((id) => existsSync(join(directory, `order-${id}`))),
+    [true, false],
+  );
+  const read = parseClusterFile(readFileSync(join(directory, "cluster.json"), "utf8"));
+  assert.deepEqual(read, { kind: "valid", file: kept });
+});
+
+test("a group of seven refuses another member", async () => {
+  const replicas = [1, 2, 3, 5, 6, 8, 9].map((id) => ({ id, standing: "member" }) as const);
+  const changes = new ReplicaChanges(hostOf({ ...created, replicas, nextReplica: 10 }));
+  const reply = await changes.add();
+  assert.ok(reply.kind === "refused");
+  assert.match(reply.message, /There are 7 order replicas, and a group has at most 7/);
+});
+
+test("a change of an earlier supervisor continues when it can be recorded, and the market runs meanwhile", async (t) => {
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  const directory = mkdtempSync(join(tmpdir(), "bazaar-leaving-"));
+  t.after(() => rmSync(directory, { recursive: true, force: true }));
+  const file: ClusterFile = {
+    ...created,
+    replicas: [...replicasOf(created), { id: 4, standing: "leaving" }],
+    nextReplica: 5,
+  };
+  const members = replicasOf(created).map(({ id }) => ({ id, role: "voter" as const }));
+  const place = { pid: 1, address: "127.0.0.1", port: 1, up: true, life: "ready", restarts: 0 } as const;
+  const leader = {
+    ...place,
+    name: "order-1",
+    role: "order",
+    id: 1,
+    members,
+    membersCommitted: true,
+  } as const;
+  const told = Promise.withResolvers<readonly [string, string]>();
+  const removed = Promise.withResolvers<readonly string[]>();
+  const host = hostOf(file, { directory });
+  const changes = new ReplicaChanges({
+    ...host,
+    supervisor: {
+      ...host.supervisor,
+      status: async () => {
+        const market = { market: "fruit", resource: "products", engine: "embedded" };
+        return { ...market, leader: "order-1", term: 1, processes: [leader] };
+      },
+      emit: (process, event) =>
+        told.resolve([process, event.kind === "warning" ? event.message : event.kind]),
+      replicasChanged: (orders) => removed.resolve(orders.map(({ name }) => name)),
+    },
+  });
+  rmSync(directory, { recursive: true });
+  changes.resume();
+  const [process, message] = await told.promise;
+  assert.equal(process, "order-4");
+  assert.match(message, /its removal cannot be recorded.*ENOENT/);
+  mkdirSync(directory);
+  // After this, the timer for the retry has been set.
+  await new Promise((resolve) => setImmediate(resolve));
+  t.mock.timers.tick(60_000);
+  assert.deepEqual(await removed.promise, ["order-1", "order-2", "order-3"]);
+  const read = parseClusterFile(readFileSync(join(directory, "cluster.json"), "utf8"));
+  assert.deepEqual(read.kind === "valid" && replicasOf(read.file), replicasOf(created));
+});

@@ -1,0 +1,277 @@
+/**
+ * `member add` and `member remove`: adds or removes an order replica without stopping orders. The replicated log
+ * decides who is a voting member. The supervisor does the rest in steps, and records each step in cluster.json before
+ * the next one.
+ *
+ * Add:
+ * 1. Record the new id as `forming`, and create the replica's directory.
+ * 2. Record it as `joining`, start its process, and send its address to all other processes.
+ * 3. Ask the leader to add it, repeatedly, until the leader's committed log has it as a voter. Record it as `member`.
+ *
+ * Remove:
+ * 1. Record the replica as `leaving`.
+ * 2. Ask the leader to remove it, repeatedly, until the leader's committed log does not have it any more.
+ * 3. Stop its process, delete its record, and tell all other processes. The operator may delete its directory.
+ *
+ * The next start deletes a `forming` replica, because no process has run there, and continues with a `joining` or
+ * `leaving` one.
+ */
+
+import { rmSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { present } from "../../../lib/assert.ts";
+import { systemCode } from "../../../lib/failure.ts";
+import type { ServiceAddress } from "../../../lib/net/address.ts";
+import { within } from "../../../lib/waiting.ts";
+import type { ClusterStatus, MemberChange, NewReplica, ProcessConfig } from "../../../protocol/process.ts";
+import type { ProcessPlan } from "../children/supervised-process.ts";
+import type { Supervisor } from "../children/supervisor.ts";
+import { type ControlReply, done, orderReplicasMax, refused } from "../control/control.ts";
+import {
+  type ClusterFile,
+  nextReplicaOf,
+  type ReplicaRecord,
+  replicasOf,
+} from "../data-directory/cluster-file.ts";
+import { orderName, rewriteCluster } from "../data-directory/data-directory.ts";
+import { firstIdOf } from "../data-directory/host-record.ts";
+
+const pollMs = 100;
+const retryRecordMs = 5_000;
+/** How long a subcommand waits for the change. After that the change continues in the background. */
+const answerWithinMs = 60_000;
+/** A change is refused if no majority would respond after it, for at least this long. */
+const noMajorityMs = 2_000;
+
+export interface ReplicaChangesHost {
+  readonly directory: string;
+  readonly supervisor: Pick<Supervisor, "add" | "emit" | "process" | "remove" | "replicasChanged" | "status">;
+  readonly file: ClusterFile;
+  readonly orders: readonly ServiceAddress[];
+  /** Whether the replicas keep the log themselves, so that a majority of them has to agree. */
+  readonly keepLog: boolean;
+  readonly format: (directory: string, identity: NewReplica) => Promise<void>;
+  /** Plan a replica with this id besides the existing `orders`. */
+  readonly layOut: (
+    id: number,
+    orders: readonly ServiceAddress[],
+  ) => Promise<{
+    readonly address: ServiceAddress;
+    readonly plan: ProcessPlan;
+    readonly config: ProcessConfig;
+  }>;
+}
+
+type Row = ClusterStatus["processes"][number];
+
+/** Delete replicas whose creation was interrupted: no process has run there. Returns the new content of cluster.json. */
+export function removeUnfinishedReplicas(directory: string, file: ClusterFile): ClusterFile {
+  const records = replicasOf(file);
+  const forming = records.filter(({ standing }) => standing === "forming");
+  if (forming.length === 0) return file;
+  for (const { id } of forming) rmSync(join(directory, orderName(id)), { recursive: true, force: true });
+  const kept = { ...file, replicas: records.filter((record) => !forming.includes(record)) };
+  rewriteCluster(directory, kept);
+  return kept;
+}
+
+export class ReplicaChanges {
+  readonly #host: ReplicaChangesHost;
+  #file: ClusterFile;
+  #orders: readonly ServiceAddress[];
+  #busy = false;
+  #closed = false;
+
+  constructor(host: ReplicaChangesHost) {
+    this.#host = host;
+    this.#file = host.file;
+    this.#orders = host.orders;
+  }
+
+  /**
+   * Continue the changes that an earlier supervisor began. If a step cannot be recorded, as on a full disk, it is
+   * retried later.
+   */
+  resume(): void {
+    const pending = replicasOf(this.#file).filter(({ standing }) => standing !== "member");
+    if (pending.length === 0) return;
+    void this.#exclusively(async () => {
+      for (const record of pending)
+        while (!(await this.#continue(record))) await sleep(retryRecordMs, undefined, { ref: false });
+    });
+  }
+
+  /** True if the change is complete or the market is being stopped; false if it must be retried. */
+  async #continue({ id, standing }: ReplicaRecord): Promise<boolean> {
+    if (this.#closed) return true;
+    try {
+      if (standing === "joining") await this.#join(id);
+      else await this.#leave(id);
+      return true;
+    } catch (error) {
+      if (systemCode(error) === undefined) throw error;
+      const change = standing === "joining" ? "addition" : "removal";
+      const message = `its ${change} cannot be recorded and is retried: ${(error as Error).message}`;
+      this.#host.supervisor.emit(orderName(id), { kind: "warning", message });
+      return false;
+    }
+  }
+
+  close(): void {
+    this.#closed = true;
+  }
+
+  async add(): Promise<ControlReply> {
+    if (this.#busy) return refused("Another change of members is in progress; see `status`.");
+    const { length } = replicasOf(this.#file);
+    if (length >= orderReplicasMax) {
+      const most = `There are ${length} order replicas, and a group has at most ${orderReplicasMax}`;
+      return refused(`${most}, because every replica slows orders down. To replace one, remove it first.`);
+    }
+    const { host } = this.#file;
+    if (host !== undefined && nextReplicaOf(this.#file) >= firstIdOf(host.number + 1))
+      return refused("This host has used all of its replica numbers. Use another host.");
+    return await this.#within(async () => {
+      const id = await this.#form();
+      await this.#join(id);
+      return done(`${orderName(id)} was added and votes now`);
+    }, "The new replica is still catching up. It becomes a voting member when that is done; see `status`.");
+  }
+
+  async remove(name: string): Promise<ControlReply> {
+    if (this.#busy) return refused("Another change of members is in progress; see `status`.");
+    const record = replicasOf(this.#file).find(({ id }) => orderName(id) === name);
+    if (record === undefined) {
+      const names = replicasOf(this.#file).map(({ id }) => orderName(id));
+      return refused(`${name} is not an order replica; there are ${names.join(", ")}.`);
+    }
+    if (!this.#host.keepLog && replicasOf(this.#file).length === 1)
+      return refused(`${name} is the only order replica of this host. Add another one first.`);
+    return await this.#within(async () => {
+      this.#write(record.id, "leaving");
+      const refusal = await this.#leave(record.id);
+      if (refusal !== undefined) return refused(refusal);
+      const kept = `You can delete its directory ${join(this.#host.directory, name)}.`;
+      return done(`${name} was removed and stopped. ${kept}`);
+    }, `${name} will be removed as soon as a majority agrees; see \`status\`.`);
+  }
+
+  /** The reply of `run`, or the message `later` if that takes longer than `answerWithinMs`; `run` then continues. */
+  async #within(run: () => Promise<ControlReply>, later: string): Promise<ControlReply> {
+    const reply = await within(answerWithinMs, this.#exclusively(run));
+    return reply === "late" ? done(later) : reply;
+  }
+
+  async #exclusively<T>(run: () => Promise<T>): Promise<T> {
+    this.#busy = true;
+    try {
+      return await run();
+    } finally {
+      this.#busy = false;
+    }
+  }
+
+  /** Create the directory of a new replica, and start its process. Returns its id. */
+  async #form(): Promise<number> {
+    const { directory, supervisor, format, layOut } = this.#host;
+    const id = nextReplicaOf(this.#file);
+    const { address, plan, config } = await layOut(id, this.#orders);
+    const replicas: readonly ReplicaRecord[] = [...replicasOf(this.#file), { id, standing: "forming" }];
+    this.#rewrite({ ...this.#file, replicas, nextReplica: id + 1 });
+    try {
+      await format(join(directory, address.name), { cluster: this.#file.cluster, replica: id });
+    } catch (error) {
+      this.#file = removeUnfinishedReplicas(directory, this.#file);
+      throw error;
+    }
+    this.#write(id, "joining");
+    this.#orders = [...this.#orders, address];
+    // The other processes must know its address before it sends anything.
+    supervisor.replicasChanged(this.#orders);
+    supervisor.add(plan, config);
+    return id;
+  }
+
+  async #join(id: number): Promise<void> {
+    const replica = present(
+      this.#orders.find((order) => order.id === id),
+      "the address of a replica",
+    );
+    await this.#drive({ kind: "add", replica }, ({ members = [] }) => {
+      const role = members.find((member) => member.id === id)?.role;
+      return role === "voter" ? "done" : role === "learner" ? "wait" : "ask";
+    });
+    if (!this.#closed) this.#write(id, "member");
+  }
+
+  /** Returns why the replica was not removed; `undefined`: it was. */
+  async #leave(id: number): Promise<string | undefined> {
+    const refusal = await this.#drive({ kind: "remove", id }, ({ members = [] }) =>
+      members.some((member) => member.id === id) ? "ask" : "done",
+    );
+    if (this.#closed) return "The market is being stopped. The removal continues at the next start.";
+    if (refusal !== undefined) {
+      this.#write(id, "member");
+      return refusal;
+    }
+    const { supervisor } = this.#host;
+    await supervisor.remove(orderName(id));
+    this.#rewrite({
+      ...this.#file,
+      replicas: replicasOf(this.#file).filter((record) => record.id !== id),
+      nextReplica: nextReplicaOf(this.#file),
+    });
+    this.#orders = this.#orders.filter((order) => order.id !== id);
+    supervisor.replicasChanged(this.#orders);
+    return undefined;
+  }
+
+  /**
+   * Ask the current leader for a change until its log shows it as done. Returns why it is impossible; `undefined`: it
+   * is done.
+   */
+  async #drive(
+    change: MemberChange,
+    look: (leader: Row) => "done" | "wait" | "ask",
+  ): Promise<string | undefined> {
+    const { supervisor, keepLog } = this.#host;
+    if (!keepLog) return undefined;
+    let noMajoritySince: number | undefined;
+    for (; !this.#closed; await sleep(pollMs)) {
+      const { leader, processes } = await supervisor.status();
+      const row = processes.find(({ name }) => name === leader);
+      if (row?.members === undefined || row.membersCommitted !== true) continue;
+      const found = look(row);
+      if (found === "done") return undefined;
+      if (found === "wait") continue;
+      const response = await supervisor.process(row.name)?.ask("change-members", { change });
+      const refusal = response?.refusal;
+      if (refusal === "pointless") return "There would be no voting member left.";
+      if (refusal !== "no-majority") noMajoritySince = undefined;
+      else {
+        noMajoritySince ??= performance.now();
+        if (performance.now() - noMajoritySince > noMajorityMs) return this.#noMajority(row, change);
+      }
+    }
+    return undefined;
+  }
+
+  #noMajority({ members = [] }: Row, change: MemberChange): string {
+    const left = members.filter(
+      ({ id, role }) => role === "voter" && (change.kind === "add" || id !== change.id),
+    );
+    const names = left.map(({ id }) => orderName(id)).join(", ");
+    return `After this change no majority of the members (${names}) would respond. Start those that are down first.`;
+  }
+
+  #write(id: number, standing: ReplicaRecord["standing"]): void {
+    const replicas = replicasOf(this.#file).map((record) => (record.id === id ? { id, standing } : record));
+    this.#rewrite({ ...this.#file, replicas, nextReplica: nextReplicaOf(this.#file) });
+  }
+
+  #rewrite(file: ClusterFile): void {
+    rewriteCluster(this.#host.directory, file);
+    this.#file = file;
+  }
+}

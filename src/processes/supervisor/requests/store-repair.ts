@@ -1,0 +1,78 @@
+/**
+ * `repair NAME`: rebuilds the database of an order replica. The log stays, so the replica keeps every entry that it
+ * has acknowledged. The database is set aside and rebuilt from the log or, if the log was compacted, from a copy of
+ * another replica's state.
+ */
+import type { ClusterStatus } from "../../../protocol/process.ts";
+import type { Supervisor } from "../children/supervisor.ts";
+import { type ControlReply, done, refused } from "../control/control.ts";
+
+type Row = ClusterStatus["processes"][number];
+
+function isWhole({ up, state }: Row): boolean {
+  return up && state !== undefined && state !== "recovering";
+}
+
+function stateText({ name, life, up, state }: Row): string {
+  return `${name} is ${up ? (state ?? "silent") : life}`;
+}
+
+/**
+ * Why this replica cannot be repaired now; `undefined`: it can. The other replicas must be able to continue without
+ * it, and to provide the state from which it rebuilds its database.
+ */
+export function repairRefusal({ processes }: ClusterStatus, name: string): string | undefined {
+  const orders = processes.filter(({ role }) => role === "order");
+  const others = orders.filter((row) => row.name !== name);
+  if (others.length === orders.length) {
+    return `${name} is not an order replica, and only those have a database. There are ${orders.map((row) => row.name).join(", ")}.`;
+  }
+  if (others.length * 2 <= orders.length) {
+    return `Without ${name} there is no majority of ${orders.length}, and no replica to rebuild its database from.`;
+  }
+  const missing = others.filter((row) => !isWhole(row));
+  if (missing.length === 0) return undefined;
+  return `A database can be rebuilt only while all other replicas are up and not recovering: ${missing.map(stateText).join(", ")}.`;
+}
+
+export class StoreRepair {
+  readonly #supervisor: Supervisor;
+  readonly #setStoreAside: (name: string) => string | undefined;
+  /** One repair at a time, because each needs the other replicas. */
+  #isBusy = false;
+
+  /** `setStoreAside` renames the database of a stopped replica and returns the new name, if there was a database. */
+  constructor(supervisor: Supervisor, setStoreAside: (name: string) => string | undefined) {
+    this.#supervisor = supervisor;
+    this.#setStoreAside = setStoreAside;
+  }
+
+  /** Resolves when the replica is starting again. */
+  async repair(name: string): Promise<ControlReply> {
+    if (this.#isBusy) return refused("Another replica is being repaired. Try again when it is ready.");
+    this.#isBusy = true;
+    try {
+      const refusal = repairRefusal(await this.#supervisor.wholeStatus(), name);
+      if (refusal !== undefined) return refused(refusal);
+      const replica = this.#supervisor.process(name);
+      await replica?.stop();
+      // There is no `await` from here to `restart`, so no other request can start the replica in between.
+      const reply = this.#setAside(name);
+      replica?.restart();
+      return reply;
+    } finally {
+      this.#isBusy = false;
+    }
+  }
+
+  #setAside(name: string): ControlReply {
+    try {
+      const file = this.#setStoreAside(name);
+      const kept = file === undefined ? "It had no database" : `Its old database was kept as ${file}`;
+      return done(`${name} restarts and rebuilds its database; see \`status\`. ${kept}.`);
+    } catch (error) {
+      const reason = error instanceof Error ? error.message : String(error);
+      return refused(`The database of ${name} could not be renamed: ${reason}.`);
+    }
+  }
+}

@@ -1,0 +1,43 @@
+/**
+ * The configurations of the processes of the published protocol (lab/course), which is unsafe and exists for teaching
+ * and for testing the checkers: `bazaar up --log course`.
+ */
+import type { Address, ServiceAddress } from "../lib/net/address.ts";
+
+interface CourseProcess {
+  readonly log: "course";
+  readonly name: string;
+  readonly id: number;
+  readonly cluster: string;
+}
+
+export interface CourseOrderConfig extends CourseProcess {
+  readonly role: "order";
+  /** Every order replica, this one included. */
+  readonly orders: readonly ServiceAddress[];
+  readonly catalog: ServiceAddress;
+  /** The directory of its log file. */
+  readonly directory: string;
+}
+
+export interface CourseCatalogConfig extends CourseProcess {
+  readonly role: "catalog";
+  readonly listen: Address;
+  /** The directory of its stock file. */
+  readonly directory: string;
+  /** Validated by the supervisor (market/definition/definition.ts). */
+  readonly market: unknown;
+}
+
+export interface CourseFrontendConfig extends CourseProcess {
+  readonly role: "frontend";
+  readonly orders: readonly ServiceAddress[];
+  readonly catalog: ServiceAddress;
+  /** The address of its HTTP server. */
+  readonly listen: Address;
+  /** Number of items that it caches; 0: none. */
+  readonly cache: number;
+  readonly market: unknown;
+}
+
+export type CourseConfig = CourseOrderConfig | CourseCatalogConfig | CourseFrontendConfig;

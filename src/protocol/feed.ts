@@ -1,0 +1,59 @@
+/**
+ * The change feed: for every entry that it applies, a replica sends the changed items to catalogs and front-ends. A
+ * catalog can follow any replica. A front-end with a lease gets the feed of the leader. The rows of an entry are
+ * encoded once for all receivers.
+ *
+ * A catalog sends `follow`. The replica replies with all its items at one position, in one or more `feedItems`
+ * frames, and then sends a `change` for every later entry without gaps. The feed contains only committed entries.
+ *
+ * A follower delays entries that nobody waits for (processes/replica/apply-pace.ts), so a catalog reports which position its
+ * readers wait for. Older programs know neither frame for that: the catalog offers it in `follow`, and the replica
+ * asks for it.
+ */
+import type { Described } from "../lib/codec.ts";
+import { added, boolean, bytes, record, varint } from "../lib/codec.ts";
+import { frame } from "../lib/net/frame.ts";
+import type { LogIndex, Position } from "../lib/units.ts";
+
+/** Catalog → replica: send the feed. What follows the known fields is ignored, so that later versions can add some. */
+export const follow = {
+  kind: 27,
+  ...record("a message", {
+    /** The newest version of the market's rules that the catalog knows; absent: the first. */
+    knownRules: added(varint()),
+    canReportAwaited: added(boolean),
+  }),
+};
+
+/** Replica → catalog: send `awaited` from now on. */
+export const reportAwaited = frame(15, record("a message", {}));
+
+/** Catalog → replica: the highest position that a reader has waited for. */
+export const awaited = frame(31, record("a message", { position: varint<Position>() }));
+
+/** Replica → catalog: a part of the items, ascending by id. */
+export const feedItems = frame(
+  28,
+  record("a message", {
+    index: varint<LogIndex>(),
+    position: varint<Position>(),
+    /** This is the last part: the receiver now has all items at `position`. */
+    last: boolean,
+    /** Item rows in the market's encoding, after their count. */
+    rows: bytes,
+  }),
+);
+export type FeedItems = Described<typeof feedItems>;
+
+/** Replica → catalogs, leader → front-ends with a lease: an entry was applied. */
+export const change = frame(
+  29,
+  record("a message", {
+    index: varint<LogIndex>(),
+    /** The position of the entry's last command. */
+    position: varint<Position>(),
+    /** The items that the entry changed, with their new values: the number of rows, then each row. */
+    rows: bytes,
+  }),
+);
+export type AppliedChange = Described<typeof change>;

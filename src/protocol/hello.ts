@@ -1,0 +1,67 @@
+/**
+ * The handshake: the first frame on every connection has the protocol version, the cluster, and the identity of the
+ * connecting process.
+ */
+
+import { type ByteReader, DecodeError } from "../lib/bytes.ts";
+import type { Codec } from "../lib/codec.ts";
+import { checked, record, string, varint } from "../lib/codec.ts";
+import type { Outgoing } from "../lib/net/frame.ts";
+
+const wireVersion = 3;
+
+const roles = ["order", "frontend", "catalog", "copier"] as const;
+
+export interface Hello {
+  readonly cluster: string;
+  /** `copier`: a replica that copies the state of another one. */
+  readonly role: (typeof roles)[number];
+  readonly name: string;
+  /**
+   * The id of an order replica, also in the role `copier`. For a front-end, the newest version of the rules that it
+   * knows; older ones send 0.
+   */
+  readonly id: number;
+  /**
+   * For an order replica, a number that increases with every start. For a front-end a random number, which is not
+   * compared.
+   */
+  readonly incarnation: number;
+}
+
+const knownRole = checked(string, (role) =>
+  roles.some((one) => one === role) ? undefined : `the peer has the unknown role ${role}`,
+);
+
+/** What follows the version. */
+const identity = record("a hello", {
+  cluster: string,
+  role: knownRole as Codec<Hello["role"]>,
+  name: string,
+  id: varint(),
+  incarnation: varint(),
+});
+
+/**
+ * Frame kinds are unique across all protocols: 1–14 common, 15–31 and 80–95 front-ends and catalogs (service.ts),
+ * 32–47 the embedded log, 48–63 copying a replica's state (copy.ts), 64–66 the published protocol (lab/course).
+ */
+export const helloFrame: Outgoing<Hello> = {
+  kind: 1,
+  write: (body, hello) => {
+    body.u8(wireVersion);
+    identity.write(body, hello);
+  },
+};
+
+/** Throws `DecodeError` if the peer has another protocol version or belongs to another cluster. */
+export function readHello(body: ByteReader, cluster: string): Hello {
+  const version = body.u8();
+  if (version !== wireVersion)
+    throw new DecodeError(`the peer uses version ${version} of the wire protocol, not ${wireVersion}`);
+  const hello = identity.read(body);
+  if (hello.cluster !== cluster)
+    throw new DecodeError(`the peer belongs to cluster ${hello.cluster}, not ${cluster}`);
+  body.end();
+  return hello;
+}

@@ -1,0 +1,219 @@
+/**
+ * The table of all metrics, with the names, types and help texts for Prometheus. Processes send only names and values
+ * to the supervisor. A front-end collects them there and formats the page `/metrics` (frontend/http/metrics-page.ts).
+ *
+ * Names follow the conventions of Prometheus: base units, the unit as suffix, and `_total` for counters.
+ */
+
+import { featureGauges } from "../app/operation.ts";
+import type { DurationCounts } from "../lib/duration-histogram.ts";
+import type { Families, Family } from "../lib/metric.ts";
+
+export const metricFamilies = {
+  // All processes, measured by the supervisor.
+  bazaar_process_up: {
+    type: "gauge",
+    help: "1 if the process is ready; 0 if it is starting, paused, down or has failed.",
+  },
+  bazaar_process_restarts_total: {
+    type: "counter",
+    help: "Restarts after an unexpected exit of the process.",
+  },
+  bazaar_draining: { type: "gauge", help: "1 for a front-end whose host is draining." },
+  // Each host, measured by its supervisor.
+  bazaar_data_size_bytes: { type: "gauge", help: "Space that the host's data directory takes on disk." },
+  bazaar_disk_free_bytes: { type: "gauge", help: "Space that is left on the disk of the host's data." },
+  bazaar_disk_size_bytes: { type: "gauge", help: "Size of the disk of the host's data." },
+  bazaar_output_dropped_lines_total: {
+    type: "counter",
+    help: "Lines of the access log and of --print json that were dropped, because standard output did not take them.",
+  },
+  // A market on several hosts, as the supervisor of the host that is asked sees it.
+  bazaar_host_up: { type: "gauge", help: "1 if the host answers. A host is listed until it is removed." },
+  bazaar_host_clock_offset_seconds: {
+    type: "gauge",
+    help: "How far the host's clock is ahead of that of the host that is asked, to within about two seconds.",
+  },
+  bazaar_engine_failing: {
+    type: "gauge",
+    help: "1 if the external engine keeps refusing requests of the process, or does not answer them.",
+  },
+  // All processes, measured by themselves.
+  process_resident_memory_bytes: { type: "gauge", help: "Resident memory." },
+  process_cpu_seconds_total: { type: "counter", help: "User and system CPU time of all threads." },
+  process_start_time_seconds: { type: "gauge", help: "Unix time of the start of the process." },
+  bazaar_event_loop_busy_seconds_total: {
+    type: "counter",
+    help: "Time that the main thread was busy: at a rate of 1 it is fully loaded.",
+  },
+
+  // Order replicas.
+  bazaar_replica_state: { type: "gauge", help: "1 for the replica's current state, 0 for the others." },
+  bazaar_replica_in_doubt: {
+    type: "gauge",
+    help: "1 if the end of the replica's log was damaged at the start and it has not caught up yet: its vote counts only if all replicas agree.",
+  },
+  bazaar_term: {
+    type: "gauge",
+    help: "The highest term that the replica knows. Each election starts a new one.",
+  },
+  bazaar_log_last_index: {
+    type: "gauge",
+    help: "Index of the last entry in the replica's log, committed or not.",
+  },
+  bazaar_log_commit_index: {
+    type: "gauge",
+    help: "Index of the last entry that the replica knows to be committed.",
+  },
+  bazaar_log_applied_index: { type: "gauge", help: "Index of the last entry that the replica has applied." },
+  bazaar_archive_lag_seconds: {
+    type: "gauge",
+    help: "Age of the oldest command that the replica has not seen in the archive.",
+  },
+  bazaar_archive_failing: {
+    type: "gauge",
+    help: "1 if the replica cannot write the archive, or its full copy.",
+  },
+  bazaar_archive_restorable: {
+    type: "gauge",
+    help: "1 if the archive has a full copy, and no gap after it.",
+  },
+  bazaar_archive_full_copy_timestamp_seconds: {
+    type: "gauge",
+    help: "Unix time of the newest full copy in the archive; 0 if none is known.",
+  },
+  bazaar_archive_warnings: { type: "gauge", help: "Warnings that await `bazaar archive acknowledge`." },
+  bazaar_archive_gaps: { type: "gauge", help: "Periods between two full copies that cannot be restored." },
+  bazaar_log_size_bytes: { type: "gauge", help: "Size of the replica's log on disk." },
+  bazaar_log_write_duration_seconds: {
+    type: "histogram",
+    help: "Duration of writes to the log, including fdatasync.",
+  },
+  bazaar_log_write_pending_seconds: {
+    type: "gauge",
+    help: "How long writes to the log have been pending without any being completed; 0: none is pending.",
+  },
+  bazaar_position: { type: "gauge", help: "Number of commands that the state of the process includes." },
+  bazaar_replica_orders: { type: "gauge", help: "Number of orders in the replica's state." },
+  bazaar_commit_duration_seconds: {
+    type: "histogram",
+    help: "Time from appending an entry on this leader until it was committed and applied.",
+  },
+  bazaar_proposals_waiting: {
+    type: "gauge",
+    help: "Commands that wait at the leader to be appended to the log.",
+  },
+  bazaar_store_behind_entries: {
+    type: "gauge",
+    help: "Applied entries that the replica has not yet written to its database.",
+  },
+  bazaar_disk_full: { type: "gauge", help: "1 if the replica's disk is full: it accepts no new entries." },
+  bazaar_leases: { type: "gauge", help: "Front-ends that hold a lease from this leader." },
+
+  bazaar_invalidations_total: {
+    type: "counter",
+    help: "Entries for which this leader sent cache invalidations to front-ends.",
+  },
+
+  // Order replicas and catalogs.
+  bazaar_lists_waiting: {
+    type: "gauge",
+    help: "Searches and lists of items that wait to be processed. Beyond 1,000 they are refused.",
+  },
+  bazaar_lists_refused_total: {
+    type: "counter",
+    help: "Searches and lists of items that were refused, or that timed out after 3 seconds.",
+  },
+
+  // Front-ends.
+  bazaar_leader_known: {
+    type: "gauge",
+    help: "1 if the front-end knows the leader, so that orders can be placed.",
+  },
+  bazaar_errors_total: {
+    type: "counter",
+    help: "Errors returned to clients, by reason. Each order of a batch counts.",
+  },
+  bazaar_rejected_total: {
+    type: "counter",
+    help: "Requests that the front-end refused without forwarding them.",
+  },
+  bazaar_partial_body_bytes: {
+    type: "gauge",
+    help: "Memory for incomplete request bodies. Beyond 64 MiB requests get status 429.",
+  },
+  bazaar_unread_reply_bytes: {
+    type: "gauge",
+    help: "Memory for large replies that clients have not read yet. Beyond 128 MiB long lists get status 503.",
+  },
+  bazaar_certificate_left_seconds: {
+    type: "gauge",
+    help: "For how long the TLS certificate in use is still valid.",
+  },
+  bazaar_connections: { type: "gauge", help: "Open client connections." },
+  bazaar_connections_max: {
+    type: "gauge",
+    help: "The limit for client connections, which depends on the limit on open files (ulimit -n).",
+  },
+  bazaar_connections_refused_total: {
+    type: "counter",
+    help: "Client connections that were refused because of the limit.",
+  },
+  bazaar_http_request_duration_seconds: {
+    type: "histogram",
+    help: "Time from reading the headers of a request to its reply, by route; `cached`: found in the cache by its URL.",
+  },
+  bazaar_orders_pending: { type: "gauge", help: "Orders that wait for their result." },
+  bazaar_orders_resent_total: {
+    type: "counter",
+    help: "Orders that were resent with the same id after the leader was lost.",
+  },
+  bazaar_reads_total: { type: "counter", help: "Reads by outcome." },
+  bazaar_cache_reads_total: {
+    type: "counter",
+    help: "Answered reads by result of the cache: hit, miss or bypass.",
+  },
+  bazaar_reads_pending: { type: "gauge", help: "Reads that wait for a catalog or an order replica." },
+  bazaar_reads_parked: {
+    type: "gauge",
+    help: "Reads that wait for the new value of an item that is being changed.",
+  },
+  bazaar_cache_entries: { type: "gauge", help: "Replies in the cache." },
+  bazaar_cache_evictions_total: {
+    type: "counter",
+    help: "Replies that were removed from the cache to make room for others.",
+  },
+  bazaar_lease_held: {
+    type: "gauge",
+    help: "1 if the front-end holds a lease and may answer from its cache.",
+  },
+  bazaar_lease_lapses_total: {
+    type: "counter",
+    help: "Leases that expired or were lost. Each time the whole cache is cleared.",
+  },
+  bazaar_replicas_connected: { type: "gauge", help: "Order replicas that the front-end is connected to." },
+  bazaar_catalogs_connected: { type: "gauge", help: "Catalogs that the front-end is connected to." },
+  ...featureGauges,
+} as const satisfies Families;
+
+export type MetricName = keyof typeof metricFamilies;
+
+type Labels = Readonly<Record<string, string>>;
+
+/** A sample of a feature's `gauges` brings its description, which an older front-end may lack. */
+type Named =
+  | { readonly name: MetricName; readonly family?: never }
+  | { readonly name: string; readonly family: Family };
+
+export type Sample = Named & {
+  readonly labels?: Labels;
+  /** Counts of durations for a histogram, otherwise a number. */
+  readonly value: number | DurationCounts;
+};
+
+/** The metrics of one process. */
+export interface ProcessMetrics {
+  readonly process: string;
+  readonly role: "order" | "catalog" | "frontend" | "supervisor";
+  readonly samples: readonly Sample[];
+}

@@ -1,0 +1,140 @@
+/** The events that processes report to their supervisor, besides those of features. */
+import { bad, type EventKind, good, notable, quiet } from "../lib/event.ts";
+
+/** A member of the Raft group. A learner receives the log, but does not vote or count in a majority yet. */
+export interface GroupMember {
+  readonly id: number;
+  readonly role: "voter" | "learner";
+}
+
+export interface StateChange {
+  readonly state: "leader" | "follower" | "pre-candidate" | "candidate" | "recovering";
+  readonly term: number;
+  readonly leader: number | null;
+}
+
+/** `from` and `to` are both included. */
+type Entries = { from: number; to: number };
+/** `orders`: the number of all orders up to `to`. If it has not grown, the entries contained no orders. */
+type Commit = Entries & { position: number; orders: number };
+type Lease = { holder: string; session: number };
+type Snapshot = { from: string; position: number };
+type Recovery = { what: "log" | "store" };
+
+const replica = (id: number | null): string => (id === null || id === 0 ? "no replica" : `order-${id}`);
+const database = { log: "log", store: "database" } as const;
+export const count = (n: number, one: string, many = `${one}s`): string => `${n} ${n === 1 ? one : many}`;
+
+export const entryRange = ({ from, to }: Entries): string =>
+  from === to ? `entry ${from}` : `entries ${from} to ${to}`;
+
+const stateChanged: EventKind<StateChange> = {
+  topic: "election",
+  tone: ({ state }) => (state === "leader" ? "good" : state === "recovering" ? "bad" : "notable"),
+  text({ state, leader, term }) {
+    switch (state) {
+      case "leader":
+        return `was elected LEADER in term ${term}`;
+      case "follower":
+        return leader === null
+          ? `knows no leader in term ${term}`
+          : `follows ${replica(leader)} in term ${term}`;
+      case "pre-candidate":
+        return `asks the others whether it could win an election after term ${term} (pre-vote)`;
+      case "candidate":
+        return `starts an election in term ${term} and votes for itself`;
+      case "recovering":
+        return "is recovering: until then it does not vote or count in a majority";
+    }
+  },
+};
+
+/** The numbers of orders that a front-end has answered with 503 and 504 since the last such event. */
+function failedOrdersText({ unavailable, unknown }: { unavailable: number; unknown: number }): string {
+  const parts = [
+    ...(unavailable === 0 ? [] : [`${count(unavailable, "order")} with 503 (not carried out)`]),
+    ...(unknown === 0 ? [] : [`${count(unknown, "order")} with 504 (outcome unknown)`]),
+  ];
+  return `answered ${parts.join(" and ")}`;
+}
+
+function recoveryText({ what, reason }: Recovery & { reason: string }): string {
+  return `recovers its ${database[what]} from the other replicas: ${reason}`;
+}
+
+export const processEvents = {
+  "state-changed": stateChanged,
+  "vote-granted": notable<{ term: number; to: number }>(
+    "election",
+    ({ to, term }) => `votes for ${replica(to)} in term ${term}`,
+  ),
+  "leadership-transferred": notable<{ to: number }>(
+    "election",
+    ({ to }) => `transfers leadership to ${replica(to)}`,
+  ),
+  "leader-seen": notable<{ leader: number | null; term: number }>("election", ({ leader, term }) => {
+    if (leader === null) return "knows no leader: orders wait";
+    return `sends orders to ${replica(leader)}, the leader of term ${term}`;
+  }),
+  "entries-committed": quiet<Commit>("replication", ({ position, ...range }) => {
+    return `committed ${entryRange(range)}, position ${position}`;
+  }),
+  "suffix-truncated": notable<Entries>("replication", (range) => {
+    return `discards ${entryRange(range)}: never committed, and different from the leader's log`;
+  }),
+  /** According to this replica's log. */
+  "members-changed": notable<{ members: readonly GroupMember[] }>("replication", ({ members }) => {
+    const names = members.map(({ id, role }) => `order-${id}${role === "voter" ? "" : " (learner)"}`);
+    return `the members are ${names.join(", ")}`;
+  }),
+  "log-compacted": quiet<{ through: number }>("replication", ({ through }) => {
+    return `compacted its log up to entry ${through}: the database includes those entries`;
+  }),
+  "feed-following": notable<{ replica: string; position: number }>("replication", ({ replica, position }) => {
+    return `follows the change feed of ${replica} from position ${position}`;
+  }),
+  "session-opened": quiet<{ session: number }>(
+    "replication",
+    ({ session }) => `opened session ${session} to number its orders`,
+  ),
+  "orders-resent": notable<{ count: number }>("replication", ({ count: resent }) => {
+    return `resent ${count(resent, "request")} with the same ids`;
+  }),
+  "orders-failed": bad("replication", failedOrdersText, "warn"),
+  "lease-granted": quiet<Lease>("leases", ({ holder, session }) => {
+    return `grants ${holder} a lease to answer from its cache (session ${session})`;
+  }),
+  "lease-ended": notable<Lease>("leases", ({ holder, session }) => {
+    return `the lease of ${holder} has ended (session ${session})`;
+  }),
+  "lease-lapsed": notable<{ session: number }>("leases", ({ session }) => {
+    return `its lease has expired: it clears its cache (session ${session})`;
+  }),
+  "items-invalidated": quiet<{ entries: number; holders: number }>("leases", ({ entries, holders }) => {
+    return `invalidated the caches of ${count(holders, "front-end")} for ${count(entries, "entry", "entries")}`;
+  }),
+  "tail-cut": notable<{ bytes: number }>("recovery", ({ bytes }) => {
+    return `removed an incomplete write of ${bytes} bytes from the end of its log`;
+  }),
+  /** The replica's log or store was lost or is damaged, and what remained of it was set aside. */
+  "recovery-started": bad("recovery", recoveryText, "warn"),
+  "recovery-finished": good<Recovery>("recovery", ({ what }) => `has recovered its ${database[what]}`),
+  /** The replica has lost its own count of incarnations. It exits, and its next start uses a higher one. */
+  "life-outlived": notable("recovery", "restarting: peers have seen a newer incarnation"),
+  "snapshot-started": notable<Snapshot>("recovery", ({ from, position }) => {
+    return `copies a snapshot at position ${position} from ${from}`;
+  }),
+  "snapshot-installed": good<Snapshot>("recovery", ({ from, position }) => {
+    return `installed the snapshot at position ${position} from ${from}`;
+  }),
+  "disk-full": bad(
+    "recovery",
+    "its disk is full: it accepts no new entries until there is free space",
+    "warn",
+  ),
+  "disk-freed": good("recovery", "its disk has free space again"),
+  /** `isShared`: it concerns the market, so other processes may report it too. */
+  warning: bad<{ message: string; isShared?: true }>("processes", ({ message }) => message, "warn"),
+  "peer-connected": quiet<{ peer: string }>("links", ({ peer }) => `connected to ${peer}`),
+  "peer-lost": notable<{ peer: string }>("links", ({ peer }) => `lost the connection to ${peer}`),
+};

@@ -1,0 +1,426 @@
+/**
+ * The protocol between the supervisor and its processes, over Node's IPC channel. Messages are rare and small. A
+ * process begins its work when it receives `start`, and exits when the channel closes, because it must not run
+ * without its supervisor.
+ */
+
+import type { Socket } from "node:net";
+import type { FeatureEvent } from "../app/operation.ts";
+import type { EventOf } from "../lib/event.ts";
+import type { Address, ServiceAddress } from "../lib/net/address.ts";
+import type { LinkRules } from "../lib/net/link-faults.ts";
+import type { ArchiveConfig, ArchiveStatus } from "./archive.ts";
+import type { CourseConfig } from "./course.ts";
+import type { Crash } from "./crash.ts";
+import type { DialectName } from "./dialects.ts";
+import type { ProcessMetrics, Sample } from "./metrics.ts";
+import type { GroupMember, processEvents, StateChange } from "./process-events.ts";
+import type { Restoration } from "./restoration.ts";
+
+/** The identity of a replica whose directory is to be created. */
+export interface NewReplica {
+  readonly cluster: string;
+  readonly replica: number;
+  /** The initial members of a new cluster; unset: the replica joins an existing cluster. */
+  readonly bootstrapIds?: readonly number[];
+}
+
+export interface OrderConfig {
+  readonly role: "order";
+  readonly name: string;
+  readonly id: number;
+  readonly cluster: string;
+  /** Every order replica, this one included. */
+  readonly orders: readonly ServiceAddress[];
+  /** This replica's own directory, which the supervisor created together with the cluster. */
+  readonly directory: string;
+  /** When the log is compacted, at least this much of it is kept, so that replicas can catch up after being down. */
+  readonly keptLogBytes: number;
+  readonly segmentBytes: number;
+  /** The address of the external engine that keeps the log (replication/external/port/engine-url.ts); absent: the log is embedded. */
+  readonly engine?: string;
+  readonly archive?: ArchiveConfig;
+  /** The address on which it also listens for processes of other hosts. */
+  readonly outside?: Address;
+  /**
+   * The market's definition, validated by the supervisor (market/definition/definition.ts), if one command can create all its
+   * items.
+   */
+  readonly market?: unknown;
+  /**
+   * For a larger market, the file with the commands that create it (processes/replica/bootstrap-file.ts). Older supervisors always
+   * send `market`.
+   */
+  readonly founding?: string;
+  /** The number of items that one command creates. Only tests set it, to a smaller number than the default. */
+  readonly foundingItems?: number;
+  /** The limit for the work (market/values/work.ts) of one log entry. Only tests set it, to a smaller number than the default. */
+  readonly entryWork?: number;
+}
+
+export interface CatalogConfig {
+  readonly role: "catalog";
+  readonly name: string;
+  readonly id: number;
+  readonly cluster: string;
+  readonly orders: readonly ServiceAddress[];
+  /** The address on which it listens for front-ends. */
+  readonly listen: Address;
+}
+
+/** A TLS certificate with its chain, and its private key, in PEM format. */
+export interface Certificate {
+  readonly cert: string;
+  readonly key: string;
+}
+
+/** It also has the features' settings, which `settingsOf` in lib/command-line/setting.ts reads. */
+export interface FrontendConfig {
+  readonly role: "frontend";
+  readonly name: string;
+  readonly id: number;
+  readonly cluster: string;
+  readonly orders: readonly ServiceAddress[];
+  readonly catalogs: readonly ServiceAddress[];
+  /**
+   * The address of its HTTP server. A single front-end listens on the public port. Several front-ends have a port
+   * each, and the supervisor also passes them connections to the public port (`ToProcess`, `connection`).
+   */
+  readonly listen: Address;
+  /** Present: connections speak TLS, with the certificate of `ProcessHost`, except those to this port of the supervisor. */
+  readonly tls?: { readonly plainPort: number };
+  /** For how long a client's idle connection stays open. */
+  readonly keepAliveMs?: number;
+  /** Number of replies that it caches; 0: it has no cache and requests no lease; unset: its memory is the bound. */
+  readonly cache?: number | undefined;
+  /** The market's definition, without its items. */
+  readonly market: unknown;
+  /** The published system whose API it serves besides Bazaar's own. */
+  readonly dialect?: DialectName;
+  /** The token that protected routes require as `Authorization: Bearer`; unset: they are open. */
+  readonly token?: string;
+  /** The SHA-256 of another token that is accepted, in hexadecimal digits. */
+  readonly earlierTokenHash?: string;
+  /** Random for each start of the supervisor. With it, the subcommands on this machine may do everything. */
+  readonly localToken?: string;
+  /** Tells this start of the supervisor from others. */
+  readonly run?: number;
+  /** The host's data directory. */
+  readonly directory?: string;
+  /** Whether other machines can reach the market's address. */
+  readonly isPublic?: boolean;
+  /** Whether orders of type `sell` require the token too. */
+  readonly guardsSells?: boolean;
+  /** Whether it passes a record of each request to `logRequest` of its `ProcessHost`. */
+  readonly hasAccessLog?: boolean;
+  /** Origins whose web pages may use the API; `*`: any. */
+  readonly allowedOrigins?: readonly string[];
+  /** The cluster's secret, 64 hexadecimal digits: signs the keys that front-ends return to clients. */
+  readonly secret: string;
+  /** Set if the market was restored from a backup. */
+  readonly restorations?: readonly Restoration[];
+}
+
+export type ProcessConfig = OrderConfig | CatalogConfig | FrontendConfig | CourseConfig;
+
+/** Status and metrics count a pre-candidate as a candidate. */
+export type ReplicaState = Exclude<StateChange["state"], "pre-candidate">;
+
+/**
+ * Whether an order replica should lead, in a market on several hosts. `last-resort`: only if no other does, because more
+ * hosts reach another one, or its host is draining. `unfit`: never, for example because its host's clock is wrong.
+ */
+export type Fitness = "fit" | "last-resort" | "unfit";
+
+/** The status that a process reports. The supervisor adds what it knows itself, such as `pid` and `up`. */
+export interface ProcessStatus {
+  /** Of a front-end: the kind of access that it enforces. */
+  readonly access?: string;
+  /** Of a front-end: other machines can reach it, and it has neither a certificate nor a trusted proxy. */
+  readonly isUnencrypted?: boolean;
+  /** What the operator should look into. */
+  readonly warnings?: readonly string[];
+  /** Of the leader: what waits until an operator resumes it. */
+  readonly paused?: readonly Readonly<Record<"feature" | "title" | "meaning" | "advice", string>>[];
+  /**
+   * For an order replica, a number that increases with every start. Its peers ignore messages from earlier
+   * incarnations.
+   */
+  readonly incarnation?: number;
+  readonly state?: ReplicaState;
+  readonly term?: number;
+  readonly leader?: number;
+  readonly position?: number;
+  readonly commitIndex?: number;
+  readonly lastIndex?: number;
+  readonly hashes?: readonly { readonly position: number; readonly hash: string }[];
+  readonly stateHash?: string;
+  readonly orders?: number;
+  /** For an order replica, the version of the rules that the market uses (market/rules.ts). */
+  readonly rules?: number;
+  /** The newest version of the rules that the process knows. Absent: it knows only version 1. */
+  readonly knownRules?: number;
+  /** For an order replica, the members of the group according to its log, and whether that entry is committed. */
+  readonly members?: readonly GroupMember[];
+  readonly membersCommitted?: boolean;
+  /** For a `recovering` replica, a text that says what it waits for. */
+  readonly recovering?: string;
+  /** The end of its log was damaged at the start: until it has caught up, its vote counts only if all replicas agree. */
+  readonly inDoubt?: boolean;
+  /** Its disk has only the reserved space left: it accepts no new entries until there is more. */
+  readonly diskFull?: boolean;
+  /** How long its disk has completed no write although some are pending. Set only while the disk hangs. */
+  readonly diskHangsMs?: number;
+  /** For an order replica, the words of the external engine, if some kind of request to it keeps failing. */
+  readonly engineProblem?: string;
+  /** For an order replica of a market that has an archive. */
+  readonly archive?: ArchiveStatus;
+  /** For a front-end, the ids of the order replicas to which it is connected. */
+  readonly reaches?: readonly number[];
+  /** For a front-end that is draining, the number of connections with a request in progress. */
+  readonly requests?: number;
+  readonly cache?: CacheCounts;
+  readonly rssBytes: number;
+}
+
+/** The counters of a front-end's cache since the process started. */
+export interface CacheCounts {
+  readonly entries: number;
+  readonly hits: number;
+  readonly misses: number;
+  readonly evictions: number;
+  /** Reads without a cache lookup: the cache is off, the front-end has no lease, or replies of this kind are not cached. */
+  readonly bypasses: number;
+  /** Leases that expired or were lost. Each time the whole cache is cleared. */
+  readonly lapses: number;
+}
+
+/** A host's data directory, and the disk that it is on. */
+export interface DiskUsage {
+  /** The name of the host; absent: the one that was asked. */
+  readonly host?: string;
+  readonly dataBytes: number;
+  /** Without the space that is reserved for root. */
+  readonly freeBytes: number;
+  readonly totalBytes: number;
+  /** At the rate of the last hours; absent: the disk does not fill, or the host has run for less than an hour. */
+  readonly fullInSeconds?: number;
+}
+
+/** The body of `GET /cluster` and of `status --json`. */
+export interface ClusterStatus {
+  readonly market: string;
+  /** The path of its items in the API, such as `stocks`. */
+  readonly resource: string;
+  readonly engine: string;
+  readonly leader: string | null;
+  readonly term: number;
+  /** Links that were cut or slowed on purpose; absent: none. */
+  readonly links?: LinkRules;
+  /** Other hosts of the market that do not answer; absent: none. */
+  readonly silentHosts?: readonly string[];
+  /** Other hosts whose clocks are far ahead of this host's, or behind if negative; absent: none. */
+  readonly clockOffsets?: readonly { readonly host: string; readonly seconds: number }[];
+  /** The words of the external engine, if the supervisor's requests to it keep failing. */
+  readonly engineProblem?: string;
+  /** Present while the host that was asked is draining. `hasSuccessor`: a replica of another host could lead. */
+  readonly drain?: { readonly forMs: number; readonly hasSuccessor: boolean };
+  /** One for each host that has measured its disk. Older supervisors do not. */
+  readonly disks?: readonly DiskUsage[];
+  readonly processes: readonly ({
+    readonly name: string;
+    readonly role: ProcessConfig["role"];
+    readonly id: number;
+    readonly pid: number | null;
+    readonly address: string;
+    readonly port: number;
+    /** The name of the host that runs it; absent: the one that was asked. */
+    readonly host?: string;
+    readonly up: boolean;
+    /** For an order replica, its role in the group according to the leader's log; `none`: it is not a member. */
+    readonly membership?: "voter" | "learner" | "none";
+    /** `paused`: stopped by SIGSTOP; `failed`: not restarted, because its start cannot succeed or failed several times. */
+    readonly life: "starting" | "ready" | "paused" | "down" | "failed";
+    /** Why it has failed, and what to do. */
+    readonly failure?: string;
+    /** For an order replica that has failed: the log entry that it cannot apply. */
+    readonly failedEntry?: number;
+    /** Set while it keeps crashing and is restarted: the reason for its last crash. */
+    readonly crashing?: string;
+    /** The process runs but did not respond in time, so its status may be out of date. */
+    readonly silent?: true;
+    /** For a front-end: its host is draining. */
+    readonly draining?: true;
+    /** For a front-end: why the files of its host's certificate cannot be used since they have changed. */
+    readonly certificateProblem?: string;
+    readonly restarts: number;
+  } & Partial<ProcessStatus>)[];
+}
+
+/** An event that a process reports, for the timeline of `watch`. */
+export type ProcessEvent = EventOf<typeof processEvents> | FeatureEvent;
+
+/** The fields of a line of the access log, which docs/operations.md explains. Undefined ones are left out. */
+export interface RequestRecord {
+  readonly id: string;
+  readonly method: string;
+  readonly route: string | undefined;
+  readonly status: number;
+  readonly reason: string | undefined;
+  readonly ms: number;
+  readonly position: number | undefined;
+  readonly order: number | undefined;
+  readonly orders?: readonly (readonly [first: number, last: number])[];
+  readonly moreOrders?: number;
+  readonly replayed: true | undefined;
+  readonly cache: string | undefined;
+  readonly keyId: number | undefined;
+}
+
+/** An added replica first receives the log as a learner. The leader makes it a voter when it has almost caught up. */
+export type MemberChange =
+  | { readonly kind: "add"; readonly replica: ServiceAddress }
+  | { readonly kind: "remove"; readonly id: number };
+
+/** Why a change cannot begin now: see replication/raft/membership-changes.ts. */
+export type ChangeRefusal = "not-leading" | "too-early" | "pointless" | "not-ready" | "no-majority" | "leads";
+
+/** For `check --deep`: the state hash of a replica, recomputed from the rows of its store (`Digest` in storage/store/port.ts). */
+export interface StateDigest {
+  readonly position: number;
+  /** 32 hexadecimal digits, as is `computed`. */
+  readonly stored: string;
+  readonly computed: string;
+  readonly problems: readonly string[];
+}
+
+export interface DigestFailure {
+  readonly error: string;
+}
+
+export type FromProcess =
+  | { readonly kind: "ready" }
+  /** `monotonicMs`: the time by the monotonic clock, which all processes of a machine share. */
+  | { readonly kind: "event"; readonly monotonicMs: number; readonly event: ProcessEvent }
+  /** Whole lines of the access log, and the number of those that the front-end had to drop after them. */
+  | { readonly kind: "requests"; readonly lines: string; readonly dropped: number }
+  | { readonly kind: "status"; readonly ticket: number; readonly status: ProcessStatus }
+  /** The reply to `ping`, which shows that the event loop runs. `isFull`: the front-end would refuse another connection. */
+  | { readonly kind: "pong"; readonly isFull?: true }
+  /**
+   * The reply to `connection`, sent before reading from the connection. Without it, the supervisor may pass the
+   * connection to another one.
+   */
+  | { readonly kind: "taken" }
+  /** Sent by a front-end for `GET /cluster`. */
+  | { readonly kind: "ask-cluster"; readonly ticket: number }
+  | { readonly kind: "metrics"; readonly ticket: number; readonly samples: readonly Sample[] }
+  /** Sent by a front-end for `GET /metrics`. */
+  | { readonly kind: "ask-all-metrics"; readonly ticket: number }
+  | { readonly kind: "change-answered"; readonly ticket: number; readonly refusal: ChangeRefusal | null }
+  | { readonly kind: "lead-on-answered"; readonly ticket: number; readonly leadsOn: boolean }
+  /**
+   * The process received SIGTERM or SIGHUP, which may have been sent to all processes. It waits for `stop`. Sent only
+   * to supervisors with `hearsSignals`.
+   */
+  | { readonly kind: "told-to-end" }
+  /** `digest` is absent if the process is still starting. */
+  | { readonly kind: "digest"; readonly ticket: number; readonly digest?: StateDigest | DigestFailure }
+  /** An order replica has applied the commands up to this position. `isLogLost`: the log lacks some of them. */
+  | { readonly kind: "reached"; readonly position: number; readonly isLogLost?: boolean }
+  /** Sent just before an error ends the process. It may be lost. */
+  | { readonly kind: "crashed"; readonly crash: Crash }
+  /** The process cannot continue, and a restart would not help. `message` is for the operator; the process then exits. */
+  | { readonly kind: "failed"; readonly message: string; readonly entry?: number | undefined };
+
+export type ToProcess =
+  /** See `ProcessHost.repeatedCrash`. */
+  | { readonly kind: "repeated-crash"; readonly crash: Crash }
+  /** Start work with this configuration. `hearsSignals`: the supervisor understands `told-to-end`. */
+  | { readonly kind: "start"; readonly config: ProcessConfig; readonly hearsSignals?: true }
+  /** Replace the rules for injected link faults. `self`: the name of this process. Sent before `start` if there are any. */
+  | { readonly kind: "links"; readonly self: string; readonly rules: LinkRules }
+  /** To order replicas, before `start` and at every change: see `ProcessHost`. */
+  | { readonly kind: "highest-position"; readonly position: number }
+  | { readonly kind: "fitness"; readonly fitness: Fitness }
+  /** To front-ends, before `start` and at every change. */
+  | { readonly kind: "drain"; readonly on: boolean }
+  | { readonly kind: "ask-status"; readonly ticket: number }
+  | { readonly kind: "ask-digest"; readonly ticket: number }
+  | { readonly kind: "ask-metrics"; readonly ticket: number }
+  | { readonly kind: "ping" }
+  /** Sent together with a socket: a client's connection to the public port. */
+  | { readonly kind: "connection" }
+  /** To front-ends that speak TLS, before `start` and at every change. */
+  | { readonly kind: "certificate"; readonly certificate: Certificate }
+  | { readonly kind: "cluster"; readonly ticket: number; readonly cluster: ClusterStatus }
+  | { readonly kind: "all-metrics"; readonly ticket: number; readonly processes: readonly ProcessMetrics[] }
+  /** The order replicas have changed. Replaces `orders` of the configuration. */
+  | { readonly kind: "replicas"; readonly orders: readonly ServiceAddress[] }
+  /** Asks the leader to begin a change of members. The reply is `change-answered`. */
+  | { readonly kind: "change-members"; readonly ticket: number; readonly change: MemberChange }
+  /** Asks the leader not to transfer leadership for `forMs`, because a subcommand is about to act on the leader. */
+  | { readonly kind: "lead-on"; readonly ticket: number; readonly forMs: number }
+  /** Whether someone watches. Frequent events are sent only then. */
+  | { readonly kind: "watch"; readonly on: boolean }
+  | { readonly kind: "stop" };
+
+/** The services that the entry point (processes/supervisor/children/process-host.ts) provides to a role, besides its configuration. */
+export interface ProcessHost {
+  emit(event: ProcessEvent): void;
+  /** Adds a line to the access log, or drops it. Never blocks. */
+  logRequest?(record: RequestRecord): void;
+  /** Whether someone watches. Events that occur more than once a second are emitted only then. */
+  readonly watched: boolean;
+  /** The whole cluster's status, from the supervisor. */
+  cluster(): Promise<ClusterStatus>;
+  /** The metrics of all processes, this one included, from the supervisor. */
+  metrics(): Promise<readonly ProcessMetrics[]>;
+  /** The process's limit on open files and connections; absent: no limit is known. */
+  readonly openFilesMax?: number | undefined;
+  /** The current certificate of a front-end that speaks TLS. */
+  readonly certificate?: Certificate | undefined;
+  /**
+   * The listener is called with all order replicas whenever they have changed since the configuration. This can
+   * happen while the process is still starting, because it may be waiting for replicas that were removed.
+   */
+  onReplicas?(listener: (orders: readonly ServiceAddress[]) => void): void;
+  /** The listener is called at once, and whenever the host begins or ceases to drain. */
+  onDraining?(listener: (isDraining: boolean) => void): void;
+  /** The highest position that any order replica has ever reported with `reached`, as far as the supervisor knows. */
+  readonly highestPosition?: number;
+  reached?(position: number, isLogLost?: boolean): void;
+  /** Absent: `fit`. */
+  readonly fitness?: Fitness;
+  /** Show this message to the operator, and exit soon. The process is not restarted. Absent: use `fatal`. */
+  fail?(message: string, entry?: number): void;
+  /** Earlier runs of this order replica have crashed repeatedly at this entry. It must stop before the entry, and `fail`. */
+  readonly repeatedCrash?: Crash | undefined;
+  /**
+   * Log the error and exit with code 1. For errors that must stop the process at once, such as a failed fsync or
+   * assertion.
+   */
+  fatal(error: unknown): void;
+}
+
+/** What `startOrder`, `startCatalog` and `startFrontend` resolve to once the process is ready. */
+export interface RunningProcess {
+  status(): ProcessStatus;
+  /** The metrics of this role, besides those that every process has. */
+  metrics?(): readonly Sample[];
+  /** Front-ends: serve a client's connection to the public port. */
+  connection?(socket: Socket): void;
+  /** Front-ends: whether the limit on connections is reached. */
+  isFull?(): boolean;
+  /** Order replicas: begin a change of members. Returns why it cannot begin; `undefined`: it has begun. */
+  changeMembers?(change: MemberChange): ChangeRefusal | undefined;
+  /**
+   * Order replicas: do not transfer leadership for `forMs`. Returns false if this replica does not lead. Absent:
+   * treated as true.
+   */
+  leadOn?(forMs: number): boolean;
+  /** Order replicas: recompute the state hash from the rows of the store. Returns a `StateDigest`. */
+  digest?(): Promise<unknown>;
+  /** Stop cleanly: finish what was accepted, close files and sockets. */
+  stop(): Promise<void>;
+}

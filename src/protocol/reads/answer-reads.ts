@@ -1,0 +1,119 @@
+/**
+ * Answers read requests, each from a state that is fresh enough for it. Order replicas and catalogs share this code;
+ * each supplies its own function that runs a query.
+ */
+import { unreachable } from "../../lib/assert.ts";
+import { OperatingFailure } from "../../lib/failure.ts";
+import type { Position } from "../../lib/units.ts";
+import type { Requester } from "./frame-batcher.ts";
+import type { ListQueue, ListTask } from "./list-queue.ts";
+import type { Page } from "./pages.ts";
+import type { Query, ReadRequest } from "./read-request.ts";
+
+export interface ReadHost {
+  readonly applied: {
+    /** The position of the state that queries read. */
+    readonly position: Position;
+    /** See `PositionWaiters.whenPosition`. */
+    whenPosition(position: Position): Promise<void>;
+  };
+  /**
+   * Resolves when the state includes every write acknowledged before the call. Rejects if that cannot be established.
+   */
+  readPoint(): Promise<void>;
+  /** Runs list queries in time slices. */
+  readonly lists: ListQueue;
+}
+
+/**
+ * Runs a query on the host's current state. Returns its page, or for a list the task that finds it. Rejects with
+ * `OperatingFailure` if the host cannot answer.
+ */
+export type RunQuery<Host> = (host: Host, query: Query) => Page | Promise<Page> | ListTask;
+
+/**
+ * Answers the read requests of one frame. All requests for the latest state share one read point. While this process
+ * has no market yet (it has just started, or is copying a state), every request fails: an empty result would be
+ * wrong.
+ */
+export function answerReads<Host extends ReadHost>(
+  host: Host,
+  runQuery: RunQuery<Host>,
+  requester: Requester,
+  requests: readonly ReadRequest[],
+): void {
+  const latest: ReadRequest[] = [];
+  const receivedMs = performance.now();
+  const answerNow = (request: ReadRequest): void =>
+    answerRead(host, runQuery, requester, request, receivedMs);
+  for (const request of requests) {
+    const { freshness } = request;
+    switch (freshness.kind) {
+      case "stale":
+        answerNow(request);
+        break;
+      case "at-least":
+        if (freshness.position <= host.applied.position) answerNow(request);
+        else {
+          host.applied
+            .whenPosition(freshness.position)
+            .then(() => answerNow(request), refusal(requester, [request]));
+        }
+        break;
+      case "latest":
+        latest.push(request);
+        break;
+      default:
+        unreachable(freshness);
+    }
+  }
+  if (latest.length === 0) return;
+  host.readPoint().then(
+    () => {
+      for (const request of latest) answerNow(request);
+    },
+    refusal(requester, latest),
+  );
+}
+
+export function refuseReads(requester: Requester, requests: readonly ReadRequest[]): void {
+  for (const { correlationId } of requests)
+    requester.reply({ kind: "failed", correlationId, code: "unavailable" });
+}
+
+/** Reports an operating failure to the requester. Any other error is a broken invariant and must end the process. */
+function refusal(requester: Requester, requests: readonly ReadRequest[]): (error: unknown) => void {
+  return (error) => {
+    if (!(error instanceof OperatingFailure)) throw error;
+    for (const { correlationId } of requests)
+      requester.reply({ kind: "failed", correlationId, code: error.code });
+  };
+}
+
+function answerRead<Host extends ReadHost>(
+  host: Host,
+  runQuery: RunQuery<Host>,
+  requester: Requester,
+  request: ReadRequest,
+  receivedMs: number,
+): void {
+  const { correlationId, query } = request;
+  const { position } = host.applied;
+  // Position 0: the market does not exist yet, since its first command creates it.
+  if (position === 0) {
+    requester.reply({ kind: "failed", correlationId, code: "unavailable" });
+    return;
+  }
+  const send = (page: Page): void => requester.reply({ kind: "rows", correlationId, position, ...page });
+  const found = runQuery(host, query);
+  if (typeof found === "function") {
+    host.lists.add({
+      requester,
+      correlationId,
+      receivedMs,
+      task: found,
+      position: () => host.applied.position,
+    });
+  } else if (found instanceof Promise) found.then(send, refusal(requester, [request]));
+  else send(found);
+}

@@ -1,0 +1,77 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import fc from "fast-check";
+import { ByteReader, ByteWriter } from "../../lib/bytes.ts";
+import type { Connection } from "../../lib/net/connection.ts";
+import { position } from "../../lib/units.ts";
+import { type ReadReply, serviceFrames } from "../service.ts";
+import { requesterAt, splitIntoFrames } from "./frame-batcher.ts";
+
+const frameBytesMax = 1024 * 1024;
+
+test("a list is split into runs that fit into a frame, in order and complete; a larger item gets its own run", () => {
+  fc.assert(
+    fc.property(fc.array(fc.nat(frameBytesMax * 2), { maxLength: 40 }), (sizes) => {
+      const runs = [...splitIntoFrames(sizes, (size) => size)];
+      assert.deepEqual(runs.flat(), sizes);
+      for (const [i, run] of runs.entries()) {
+        const bytes = run.reduce((sum, size) => sum + size, 0);
+        assert.ok(run.length === 1 || bytes <= frameBytesMax, `${bytes} bytes`);
+        const next = runs[i + 1]?.[0] ?? Number.POSITIVE_INFINITY;
+        assert.ok(bytes + next > frameBytesMax * 0.9, "the next one would have fitted");
+      }
+    }),
+  );
+});
+
+/** A fake connection that records its frames and accepts at most `room` of them. */
+function connectionWith(room: number) {
+  const frames: (readonly ReadReply[])[] = [];
+  const closedBy: (Error | undefined)[] = [];
+  const connection: Pick<Connection, "closed" | "send" | "close"> = {
+    get closed() {
+      return closedBy.length > 0;
+    },
+    send: ({ write }, value) => {
+      if (frames.length === room) return false;
+      const body = new ByteWriter();
+      write(body, value);
+      frames.push(serviceFrames.readReplies.read(new ByteReader(body.finish())));
+      return true;
+    },
+    close: (error) => closedBy.push(error),
+  };
+  return { frames, closedBy, connection: connection as Connection };
+}
+
+const rows = (correlationId: number, bytes: number): ReadReply => ({
+  kind: "rows",
+  correlationId,
+  position: position(7),
+  more: false,
+  rows: new Uint8Array(bytes),
+});
+
+test("the answers of one turn are sent in one frame", async () => {
+  const { frames, connection } = connectionWith(9);
+  const requester = requesterAt(connection);
+  requester.reply(rows(1, 3));
+  requester.reply({ kind: "failed", correlationId: 2, code: "unavailable" });
+  assert.equal(frames.length, 0);
+  await Promise.resolve();
+  requester.reply(rows(3, 1));
+  await Promise.resolve();
+  assert.deepEqual(
+    frames.map((frame) => frame.map(({ correlationId }) => correlationId)),
+    [[1, 2], [3]],
+  );
+});
+
+test("a requester that does not read its answers is disconnected", async () => {
+  const { frames, closedBy, connection } = connectionWith(1);
+  const requester = requesterAt(connection);
+  for (let correlationId = 1; correlationId <= 3; correlationId++)
+    requester.reply(rows(correlationId, frameBytesMax - 100));
+  await Promise.resolve();
+  assert.deepEqual([frames.length, closedBy.length], [1, 1]);
+});

@@ -1,0 +1,89 @@
+/** Collects the messages of one event loop turn and sends them together, in as few frames as the size limit allows. */
+
+import type { Connection } from "../../lib/net/connection.ts";
+import type { Outgoing } from "../../lib/net/frame.ts";
+import { type ReadReply, serviceFrames } from "../service.ts";
+
+/** A frame is closed at this size, because the replies of one turn can exceed the largest frame. */
+const frameBytes = 1024 * 1024;
+/** Upper bound of the encoding overhead of one message in a frame. */
+const overheadBytes = 32;
+
+/** A requester with this many unsent bytes gets no further list until it has read some of them. */
+const backlogBytes = 4 * 1024 * 1024;
+
+/** Splits a list into runs that each fit into one frame. An item larger than a frame gets a run of its own. */
+export function* splitIntoFrames<T>(
+  list: readonly T[],
+  sizeOf: (item: T) => number,
+): Generator<readonly T[]> {
+  let start = 0;
+  let bytes = 0;
+  for (let i = 0; i < list.length; i++) {
+    const size = sizeOf(list[i] as T) + overheadBytes;
+    bytes += size;
+    if (bytes <= frameBytes || i === start) continue;
+    yield list.slice(start, i);
+    start = i;
+    bytes = size;
+  }
+  if (start < list.length) yield start === 0 ? list : list.slice(start);
+}
+
+/**
+ * Sends a frame to a peer that requested its content. A peer that does not read is disconnected. It reconnects and
+ * requests again what it still needs.
+ */
+export function sendOrDisconnect<T>(connection: Connection, frame: Outgoing<T>, value: T): void {
+  if (connection.closed || connection.send(frame, value)) return;
+  connection.close(new Error("the peer does not read its replies"));
+}
+
+export class FrameBatcher<T> {
+  readonly #connection: Connection;
+  readonly #frame: Outgoing<readonly T[]>;
+  readonly #sizeOf: (message: T) => number;
+  #messages: T[] = [];
+
+  constructor(connection: Connection, frame: Outgoing<readonly T[]>, sizeOf: (message: T) => number) {
+    this.#connection = connection;
+    this.#frame = frame;
+    this.#sizeOf = sizeOf;
+  }
+
+  /** Sends the message at the end of this turn, because most requests of one frame are answered in the same turn. */
+  add(message: T): void {
+    if (this.#messages.push(message) === 1) queueMicrotask(() => this.#flush());
+  }
+
+  #flush(): void {
+    const messages = this.#messages;
+    this.#messages = [];
+    for (const run of splitIntoFrames(messages, this.#sizeOf))
+      sendOrDisconnect(this.#connection, this.#frame, run);
+  }
+}
+
+/** Receives the replies to read requests. */
+export interface Requester {
+  reply(reply: ReadReply): void;
+  /** Its connection is closed: replies go nowhere. */
+  readonly isDisconnected: boolean;
+  /** It has a backlog of unread replies: long ones should wait. */
+  readonly isBacklogged: boolean;
+}
+
+export function requesterAt(connection: Connection): Requester {
+  const replies = new FrameBatcher<ReadReply>(connection, serviceFrames.readReplies, (reply) =>
+    reply.kind === "rows" ? reply.rows.length : 0,
+  );
+  return {
+    reply: (reply) => replies.add(reply),
+    get isDisconnected() {
+      return connection.closed;
+    },
+    get isBacklogged() {
+      return connection.queuedBytes > backlogBytes;
+    },
+  };
+}

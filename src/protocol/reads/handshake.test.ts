@@ -1,0 +1,59 @@
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { Socket } from "node:net";
+import { type TestContext, test } from "node:test";
+import { ByteReader, ByteWriter, DecodeError } from "../../lib/bytes.ts";
+import { Connection } from "../../lib/net/connection.ts";
+import { helloFrame } from "../hello.ts";
+import { acceptAfterHello } from "./handshake.ts";
+
+const longMs = 60_000;
+const laterFrame = 77;
+
+/** An accepted connection with a mocked clock, and a record of what its acceptor receives. */
+function accepted(t: TestContext) {
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  const socket = new Socket();
+  t.after(() => socket.destroy());
+  const connection = new Connection(socket, { frame: () => {}, closed: () => {} });
+  const seen: string[] = [];
+  const acceptor = acceptAfterHello(connection, "c", ({ name }) => {
+    seen.push(name);
+    return { frame: (kind) => seen.push(`frame ${kind}`), closed: () => seen.push("closed") };
+  });
+  return { socket, acceptor, seen };
+}
+
+function hello(cluster: string): ByteReader {
+  const body = new ByteWriter(64);
+  helloFrame.write(body, { cluster, role: "frontend", name: "frontend-1", id: 1, incarnation: 1 });
+  return new ByteReader(body.finish());
+}
+
+const nothing = (): ByteReader => new ByteReader(new Uint8Array());
+
+test("a connection without a hello is closed after a timeout", async (t) => {
+  const { socket } = accepted(t);
+  t.mock.timers.tick(4_999);
+  assert.equal(socket.destroyed, false);
+  const closed = once(socket, "close");
+  t.mock.timers.tick(1);
+  await closed;
+});
+
+test("after the hello, all frames and the close go to the chosen acceptor, and the connection may be silent", (t) => {
+  const { socket, acceptor, seen } = accepted(t);
+  acceptor.frame(helloFrame.kind, hello("c"));
+  t.mock.timers.tick(longMs);
+  assert.equal(socket.destroyed, false);
+  acceptor.frame(laterFrame, nothing());
+  acceptor.closed();
+  assert.deepEqual(seen, ["frontend-1", `frame ${laterFrame}`, "closed"]);
+});
+
+test("a frame before the hello is refused, and so is the hello of another cluster", (t) => {
+  const { acceptor, seen } = accepted(t);
+  assert.throws(() => acceptor.frame(laterFrame, nothing()), DecodeError);
+  assert.throws(() => acceptor.frame(helloFrame.kind, hello("d")), DecodeError);
+  assert.deepEqual(seen, []);
+});

@@ -1,0 +1,41 @@
+/** The accepting side of a connection's handshake. The first frame is a hello that identifies the peer. */
+import { DecodeError } from "../../lib/bytes.ts";
+import type { Connection } from "../../lib/net/connection.ts";
+import type { Acceptor } from "../../lib/net/listener.ts";
+import { type Hello, helloFrame, readHello } from "../hello.ts";
+
+/** A peer sends its hello immediately after connecting. A silent connection is closed after this time. */
+const helloWithinMs = 5_000;
+
+/**
+ * Waits for the hello, then passes all further frames to the acceptor that `accept` returns. `accept` throws
+ * `DecodeError` for a peer that this process does not serve.
+ */
+export function acceptAfterHello(
+  connection: Connection,
+  cluster: string,
+  accept: (hello: Hello) => Acceptor,
+): Acceptor {
+  let acceptor: Acceptor | undefined;
+  const deadline = setTimeout(
+    () => connection.close(new Error("the peer sent no hello")),
+    helloWithinMs,
+  ).unref();
+  return {
+    frame: (kind, body) => {
+      if (acceptor !== undefined) {
+        acceptor.frame(kind, body);
+        return;
+      }
+      if (kind !== helloFrame.kind) throw new DecodeError(`a frame of kind ${kind} before the hello`);
+      const hello = readHello(body, cluster);
+      connection.identify(hello.name);
+      acceptor = accept(hello);
+      clearTimeout(deadline);
+    },
+    closed: () => {
+      clearTimeout(deadline);
+      acceptor?.closed();
+    },
+  };
+}

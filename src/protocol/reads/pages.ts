@@ -1,0 +1,44 @@
+/** Pages of encoded rows, as an answer carries them: the row count, then each row. */
+import { ByteWriter } from "../../lib/bytes.ts";
+import type { ReadReply } from "../service.ts";
+
+/** The rows of one answer, and whether more rows were found than fit into it. */
+export type Page = Pick<Extract<ReadReply, { kind: "rows" }>, "rows" | "more" | "next">;
+
+export type WriteRow<Row> = (writer: ByteWriter, row: Row) => void;
+
+/** Size limit of a page. The requester fetches the remaining rows with another request. */
+const pageBytes = 1024 * 1024;
+
+/** Reused for every page: each page is copied out of these buffers at its exact size. */
+const rowWriter = new ByteWriter(4_096);
+const pageWriter = new ByteWriter(4_096);
+
+/** Encodes rows with `write` until the page is full, at least one if there is any. */
+export function encodeRows<Row>(
+  rows: readonly Row[],
+  write: WriteRow<Row>,
+  bytesMax: number = pageBytes,
+): Page {
+  rowWriter.reset();
+  let count = 0;
+  for (const row of rows) {
+    if (rowWriter.length >= bytesMax) break;
+    write(rowWriter, row);
+    count++;
+  }
+  pageWriter.reset();
+  pageWriter.varint(count);
+  pageWriter.raw(rowWriter.peek());
+  return { rows: pageWriter.copy(), more: count < rows.length };
+}
+
+/** Encodes a page of one row, by far the most frequent kind. */
+export function encodeRow<Row>(row: Row, write: WriteRow<Row>): Page {
+  pageWriter.reset();
+  pageWriter.varint(1);
+  write(pageWriter, row);
+  return { rows: pageWriter.copy(), more: false };
+}
+
+export const emptyPage: Page = { rows: new Uint8Array([0]), more: false };

@@ -1,0 +1,166 @@
+/** What front-ends ask order replicas and catalogs, and how new the answer must be. */
+
+import type { FeatureQuery } from "../../app/schema.ts";
+import { schema } from "../../app/schema.ts";
+import type { Described, Member, ValueOf } from "../../lib/codec.ts";
+import {
+  boolean,
+  choice,
+  later,
+  list,
+  marked,
+  member,
+  optional,
+  record,
+  string,
+  union,
+  untilEnd,
+  varint,
+} from "../../lib/codec.ts";
+import { frame } from "../../lib/net/frame.ts";
+import type { OrderNumber, Position } from "../../lib/units.ts";
+import { periodBounds } from "../../market/revenue/revenue-report.ts";
+import type { OneOf } from "../../market/state/reply.ts";
+import { hash } from "../../market/values/field-codecs.ts";
+import { protocolSince } from "../service.ts";
+
+/**
+ * How new the state must be from which a read is answered. `latest`: linearizable, it includes every write
+ * acknowledged before the request. `at-least`: it includes `position`; the replica waits for that. `stale`: any state
+ * that this replica has.
+ */
+const freshnessKinds = [
+  member("kind", "latest", 0, {}),
+  member("kind", "at-least", 1, { position: varint<Position>() }),
+  member("kind", "stale", 2, {}),
+] as const;
+export type Freshness = OneOf<typeof freshnessKinds>;
+
+const kindOf = ({ kind }: { readonly kind: string }): string => kind;
+const [text, count] = [marked(string), marked(varint())];
+
+const itemByName = member("kind", "item", 0, { item: string });
+const itemById = member("kind", "item", 1, { item: varint() });
+
+/** Since version 7 of the rules. */
+const ofProduct = { product: optional(1, string) };
+
+/** Catalogs answer these too. */
+const itemQueries = [
+  /** No rows, only the position of the state. */
+  member("kind", "position", 5, {}),
+  {
+    ...itemByName,
+    other: { ...itemById, applies: ({ item }) => typeof item === "number" },
+  } as Member<{ readonly kind: "item"; readonly item: string | number }>,
+  /** Items above the id `after` whose name or title contains `q`. */
+  later(
+    member("kind", "items", 2, { topic: text, q: text, after: varint(), limit: varint() }),
+    50,
+    ofProduct,
+  ),
+  /** Since version 2 of the rules. */
+  member("kind", "sku", 6, { sku: string }),
+  /** All items that have one of these ids, names or skus. Since version 4 of the rules, like the next query. */
+  member("kind", "matching", 11, { ids: list(varint()), names: list(string), skus: list(string) }),
+  later(
+    member("kind", "ranked-items", 12, {
+      sort: choice(["id", "name", "stock", "sales"]),
+      topic: text,
+      q: text,
+      maxQuantity: count,
+      retired: boolean,
+      /** The place of the last item of the page before: its value, as text, and its id. */
+      afterValue: text,
+      afterId: count,
+      limit: varint(),
+    }),
+    51,
+    ofProduct,
+  ),
+] as const;
+export type ItemQuery = OneOf<typeof itemQueries>;
+
+const itemQueryKinds: ReadonlySet<string> = new Set(itemQueries.map(({ name }) => name));
+export const isItemQuery = (query: Query): query is ItemQuery => itemQueryKinds.has(query.kind);
+
+const orderFilter = {
+  item: text,
+  customer: text,
+  reference: text,
+  after: count,
+  before: count,
+  limit: varint(),
+};
+/** How long the front-end waits. Since version 2 of the protocol; it also says that the front-end understands `next`. */
+const withinMs = varint();
+/** In Unix milliseconds. Since version 4 of the rules. */
+const time = record("conditions", {
+  since: count,
+  until: count,
+  status: marked(choice(["filled", "cancelled"])),
+});
+
+const firstOrders = member("kind", "orders", 4, orderFilter);
+type OrdersQuery = ValueOf<typeof firstOrders> & {
+  readonly withinMs?: number;
+  readonly time?: Described<typeof time>;
+};
+
+/** The three forms have one kind, so they are named by their codes. */
+const orderLists = [
+  firstOrders,
+  member("kind", "orders", 7, { withinMs, ...orderFilter }),
+  member("kind", "orders", 13, { time, withinMs, ...orderFilter }),
+].map((form) => ({ ...form, name: `${form.code}` })) as readonly Member<OrdersQuery>[];
+
+const storeQueries = [
+  member("kind", "order", 3, { number: varint() }),
+  /** Changes after a position. Since version 4 of the rules. The reply has `next`, unless there is no such item or order. */
+  later(
+    member("kind", "changes", 9, { item: text, customer: text, after: varint(), limit: varint(), withinMs }),
+    120,
+    // `key` since version 8 of the rules, `order` since version 4 of the protocol.
+    { key: optional(1, hash), order: optional(2, varint<OrderNumber>()) },
+  ),
+  /** Since version 4 of the protocol. The reply has one row, a `revenueReport`. */
+  member("kind", "sales-report", 14, { bounds: periodBounds, withinMs }),
+  /** Since version 5 of the protocol. One row, a position, if a request with this idempotency key was answered. */
+  member("kind", "answered-at", 16, { key: hash }),
+] as const;
+
+export type Query = ItemQuery | OrdersQuery | OneOf<typeof storeQueries> | FeatureQuery;
+
+function nameOf(query: Query): string {
+  if (query.kind !== "orders") return query.kind;
+  return query.time !== undefined ? "13" : query.withinMs === undefined ? "4" : "7";
+}
+
+const readRequest = record("a read request", {
+  correlationId: varint(),
+  freshness: union("a freshness", kindOf, freshnessKinds),
+  query: union("a query", nameOf, [
+    ...itemQueries,
+    ...orderLists,
+    ...storeQueries,
+    ...schema.queries,
+  ] as Member<Query>[]),
+});
+/** Front-end → replica (for `latest`: the leader), or → catalog, which has only items and cannot answer `latest`. */
+export type ReadRequest = Described<typeof readRequest>;
+
+export const readRequests = frame(17, untilEnd(readRequest));
+
+/** Whether a replica with this version of the protocol can decode the request, if need be after `inFirstProtocol`. */
+export function isUnderstood({ query }: ReadRequest, protocol: number): boolean {
+  if (query.kind === "stock-work" || query.kind === "answered-at") return protocol >= protocolSince.parts;
+  const isReport = query.kind === "sales-report" || (query.kind === "changes" && query.order !== undefined);
+  return !isReport || protocol >= protocolSince.reports;
+}
+
+/** The same request for a replica that understands only version 1 of the protocol. */
+export function inFirstProtocol(request: ReadRequest): ReadRequest {
+  if (request.query.kind !== "orders") return request;
+  const { withinMs: _, ...query } = request.query;
+  return { ...request, query };
+}

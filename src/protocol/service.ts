@@ -1,0 +1,185 @@
+/**
+ * The protocol between front-ends and order replicas, and the replies to reads (protocol/reads/read-request.ts has the
+ * requests). Commands, replies and rows are sent in the market's encoding, which is opaque here. Each message is a batch of
+ * requests or replies, because one turn of the event loop serves many clients.
+ */
+
+import type { Codec, Described } from "../lib/codec.ts";
+import { added, boolean, bytes, choice, record, untilEnd, varint } from "../lib/codec.ts";
+import { type FailureCode, failures } from "../lib/failure.ts";
+import { frame } from "../lib/net/frame.ts";
+import type { Term } from "../lib/units.ts";
+import { type Position, position, type ReplicaId, replicaId } from "../lib/units.ts";
+import { awaited, change, feedItems, follow, reportAwaited } from "./feed.ts";
+import {
+  acknowledgement,
+  claim,
+  claimsEnd,
+  coveredInvalidation,
+  invalidation,
+  leaseEnd,
+  leaseGrant,
+  leaseRecall,
+  leaseRequest,
+} from "./lease.ts";
+
+const failureCode = choice(Object.keys(failures) as FailureCode[]);
+
+/** Front-end → leader: append this command to the log. The front-end chooses `correlationId`, and the outcome repeats it. */
+const submission = record("a submission", { correlationId: varint(), command: bytes });
+
+export type Submission = Described<typeof submission>;
+
+/** Leader → front-end: the outcome of a submission. */
+export type SubmissionOutcome =
+  | { readonly kind: "reply"; readonly correlationId: number; readonly reply: Uint8Array }
+  | { readonly kind: "failed"; readonly correlationId: number; readonly code: FailureCode };
+
+const submissionOutcome: Codec<SubmissionOutcome> = {
+  write: (body, outcome) => {
+    body.varint(outcome.correlationId);
+    if (outcome.kind === "reply") {
+      body.u8(0);
+      body.bytes(outcome.reply);
+    } else {
+      body.u8(1);
+      failureCode.write(body, outcome.code);
+    }
+  },
+  read: (body) => {
+    const correlationId = body.varint();
+    if (body.u8() === 0) return { kind: "reply", correlationId, reply: body.bytes() };
+    return { kind: "failed", correlationId, code: failureCode.read(body) };
+  },
+};
+
+/** Replica or catalog → front-end. */
+export type ReadReply =
+  | {
+      readonly kind: "rows";
+      readonly correlationId: number;
+      readonly position: Position;
+      /**
+       * More rows match, within the limit of the request, than fit into one reply. This reply then has at least one
+       * row.
+       */
+      readonly more: boolean;
+      /**
+       * Orders below this number were not searched yet. There may be more matches, even if this reply has none.
+       * Absent for front-ends that do not understand it; they continue below the last order if `more` is set.
+       */
+      readonly next?: number;
+      /** The number of rows, then the rows in the market's encoding. */
+      readonly rows: Uint8Array;
+    }
+  | { readonly kind: "failed"; readonly correlationId: number; readonly code: FailureCode };
+
+/** A value of the field `more` on the wire: the field `next` follows. */
+const withNext = 2;
+
+const readReply: Codec<ReadReply> = {
+  write: (body, reply) => {
+    body.varint(reply.correlationId);
+    if (reply.kind === "failed") {
+      body.u8(1);
+      failureCode.write(body, reply.code);
+      return;
+    }
+    body.u8(0);
+    body.varint(reply.position);
+    body.u8(reply.next === undefined ? Number(reply.more) : withNext);
+    if (reply.next !== undefined) body.varint(reply.next);
+    body.bytes(reply.rows);
+  },
+  read: (body) => {
+    const correlationId = body.varint();
+    if (body.u8() !== 0) return { kind: "failed", correlationId, code: failureCode.read(body) };
+    const at = position(body.varint());
+    const more = body.u8();
+    const next = more === withNext ? { next: body.varint() } : {};
+    return { kind: "rows", correlationId, position: at, more: more !== 0, ...next, rows: body.bytes() };
+  },
+};
+
+/** The version of the rules that the market uses. Features of later versions must not be sent to it. */
+const rulesNotice = record("a message", {
+  version: varint(),
+  /** Whether the market may still have answers to client keys in the older format. */
+  earlierKeys: boolean,
+});
+export type RulesNotice = Described<typeof rulesNotice>;
+
+const gateNotice = record("a message", { changed: varint(), level: varint(), rules: varint() });
+export type GateNotice = Described<typeof gateNotice>;
+
+/** Of a market in which nothing was ever set. */
+export const openGate: GateNotice = { changed: 0, level: 0, rules: 1 };
+
+/** A replica may be behind, so the newer notice counts. */
+export const newerGate = (known: GateNotice, told = openGate): GateNotice =>
+  told.changed > known.changed ? told : known;
+
+/** 0: no leader is known. */
+const knownLeader: Codec<ReplicaId | undefined> = {
+  write: (body, leader) => body.varint(leader ?? 0),
+  read: (body) => {
+    const leader = body.varint();
+    return leader === 0 ? undefined : replicaId(leader);
+  },
+};
+
+/** The first version of this protocol that has each of these. Programs that do not send a version use version 1. */
+export const protocolSince = { readDeadlines: 2, claims: 3, reports: 4, parts: 5 } as const;
+
+export const latestProtocol = protocolSince.parts;
+
+/** Replica → front-end: sent after connecting and at every change. */
+const leadership = record("a message", {
+  term: varint<Term>(),
+  leader: knownLeader,
+  /** Whether the sender itself is the leader and accepts submissions. */
+  leading: boolean,
+  /** Absent from older programs, which know only version 1 of the rules. */
+  rules: added(rulesNotice),
+  /** The newest version of this protocol that the sender understands; absent: the first. Sent only with `rules`. */
+  protocol: added(varint()),
+  /** Set if a feature has work for front-ends without any request. Sent only with `protocol`. */
+  hasWork: added(boolean),
+  /** Set if the leader commits nothing at present, for example because disks are full. Sent only with `hasWork`. */
+  stalled: added(boolean),
+  /** Who is served (`GateRules` in market/core/feature.ts). Sent only with `stalled`, and also to catalogs. */
+  gate: added(gateNotice),
+  /** Set if lines can have several parts, so that their number says little about their work. Sent only with `gate`. */
+  hasParts: added(boolean),
+});
+export type LeadershipNotice = Described<typeof leadership>;
+
+/** The newest version of the market's rules that the sender knows. Older programs send nothing, and know the first. */
+const knownRules: Codec<number> = {
+  write: (body, version) => body.varint(version),
+  read: (body) => (body.remaining === 0 ? 1 : body.varint()),
+};
+
+/** What follows the known fields of leadership and rules is ignored, so that later versions can add fields. */
+export const serviceFrames = {
+  submissions: frame(16, untilEnd(submission)),
+  leadership: { kind: 18, ...leadership },
+  outcomes: frame(19, untilEnd(submissionOutcome)),
+  readReplies: frame(20, untilEnd(readReply)),
+  leaseRequest,
+  leaseGrant,
+  leaseRecall,
+  leaseEnd,
+  invalidation,
+  acknowledgement,
+  claim,
+  coveredInvalidation,
+  claimsEnd,
+  follow,
+  reportAwaited,
+  awaited,
+  feedItems,
+  change,
+  /** Front-end → replica, only if the replica has sent a version of the rules itself. */
+  knownRules: { kind: 30, ...knownRules },
+} as const;

@@ -1,0 +1,86 @@
+/** The events that `watch` shows: those that processes report, and those that the supervisor observes. */
+
+import { featureEvents } from "../app/operation.ts";
+import { bad, type EventKind, type EventOf, good, notable, quiet } from "../lib/event.ts";
+import type { LogLevel } from "./log-record.ts";
+import type { ProcessEvent } from "./process.ts";
+import { processEvents } from "./process-events.ts";
+
+interface Exit {
+  readonly code: number | null;
+  readonly signal: string | null;
+  /** Whether the exit was requested: by `kill --stay-down`, `down` or Ctrl-C. */
+  readonly wanted: boolean;
+  /** The delay before the restart; `null`: the process is not restarted. */
+  readonly restartInMs: number | null;
+}
+
+const exited: EventKind<Exit> = {
+  topic: "processes",
+  tone: ({ wanted }) => (wanted ? "quiet" : "bad"),
+  level: ({ wanted }) => (wanted ? "info" : "warn"),
+  text({ signal, code, wanted, restartInMs }) {
+    const how = signal === null ? `exited with code ${code}` : `was terminated by ${signal}`;
+    if (wanted || restartInMs === null) return how;
+    return `${how}; ${restartInMs === 0 ? "restarting now" : `restarting in ${restartInMs} ms`}`;
+  },
+};
+
+const supervisorEvents = {
+  "process-started": quiet<{ pid: number }>("processes", ({ pid }) => `started with process id ${pid}`),
+  /** By the subcommand `kill`. */
+  "process-killed": bad("processes", "was killed (SIGKILL)"),
+  "process-ready": good<{ tookMs: number }>("processes", ({ tookMs }) => `ready after ${tookMs} ms`),
+  "process-exited": exited,
+  "process-paused": notable("processes", "was paused (SIGSTOP)"),
+  "process-resumed": notable("processes", "was resumed (SIGCONT)"),
+  /** The process is not restarted until the subcommand `start`. */
+  "process-failed": bad<{ message: string }>("processes", ({ message }) => `FAILED: ${message}`, "error"),
+  "link-cut": notable<{ peer: string; oneWay: boolean }>("links", ({ peer, oneWay }) => {
+    return oneWay ? `can no longer send to ${peer}` : `is cut off from ${peer}`;
+  }),
+  "link-slowed": notable<{ delayMs: number; loss: number }>("links", ({ delayMs, loss }) => {
+    if (delayMs === 0 && loss === 0) return "its links are no longer slowed";
+    return `its links are delayed by ${delayMs} ms${loss === 0 ? "" : `, with a loss probability of ${loss}`}`;
+  }),
+  "links-healed": notable("links", "its links work again"),
+};
+
+export type SupervisorEvent = EventOf<typeof supervisorEvents>;
+
+const eventKinds = new Map<string, EventKind<object>>([
+  ...Object.entries({ ...processEvents, ...supervisorEvents }),
+  ...featureEvents.map((kind) => [kind.name, kind] as const),
+]);
+
+/** `undefined` for an event of a newer version. */
+export const describeEvent = ({ kind }: { readonly kind: string }): EventKind<object> | undefined =>
+  eventKinds.get(kind);
+
+export const levelOf = (event: { readonly kind: string }): LogLevel =>
+  describeEvent(event)?.level?.(event) ?? "info";
+
+/** For `watch --only`. */
+export const topics: readonly string[] = [
+  ...new Set([
+    ...["election", "replication", "leases", "recovery"],
+    ...featureEvents.map(({ topic }) => topic),
+    ...["processes", "links"],
+  ]),
+];
+
+/** An event with its monotonic time, before the supervisor converts that to Unix time. */
+export interface ObservedEvent {
+  /** The time by the clock in event-clock.ts. */
+  readonly monotonicMs: number;
+  readonly process: string;
+  readonly event: SupervisorEvent | ProcessEvent;
+}
+
+export interface TimelineEvent {
+  /** Unix milliseconds with microseconds as the fraction. Sorts the events of all processes. */
+  readonly at: number;
+  /** The process's name, such as `order-3`. */
+  readonly process: string;
+  readonly event: SupervisorEvent | ProcessEvent;
+}

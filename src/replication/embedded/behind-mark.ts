@@ -1,0 +1,29 @@
+/**
+ * A record on disk which says that the log is behind: every other log has compacted the entries that it
+ * lacks, and the store is copying a snapshot instead. It is written before the copy begins, because
+ * afterwards the store may be ahead of the log. Without this record, a start would take that for a lost log.
+ */
+import { readRecord, removeRecord, writeRecord } from "../wal/checked-record.ts";
+import { WalDamaged } from "../wal/damage.ts";
+import type { LogDirectory } from "../wal/log-directory.ts";
+
+const name = "behind.json";
+
+export async function markBehind(directory: LogDirectory, through: number): Promise<void> {
+  await writeRecord(directory, name, { through });
+}
+
+/**
+ * The index up to which entries are lacking; `undefined` without a record. Throws `WalDamaged` if the record
+ * cannot be read.
+ */
+export async function markedBehind(directory: LogDirectory): Promise<number | undefined> {
+  const record = (await readRecord(directory, name)) as { readonly through: unknown } | undefined;
+  if (record === undefined) return undefined;
+  if (typeof record.through !== "number") throw new WalDamaged(name, 0, "it does not contain a valid number");
+  return record.through;
+}
+
+export async function clearBehind(directory: LogDirectory): Promise<void> {
+  if ((await markedBehind(directory)) !== undefined) await removeRecord(directory, name);
+}

@@ -1,0 +1,67 @@
+/** What an embedded log is opened with, and what it reports. */
+import type { Random } from "../../lib/random.ts";
+import type { LogIndex, ReplicaId, Term } from "../../lib/units.ts";
+import type { RaftEvent } from "../raft/effect.ts";
+import type { LogBase } from "../raft/log-view.ts";
+import type { Membership } from "../raft/membership.ts";
+import type { Raft } from "../raft/raft.ts";
+import type { ReplicaAddress } from "./peers.ts";
+
+export interface EmbeddedLogOptions {
+  readonly cluster: string;
+  readonly name: string;
+  readonly id: ReplicaId;
+  /**
+   * The current addresses of all known replicas, including this one. The log decides which of them are
+   * members.
+   */
+  readonly members: readonly ReplicaAddress[];
+  readonly directory: string;
+  /** The last entry that the store includes durably. It was committed, even if this log ends before it. */
+  readonly applied: LogBase;
+  /**
+   * Whether the store is complete. If not, a snapshot must be copied before this member can lead (`behind`).
+   */
+  readonly stateMachineReady: boolean;
+  /** `compact` keeps at least this many bytes of the log before the index that it is given. */
+  readonly keptBytes: number;
+  readonly segmentBytes: number;
+  readonly random: Random;
+  /** Called when a write or sync has failed: this process must exit. */
+  readonly onFatal: (error: unknown) => void;
+  readonly onEvent: (event: EmbeddedEvent) => void;
+}
+
+export type EmbeddedEvent =
+  | RaftEvent
+  | { readonly kind: "suffix-truncated"; readonly from: LogIndex; readonly to: LogIndex }
+  | { readonly kind: "tail-cut"; readonly bytes: number }
+  /**
+   * The log was lost or damaged. Its remains were set aside, and this member is not counted in any majority
+   * until `recovered`.
+   */
+  | { readonly kind: "log-lost"; readonly reason: string; readonly setAside: string | undefined }
+  | { readonly kind: "recovered" }
+  /**
+   * The peers know a newer incarnation than this one. This process exits, and the next start uses a newer
+   * incarnation still.
+   */
+  | { readonly kind: "life-outlived" }
+  | { readonly kind: "compacted"; readonly through: LogIndex }
+  /** The disk has become full, or has space for entries again. */
+  | { readonly kind: "room"; readonly room: boolean }
+  /** The members according to this member's log, committed or not. */
+  | { readonly kind: "members-changed"; readonly members: Membership | undefined }
+  | { readonly kind: "peer-connected"; readonly peer: ReplicaId }
+  | { readonly kind: "peer-lost"; readonly peer: ReplicaId }
+  | {
+      readonly kind: "role-changed";
+      readonly role: Raft["role"];
+      readonly term: Term;
+      readonly leader: ReplicaId | undefined;
+    };
+
+/** A membership change. A new member begins as a learner; the leader promotes it once it has caught up. */
+export type MemberChange =
+  | ({ readonly kind: "add" } & ReplicaAddress)
+  | { readonly kind: "remove"; readonly id: ReplicaId };

@@ -1,0 +1,20 @@
+import { replicaId } from "../../lib/units.ts";
+import { describeLog } from "../log/conformance.test-support.ts";
+import { MemberGroup } from "./member.test-support.ts";
+
+const ids = [1, 2, 3].map(replicaId);
+
+describeLog("the embedded log", async () => {
+  const group = await MemberGroup.bootstrap(ids);
+  return {
+    members: () => group.logs,
+    leader: () => group.leader,
+    crash: async (member) => {
+      for (const id of ids) if (group.logOf(id) === member) await group.stop(id);
+    },
+    restart: async () => {
+      for (const id of ids) if (group.logOf(id) === undefined) await group.start(id);
+    },
+    close: () => group.close(),
+  };
+});

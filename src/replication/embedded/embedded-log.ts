@@ -1,0 +1,496 @@
+/**
+ * The replicated log of this project: the Raft core with a write-ahead log, connections to the peers, and a
+ * clock.
+ *
+ * This class makes no decisions. It turns events into inputs of the core, carries out the core's effects in
+ * order, and delivers committed entries. Writing, sending and applying overlap: the leader sends an entry to
+ * its followers while its own disk is still writing it, and the next entry can be prepared meanwhile.
+ */
+import { assert, present, unreachable } from "../../lib/assert.ts";
+import { OperatingFailure } from "../../lib/failure.ts";
+import type { Connection } from "../../lib/net/connection.ts";
+import type { Acceptor } from "../../lib/net/listener.ts";
+import { RestingTimer } from "../../lib/net/resting-timer.ts";
+import { type LogIndex, logIndex, type ReplicaId, type Term } from "../../lib/units.ts";
+import type { Hello } from "../../protocol/hello.ts";
+import { PendingAppends } from "../log/pending-appends.ts";
+import type { CommittedEntry, Leadership, Leases, LogEntry, ReplicatedLog } from "../log/port.ts";
+import type { Effect, Input } from "../raft/effect.ts";
+import { leaseTimes } from "../raft/lease-times.ts";
+import { logLimits } from "../raft/log-limits.ts";
+import { type LogBase, LogView } from "../raft/log-view.ts";
+import { bootstrapMembership, type Membership } from "../raft/membership.ts";
+import { type ChangeRefusal, changeRefusal } from "../raft/membership-changes.ts";
+import type { Message } from "../raft/message.ts";
+import { createRaft, majorityHasDiskSpace, mayAppend, type Raft } from "../raft/raft.ts";
+import { raftTimes } from "../raft/raft-times.ts";
+import { step } from "../raft/step.ts";
+import { tickRestMs } from "../raft/tick-rest.ts";
+import { LogDirectory } from "../wal/log-directory.ts";
+import { type WalStats, WriteAheadLog } from "../wal/write-ahead-log.ts";
+import type { EmbeddedEvent, EmbeddedLogOptions, MemberChange } from "./embedded-log-options.ts";
+import { addressText, Peers, peersToDial, type ReplicaAddress } from "./peers.ts";
+import { RaftStorage } from "./raft-storage.ts";
+import { Reader } from "./reader.ts";
+import { SpareFollowers } from "./spare-followers.ts";
+import { type Started, startLog } from "./start.ts";
+
+export class EmbeddedLog implements ReplicatedLog {
+  readonly #options: EmbeddedLogOptions;
+  readonly #wal: WriteAheadLog;
+  readonly #raft: Raft;
+  readonly #peers: Peers;
+  readonly #spareFollowers = new SpareFollowers({
+    progress: () => this.#raft.leaderState?.progress,
+    send: (message) => this.#peers.send(message),
+  });
+  #knownReplicas: readonly ReplicaAddress[];
+  readonly #ticker: RestingTimer;
+  readonly #clockOffset = performance.now();
+
+  readonly #storage: RaftStorage;
+  readonly #pendingAppends = new PendingAppends();
+  readonly #reader: Reader;
+  readonly #barriers = new Map<number, PromiseWithResolvers<LogIndex>>();
+  #lastBarrier = 0;
+
+  #leadership: Leadership;
+  #leadershipListener: (leadership: Leadership) => void = () => {};
+  #recallListener: () => void = () => {};
+  #lastRoleEvent: Extract<EmbeddedEvent, { kind: "role-changed" }> | undefined;
+  /** The duration of the lease that the current step granted. */
+  #grantedMs: number | undefined;
+  #oncePersisted: PromiseWithResolvers<void> = Promise.withResolvers();
+  readonly #ended: PromiseWithResolvers<void> = Promise.withResolvers();
+  #compacting = false;
+  /** Whether the store's disk has space. */
+  #readerHasRoom = true;
+  /** Set when entries from the leader did not fit into the reserved space. */
+  #reserveExhausted = false;
+  #closed = false;
+
+  private constructor(
+    options: EmbeddedLogOptions,
+    directory: LogDirectory,
+    { wal, recovered, incarnation }: Started,
+  ) {
+    this.#options = options;
+    this.#wal = wal;
+    const { id, members, random } = options;
+    const { base, terms, memberships, lastIndex, tail, hardState, recovering } = recovered;
+    const log = new LogView(base, terms, memberships, lastIndex, tail, logLimits.tailBytes);
+    const { leaseMs } = leaseTimes;
+    const config = { id, knownReplicas: members.map((member) => member.id), incarnation, random, leaseMs };
+    // The store may be ahead of a log whose tail was cut. Other members will send the missing entries again.
+    const commit = logIndex(Math.min(options.applied.index, lastIndex));
+    const doubtful = recovered.cut !== undefined;
+    const stateMachineReady = options.stateMachineReady && options.applied.index >= base.index;
+    this.#storage = new RaftStorage(wal, hardState, directory, {
+      random,
+      incarnation,
+      step: (input) => {
+        this.#step(input);
+        if (input.kind !== "persisted") return;
+        this.#oncePersisted.resolve();
+        this.#oncePersisted = Promise.withResolvers();
+      },
+      onEvent: options.onEvent,
+      onFatal: options.onFatal,
+    });
+    const restored = { hardState, log, commit, doubtful, recovering, stateMachineReady };
+    this.#raft = createRaft(config, restored, this.#now());
+    const reader = { raft: this.#raft, wal, pendingAppends: this.#pendingAppends, directory };
+    this.#reader = new Reader(reader, logIndex(options.applied.index + 1));
+    this.#leadership = this.#currentLeadership();
+    const hello: Hello = { cluster: options.cluster, role: "order", name: options.name, id, incarnation };
+    this.#knownReplicas = members;
+    this.#peers = new Peers(hello, peersToDial(members, log.members ?? []), {
+      message: (message) => this.#receive(message),
+      connected: (peer) => options.onEvent({ kind: "peer-connected", peer }),
+      lost: (peer) => options.onEvent({ kind: "peer-lost", peer }),
+      gone: (peer) => this.#step({ kind: "peer-gone", peer }),
+    });
+    this.#ticker = new RestingTimer(raftTimes.tickMs, {
+      tick: () => this.#tick(),
+      restMs: () => tickRestMs(this.#raft),
+    });
+    if (recovered.cut !== undefined) options.onEvent({ kind: "tail-cut", bytes: recovered.cut.bytes });
+  }
+
+  /**
+   * Throws `OperatingFailure("wrong-data")` if the directory belongs to another replica, or if the log is
+   * lost and this replica has no peers. With peers, a lost or damaged log is set aside and the replica
+   * recovers.
+   */
+  static async open(options: EmbeddedLogOptions): Promise<EmbeddedLog> {
+    const directory = new LogDirectory(options.directory);
+    let log: EmbeddedLog | undefined;
+    const started = await startLog({
+      ...options,
+      directory,
+      hasNoPeers: options.members.length === 1,
+      copying: !options.stateMachineReady,
+      onRoom: (room) => {
+        if (log !== undefined) log.#updateDiskSpace();
+        options.onEvent({ kind: "room", room });
+      },
+    });
+    log = new EmbeddedLog(options, directory, started);
+    log.#updateDiskSpace();
+    if (started.lost !== undefined) options.onEvent({ kind: "log-lost", ...started.lost });
+    return log;
+  }
+
+  /**
+   * Make an empty directory the log of a new replica. With `bootstrapIds`, the replica is one of the first
+   * members of a new group. Without them it joins a group, and learns the members from its leader. An id must
+   * never be given to a second directory. `base`: the last entry that the bootstrap members' store already includes;
+   * their logs continue after it.
+   */
+  static async format(
+    directory: string,
+    identity: { readonly cluster: string; readonly replica: ReplicaId },
+    options: {
+      readonly segmentBytes?: number;
+      readonly bootstrapIds?: readonly ReplicaId[];
+      readonly base?: LogBase;
+    } = {},
+  ): Promise<void> {
+    const { bootstrapIds: ids, ...rest } = options;
+    await WriteAheadLog.format(new LogDirectory(directory), identity, {
+      ...rest,
+      ...(ids !== undefined && { members: bootstrapMembership(ids) }),
+    });
+  }
+
+  get leadership(): Leadership {
+    return this.#leadership;
+  }
+
+  get commitIndex(): LogIndex {
+    return this.#raft.commit;
+  }
+
+  get lastIndex(): LogIndex {
+    return this.#raft.log.lastIndex;
+  }
+
+  get role(): Raft["role"] {
+    // A leader that is closing no longer answers, however long its disk takes.
+    return this.#closed ? "follower" : this.#raft.role;
+  }
+
+  /** Counts the starts of this member. */
+  get incarnation(): number {
+    return this.#raft.config.incarnation;
+  }
+
+  /** If this member is recovering, what it waits for. */
+  get recovering(): "every other member's answer" | "the log up to its barrier" | "its disk" | undefined {
+    const { recovery } = this.#raft;
+    if (recovery === undefined) return undefined;
+    if (recovery.caughtUp) return "its disk";
+    return recovery.barrier === undefined ? "every other member's answer" : "the log up to its barrier";
+  }
+
+  /**
+   * Whether the end of the log was cut off, and with it perhaps acknowledged entries, and the member has not
+   * caught up since.
+   */
+  get inDoubt(): boolean {
+    return this.#raft.doubtful;
+  }
+
+  /** Whether there is disk space for entries, both for the log and for the store. */
+  get hasRoom(): boolean {
+    return this.#wal.hasRoom && this.#readerHasRoom;
+  }
+
+  /**
+   * How long the disk has completed no write although some are pending. The core uses the same figure to
+   * detect a hung disk.
+   */
+  get writePendingMs(): number {
+    return this.#raft.disk.pendingMs;
+  }
+
+  /** Figures about the log's files and the disk's write times. */
+  get stats(): WalStats {
+    return this.#wal.stats;
+  }
+
+  /**
+   * Report whether the store's disk has space. Without it this member should not lead, and accepts entries
+   * only until its reserved space is used up.
+   */
+  setReaderHasRoom(room: boolean): void {
+    this.#readerHasRoom = room;
+    this.#updateDiskSpace();
+  }
+
+  /** The members according to this member's log, committed or not; `undefined` if it does not know them. */
+  get members(): Membership | undefined {
+    return this.#raft.log.members;
+  }
+
+  /** Whether those members are committed. */
+  get membersCommitted(): boolean {
+    return this.#raft.log.membersFrom <= this.#raft.commit;
+  }
+
+  /** Set the current addresses of all known replicas. */
+  setAddresses(members: readonly ReplicaAddress[]): void {
+    this.#knownReplicas = members;
+    this.#updatePeers();
+  }
+
+  /** Begin a membership change. Returns the reason if it is refused. */
+  changeMembers(change: MemberChange): ChangeRefusal | undefined {
+    const { kind, id } = change;
+    const whole = kind === "add" ? { kind, id, address: addressText(change) } : { kind, id };
+    if (this.#closed) return "not-leading";
+    const refusal = changeRefusal(this.#raft, whole);
+    // Tell the core even if the change is refused: a leader that is to be removed then transfers leadership.
+    this.#step({ kind: "change-membership", change: whole });
+    return refusal;
+  }
+
+  /**
+   * Postpone transfers that serve only the preference for a higher id. Returns whether this member leads and
+   * is not transferring leadership.
+   */
+  postponeTransfer(forMs: number): boolean {
+    if (this.#closed) return false;
+    this.#step({ kind: "postpone-transfer", forMs });
+    const { leaderState } = this.#raft;
+    return leaderState !== undefined && leaderState.transfer === undefined;
+  }
+
+  get behind(): LogIndex | undefined {
+    return this.#reader.behind;
+  }
+
+  readonly leases: Leases = {
+    grant: (holder, fresh) => {
+      this.#grantedMs = undefined;
+      this.#step({ kind: "lease", holder, fresh });
+      return this.#grantedMs;
+    },
+    acknowledge: (holder, through) => this.#step({ kind: "lease-acknowledged", holder, through }),
+    end: (holder) => this.#step({ kind: "lease-ended", holder }),
+    onRecall: (listener) => {
+      this.#recallListener = listener;
+    },
+  };
+
+  onLeadership(listener: (leadership: Leadership) => void): void {
+    this.#leadershipListener = listener;
+  }
+
+  /** Accept a connection from another replica, which has sent its hello. */
+  accept(hello: Hello, connection: Connection): Acceptor {
+    return this.#peers.accept(hello, connection);
+  }
+
+  append(payload: Uint8Array, fence: Term, token: number): LogIndex {
+    assert(
+      payload.length > 0 && payload.length <= logLimits.entryBytes,
+      () => `a payload of ${payload.length} bytes is empty or too large`,
+    );
+    const raft = this.#raft;
+    if (this.#closed || raft.term !== fence || !mayAppend(raft)) {
+      throw notLeading();
+    }
+    // The core learns of new disk space slightly later than this class, and appends nothing before.
+    if (!this.hasRoom || raft.diskSpace !== "available" || !majorityHasDiskSpace(raft))
+      throw new OperatingFailure(
+        "unavailable",
+        "The leader's disk, or the disks of a majority of the replicas, are full.",
+      );
+    if (this.#pendingAppends.bytes + payload.length > logLimits.uncommittedBytes) {
+      throw new OperatingFailure("unavailable", "Too many bytes wait to be committed. Try again later.");
+    }
+    const index = logIndex(raft.log.lastIndex + 1);
+    this.#pendingAppends.add(index, { term: raft.term, token, bytes: payload.length });
+    this.#step({ kind: "propose", payload });
+    assert(raft.log.lastIndex === index, "an entry that is given an index is appended");
+    return index;
+  }
+
+  barrier(): Promise<LogIndex> {
+    if (this.#closed) return Promise.reject(notLeading());
+    const barrier = Promise.withResolvers<LogIndex>();
+    const id = ++this.#lastBarrier;
+    this.#barriers.set(id, barrier);
+    this.#step({ kind: "read", id });
+    return barrier.promise;
+  }
+
+  committed(after: LogIndex): AsyncIterable<readonly CommittedEntry[]> {
+    return this.#reader.committed(after);
+  }
+
+  read(from: LogIndex, maxBytes: number): Promise<readonly LogEntry[] | undefined> {
+    return this.#reader.read(from, maxBytes);
+  }
+
+  async restore(index: LogIndex, term: Term): Promise<void> {
+    await this.#reader.settled();
+    this.#step({ kind: "restored", base: { index, term } });
+    this.#reader.restored(index);
+    await Promise.race([this.#storage.resetCompleted, this.#ended.promise]);
+    // Wait until the log holds the base durably. A crash before that would leave a store that is ahead of the
+    // log.
+    while (this.#raft.durable < index && !this.#closed) await this.#oncePersisted.promise;
+    await this.#reader.catchUp();
+  }
+
+  compact(through: LogIndex): void {
+    if (this.#compacting || this.#closed) return;
+    this.#compacting = true;
+    this.#wal
+      .compact(through)
+      .then((base) => {
+        this.#compacting = false;
+        // The log may have been reset beyond `base` meanwhile.
+        if (base === undefined || this.#closed || this.#raft.log.termAt(base.index) === undefined) return;
+        this.#step({ kind: "compacted", base });
+        this.#options.onEvent({ kind: "compacted", through: base.index });
+      })
+      .catch(this.#options.onFatal);
+  }
+
+  async close(): Promise<void> {
+    if (this.#closed) return;
+    this.#closed = true;
+    this.#ticker.close();
+    this.#spareFollowers.close();
+    this.#peers.close();
+    for (const barrier of this.#barriers.values()) barrier.reject(notLeading());
+    this.#barriers.clear();
+    this.#reader.close();
+    this.#oncePersisted.resolve();
+    this.#ended.resolve();
+    await this.#storage.close();
+  }
+
+  #now(): number {
+    return performance.now() - this.#clockOffset;
+  }
+
+  #tick(): void {
+    const { keepsUp } = this.#reader;
+    if (keepsUp !== this.#raft.stateMachineReady) this.#step({ kind: "state-machine", ready: keepsUp });
+    this.#step({ kind: "tick" });
+  }
+
+  /** The core is not re-entrant. No effect calls out to code that might call back into it. */
+  #step(input: Input): void {
+    if (this.#closed) return;
+    let leadershipChanged = false;
+    for (const effect of step(this.#raft, this.#now(), input)) {
+      if (effect.kind === "leadership") leadershipChanged = true;
+      else this.#perform(effect);
+    }
+    if (this.#ticker.isResting && tickRestMs(this.#raft) === 0) this.#ticker.wake();
+    if (leadershipChanged) this.#announceLeadership();
+  }
+
+  #perform(effect: Exclude<Effect, { kind: "leadership" }>): void {
+    switch (effect.kind) {
+      case "persist":
+      case "fetch":
+      case "recovered":
+      case "doubt-cleared":
+      case "stale-incarnation":
+        return this.#storage.perform(effect);
+      case "reset":
+        this.#pendingAppends.forgetFrom(effect.base.index);
+        return this.#storage.perform(effect);
+      case "send":
+        return this.#spareFollowers.send(effect.message);
+      case "deliver":
+        return this.#reader.wake();
+      case "behind":
+        this.#reader.fallBehind(effect.through).catch(this.#options.onFatal);
+        return;
+      case "lease-granted":
+        this.#grantedMs = effect.remainingMs;
+        return;
+      case "lease-refused":
+        return;
+      case "leases-recalled":
+        return this.#recallListener();
+      case "read-ready":
+        for (const id of effect.ids) this.#takeBarrier(id).resolve(effect.index);
+        return;
+      case "read-refused":
+        for (const id of effect.ids) this.#takeBarrier(id).reject(notLeading());
+        return;
+      case "truncated":
+        this.#pendingAppends.forgetFrom(effect.from);
+        return this.#options.onEvent({ kind: "suffix-truncated", from: effect.from, to: effect.to });
+      case "membership":
+        this.#updatePeers();
+        return this.#options.onEvent({ kind: "members-changed", members: effect.members });
+      case "event":
+        return this.#options.onEvent(effect.event);
+      default:
+        unreachable(effect);
+    }
+  }
+
+  #updatePeers(): void {
+    this.#peers.update(peersToDial(this.#knownReplicas, this.#raft.log.members ?? []));
+  }
+
+  #updateDiskSpace(): void {
+    if (this.#wal.hasRoom) this.#reserveExhausted = false;
+    const diskSpace = this.hasRoom ? "available" : this.#reserveExhausted ? "full" : "reserve";
+    if (diskSpace !== this.#raft.diskSpace) this.#step({ kind: "disk-space", diskSpace });
+  }
+
+  /**
+   * On a full disk, accept entries until the reserved space is used up: they may help the group out of the
+   * shortage.
+   */
+  #receive(message: Message): void {
+    if (message.kind === "append" && !this.#wal.hasRoom && !this.#reserveExhausted) {
+      let bytes = 0;
+      for (const { payload } of message.entries) bytes += payload.length + logLimits.entryOverheadBytes;
+      this.#reserveExhausted = bytes > 0 && !this.#wal.fits(bytes);
+      this.#updateDiskSpace();
+    }
+    this.#spareFollowers.received(message);
+    this.#step({ kind: "message", message });
+  }
+
+  #takeBarrier(id: number): PromiseWithResolvers<LogIndex> {
+    const barrier = present(this.#barriers.get(id), `barrier ${id}`);
+    this.#barriers.delete(id);
+    return barrier;
+  }
+
+  #currentLeadership(): Leadership {
+    const raft = this.#raft;
+    return { term: raft.term, leader: raft.leader, leading: mayAppend(raft) };
+  }
+
+  #announceLeadership(): void {
+    const { role, term, leader } = this.#raft;
+    const last = this.#lastRoleEvent;
+    if (last?.role !== role || last.term !== term || last.leader !== leader) {
+      this.#lastRoleEvent = { kind: "role-changed", role, term, leader };
+      this.#options.onEvent(this.#lastRoleEvent);
+    }
+    const before = this.#leadership;
+    const now = this.#currentLeadership();
+    if (before.term === now.term && before.leader === now.leader && before.leading === now.leading) return;
+    this.#leadership = now;
+    this.#leadershipListener(now);
+  }
+}
+
+function notLeading(): OperatingFailure {
+  return new OperatingFailure("not-leader", "This replica is not the leader, or no longer is.");
+}

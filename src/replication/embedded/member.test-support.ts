@@ -1,0 +1,129 @@
+/**
+ * The members of one group of embedded logs, all in this process, each with its own directory and port, like
+ * order replicas. The operating system assigns each port when a member begins to listen, so tests never
+ * compete for one. A later test may get the same port again, so each group has its own cluster name.
+ */
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { basename, join } from "node:path";
+import { type Acceptor, Listener } from "../../lib/net/listener.ts";
+import { seededRandom } from "../../lib/random.ts";
+import type { ReplicaId } from "../../lib/units.ts";
+import { readHello } from "../../protocol/hello.ts";
+import { until } from "../log/group.test-support.ts";
+import { zeroBase } from "../raft/log-view.ts";
+import { EmbeddedLog } from "./embedded-log.ts";
+import type { ReplicaAddress } from "./peers.ts";
+
+interface RunningMember {
+  readonly log: EmbeddedLog;
+  readonly listener: Listener;
+  readonly address: ReplicaAddress;
+}
+
+export class MemberGroup {
+  readonly #root: string;
+  readonly #cluster: string;
+  readonly #up = new Map<ReplicaId, RunningMember>();
+  #isClosed = false;
+
+  private constructor(root: string) {
+    this.#root = root;
+    this.#cluster = basename(root);
+  }
+
+  /** Start a new group with these members. */
+  static async bootstrap(bootstrapIds: readonly ReplicaId[]): Promise<MemberGroup> {
+    const group = new MemberGroup(await mkdtemp(join(tmpdir(), "bazaar-log-")));
+    try {
+      for (const id of bootstrapIds) await group.format(id, bootstrapIds);
+      for (const id of bootstrapIds) await group.start(id);
+      return group;
+    } catch (error) {
+      await group.close();
+      throw error;
+    }
+  }
+
+  /** The members that are running. */
+  get logs(): readonly EmbeddedLog[] {
+    return [...this.#up.values()].map(({ log }) => log);
+  }
+
+  get leader(): EmbeddedLog | undefined {
+    return this.logs.find((log) => log.leadership.leading);
+  }
+
+  /** `undefined` if the member is not running. */
+  logOf(id: ReplicaId): EmbeddedLog | undefined {
+    return this.#up.get(id)?.log;
+  }
+
+  /** Make the empty log of a bootstrap member, or of a member that joins later. */
+  async format(id: ReplicaId, bootstrapIds?: readonly ReplicaId[]): Promise<void> {
+    const identity = { cluster: this.#cluster, replica: id };
+    await EmbeddedLog.format(this.#directory(id), identity, bootstrapIds && { bootstrapIds });
+  }
+
+  /** Start a member whose store is empty. Returns its address. */
+  async start(id: ReplicaId): Promise<ReplicaAddress> {
+    // No member connects to itself, so it need not know its own port.
+    const self = { id, host: "127.0.0.1", port: 0 };
+    const log = await EmbeddedLog.open({
+      cluster: this.#cluster,
+      name: `member-${id}`,
+      id,
+      members: [...this.#addresses, self],
+      directory: this.#directory(id),
+      applied: zeroBase,
+      stateMachineReady: true,
+      keptBytes: 0,
+      segmentBytes: 1024 * 1024,
+      random: seededRandom(id),
+      onFatal: (error) => {
+        throw error;
+      },
+      onEvent: () => {},
+    });
+    const listener = await Listener.open(self, (connection) => {
+      let acceptor: Acceptor | undefined;
+      return {
+        frame: (kind, body) => {
+          if (acceptor === undefined) acceptor = log.accept(readHello(body, this.#cluster), connection);
+          else acceptor.frame(kind, body);
+        },
+        closed: () => acceptor?.closed(),
+      };
+    });
+    const address = { ...self, port: listener.port };
+    this.#up.set(id, { log, listener, address });
+    for (const each of this.logs) each.setAddresses(this.#addresses);
+    return address;
+  }
+
+  async stop(id: ReplicaId): Promise<void> {
+    const member = this.#up.get(id);
+    this.#up.delete(id);
+    await member?.listener.close();
+    await member?.log.close();
+  }
+
+  /** Waits until `find` returns a value. Rejects when the group is closed. */
+  until<T>(find: () => T | undefined): Promise<T> {
+    return until(find, () => this.#isClosed);
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    for (const id of [...this.#up.keys()]) await this.stop(id);
+    await rm(this.#root, { recursive: true, force: true });
+  }
+
+  get #addresses(): readonly ReplicaAddress[] {
+    return [...this.#up.values()].map(({ address }) => address);
+  }
+
+  #directory(id: ReplicaId): string {
+    return join(this.#root, `member-${id}`);
+  }
+}

@@ -1,0 +1,139 @@
+/** A group that grows and shrinks while entries are appended, with real connections and files. */
+import assert from "node:assert/strict";
+import { describe, it, type TestContext } from "node:test";
+import { logIndex, type ReplicaId, replicaId } from "../../lib/units.ts";
+import { bytes, text } from "../log/group.test-support.ts";
+import type { EmbeddedLog } from "./embedded-log.ts";
+import { MemberGroup } from "./member.test-support.ts";
+
+const bootstrapIds = [1, 2, 3].map(replicaId);
+const fourth = replicaId(4);
+
+/** If a rule is broken, a test may wait for ever; it must fail instead. */
+const timeout = 20_000;
+
+async function bootstrap(t: TestContext): Promise<MemberGroup> {
+  const group = await MemberGroup.bootstrap(bootstrapIds);
+  t.after(() => group.close());
+  return group;
+}
+
+function voters(log: EmbeddedLog): string {
+  const ids = log.members?.map(({ id, role }) => (role === "voter" ? `${id}` : `(${id})`));
+  return ids?.join(" ") ?? "";
+}
+
+/**
+ * Ask the current leader until these members are committed. A change may be undone if its leader is replaced.
+ */
+async function change(
+  group: MemberGroup,
+  expected: string,
+  ask: (leader: EmbeddedLog) => unknown,
+): Promise<void> {
+  await group.until(() => {
+    const { leader } = group;
+    if (leader === undefined) return undefined;
+    if (voters(leader) === expected && leader.membersCommitted) return true;
+    ask(leader);
+    return undefined;
+  });
+}
+
+/** Append until the payload is committed. If the leader is replaced first, it may be committed twice. */
+async function append(group: MemberGroup, payload: string): Promise<void> {
+  for (;;) {
+    const log = await group.until(() => group.leader);
+    const { term } = log.leadership;
+    const index = log.append(bytes(payload), term, 1);
+    const isOver = (): boolean => !log.leadership.leading || log.leadership.term !== term;
+    const committed = await group.until(() =>
+      isOver() ? "lost" : log.commitIndex >= index ? "yes" : undefined,
+    );
+    if (committed === "yes") return;
+  }
+}
+
+/** The first `count` different texts that are committed. */
+async function texts(log: EmbeddedLog | undefined, count: number): Promise<readonly string[]> {
+  const bootstrap = new Set<string>();
+  for await (const batch of log?.committed(logIndex(0)) ?? []) {
+    for (const { payload } of batch) if (payload.length > 0) bootstrap.add(text(payload));
+    if (bootstrap.size >= count) break;
+  }
+  return [...bootstrap];
+}
+
+// The tests mostly wait for elections, so they run at once.
+describe("a group that grows and shrinks", { concurrency: true }, () => {
+  it("a failed member is removed, and a new one replaces it and gets all entries", {
+    timeout,
+  }, async (t) => {
+    const group = await bootstrap(t);
+    await append(group, "a");
+    await group.stop(replicaId(1));
+    await change(group, "2 3", (log) => log.changeMembers({ kind: "remove", id: replicaId(1) }));
+    await group.format(fourth);
+    const address = await group.start(fourth);
+    await change(group, "2 3 4", (log) => log.changeMembers({ kind: "add", ...address }));
+    await append(group, "b");
+    assert.deepEqual(await texts(group.logOf(fourth), 2), ["a", "b"]);
+    // The new member is counted: entries are committed although another member is stopped.
+    await group.stop(replicaId(2));
+    await append(group, "c");
+    assert.deepEqual(await texts(group.logOf(fourth), 3), ["a", "b", "c"]);
+  });
+
+  it("a leader that is to be removed transfers leadership, and its successor removes it", {
+    timeout,
+  }, async (t) => {
+    const group = await bootstrap(t);
+    const leads = (id: ReplicaId): boolean =>
+      group.logOf(id)?.changeMembers({ kind: "remove", id }) === "leads";
+    const id = await group.until(() => bootstrapIds.find(leads));
+    const others = bootstrapIds.filter((other) => other !== id);
+    await change(group, others.join(" "), (log) => log.changeMembers({ kind: "remove", id }));
+    const next = await group.until(() => group.leader);
+    assert.notEqual(next, group.logOf(id));
+    assert.equal(next.members?.length, 2);
+  });
+
+  it("only the leader agrees to postpone a transfer, until it transfers leadership", {
+    timeout,
+  }, async (t) => {
+    const group = await bootstrap(t);
+    const leader = await group.until(() => group.logs.find((log) => log.postponeTransfer(1_000)));
+    assert.equal(leader, group.leader);
+    assert.equal(group.logs.filter((log) => log.postponeTransfer(1_000)).length, 1);
+    const id = bootstrapIds.find((each) => group.logOf(each) === leader) ?? fourth;
+    await group.until(() => {
+      leader.changeMembers({ kind: "remove", id });
+      return !leader.postponeTransfer(1_000) || undefined;
+    });
+  });
+
+  it("the members survive a restart of the whole group", { timeout }, async (t) => {
+    const group = await bootstrap(t);
+    await group.format(fourth);
+    const address = await group.start(fourth);
+    await change(group, "1 2 3 4", (log) => log.changeMembers({ kind: "add", ...address }));
+    await group.until(() => group.logs.every((log) => voters(log) === "1 2 3 4") || undefined);
+    for (const id of [...bootstrapIds, fourth]) await group.stop(id);
+    for (const id of [...bootstrapIds, fourth]) await group.start(id);
+    assert.deepEqual(group.logs.map(voters), ["1 2 3 4", "1 2 3 4", "1 2 3 4", "1 2 3 4"]);
+    await group.until(() => group.leader);
+  });
+
+  it("a change that would leave no responsive majority is refused", { timeout }, async (t) => {
+    const group = await bootstrap(t);
+    // Whoever leads from now on has never heard from the first member.
+    for (const id of bootstrapIds) await group.stop(id);
+    for (const id of bootstrapIds.slice(1)) await group.start(id);
+    await group.until(() => {
+      const { leader } = group;
+      const other = bootstrapIds.find((id) => group.logOf(id) !== undefined && group.logOf(id) !== leader);
+      assert.ok(other);
+      return leader?.changeMembers({ kind: "remove", id: other }) === "no-majority" || undefined;
+    });
+  });
+});

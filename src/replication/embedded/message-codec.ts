@@ -1,0 +1,117 @@
+/**
+ * Encodes Raft messages as frames between replicas. The sender, its incarnation and the receiver are known
+ * from the connection's hello, so a frame does not contain them.
+ */
+import { present } from "../../lib/assert.ts";
+import { type ByteReader, DecodeError } from "../../lib/bytes.ts";
+import {
+  boolean,
+  bytes,
+  type Codec,
+  choice,
+  constant,
+  type Fields,
+  record,
+  untilEnd,
+  varint,
+} from "../../lib/codec.ts";
+import { frame, type Outgoing } from "../../lib/net/frame.ts";
+import { type LogIndex, logIndex, type ReplicaId, type Term } from "../../lib/units.ts";
+import { decodeMembership } from "../raft/membership.ts";
+import type { Entry, Message } from "../raft/message.ts";
+
+const number = varint();
+const index = varint<LogIndex>();
+const term = varint<Term>();
+
+/** Entries fill the rest of the frame. Their indexes are not sent, because they directly follow `prevIndex`. */
+const entries = untilEnd(
+  record("an entry", {
+    index: constant(logIndex(0)),
+    term,
+    kind: choice(["command", "membership"]),
+    payload: bytes,
+  }),
+);
+
+const reply = {
+  round: number,
+  readiness: choice(["ready", "not-ready", "recovering"]),
+  diskSpace: choice(["available", "reserve", "full"]),
+  knowsMembers: boolean,
+};
+
+type Envelope = "kind" | "from" | "to" | "incarnation" | "term";
+
+/** For each kind of message, the kind of its frame, and the fields that follow its term. */
+const formats: {
+  readonly [Kind in Message["kind"]]: readonly [
+    frame: number,
+    Fields<Omit<Extract<Message, { kind: Kind }>, Envelope>>,
+  ];
+} = {
+  "vote-request": [32, { pre: boolean, lastIndex: index, lastTerm: term, transfer: boolean }],
+  "vote-reply": [
+    33,
+    {
+      pre: boolean,
+      requestIncarnation: number,
+      ballot: choice(["granted", "doubtful", "refused", "abstained"]),
+      leasesDrained: boolean,
+    },
+  ],
+  append: [
+    34,
+    {
+      prevIndex: index,
+      prevTerm: term,
+      commit: index,
+      base: index,
+      round: number,
+      caughtUpIncarnation: number,
+      entries,
+    },
+  ],
+  accepted: [35, { ...reply, match: index }],
+  rejected: [36, { ...reply, prevIndex: index, hintIndex: index, hintTerm: term }],
+  "timeout-now": [37, {}],
+  received: [38, reply],
+  "recover-request": [39, {}],
+  "recover-grant": [40, { requestIncarnation: number, index }],
+  "stale-incarnation": [41, { newestKnown: number }],
+};
+
+const byFrame = new Map(
+  Object.entries(formats).map(([kind, [code, fields]]) => {
+    const content: Codec<object> = record(kind, { kind: constant(kind), term, ...fields });
+    return [code, frame(code, content)];
+  }),
+);
+
+/** The frame in which this message is sent. */
+export function frameOf({ kind }: Message): Outgoing<Message> {
+  return present(byFrame.get(formats[kind][0]), kind);
+}
+
+export interface Sender {
+  readonly id: ReplicaId;
+  readonly incarnation: number;
+}
+
+/** Throws `DecodeError` if the frame is not a valid Raft message. */
+export function readMessage(kind: number, body: ByteReader, from: Sender, to: ReplicaId): Message {
+  const content = byFrame.get(kind)?.read(body);
+  if (content === undefined) throw new DecodeError(`unknown frame kind ${kind}`);
+  const message = Object.assign(content, { from: from.id, to, incarnation: from.incarnation }) as Message;
+  return message.kind === "append" ? { ...message, entries: checkedEntries(message) } : message;
+}
+
+/** Gives the entries their indexes. Lists of members are decoded once here, because the core relies on them. */
+function checkedEntries({ prevIndex, entries }: Extract<Message, { kind: "append" }>): readonly Entry[] {
+  if (entries.length > Number.MAX_SAFE_INTEGER - prevIndex)
+    throw new DecodeError("an entry has no valid index");
+  return entries.map(({ term, kind, payload }, i) => {
+    if (kind === "membership") decodeMembership(payload);
+    return { index: logIndex(prevIndex + 1 + i), term, kind, payload };
+  });
+}

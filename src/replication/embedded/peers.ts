@@ -1,0 +1,129 @@
+/**
+ * Connections between replicas. Each replica connects to every other one, and sends only on the connections
+ * that it opened. On a connection that it accepted, the hello names the sender. Messages may be lost; Raft
+ * repeats them.
+ */
+
+import type { Connection } from "../../lib/net/connection.ts";
+import { Dialer } from "../../lib/net/dialer.ts";
+import type { Acceptor } from "../../lib/net/listener.ts";
+import type { ReplicaId } from "../../lib/units.ts";
+import { replicaId } from "../../lib/units.ts";
+import { type Hello, helloFrame } from "../../protocol/hello.ts";
+import type { Membership } from "../raft/membership.ts";
+import type { Message } from "../raft/message.ts";
+import { frameOf, readMessage } from "./message-codec.ts";
+
+export interface ReplicaAddress {
+  readonly id: ReplicaId;
+  readonly host: string;
+  readonly port: number;
+}
+
+/** The address format in membership entries. */
+export function addressText({ host, port }: Pick<ReplicaAddress, "host" | "port">): string {
+  return `${host}:${port}`;
+}
+
+function parseAddress(text: string): Pick<ReplicaAddress, "host" | "port"> | undefined {
+  const [, host, port] = /^(.+):(\d{1,5})$/.exec(text) ?? [];
+  return host === undefined || port === undefined ? undefined : { host, port: Number(port) };
+}
+
+/** The replicas to connect to: all known ones, and other members whose address is in the log. */
+export function peersToDial(
+  known: readonly ReplicaAddress[],
+  members: Membership,
+): readonly ReplicaAddress[] {
+  const others = members.flatMap(({ id, address }) => {
+    const at = known.some((each) => each.id === id) ? undefined : parseAddress(address);
+    return at === undefined ? [] : [{ id, ...at }];
+  });
+  return [...known, ...others];
+}
+
+export interface PeerEvents {
+  message(message: Message): void;
+  connected(peer: ReplicaId): void;
+  lost(peer: ReplicaId): void;
+  /** Nobody listens at the peer's address any more, so its process has ended. */
+  gone(peer: ReplicaId): void;
+}
+
+export class Peers {
+  readonly #hello: Hello;
+  readonly #self: ReplicaId;
+  readonly #events: PeerEvents;
+  readonly #dialers = new Map<ReplicaId, { readonly member: ReplicaAddress; readonly dialer: Dialer }>();
+  /**
+   * The newest incarnation of each peer that has connected. Messages of an older incarnation on an old
+   * connection are dropped.
+   */
+  readonly #accepted = new Map<
+    ReplicaId,
+    { readonly incarnation: number; readonly connection: Connection }
+  >();
+
+  constructor(hello: Hello, members: readonly ReplicaAddress[], events: PeerEvents) {
+    this.#hello = hello;
+    this.#self = replicaId(hello.id);
+    this.#events = events;
+    this.update(members);
+  }
+
+  /** Connect to these replicas, and close the connections to all others. */
+  update(members: readonly ReplicaAddress[]): void {
+    for (const [id, { member, dialer }] of this.#dialers) {
+      const same = members.find((each) => each.id === id);
+      if (same?.host === member.host && same.port === member.port) continue;
+      dialer.close();
+      this.#dialers.delete(id);
+    }
+    for (const member of members)
+      if (member.id !== this.#self && !this.#dialers.has(member.id)) this.#dial(member);
+  }
+
+  #dial(member: ReplicaAddress): void {
+    const events = this.#events;
+    const { id } = member;
+    const dialer = new Dialer(
+      { host: member.host, port: member.port, name: `order-${id}` },
+      {
+        connected: (connection) => {
+          connection.send(helloFrame, this.#hello);
+          events.connected(id);
+        },
+        frame: () => dialer.reset(),
+        lost: () => events.lost(id),
+        refused: () => events.gone(id),
+      },
+    );
+    this.#dialers.set(id, { member, dialer });
+  }
+
+  send(message: Message): void {
+    this.#dialers.get(message.to)?.dialer.send(frameOf(message), message);
+  }
+
+  /** Accept the connection of a replica of this cluster, which has sent its hello. */
+  accept(hello: Hello, connection: Connection): Acceptor {
+    const from = { id: replicaId(hello.id), incarnation: hello.incarnation };
+    const before = this.#accepted.get(from.id);
+    if (before !== undefined && before.incarnation > from.incarnation) connection.close();
+    else {
+      if (before !== undefined && before.connection !== connection) before.connection.close();
+      this.#accepted.set(from.id, { incarnation: from.incarnation, connection });
+    }
+    return {
+      frame: (kind, body) => this.#events.message(readMessage(kind, body, from, this.#self)),
+      closed: () => {
+        if (this.#accepted.get(from.id)?.connection === connection) this.#accepted.delete(from.id);
+      },
+    };
+  }
+
+  close(): void {
+    for (const { dialer } of this.#dialers.values()) dialer.close();
+    for (const { connection } of this.#accepted.values()) connection.close();
+  }
+}

@@ -1,0 +1,17 @@
+import { test } from "node:test";
+import { replicaId } from "../../lib/units.ts";
+import { logLimits } from "../raft/log-limits.ts";
+import { MemberGroup } from "./member.test-support.ts";
+
+test("entries that an installed snapshot includes no longer count as uncommitted", async (t) => {
+  const group = await MemberGroup.bootstrap([replicaId(1)]);
+  t.after(() => group.close());
+  const log = await group.until(() => group.leader);
+  const { term } = log.leadership;
+  const payload = new Uint8Array(logLimits.entryBytes);
+  for (let bytes = 0; bytes <= logLimits.uncommittedBytes; bytes += payload.length) {
+    const index = log.append(payload, term, 1);
+    await group.until(() => log.commitIndex >= index || undefined);
+    await log.restore(index, term);
+  }
+});

@@ -1,0 +1,212 @@
+import assert from "node:assert/strict";
+import { mkdtemp, readdir, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterEach, beforeEach, test } from "node:test";
+import { seededRandom } from "../../lib/random.ts";
+import { logIndex, replicaId, term } from "../../lib/units.ts";
+import type { LogBase } from "../raft/log-view.ts";
+import { zeroBase } from "../raft/log-view.ts";
+import { bootstrapMembership, encodeMembership } from "../raft/membership.ts";
+import type { Entry } from "../raft/message.ts";
+import { LogDirectory } from "../wal/log-directory.ts";
+import { markBehind, markedBehind } from "./behind-mark.ts";
+import { EmbeddedLog } from "./embedded-log.ts";
+import { type Started, type StartOptions, startLog } from "./start.ts";
+import { writeVote } from "./vote-record.ts";
+
+let root = "";
+let directory: LogDirectory;
+
+beforeEach(async () => {
+  root = await mkdtemp(join(tmpdir(), "bazaar-start-"));
+  directory = new LogDirectory(join(root, "log"));
+  await EmbeddedLog.format(directory.path, { cluster: "test", replica: replicaId(2) });
+});
+afterEach(() => rm(root, { recursive: true, force: true }));
+
+function start(options: Partial<StartOptions> = {}): Promise<Started> {
+  return startLog({
+    directory,
+    cluster: "test",
+    id: replicaId(2),
+    hasNoPeers: false,
+    applied: zeroBase,
+    copying: false,
+    keptBytes: 0,
+    segmentBytes: 64 * 1024,
+    random: seededRandom(1),
+    onFatal: (error) => assert.fail(String(error)),
+    onRoom: () => {},
+    ...options,
+  });
+}
+
+const base = (index: number, ofTerm: number): LogBase => ({ index: logIndex(index), term: term(ofTerm) });
+
+function entries(from: number, terms: readonly number[]): Entry[] {
+  return terms.map((ofTerm, i) => ({
+    index: logIndex(from + i),
+    term: term(ofTerm),
+    kind: "command",
+    payload: new Uint8Array([from + i]),
+  }));
+}
+
+/**
+ * Write entries of these terms, with the last of them as the current term and a vote for `votedFor`, and
+ * close the log.
+ */
+async function written(terms: readonly number[], votedFor: number | undefined): Promise<void> {
+  const { wal } = await start();
+  const hardState = {
+    term: term(terms.at(-1) ?? 0),
+    votedFor: votedFor === undefined ? undefined : replicaId(votedFor),
+  };
+  await new Promise<void>((resolve) => wal.write({ hardState, entries: entries(1, terms) }, resolve));
+  await wal.close();
+}
+
+test("a log that contains the applied entries is opened unchanged", async () => {
+  await written([1, 1, 2], 3);
+  const { wal, recovered, lost } = await start({ applied: base(3, 2) });
+  assert.equal(lost, undefined);
+  assert.equal(recovered.recovering, false);
+  assert.equal(recovered.lastIndex, 3);
+  await wal.close();
+});
+
+test("a missing log is replaced by that of a recovering replica, after the applied entries and with a higher incarnation", async () => {
+  await written([1, 1, 2], 3);
+  await rm(directory.path, { recursive: true });
+  const { wal, recovered, incarnation, lost } = await start({ applied: base(3, 2) });
+  assert.match(lost?.reason ?? "", /gone/);
+  assert.equal(recovered.recovering, true);
+  assert.deepEqual(recovered.base, base(3, 2));
+  assert.ok(incarnation > 1_000_000);
+  await wal.close();
+});
+
+test("a replica without peers does not start if its log is missing", async () => {
+  await rm(directory.path, { recursive: true });
+  await assert.rejects(start({ hasNoPeers: true }), { code: "wrong-data" });
+  assert.deepEqual(await readdir(root), [], "nothing was made in its place");
+});
+
+test("a log that ends before the applied entries is lost, and is set aside", async () => {
+  await written([1, 1, 2], 3);
+  const { wal, recovered, lost } = await start({ applied: base(5, 2) });
+  assert.ok(lost?.setAside !== undefined);
+  assert.equal(recovered.recovering, true);
+  await wal.close();
+});
+
+test("a log with another entry at the applied index is lost", async () => {
+  await written([1, 1, 2], 3);
+  const { wal, recovered } = await start({ applied: base(3, 1) });
+  assert.equal(recovered.recovering, true);
+  await wal.close();
+});
+
+test("a log that was behind continues after the copied snapshot, in the snapshot's term", async () => {
+  await written([1, 1, 2], 3);
+  await markBehind(directory, 8);
+  const { wal, recovered, lost } = await start({ applied: base(9, 4) });
+  assert.equal(lost, undefined);
+  assert.equal(recovered.recovering, false);
+  assert.deepEqual(recovered.base, base(9, 4));
+  assert.deepEqual(recovered.hardState, { term: 4, votedFor: undefined });
+  assert.equal(await markedBehind(directory), undefined);
+  await wal.close();
+});
+
+test("so does a log whose uncommitted end goes beyond that snapshot", async () => {
+  await written([1, 1, 2, 2, 2], 3);
+  await markBehind(directory, 3);
+  const { wal, recovered } = await start({ applied: base(4, 3) });
+  assert.equal(recovered.recovering, false);
+  assert.deepEqual(recovered.base, base(4, 3));
+  await wal.close();
+});
+
+test("an old mark does not make a lost log look like a copied snapshot", async () => {
+  await written([1, 1, 2], 3);
+  await markBehind(directory, 2);
+  await (await start({ applied: base(3, 2) })).wal.close();
+  assert.equal(await markedBehind(directory), undefined);
+  const { wal, recovered } = await start({ applied: base(7, 2) });
+  assert.equal(recovered.recovering, true);
+  await wal.close();
+});
+
+test("the mark remains while a snapshot is being copied", async () => {
+  await written([1, 1, 2], 3);
+  await markBehind(directory, 9);
+  await (await start({ applied: base(3, 2), copying: true })).wal.close();
+  assert.equal(await markedBehind(directory), 9);
+});
+
+test("a recorded vote that the log lacks shows that the log lost its end: the vote is kept, and the replica is doubtful", async () => {
+  await written([1, 1, 2], 3);
+  await writeVote(directory, { term: term(5), votedFor: replicaId(1) });
+  for (let life = 0; life < 2; life++) {
+    const { wal, recovered } = await start();
+    assert.deepEqual(recovered.hardState, { term: 5, votedFor: 1 });
+    assert.ok(recovered.cut !== undefined, `life ${life}`);
+    assert.equal(recovered.lastIndex, 3);
+    await wal.close();
+  }
+});
+
+test("a recorded vote in the log's own term that the log lacks is kept too", async () => {
+  await written([1, 1, 2], undefined);
+  await writeVote(directory, { term: term(2), votedFor: replicaId(1) });
+  const { wal, recovered } = await start();
+  assert.deepEqual(recovered.hardState, { term: 2, votedFor: 1 });
+  assert.ok(recovered.cut !== undefined);
+  await wal.close();
+});
+
+test("a recorded vote that is older than the log's is ignored", async () => {
+  await written([1, 1, 2], 3);
+  await writeVote(directory, { term: term(1), votedFor: replicaId(1) });
+  const { wal, recovered } = await start();
+  assert.deepEqual(recovered.hardState, { term: 2, votedFor: 3 });
+  assert.equal(recovered.cut, undefined);
+  await wal.close();
+});
+
+test("a directory of another replica is refused and not changed", async () => {
+  const before = await readdir(directory.path);
+  await assert.rejects(start({ id: replicaId(3) }), { code: "wrong-data" });
+  assert.deepEqual(await readdir(directory.path), before);
+});
+
+test("a log that lost its newest membership entry is replaced, and its replica must recover", async () => {
+  await written([1, 1, 2], 3);
+  await writeVote(directory, { term: term(2), votedFor: replicaId(3) }, base(4, 2));
+  const { wal, recovered, lost } = await start({ applied: base(2, 1) });
+  assert.match(lost?.reason ?? "", /newest list of the group's members/);
+  assert.equal(recovered.recovering, true);
+  await wal.close();
+});
+
+test("a log in which a later leader replaced the membership entry is complete", async () => {
+  const { wal: first } = await start();
+  const payload = encodeMembership(bootstrapMembership([replicaId(2)]));
+  const said: Entry = { index: logIndex(3), term: term(5), kind: "membership", payload };
+  const hardState = { term: term(5), votedFor: replicaId(2) };
+  await new Promise<void>((resolve) =>
+    first.write({ hardState, entries: [...entries(1, [1, 1]), said] }, resolve),
+  );
+  await writeVote(directory, hardState, said);
+  const later = { term: term(6), votedFor: undefined };
+  await new Promise<void>((resolve) =>
+    first.write({ hardState: later, entries: entries(3, [4, 4]) }, resolve),
+  );
+  await first.close();
+  const { wal, recovered, lost } = await start();
+  assert.equal(lost, undefined);
+  assert.equal(recovered.lastIndex, 4);
+  await wal.close();
+});

@@ -1,0 +1,93 @@
+import assert from "node:assert/strict";
+import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterEach, beforeEach, test } from "node:test";
+import { logIndex, replicaId, term } from "../../lib/units.ts";
+import type { HardState } from "../raft/effect.ts";
+import { WalDamaged } from "../wal/damage.ts";
+import { diskFullError } from "../wal/disk-full.ts";
+import type { WalFiles } from "../wal/files.ts";
+import { LogDirectory } from "../wal/log-directory.ts";
+import { nodeFiles } from "../wal/node-files.ts";
+import { isOlder, readMembershipEntry, readVote, writeVote } from "./vote-record.ts";
+
+let directory: LogDirectory;
+
+beforeEach(async () => {
+  directory = new LogDirectory(await mkdtemp(join(tmpdir(), "bazaar-vote-")));
+});
+afterEach(() => rm(directory.path, { recursive: true, force: true }));
+
+const vote = (inTerm: number, votedFor?: number): HardState => {
+  return { term: term(inTerm), votedFor: votedFor === undefined ? undefined : replicaId(votedFor) };
+};
+
+const file = (): string => join(directory.path, "vote");
+
+/** A full disk, on which no file can be created. */
+const full: WalFiles = {
+  ...nodeFiles,
+  open: (path, how) => {
+    return how === "new" ? Promise.reject(diskFullError("no room")) : nodeFiles.open(path, how);
+  },
+};
+
+test("the newest vote is read, even if it is for nobody; without a record there is none", async () => {
+  assert.equal(await readVote(directory), undefined);
+  for (const written of [vote(1, 3), vote(1, 3), vote(2), vote(2, 1), vote(2 ** 40, 255)]) {
+    await writeVote(directory, written);
+    assert.deepEqual(await readVote(directory), written);
+  }
+});
+
+test("a full disk prevents only the first vote from being recorded", async () => {
+  await assert.rejects(writeVote(new LogDirectory(directory.path, full), vote(1, 1)), { code: "ENOSPC" });
+  assert.equal(await readVote(directory), undefined);
+  await writeVote(directory, vote(1, 1));
+  await writeVote(new LogDirectory(directory.path, full), vote(2, 3));
+  await writeVote(new LogDirectory(directory.path, full), vote(3, 2));
+  assert.deepEqual(await readVote(directory), vote(3, 2));
+});
+
+test("an unfinished file is completed by the next write", async () => {
+  await writeFile(file(), "");
+  assert.equal(await readVote(directory), undefined);
+  await writeVote(directory, vote(1, 2));
+  assert.deepEqual(await readVote(directory), vote(1, 2));
+  assert.equal((await readFile(file())).length, 1024);
+});
+
+test("after a torn write the previous vote is read, and the next write replaces the torn one", async () => {
+  await writeVote(directory, vote(1, 1));
+  await writeVote(directory, vote(2, 2));
+  const bytes = await readFile(file());
+  // The first write went to the second slot, the second write to the first.
+  await writeFile(file(), bytes.fill(0xa5, 0, 512));
+  assert.deepEqual(await readVote(directory), vote(1, 1));
+  await writeVote(directory, vote(3, 3));
+  assert.deepEqual(await readVote(directory), vote(3, 3));
+});
+
+test("a file without a readable vote is damaged", async () => {
+  await writeVote(directory, vote(1, 1));
+  await writeVote(directory, vote(2, 2));
+  await writeFile(file(), (await readFile(file())).fill(0x5a));
+  await assert.rejects(readVote(directory), WalDamaged);
+});
+
+test("later votes keep the recorded membership entry", async () => {
+  const mark = { index: logIndex(7), term: term(2) };
+  assert.equal(await readMembershipEntry(directory), undefined);
+  await writeVote(directory, { term: term(2), votedFor: replicaId(1) }, mark);
+  for (let later = 3; later < 6; later++)
+    await writeVote(directory, { term: term(later), votedFor: undefined });
+  assert.deepEqual(await readMembershipEntry(directory), mark);
+});
+
+test("a log lacks the recorded membership entry if it ends before it, but not if a later leader has replaced it", () => {
+  const mark = { index: logIndex(7), term: term(2) };
+  const behind = (index: number, ofTerm: number) =>
+    isOlder({ index: logIndex(index), term: term(ofTerm) }, mark);
+  assert.deepEqual([behind(6, 2), behind(9, 1), behind(7, 2), behind(5, 3)], [true, true, false, false]);
+});

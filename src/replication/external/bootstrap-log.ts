@@ -1,0 +1,51 @@
+/**
+ * Begins a market's log on an engine. Only the first `up` and `restore` do this. A replica never does, because it cannot
+ * tell a new engine from one that has lost its data.
+ */
+import { setTimeout as sleep } from "node:timers/promises";
+import { OperatingFailure } from "../../lib/failure.ts";
+import { logIndex, term } from "../../lib/units.ts";
+import type { EntryId } from "../log/port.ts";
+import type { Engine, LogRecord } from "./port/engine.ts";
+import { engineTimes } from "./port/engine-times.ts";
+
+/** Some of the engine's machines may be down: each attempt asks another one. */
+const attempts = 20;
+
+const beginning: EntryId = { index: logIndex(0), term: term(0) };
+
+/**
+ * `base`: the entry after which the log continues, which the members' stores include. Replaces a log that never had a
+ * leader, as an interrupted creation leaves it. Throws `OperatingFailure("wrong-data")` if there is any other.
+ */
+export async function bootstrapLog(
+  engine: Engine,
+  cluster: string,
+  base: EntryId = beginning,
+): Promise<void> {
+  const record: Omit<LogRecord, "sequence"> = {
+    cluster,
+    term: base.term,
+    leader: undefined,
+    incarnation: 0,
+    last: base.index,
+    released: base.index,
+    leasesEnded: true,
+    base,
+    bytes: 0,
+    baseBytes: 0,
+  };
+  for (let left = attempts; ; left--) {
+    try {
+      const stored = await engine.read();
+      // An attempt whose answer was lost has written it.
+      if (stored?.cluster === cluster) return;
+      if (stored !== undefined && stored.incarnation !== 0)
+        throw new OperatingFailure("wrong-data", "There is a log with this name on the engine already.");
+      if (await engine.write({ ...record, sequence: (stored?.sequence ?? 0) + 1 }, undefined)) return;
+    } catch (error) {
+      if (error instanceof OperatingFailure || left <= 1) throw error;
+      await sleep(engineTimes.retryMs);
+    }
+  }
+}

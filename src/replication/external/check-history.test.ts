@@ -1,0 +1,36 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { present } from "../../lib/assert.ts";
+import { logIndex, term } from "../../lib/units.ts";
+import { LostLog } from "../log/lost-log.ts";
+import { bootstrapLog } from "./bootstrap-log.ts";
+import { checkHistory } from "./check-history.ts";
+import { MemoryEngine } from "./memory-engine.test-support.ts";
+
+const entry = (index: number, of: number) => ({ index: logIndex(index), term: term(of) });
+const lost = (message: RegExp) => (error: unknown) => error instanceof LostLog && message.test(error.message);
+
+test("a member accepts only its market's log, with the entry that it applied last", async () => {
+  const shared = new MemoryEngine();
+  const engine = shared.connect();
+  await assert.rejects(checkHistory(engine, "ours", entry(0, 0)), lost(/is gone/));
+  await bootstrapLog(engine, "ours", entry(5, 2));
+  const record = present(shared.record, "a record");
+  const chunk = { first: logIndex(6), term: term(3), payloads: [new Uint8Array(1)], bytesBefore: 0 };
+  shared.write({ ...record, sequence: 2, last: logIndex(6) }, chunk);
+  for (const applied of [entry(0, 0), entry(4, 1), entry(5, 2), entry(6, 3)])
+    await checkHistory(engine, "ours", applied);
+  await assert.rejects(checkHistory(engine, "ours", entry(7, 3)), lost(/ends before entry 7/));
+  await assert.rejects(checkHistory(engine, "ours", entry(6, 2)), lost(/differs at entry 6/));
+  await assert.rejects(checkHistory(engine, "theirs", entry(5, 2)), lost(/another market/));
+});
+
+test("a log that never had a leader is bootstrapped anew, and no other", async () => {
+  const shared = new MemoryEngine();
+  const engine = shared.connect();
+  for (const cluster of ["interrupted", "repeated", "repeated"]) await bootstrapLog(engine, cluster);
+  const record = present(shared.record, "a record");
+  assert.deepEqual([record.cluster, record.sequence], ["repeated", 2]);
+  shared.write({ ...record, sequence: 3, incarnation: 7 }, undefined);
+  await assert.rejects(bootstrapLog(engine, "another"), /There is a log with this name/);
+});

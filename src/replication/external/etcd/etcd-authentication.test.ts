@@ -1,0 +1,118 @@
+/** The driver on real etcd servers that ask for a password. */
+import assert from "node:assert/strict";
+import { generateKeyPairSync } from "node:crypto";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { firstRecord, open, until } from "../port/driver.test-support.ts";
+import { EtcdClient } from "./etcd-client.ts";
+import { type EtcdCluster, skipWithoutEtcd as skip, startEtcd } from "./etcd-cluster.test-support.ts";
+
+const root = { name: "root", password: "root-secret" };
+const shop = { name: "shop", password: "shop-secret" };
+const base64 = (text: string): string => Buffer.from(text).toString("base64");
+
+async function asRoot(cluster: EtcdCluster, path: string, body: unknown): Promise<void> {
+  const client = new EtcdClient({ ...cluster.options, timeoutMs: 10_000, user: root });
+  await client.call(`/v3/auth/${path}`, body).finally(() => client.close());
+}
+
+/** The user `shop` may use the keys of the market with the default name. */
+async function enableAuthentication(cluster: EtcdCluster): Promise<void> {
+  for (const user of [root, shop]) {
+    await asRoot(cluster, "user/add", user);
+    await asRoot(cluster, "role/add", { name: user.name });
+    await asRoot(cluster, "user/grant", { user: user.name, role: user.name });
+  }
+  const perm = { permType: "READWRITE", key: base64("bazaar/"), range_end: base64("bazaar0") };
+  await asRoot(cluster, "role/grant", { name: "shop", perm });
+  await asRoot(cluster, "enable", {});
+}
+
+function jwtFlags(t: TestContext): readonly string[] {
+  const directory = mkdtempSync(join(tmpdir(), "bazaar-jwt-"));
+  t.after(() => rmSync(directory, { recursive: true }));
+  const { privateKey } = generateKeyPairSync("ec", { namedCurve: "prime256v1" });
+  writeFileSync(join(directory, "key"), privateKey.export({ type: "sec1", format: "pem" }));
+  return ["--auth-token", `jwt,priv-key=${join(directory, "key")},sign-method=ES256`];
+}
+
+test("with JWT tokens, requests go on while an operator changes authentication", { skip }, async (t) => {
+  const cluster = await startEtcd(t, 1, jwtFlags(t));
+  const engine = open(t, cluster.url("shop:shop-secret@"));
+  assert.equal(await engine.write(firstRecord, undefined), true, "before it is enabled");
+  await enableAuthentication(cluster);
+  assert.deepEqual(await engine.read(), firstRecord, "after it is enabled");
+  await asRoot(cluster, "user/add", { name: "other", password: "x" });
+  assert.equal(await engine.write({ ...firstRecord, sequence: 2 }, undefined), true, "after a user is added");
+  await asRoot(cluster, "disable", {});
+  assert.equal((await engine.read())?.sequence, 2, "after it is disabled");
+});
+
+test("an etcd with a password", { skip }, async (t) => {
+  const cluster = await startEtcd(t, 1, ["--snapshot-count", "10"]);
+  const [member] = cluster.members;
+  assert.ok(member);
+  await enableAuthentication(cluster);
+  const url = cluster.url("shop:shop-secret@");
+
+  await t.test("refuses in its own words, and the message says what to do", async (t) => {
+    const refused = {
+      [cluster.url()]: /etcdserver: user name is empty; .*USER:PASSWORD@HOST/,
+      [cluster.url("shop:wrong-secret@")]: /invalid user ID or password; check .*BAZAAR_LOG_PASSWORD$/,
+      [`${url}/another`]: /etcdserver: permission denied; .*grant-permission/,
+    };
+    for (const [address, expected] of Object.entries(refused)) {
+      const engine = open(t, address);
+      const errors: unknown[] = [];
+      engine.watch(assert.ifError, (error) => errors.push(error));
+      await engine.read().catch((error) => errors.push(error));
+      await until(() => errors.length >= 3);
+      assert.equal(new Set(errors.map(String)).size, 1, "requests and watches fail with one message");
+      assert.match(String(errors[0]), expected);
+      assert.doesNotMatch(String(errors[0]), /secret/);
+    }
+  });
+
+  await t.test("is watched again after a restart, at which it forgets all tokens", async (t) => {
+    const [watching, writing] = [open(t, url), open(t, url)];
+    const errors: unknown[] = [];
+    let [written, seen] = [0, 0];
+    watching.watch(
+      ({ sequence }) => {
+        seen = sequence;
+      },
+      (error) => errors.push(error),
+    );
+    const writeUntilSeen = (after: number): Promise<void> =>
+      until(async () => {
+        assert.ok(await writing.write({ ...firstRecord, sequence: ++written }, undefined));
+        return seen > after;
+      });
+    await writeUntilSeen(0);
+    // After a snapshot, the member does not repeat the login from its log.
+    for (let i = 0; i <= 10; i++) await writing.putRecord("filler", "");
+    await cluster.kill(member);
+    cluster.startMember(member);
+    await cluster.ready(root);
+    await writeUntilSeen(written);
+    assert.match(String(errors[0]), /etcd does not answer/);
+  });
+
+  await t.test("is used again after it was set up anew, with a shorter log than the token's", async (t) => {
+    const [engine, writing] = [open(t, url, 500), open(t, url)];
+    for (let i = 0; i < 30; i++) await writing.putRecord("filler", "");
+    const answers = (): Promise<boolean> =>
+      engine.read().then(
+        () => true,
+        () => false,
+      );
+    await until(answers);
+    await cluster.wipe(member);
+    cluster.startMember(member);
+    await cluster.ready();
+    await enableAuthentication(cluster);
+    await until(answers);
+  });
+});

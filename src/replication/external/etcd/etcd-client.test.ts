@@ -1,0 +1,141 @@
+/** Answers that the installed etcd may not give, from a stand-in for its gateway. */
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { type TestContext, test } from "node:test";
+import { logIndex } from "../../../lib/units.ts";
+import { encodeChunk } from "../port/chunk-codec.ts";
+import { firstChunk, open, until } from "../port/driver.test-support.ts";
+
+type Reply = readonly [status: number, body: object | string];
+
+const done: Reply = [200, { header: { revision: "7" }, token: "t" }];
+
+/** Returns its host and port, and the paths of the requests so far. */
+async function standIn(t: TestContext, reply: (path: string, request: string) => Reply) {
+  const paths: string[] = [];
+  const server = createServer((request, response) => {
+    const { url = "" } = request;
+    paths.push(url);
+    const parts: Buffer[] = [];
+    request.on("data", (part: Buffer) => parts.push(part));
+    request.on("end", () => {
+      const [status, body] = reply(url, Buffer.concat(parts).toString());
+      const isText = typeof body === "string";
+      response.writeHead(status, { "content-type": isText ? "text/plain" : "application/json" });
+      response.end(isText ? body : `${JSON.stringify(body)}\n`);
+    });
+  }).listen(0, "127.0.0.1");
+  await once(server, "listening");
+  t.after(() => server.close());
+  return { host: `127.0.0.1:${(server.address() as AddressInfo).port}`, paths };
+}
+
+/** Returns a function that moves the monotonic clock. */
+function stopClock(t: TestContext): (ms: number) => void {
+  let now = 0;
+  t.mock.method(performance, "now", () => now);
+  return (ms) => {
+    now += ms;
+  };
+}
+
+test("another program at the address is not taken for etcd", async (t) => {
+  const replies: readonly Reply[] = [
+    [200, "<html>Welcome</html>"],
+    [200, { status: "ok" }],
+    [200, "null"],
+    [404, "404 page not found"],
+  ];
+  for (const reply of replies) {
+    const { host } = await standIn(t, () => reply);
+    await assert.rejects(open(t, `etcd://${host}`).read(), /the answer is not from etcd/);
+  }
+});
+
+test("a refusal shows etcd's words in each form that it has", async (t) => {
+  const message = "etcdserver: no leader";
+  const replies: readonly Reply[] = [
+    [503, { code: 14, message }],
+    [503, { error: { code: 14, message } }],
+    [200, { error: { grpc_code: 14, message } }],
+    [400, `${message}\n`],
+  ];
+  for (const reply of replies) {
+    const { host } = await standIn(t, () => reply);
+    const errors: unknown[] = [];
+    open(t, `etcd://${host}`).watch(assert.ifError, (error) => errors.push(error));
+    await until(() => errors.length > 0);
+    assert.equal(String(errors[0]), `EtcdError: etcd refuses: ${message}`);
+  }
+});
+
+test("where only root may compact, chunks are removed, and each removal says what to do", async (t) => {
+  const advance = stopClock(t);
+  let compaction: Reply = [403, { code: 7, message: "etcdserver: permission denied" }];
+  const { host, paths } = await standIn(t, (path) => (path === "/v3/kv/compaction" ? compaction : done));
+  const count = (path: string): number => paths.filter((one) => one === `/v3/kv/${path}`).length;
+  const engine = open(t, `etcd://shop:secret@${host}`);
+  for (let i = 0; i < 3; i++) {
+    await assert.rejects(
+      engine.removeChunks(logIndex(i)),
+      /to compact: etcdserver: permission denied; .*grant-role USER root.*--auto-compaction.*compaction=external/,
+    );
+    advance(5_000);
+  }
+  assert.deepEqual([count("deleterange"), count("compaction")], [3, 1]);
+  compaction = done;
+  advance(60_000);
+  await engine.removeChunks(logIndex(3));
+  assert.equal(count("compaction"), 2);
+});
+
+test("small chunks are read many at once, and few if the answer is too large for the gateway", async (t) => {
+  const value = Buffer.from(encodeChunk(firstChunk)).toString("base64");
+  const message = "grpc: received message larger than max (5243180 vs. 4194304)";
+  const limits: number[] = [];
+  let fitting = 16;
+  const { host } = await standIn(t, (_, request) => {
+    const { limit } = JSON.parse(request) as { readonly limit: number };
+    limits.push(limit);
+    if (limit > fitting) return [429, { code: 8, message }];
+    return [200, { header: {}, kvs: Array.from({ length: limit }, () => ({ value })) }];
+  });
+  const engine = open(t, `etcd://${host}`);
+  const count = async (): Promise<number> => (await engine.chunks(logIndex(0), 1024 * 1024)).length;
+  assert.deepEqual([await count(), await count()], [2, 16]);
+  fitting = 2;
+  assert.equal(await count(), 2);
+  assert.deepEqual(limits, [2, 16, 16, 2]);
+});
+
+test("a refused password is sent once a second", async (t) => {
+  const advance = stopClock(t);
+  let reply: Reply = [
+    400,
+    { code: 3, message: "etcdserver: authentication failed, invalid user ID or password" },
+  ];
+  const { host, paths } = await standIn(t, () => reply);
+  const engine = open(t, `etcd://shop:secret@${host}`);
+  for (let i = 0; i < 3; i++) await assert.rejects(engine.read(), /authentication failed/);
+  assert.equal(paths.length, 1);
+  reply = done;
+  advance(1_000);
+  assert.equal(await engine.read(), undefined);
+});
+
+test("requests whose token is outdated share one login", async (t) => {
+  let outdated = 0;
+  const { host, paths } = await standIn(t, (path) =>
+    path === "/v3/kv/range" && outdated-- > 0
+      ? [400, { message: "etcdserver: revision of auth store is old" }]
+      : done,
+  );
+  const engine = open(t, `etcd://shop:secret@${host}`);
+  const readThrice = () => Promise.all([engine.read(), engine.read(), engine.read()]);
+  await readThrice();
+  outdated = 3;
+  await readThrice();
+  assert.equal(paths.filter((path) => path === "/v3/auth/authenticate").length, 2);
+});

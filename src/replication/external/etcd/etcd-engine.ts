@@ -1,0 +1,194 @@
+/**
+ * The engine log on etcd. All keys begin with a prefix of the market. The record is one key, whose version etcd counts:
+ * that is the record's sequence, so a transaction can compare it. A chunk's key contains its last index, so that one
+ * range request finds the chunk of any entry.
+ */
+import { setTimeout as sleep } from "node:timers/promises";
+import type { LogIndex } from "../../../lib/units.ts";
+import { decodeChunk, decodeRecord, encodeChunk, encodeRecord } from "../port/chunk-codec.ts";
+import { type Chunk, type Engine, type LogRecord, lastIndexOf } from "../port/engine.ts";
+import { engineTimes } from "../port/engine-times.ts";
+import { EtcdClient, type EtcdOptions } from "./etcd-client.ts";
+import { EtcdError, isEtcdError } from "./etcd-error.ts";
+
+export interface EtcdEngineOptions extends EtcdOptions {
+  /** etcd compacts its history by itself, or an operator's job does. */
+  readonly compactedExternally?: boolean;
+}
+
+/** A gateway may refuse an answer of more than gRPC's default of 4 MiB, which `min` chunks never reach. */
+const chunksPerRead = { min: 2, max: 16 } as const;
+/** A compaction that the user is not permitted is not requested again within this time. */
+const compactAgainMs = 60_000;
+const compactionAdvice =
+  "its history grows until the quota is full. Run `etcdctl user grant-role USER root`, or start every member with --auto-compaction-mode periodic --auto-compaction-retention 1m and add compaction=external to the address";
+
+const base64 = (data: string | Uint8Array): string => Buffer.from(data as Uint8Array).toString("base64");
+
+interface KeyValue {
+  readonly key: string;
+  readonly value: string;
+}
+
+/** A deletion has no value. */
+interface WatchEvent {
+  readonly kv?: Partial<KeyValue>;
+}
+
+export class EtcdEngine implements Engine {
+  readonly #client: EtcdClient;
+  readonly #prefix: string;
+  readonly #compacts: boolean;
+  readonly #closing = new AbortController();
+  /** The size of the largest chunk of the last read. */
+  #chunkBytes = Number.POSITIVE_INFINITY;
+  #refusedCompaction: { readonly error: EtcdError; readonly at: number } | undefined;
+
+  /** `prefix`: begins all keys of this market, and ends with a slash. */
+  constructor(options: EtcdEngineOptions, prefix: string) {
+    this.#client = new EtcdClient(options);
+    this.#prefix = prefix;
+    this.#compacts = !options.compactedExternally;
+  }
+
+  get #recordKey(): string {
+    return base64(`${this.#prefix}record`);
+  }
+
+  #chunkKey(last: number): string {
+    return base64(`${this.#prefix}log/${last.toString(16).padStart(14, "0")}`);
+  }
+
+  async read(): Promise<LogRecord | undefined> {
+    const [found] = await this.#range({ key: this.#recordKey });
+    return found === undefined ? undefined : decodeRecord(Buffer.from(found.value, "base64").toString());
+  }
+
+  async write(record: LogRecord, chunk: Chunk | undefined): Promise<boolean> {
+    const put = (key: string, value: string): unknown => ({ request_put: { key, value } });
+    const success = [put(this.#recordKey, base64(encodeRecord(record)))];
+    if (chunk !== undefined)
+      success.push(put(this.#chunkKey(lastIndexOf(chunk)), base64(encodeChunk(chunk))));
+    const version = `${record.sequence - 1}`;
+    const compare = [{ key: this.#recordKey, target: "VERSION", result: "EQUAL", version }];
+    const { succeeded } = await this.#client.call("/v3/kv/txn", { compare, success });
+    return succeeded === true;
+  }
+
+  /** etcd limits a range by its number of keys, so this expects chunks like the last ones. */
+  async chunks(after: LogIndex, maxBytes: number): Promise<readonly Chunk[]> {
+    const { min, max } = chunksPerRead;
+    const limit = Math.max(min, Math.min(max, Math.floor(maxBytes / this.#chunkBytes)));
+    // If this read fails, perhaps for its size, the next one asks for little.
+    this.#chunkBytes = Number.POSITIVE_INFINITY;
+    // Released entries never change, so any machine may answer.
+    const range = { key: this.#chunkKey(after + 1), range_end: this.#chunkKey(2 ** 53), serializable: true };
+    const found = await this.#range({ ...range, limit }).catch((error: unknown) => {
+      if (!isEtcdError(error, "too-large")) throw error;
+      return this.#range({ ...range, limit: min });
+    });
+    const encoded = found.map(({ value }) => Buffer.from(value, "base64"));
+    if (encoded.length > 0) this.#chunkBytes = Math.max(...encoded.map(({ length }) => length));
+    return encoded.map(decodeChunk);
+  }
+
+  /** If only the compaction fails, this rejects although the chunks are removed. */
+  async removeChunks(through: LogIndex): Promise<void> {
+    const { header } = await this.#client.call("/v3/kv/deleterange", {
+      key: this.#chunkKey(0),
+      range_end: this.#chunkKey(through + 1),
+    });
+    if (this.#compacts) await this.#compact((header as { readonly revision: string }).revision);
+  }
+
+  /**
+   * etcd keeps every version of every key until it is told to compact, which covers the keys of all its users. From 3.4.42,
+   * 3.5.28 and 3.6.9 on, that needs the role root.
+   */
+  async #compact(revision: string): Promise<void> {
+    const refused = this.#refusedCompaction;
+    if (refused !== undefined && performance.now() - refused.at < compactAgainMs) throw refused.error;
+    try {
+      await this.#client.call("/v3/kv/compaction", { revision });
+    } catch (cause) {
+      // Nothing was written since the last compaction, or somebody else was first.
+      if (isEtcdError(cause, "compacted")) return;
+      if (!isEtcdError(cause, "not-permitted")) throw cause;
+      const message = `etcd refuses to compact: ${cause.words}; ${compactionAdvice}`;
+      const error = new EtcdError(cause.kind, message, cause.words, cause);
+      this.#refusedCompaction = { error, at: performance.now() };
+      throw error;
+    }
+  }
+
+  watch(listener: (record: LogRecord) => void, onError: (error: unknown) => void = () => {}): () => void {
+    const ending = new AbortController();
+    void this.#keepWatching(listener, onError, AbortSignal.any([ending.signal, this.#closing.signal]));
+    return () => ending.abort();
+  }
+
+  async #keepWatching(
+    listener: (record: LogRecord) => void,
+    onError: (error: unknown) => void,
+    signal: AbortSignal,
+  ): Promise<void> {
+    while (!signal.aborted) {
+      let pauseMs: number = engineTimes.pollMs;
+      const onAnswer = ({ events = [] }: { readonly events?: readonly WatchEvent[] }): void => {
+        pauseMs = engineTimes.retryMs;
+        try {
+          for (const { kv } of events)
+            if (kv?.value !== undefined) listener(decodeRecord(Buffer.from(kv.value, "base64").toString()));
+        } catch (error) {
+          onError(error);
+        }
+      };
+      try {
+        await this.#client.call(
+          "/v3/watch",
+          { create_request: { key: this.#recordKey } },
+          { onAnswer, signal },
+        );
+      } catch (error) {
+        if (!signal.aborted) onError(error);
+      }
+      await sleep(pauseMs, undefined, { signal }).catch(() => undefined);
+    }
+  }
+
+  async putRecord(key: string, value: string): Promise<void> {
+    await this.#client.call("/v3/kv/put", { key: base64(this.#prefix + key), value: base64(value) });
+  }
+
+  async addRecord(key: string, value: string): Promise<boolean> {
+    const compare = [{ key: base64(this.#prefix + key), target: "VERSION", result: "EQUAL", version: "0" }];
+    const success = [{ request_put: { key: base64(this.#prefix + key), value: base64(value) } }];
+    const { succeeded } = await this.#client.call("/v3/kv/txn", { compare, success });
+    return succeeded === true;
+  }
+
+  async removeRecord(key: string): Promise<void> {
+    await this.#client.call("/v3/kv/deleterange", { key: base64(this.#prefix + key) });
+  }
+
+  async records(prefix: string): Promise<ReadonlyMap<string, string>> {
+    const start = this.#prefix + prefix;
+    // The end of the range is the prefix with its last character, which is ASCII, increased by one.
+    const end = start.slice(0, -1) + String.fromCharCode(start.charCodeAt(start.length - 1) + 1);
+    const found = await this.#range({ key: base64(start), range_end: base64(end) });
+    const text = (value: string): string => Buffer.from(value, "base64").toString();
+    return new Map(found.map(({ key, value }) => [text(key).slice(this.#prefix.length), text(value)]));
+  }
+
+  close(): Promise<void> {
+    this.#closing.abort();
+    this.#client.close();
+    return Promise.resolve();
+  }
+
+  async #range(request: Readonly<Record<string, unknown>>): Promise<readonly KeyValue[]> {
+    const { kvs = [] } = await this.#client.call("/v3/kv/range", request);
+    // Empty values are left out of the answer.
+    return (kvs as Partial<KeyValue>[]).map(({ key = "", value = "" }) => ({ key, value }));
+  }
+}

@@ -1,0 +1,65 @@
+/**
+ * The leases that one leader has granted, and which entries they hold back. A lease is counted from a write that the
+ * engine accepted: whoever takes over does so after that write, and waits for as long as a lease can last.
+ */
+import { assert } from "../../lib/assert.ts";
+import { type LogIndex, logIndex } from "../../lib/units.ts";
+import { leaseTimes } from "../raft/lease-times.ts";
+
+interface Lease {
+  /** When the lease has certainly expired, even if its holder's clock runs slower. */
+  expiresAt: number;
+  acknowledged: LogIndex;
+}
+
+export class LeaseBook {
+  readonly #leases = new Map<number, Lease>();
+
+  /**
+   * Grants or renews a lease of `remainingMs`. `last`: the newest entry; a new holder need not acknowledge anything up to
+   * it. Returns whether the holder has a lease now.
+   */
+  grant(holder: number, fresh: boolean, remainingMs: number, now: number, last: LogIndex): boolean {
+    const held = this.#leases.get(holder);
+    assert(!fresh || held === undefined, () => `holder number ${holder} was used before`);
+    const isLive = fresh || (held !== undefined && held.expiresAt > now);
+    if (!isLive || remainingMs <= (fresh ? 2 * leaseTimes.renewEveryMs : 0)) return false;
+    const expiresAt = now + remainingMs * leaseTimes.driftMargin;
+    if (held !== undefined) held.expiresAt = Math.max(held.expiresAt, expiresAt);
+    else {
+      this.#removeExpired(now);
+      this.#leases.set(holder, { expiresAt, acknowledged: last });
+    }
+    return true;
+  }
+
+  acknowledge(holder: number, through: LogIndex): void {
+    const lease = this.#leases.get(holder);
+    if (lease !== undefined && through > lease.acknowledged) lease.acknowledged = through;
+  }
+
+  end(holder: number): void {
+    this.#leases.delete(holder);
+  }
+
+  /** The newest entry up to `index` that no live lease holds back. */
+  limit(index: LogIndex, now: number): LogIndex {
+    let limit: number = index;
+    for (const { expiresAt, acknowledged } of this.#leases.values())
+      if (expiresAt > now && acknowledged < limit) limit = acknowledged;
+    return logIndex(limit);
+  }
+
+  /** When the next lease expires; `undefined`: there is none. */
+  nextExpiry(now: number): number | undefined {
+    let next: number | undefined;
+    for (const { expiresAt } of this.#leases.values())
+      if (expiresAt > now && (next === undefined || expiresAt < next)) next = expiresAt;
+    return next;
+  }
+
+  /** They have no effect, but would accumulate. */
+  #removeExpired(now: number): void {
+    for (const [holder, { expiresAt }] of this.#leases) if (expiresAt <= now) this.#leases.delete(holder);
+  }
+}

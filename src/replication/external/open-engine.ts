@@ -1,0 +1,57 @@
+/** Connects to the engine of an address. */
+import { readFileSync } from "node:fs";
+import type { ConnectionOptions } from "node:tls";
+import { assert } from "../../lib/assert.ts";
+import { EtcdEngine } from "./etcd/etcd-engine.ts";
+import type { Engine } from "./port/engine.ts";
+import { type TlsMode, tlsFile, tlsModeOf } from "./port/engine-options.ts";
+import { type EngineAddress, parseEngineUrl } from "./port/engine-url.ts";
+import { PostgresEngine } from "./postgres/postgres-engine.ts";
+
+/**
+ * `url`: valid by `parseEngineUrl`. Throws the system's error if a file that it names cannot be read.
+ *
+ * A machine that does not answer within `timeoutMs` is considered down. Writes that were already accepted may take longer
+ * while etcd elects a leader, and are then repeated.
+ */
+export function openEngine(url: string, timeoutMs = 1_000): Engine {
+  const address = parseEngineUrl(url);
+  assert(typeof address !== "string", () => `the address of the engine ${address}`);
+  const { endpoints, user, name, database, options } = address;
+  const mode = tlsModeOf(options);
+  const common = {
+    endpoints,
+    timeoutMs,
+    ...(user && { user }),
+    ...(mode !== "disable" && { tls: tlsOf(address, mode) }),
+  };
+  if (database === undefined)
+    return new EtcdEngine({ ...common, compactedExternally: options.has("compaction") }, `${name}/`);
+  const connectSeconds = options.get("connect_timeout");
+  return new PostgresEngine(
+    {
+      ...common,
+      database,
+      replicatedExternally: options.has("replication"),
+      optionalTls: mode === "allow" || mode === "prefer" ? mode : undefined,
+      channelBinding: (["prefer", "require"] as const).find((one) => one === options.get("channel_binding")),
+      // libpq waits at least two seconds.
+      connectTimeoutMs:
+        connectSeconds === undefined ? undefined : Math.max(Number(connectSeconds), 2) * 1_000,
+      applicationName: options.get("application_name"),
+      serverOptions: options.get("options"),
+    },
+    name,
+  );
+}
+
+/** Below `verify-full` the host's name is not checked, and the certificate only if the address names an authority. */
+function tlsOf({ options }: EngineAddress, mode: TlsMode): ConnectionOptions {
+  const [ca, cert, key] = (["ca", "cert", "key"] as const).map((name) => {
+    const path = tlsFile(options, name);
+    return path === undefined ? undefined : readFileSync(path);
+  });
+  const files = { ...(ca && { ca }), ...(cert && { cert }), ...(key && { key }) };
+  if (mode === "verify-full") return files;
+  return { ...files, rejectUnauthorized: ca !== undefined, checkServerIdentity: () => undefined };
+}

@@ -1,0 +1,72 @@
+/** Chunks and records as engines store them. Both formats stay readable for ever. */
+
+import { ByteReader, ByteWriter, DecodeError } from "../../../lib/bytes.ts";
+import type { Codec } from "../../../lib/codec.ts";
+import { bytes, list, record, varint } from "../../../lib/codec.ts";
+import type { LogIndex, Term } from "../../../lib/units.ts";
+import { logIndex, replicaId, term } from "../../../lib/units.ts";
+import type { Chunk, LogRecord } from "./engine.ts";
+
+const chunkFormat = 1;
+const recordFormat = 1;
+
+const chunkContent: Codec<Chunk> = record("a chunk", {
+  first: varint<LogIndex>(),
+  term: varint<Term>(),
+  bytesBefore: varint(),
+  payloads: list(bytes),
+});
+
+export function encodeChunk(chunk: Chunk): Uint8Array {
+  const writer = new ByteWriter(chunk.payloads.reduce((sum, { length }) => sum + length + 8, 64));
+  writer.u8(chunkFormat);
+  chunkContent.write(writer, chunk);
+  return writer.finish();
+}
+
+/** Throws `DecodeError`. */
+export function decodeChunk(encoded: Uint8Array): Chunk {
+  const reader = new ByteReader(encoded);
+  const format = reader.u8();
+  if (format !== chunkFormat) throw new DecodeError(`unknown format ${format} of log entries`);
+  const chunk = chunkContent.read(reader);
+  reader.end();
+  return chunk;
+}
+
+/** The record as JSON, so that operators can read it with the engine's own tools. */
+export function encodeRecord(record: LogRecord): string {
+  return JSON.stringify({ format: recordFormat, ...record });
+}
+
+/** Throws `DecodeError`. */
+export function decodeRecord(text: string): LogRecord {
+  let fields: Record<string, unknown>;
+  try {
+    fields = JSON.parse(text);
+  } catch (error) {
+    throw new DecodeError(`the log's record is damaged: ${error}`);
+  }
+  if (fields.format !== recordFormat)
+    throw new DecodeError(`unknown format ${fields.format} of the log's record`);
+  const count = (name: string, from: Record<string, unknown> = fields): number => {
+    const value = from[name];
+    if (typeof value !== "number" || !Number.isSafeInteger(value) || value < 0)
+      throw new DecodeError(`the log's record has no valid ${name}`);
+    return value;
+  };
+  const base = fields.base as Record<string, unknown>;
+  return {
+    ...(typeof fields.cluster === "string" && { cluster: fields.cluster }),
+    sequence: count("sequence"),
+    term: term(count("term")),
+    leader: fields.leader === undefined ? undefined : replicaId(count("leader")),
+    incarnation: count("incarnation"),
+    last: logIndex(count("last")),
+    released: logIndex(count("released")),
+    leasesEnded: fields.leasesEnded === true,
+    base: { index: logIndex(count("index", base)), term: term(count("term", base)) },
+    bytes: count("bytes"),
+    baseBytes: count("baseBytes"),
+  };
+}

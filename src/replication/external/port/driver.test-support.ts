@@ -1,0 +1,43 @@
+/** What the tests of both drivers need. */
+import assert from "node:assert/strict";
+import type { TestContext } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
+import { logIndex, replicaId, term } from "../../../lib/units.ts";
+import { openEngine } from "../open-engine.ts";
+import type { Chunk, Engine, LogRecord } from "./engine.ts";
+
+export const firstRecord: LogRecord = {
+  sequence: 1,
+  term: term(1),
+  leader: replicaId(1),
+  incarnation: 1,
+  last: logIndex(0),
+  released: logIndex(0),
+  leasesEnded: false,
+  base: { index: logIndex(0), term: term(0) },
+  bytes: 0,
+  baseBytes: 0,
+};
+
+/** Its one entry contains every byte. */
+export const firstChunk: Chunk = {
+  first: logIndex(1),
+  term: term(1),
+  payloads: [Uint8Array.from({ length: 256 }, (_, i) => i)],
+  bytesBefore: 0,
+};
+
+/** The engine is closed after the test. By default it is patient enough for a busy machine. */
+export function open(t: TestContext, url: string, timeoutMs = 20_000): Engine {
+  const engine = openEngine(url, timeoutMs);
+  t.after(() => engine.close());
+  return engine;
+}
+
+export async function until(condition: () => boolean | Promise<boolean>): Promise<void> {
+  const limitMs = performance.now() + 30_000;
+  while (!(await condition())) {
+    assert.ok(performance.now() < limitMs, `waited in vain for ${condition}`);
+    await sleep(10);
+  }
+}

@@ -1,0 +1,83 @@
+/**
+ * What the engine log needs from an external engine, such as etcd or PostgreSQL: one small record that says who may
+ * write, the entries, and a few records of the members. The engine keeps all of it on a majority of its own machines.
+ *
+ * Only one operation decides anything: `write` replaces the record if it is still the one that the writer knew, and adds
+ * entries in the same step. So a leader that was replaced can write nothing, however late its request arrives.
+ */
+
+import type { LogIndex, ReplicaId, Term } from "../../../lib/units.ts";
+import type { EntryId } from "../../log/port.ts";
+
+/** The record. Every write replaces it. */
+export interface LogRecord {
+  /** The id of the market. Leaders of older versions do not write it. */
+  readonly cluster?: string;
+  /** Counts the writes: 1 for the first. */
+  readonly sequence: number;
+  readonly term: Term;
+  /** `undefined`: the leader has resigned. */
+  readonly leader: ReplicaId | undefined;
+  /** The leader's incarnation, so that a restarted replica does not take its predecessor's record for its own. */
+  readonly incarnation: number;
+  /** The newest entry. */
+  readonly last: LogIndex;
+  /** Members may deliver entries up to here: no lease can still be affected. */
+  readonly released: LogIndex;
+  /** The leader that resigned has seen all of its leases end, so its successor need not wait for them. */
+  readonly leasesEnded: boolean;
+  /** The entries up to here were removed. */
+  readonly base: EntryId;
+  /** The size of all payloads since the log began, those that were removed included. */
+  readonly bytes: number;
+  /** `bytes` when the entry at `base` was the last one. */
+  readonly baseBytes: number;
+}
+
+/** Entries that one write added. */
+export interface Chunk {
+  /** The index of its first entry. */
+  readonly first: LogIndex;
+  readonly term: Term;
+  readonly payloads: readonly Uint8Array[];
+  /** `bytes` of the record before this chunk. */
+  readonly bytesBefore: number;
+}
+
+export function lastIndexOf({ first, payloads }: Chunk): number {
+  return first + payloads.length - 1;
+}
+
+/** All methods reject if the engine cannot be reached, or refuses. Only `write` may have had an effect then. */
+export interface Engine {
+  /** Linearizable: sees every write that was acknowledged before the call. `undefined`: there was none. */
+  read(): Promise<LogRecord | undefined>;
+  /**
+   * Replaces the record and adds the chunk if the stored record's `sequence` is one less than this one's. Resolves to
+   * false if it is not. After a rejection the write may still happen, until another write has that sequence.
+   */
+  write(record: LogRecord, chunk: Chunk | undefined): Promise<boolean>;
+  /**
+   * The chunks that contain the entries after `after`, in their order: about `maxBytes`, but at least one if there is
+   * any. Not linearizable.
+   */
+  chunks(after: LogIndex, maxBytes: number): Promise<readonly Chunk[]>;
+  /**
+   * Removes the chunks whose entries are all at or before `through`, and lets the engine reuse the space of everything
+   * that was removed or replaced. Called regularly.
+   */
+  removeChunks(through: LogIndex): Promise<void>;
+  /**
+   * Calls the listener soon after most writes, perhaps with records that are older than the last one. There may be gaps,
+   * so the log also polls. After a failure it calls `onError`, and goes on by itself. Returns a function that ends it.
+   */
+  watch(listener: (record: LogRecord) => void, onError?: (error: unknown) => void): () => void;
+  /** Stores a text beside the log. The last write wins. */
+  putRecord(key: string, value: string): Promise<void>;
+  /** The same, but only if there is none with this key. Resolves to whether it was stored. */
+  addRecord(key: string, value: string): Promise<boolean>;
+  removeRecord(key: string): Promise<void>;
+  /** All such texts whose key begins with `prefix`. */
+  records(prefix: string): Promise<ReadonlyMap<string, string>>;
+  close(): Promise<void>;
+}

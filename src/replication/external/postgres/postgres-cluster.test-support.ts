@@ -1,0 +1,204 @@
+/** Real PostgreSQL servers on loopback: a primary and its synchronous standbys, in a directory of their own. */
+import { type ChildProcess, spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
+import { chownSync } from "node:fs";
+import { appendFile, mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { Client } from "pg";
+import { choosePort } from "../../../lib/net/choose-port.test-support.ts";
+import { findPostgresPrograms, userForPostgres } from "./postgres-programs.test-support.ts";
+import type { PostgresOptions } from "./postgres-session.ts";
+
+const programs = findPostgresPrograms();
+export const hasPostgres = programs !== undefined;
+export const skipWithoutPostgres = !hasPostgres && "PostgreSQL is not installed";
+
+const host = "127.0.0.1";
+const user = { name: "shop", password: "p@ss:word" };
+const database = "postgres";
+const readyWithinMs = 60_000;
+
+const settings = `
+listen_addresses = '${host}'
+max_connections = 200
+shared_buffers = 16MB
+autovacuum = off
+`;
+/** Tests kill processes and not the machine, so nothing has to reach the disk. */
+const withoutSync = "fsync = off\n";
+
+export interface PostgresServer {
+  readonly name: string;
+  readonly port: number;
+  readonly directory: string;
+  process: ChildProcess | undefined;
+}
+
+export class PostgresCluster {
+  readonly #directory: string;
+  readonly #runAs = userForPostgres();
+  readonly #servers: PostgresServer[] = [];
+
+  private constructor(directory: string) {
+    this.#directory = directory;
+  }
+
+  /** Starts servers with these names. The first one is the primary, and each write waits for one of the others. */
+  static start(...names: readonly string[]): Promise<PostgresCluster> {
+    return PostgresCluster.#start(names, settings + withoutSync);
+  }
+
+  /** The same with writes that reach the disk, for benchmarks. */
+  static startDurable(...names: readonly string[]): Promise<PostgresCluster> {
+    return PostgresCluster.#start(names, settings);
+  }
+
+  static async #start(names: readonly string[], configuration: string): Promise<PostgresCluster> {
+    const cluster = new PostgresCluster(await mkdtemp(join(tmpdir(), "bazaar-postgres-")));
+    try {
+      await cluster.#create(names, configuration);
+      return cluster;
+    } catch (error) {
+      await cluster.close();
+      throw error;
+    }
+  }
+
+  /** For a log on these servers. */
+  optionsFor(
+    servers: readonly PostgresServer[] = this.#servers,
+    changes: Partial<PostgresOptions> = {},
+  ): PostgresOptions {
+    const endpoints = servers.map(({ port }) => ({ host, port }));
+    return { endpoints, database, user, timeoutMs: 1_000, replicatedExternally: false, ...changes };
+  }
+
+  /** The address for `up --log` of a market that is called `name` there. */
+  url(name: string): string {
+    const hosts = this.#servers.map(({ port }) => `${host}:${port}`).join(",");
+    return `postgres://${user.name}:${encodeURIComponent(user.password)}@${hosts}/${database}?name=${name}`;
+  }
+
+  server(name: string): PostgresServer {
+    const found = this.#servers.find((server) => server.name === name);
+    if (found === undefined) throw new Error(`there is no server ${name}`);
+    return found;
+  }
+
+  /** As in a crash: PostgreSQL writes nothing more, and its processes end at once. */
+  async kill(server: PostgresServer): Promise<void> {
+    const { process: child } = server;
+    server.process = undefined;
+    if (child === undefined || child.exitCode !== null) return;
+    const exited = once(child, "exit");
+    child.kill("SIGQUIT");
+    await exited;
+  }
+
+  /** Start it again after `kill`, in the role that it had. */
+  restart(server: PostgresServer): void {
+    this.#run(server);
+  }
+
+  /** Makes one of the standbys the primary of the others. All confirmed writes are on the one that received most. */
+  async promote(...standbys: readonly PostgresServer[]): Promise<void> {
+    const received = await Promise.all(
+      standbys.map(async (server) => {
+        const [row] = await this.query(server, "SELECT pg_last_wal_receive_lsn() - '0/0' AS bytes");
+        return Number(row?.bytes);
+      }),
+    );
+    const primary = standbys[received.indexOf(Math.max(...received))] as PostgresServer;
+    for (const server of standbys) {
+      if (server === primary) continue;
+      await this.kill(server);
+      await this.#follow(server, primary);
+      this.#run(server);
+    }
+    await this.query(primary, "SELECT pg_promote()");
+  }
+
+  /** Runs a statement as an operator. */
+  async query(
+    { port }: PostgresServer,
+    text: string,
+    values: readonly unknown[] = [],
+  ): Promise<readonly Readonly<Record<string, unknown>>[]> {
+    const limitMs = performance.now() + readyWithinMs;
+    for (;;) {
+      const client = new Client({ host, port, database, user: user.name, password: user.password });
+      client.on("error", () => {});
+      try {
+        await client.connect();
+      } catch (error) {
+        if (performance.now() > limitMs) throw error;
+        await sleep(50);
+        continue;
+      }
+      try {
+        return (await client.query(text, [...values])).rows;
+      } finally {
+        await client.end();
+      }
+    }
+  }
+
+  async close(): Promise<void> {
+    for (const server of this.#servers) await this.kill(server);
+    await rm(this.#directory, { recursive: true, force: true });
+  }
+
+  async #create(names: readonly string[], configuration: string): Promise<void> {
+    if (this.#runAs !== undefined) chownSync(this.#directory, this.#runAs.uid, this.#runAs.gid);
+    const passwordFile = join(this.#directory, "password");
+    await writeFile(passwordFile, user.password);
+    for (const name of names) {
+      const directory = join(this.#directory, name);
+      this.#servers.push({ name, port: await choosePort(), directory, process: undefined });
+    }
+    const [primary, ...standbys] = this.#servers as [PostgresServer, ...PostgresServer[]];
+    const { directory } = primary;
+    this.#execute(join(programs ?? "", "initdb"), [
+      ...["-D", directory, "-U", user.name, `--pwfile=${passwordFile}`, "-A", "scram-sha-256"],
+      ...["--locale=C", "--encoding=UTF8", "--no-sync"],
+    ]);
+    const replicated = `synchronous_standby_names = 'ANY 1 (${names.map((name) => `"${name}"`).join(", ")})'\n`;
+    await appendFile(
+      join(directory, "postgresql.conf"),
+      standbys.length > 0 ? configuration + replicated : configuration,
+    );
+    // A copy of a server that has never run can follow it.
+    for (const standby of standbys) {
+      this.#execute("cp", ["-R", directory, standby.directory]);
+      await writeFile(join(standby.directory, "standby.signal"), "");
+      await this.#follow(standby, primary);
+    }
+    for (const server of this.#servers) this.#run(server);
+    await this.query(primary, "SELECT");
+  }
+
+  async #follow(standby: PostgresServer, { port }: PostgresServer): Promise<void> {
+    const source = `host=${host} port=${port} user=${user.name} password=${user.password} application_name=${standby.name}`;
+    await appendFile(join(standby.directory, "postgresql.conf"), `primary_conninfo = '${source}'\n`);
+  }
+
+  #run(server: PostgresServer): void {
+    const words = ["-D", server.directory, "-p", `${server.port}`, "-k", this.#directory];
+    server.process = spawn(join(programs ?? "", "postgres"), words, {
+      ...this.#runAs,
+      cwd: this.#directory,
+      stdio: "ignore",
+    });
+  }
+
+  #execute(command: string, words: readonly string[]): void {
+    const { status, error, stderr } = spawnSync(command, words, {
+      ...this.#runAs,
+      cwd: this.#directory,
+      encoding: "utf8",
+    });
+    if (status !== 0) throw new Error(`${command} failed: ${error?.message ?? stderr}`);
+  }
+}

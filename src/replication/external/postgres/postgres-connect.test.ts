@@ -1,0 +1,112 @@
+/** What the options of an address mean for a connection to a real server, and how a refusal reads. */
+import assert from "node:assert/strict";
+import { chownSync, copyFileSync, statSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { makeCertificate, skipWithoutOpenssl } from "../../../lib/certificate.test-support.ts";
+import { choosePort } from "../../../lib/net/choose-port.test-support.ts";
+import { open, until } from "../port/driver.test-support.ts";
+import { PostgresCluster, skipWithoutPostgres } from "./postgres-cluster.test-support.ts";
+
+/** The users are named after how they log in. */
+const access = `
+host      all shop      127.0.0.1/32 scram-sha-256
+host      all scram     127.0.0.1/32 scram-sha-256
+hostssl   all encrypted 127.0.0.1/32 trust
+hostnossl all plain     127.0.0.1/32 trust
+host      all cleartext 127.0.0.1/32 password
+hostssl   all certified 127.0.0.1/32 cert
+`;
+
+test("a connection to PostgreSQL", { skip: skipWithoutPostgres || skipWithoutOpenssl }, async (t) => {
+  const cluster = await PostgresCluster.start("single");
+  t.after(() => cluster.close());
+  const server = cluster.server("single");
+  await cluster.query(
+    server,
+    ["scram", "encrypted", "plain", "cleartext", "certified"]
+      .map((user) => `CREATE ROLE ${user} LOGIN SUPERUSER PASSWORD 'secret';`)
+      .join(""),
+  );
+
+  let connections = 0;
+  /** `login`: all that precedes the port. */
+  const check = (login: string, query: string, expected: "tls" | "plain" | RegExp, database = "postgres") =>
+    t.test(`as ${login} with "${query.replace(/=\/[^&]*/g, "=FILE")}": ${expected}`, async (t) => {
+      const name = `connection-${++connections}`;
+      const options = `replication=external&application_name=${name}&${query}`;
+      const read = open(t, `postgres://${login}:${server.port}/${database}?${options}`).read();
+      if (expected instanceof RegExp) {
+        await assert.rejects(read, expected);
+        await assert.rejects(read, ({ message }: Error) => !message.includes("secret"));
+        return;
+      }
+      await read;
+      const found =
+        "SELECT ssl FROM pg_stat_ssl JOIN pg_stat_activity USING (pid) WHERE application_name = $1";
+      assert.deepEqual(await cluster.query(server, found, [name]), [{ ssl: expected === "tls" }]);
+    });
+  const [byAddress, byName] = ["scram:secret@127.0.0.1", "scram:secret@localhost"];
+
+  // The server has no TLS yet.
+  for (const query of ["tls=true", "tls=require", "sslmode=require"])
+    await check(byAddress, query, /does not support SSL connections; set ssl = on/);
+  await check(byAddress, "sslmode=prefer&channel_binding=prefer", "plain");
+  await check("scram:wrong-secret@127.0.0.1", "", /password authentication failed.*BAZAAR_LOG_PASSWORD/);
+  await check(
+    "scram:wrong-secret@127.0.0.1",
+    "sslmode=prefer",
+    /without TLS, .*password authentication failed/,
+  );
+  await check(byAddress, "", /"missing" does not exist; create the database/, "missing");
+  await check(byAddress, "options=-c%20role%3Dpg_monitor&name=new", /permission denied .*create a schema/);
+
+  const [own, client] = [makeCertificate(t), makeCertificate(t, "certified")];
+  const { uid, gid } = statSync(server.directory);
+  for (const [name, path] of Object.entries({
+    "server.crt": own.cert,
+    "server.key": own.key,
+    "root.crt": client.cert,
+  })) {
+    copyFileSync(path, join(server.directory, name));
+    chownSync(join(server.directory, name), uid, gid);
+  }
+  writeFileSync(join(server.directory, "pg_hba.conf"), access);
+  for (const text of [
+    "ALTER SYSTEM SET ssl_ca_file = 'root.crt'",
+    "ALTER SYSTEM SET ssl = on",
+    "SELECT pg_reload_conf()",
+  ])
+    await cluster.query(server, text);
+  await until(async () => (await cluster.query(server, "SHOW ssl"))[0]?.ssl === "on");
+
+  const untrusted = /self-signed certificate; .*ca=FILE/;
+  await check(byAddress, "tls=false", "plain");
+  await check(byAddress, "sslmode=disable", "plain");
+  await check(byAddress, "sslmode=allow", "plain");
+  await check("encrypted@127.0.0.1", "sslmode=allow", "tls");
+  await check("encrypted@127.0.0.1", "", /no pg_hba.conf entry.*add sslmode=/);
+  await check(byAddress, "sslmode=prefer", "tls");
+  await check("plain@127.0.0.1", "sslmode=prefer", "plain");
+  await check(byAddress, "sslmode=require&connect_timeout=10", "tls");
+  await check(byAddress, `sslmode=require&sslrootcert=${client.cert}`, untrusted);
+  await check(byAddress, `sslmode=verify-ca&sslrootcert=${own.cert}`, "tls");
+  await check(byAddress, `sslmode=verify-full&sslrootcert=${own.cert}`, /does not match.*by a name/);
+  await check(byName, `sslmode=verify-full&sslrootcert=${own.cert}`, "tls");
+  for (const query of ["sslmode=verify-full", "sslrootcert=system", "tls=require"])
+    await check(byName, query, untrusted);
+  await check(byName, `tls=true&ca=${own.cert}`, "tls");
+  await check("certified@localhost", `sslmode=require&sslcert=${client.cert}&sslkey=${client.key}`, "tls");
+  const bound = "sslmode=require&channel_binding=require";
+  await check(byAddress, bound, "tls");
+  for (const user of ["encrypted", "cleartext"])
+    await check(`${user}:secret@127.0.0.1`, bound, /offers no channel binding/);
+});
+
+test("a watch reports each failure, and goes on", async (t) => {
+  const errors: unknown[] = [];
+  const hosts = `127.0.0.1:${await choosePort()},127.0.0.1:${await choosePort()}`;
+  open(t, `postgres://shop@${hosts}`).watch(assert.ifError, (error) => errors.push(error));
+  await until(() => errors.length >= 2);
+  assert.match(String(errors[0]), /PostgreSQL at .* ECONNREFUSED/);
+});

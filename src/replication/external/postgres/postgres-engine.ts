@@ -1,0 +1,193 @@
+/**
+ * The engine log on PostgreSQL with synchronous replication.
+ *
+ * What a plain SELECT returns can be lost in a failover: a deposed primary still answers, and a primary shows what its
+ * standbys do not have yet if it restarted, or if somebody cancelled a commit's wait for them. Read-only transactions
+ * wait for no standby. So whatever the log relies on is read together with a small write. Its commit is behind everything
+ * that the statement saw, hence the standbys have that too when they confirm it, and a deposed primary's standbys never
+ * do.
+ */
+import type { LogIndex } from "../../../lib/units.ts";
+import { decodeChunk, decodeRecord, encodeChunk, encodeRecord } from "../port/chunk-codec.ts";
+import { type Chunk, type Engine, type LogRecord, lastIndexOf } from "../port/engine.ts";
+import { engineLimits, engineTimes } from "../port/engine-times.ts";
+import { PostgresClient } from "./postgres-client.ts";
+import { durably, type PostgresOptions, type PostgresSession, standbys } from "./postgres-session.ts";
+import { createTables, type PostgresTables, tablesIn } from "./postgres-tables.ts";
+
+/** LISTEN would need no polling, but fails behind poolers, and NOTIFY serializes commits. */
+const pollMs = 25;
+
+/** A transaction without a write does not wait for standbys. A message in the WAL is the smallest write: no row, no lock. */
+const confirmed = `${durably}, pg_catalog.pg_logical_emit_message(true, 'bazaar', '')`;
+
+export class PostgresEngine implements Engine {
+  readonly #client: PostgresClient;
+  readonly #schema: string;
+  readonly #tables: PostgresTables;
+  readonly #replicatedExternally: boolean;
+  #hasTables = false;
+  /** The sequence of the newest record that this member has read or written. */
+  #seen = 0;
+  #closed = false;
+
+  /** `schema`: contains the tables of this market. */
+  constructor(options: PostgresOptions, schema: string) {
+    this.#client = new PostgresClient(options);
+    this.#schema = schema;
+    this.#tables = tablesIn(schema);
+    this.#replicatedExternally = options.replicatedExternally;
+  }
+
+  async read(): Promise<LogRecord | undefined> {
+    const [found] = await this.#run<{ readonly record: string | null }>(
+      `SELECT record, ${standbys} FROM ${confirmed} LEFT JOIN ${this.#tables.state} ON true`,
+    );
+    if (typeof found?.record !== "string") return undefined;
+    const record = decodeRecord(found.record);
+    this.#seen = Math.max(this.#seen, record.sequence);
+    return record;
+  }
+
+  async write(record: LogRecord, chunk: Chunk | undefined): Promise<boolean> {
+    const { state, chunks } = this.#tables;
+    // A concurrent write of the same sequence waits for this row, and then finds the sequence changed.
+    const [answer] = await this.#run<{ readonly done: boolean }>(
+      `WITH replaced AS (
+        UPDATE ${state} SET sequence = $1::bigint, record = $2 WHERE sequence = $1::bigint - 1 RETURNING sequence
+      ), added AS (
+        INSERT INTO ${chunks} (last, data) SELECT $3::bigint, $4::bytea FROM replaced WHERE $3::bigint IS NOT NULL
+      )
+      SELECT EXISTS (SELECT FROM replaced) AS done, ${standbys} FROM ${durably}`,
+      [
+        record.sequence,
+        encodeRecord(record),
+        chunk === undefined ? null : lastIndexOf(chunk),
+        chunk === undefined ? null : Buffer.from(encodeChunk(chunk)),
+      ],
+    );
+    if (!answer?.done) return false;
+    this.#seen = Math.max(this.#seen, record.sequence);
+    return true;
+  }
+
+  /** Also confirmed: a deposed primary can have other entries at these indexes. */
+  async chunks(after: LogIndex, maxBytes: number): Promise<readonly Chunk[]> {
+    const found = await this.#run<{ readonly data: Buffer | null }>(
+      `SELECT data, ${standbys} FROM ${confirmed} LEFT JOIN (
+        SELECT last, data, sum(length(data)) OVER (ORDER BY last) - length(data) AS bytes_before
+        FROM (SELECT last, data FROM ${this.#tables.chunks} WHERE last > $1 ORDER BY last LIMIT $2) AS next
+      ) AS found ON bytes_before < $3 ORDER BY last`,
+      [after, engineLimits.chunkEntries, maxBytes],
+    );
+    return found.flatMap(({ data }) => (data === null ? [] : [decodeChunk(data)]));
+  }
+
+  /** Autovacuum lets PostgreSQL reuse the space. */
+  async removeChunks(through: LogIndex): Promise<void> {
+    await this.#run(
+      `WITH removed AS (DELETE FROM ${this.#tables.chunks} WHERE last <= $1) SELECT ${standbys} FROM ${durably}`,
+      [through],
+    );
+  }
+
+  watch(listener: (record: LogRecord) => void, onError: (error: unknown) => void = () => {}): () => void {
+    let timer: NodeJS.Timeout | undefined;
+    let hasEnded = false;
+    const poll = async (): Promise<void> => {
+      let pauseMs = pollMs;
+      try {
+        const record = (await this.#hasNews()) ? await this.read() : undefined;
+        if (record !== undefined && !hasEnded) listener(record);
+      } catch (error) {
+        pauseMs = engineTimes.pollMs;
+        if (!hasEnded && !this.#closed) onError(error);
+      }
+      if (!hasEnded && !this.#closed) timer = setTimeout(() => void poll(), pauseMs);
+    };
+    void poll();
+    return () => {
+      hasEnded = true;
+      clearTimeout(timer);
+    };
+  }
+
+  async putRecord(key: string, value: string): Promise<void> {
+    await this.#run(
+      `WITH put AS (
+        INSERT INTO ${this.#tables.texts} (key, value) VALUES ($1, $2)
+        ON CONFLICT (key) DO UPDATE SET value = excluded.value
+      ) SELECT ${standbys} FROM ${durably}`,
+      [key, value],
+    );
+  }
+
+  /** Also confirmed if there was a text already, which a deposed primary may have alone. */
+  async addRecord(key: string, value: string): Promise<boolean> {
+    const [answer] = await this.#run<{ readonly done: boolean }>(
+      `WITH added AS (
+        INSERT INTO ${this.#tables.texts} (key, value) VALUES ($1, $2) ON CONFLICT DO NOTHING RETURNING key
+      ) SELECT EXISTS (SELECT FROM added) AS done, ${standbys} FROM ${confirmed}`,
+      [key, value],
+    );
+    return answer?.done === true;
+  }
+
+  async removeRecord(key: string): Promise<void> {
+    await this.#run(
+      `WITH removed AS (DELETE FROM ${this.#tables.texts} WHERE key = $1) SELECT ${standbys} FROM ${durably}`,
+      [key],
+    );
+  }
+
+  async records(prefix: string): Promise<ReadonlyMap<string, string>> {
+    const found = await this.#run<{ readonly key: string | null; readonly value: string }>(
+      `SELECT key, value, ${standbys} FROM ${confirmed} LEFT JOIN ${this.#tables.texts} ON starts_with(key, $1)`,
+      [prefix],
+    );
+    return new Map(found.flatMap(({ key, value }) => (key === null ? [] : [[key, value]])));
+  }
+
+  close(): Promise<void> {
+    this.#closed = true;
+    this.#client.close();
+    return Promise.resolve();
+  }
+
+  /** Whether it is worth reading the record. A plain SELECT is enough to ask, and costs the standbys nothing. */
+  async #hasNews(): Promise<boolean> {
+    const text = `SELECT sequence > $1 AS news FROM ${this.#tables.state}`;
+    const [answer] = await this.#use((session) =>
+      session.run<{ readonly news: boolean }>(text, [this.#seen]),
+    );
+    return answer?.news === true;
+  }
+
+  /**
+   * Runs a statement whose commit a standby must confirm. It returns at least one row, with the column `standbys`. The list
+   * is read again after the commit, because clearing it ends every wait for a standby without a warning.
+   */
+  #run<Row>(text: string, values: readonly unknown[] = []): Promise<readonly Row[]> {
+    return this.#use(async (session) => {
+      const rows = await session.run<Row>(text, values);
+      if (this.#replicatedExternally) return rows;
+      session.requireStandbys(rows[0]);
+      session.requireStandbys((await session.run(`SELECT ${standbys}`))[0]);
+      return rows;
+    });
+  }
+
+  async #use<T>(act: (session: PostgresSession) => Promise<T>): Promise<T> {
+    try {
+      return await this.#client.use(async (session) => {
+        if (!this.#hasTables) await createTables(session, this.#schema);
+        this.#hasTables = true;
+        return await act(session);
+      });
+    } catch (error) {
+      // A failover can lose tables that were never confirmed.
+      this.#hasTables = false;
+      throw error;
+    }
+  }
+}

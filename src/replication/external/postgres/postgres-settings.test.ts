@@ -1,0 +1,100 @@
+/** The driver on a real server whose role has settings that work against it. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Client } from "pg";
+import { logIndex } from "../../../lib/units.ts";
+import { firstChunk, firstRecord, open, until } from "../port/driver.test-support.ts";
+import { PostgresCluster, skipWithoutPostgres as skip } from "./postgres-cluster.test-support.ts";
+
+const settings = [
+  "client_min_messages = error",
+  "synchronous_commit = off",
+  "default_transaction_isolation = serializable",
+  "bytea_output = escape",
+  "standard_conforming_strings = off",
+  "client_encoding = LATIN1",
+  "search_path = other, pg_catalog",
+];
+
+test("a role's settings", { skip }, async (t) => {
+  const cluster = await PostgresCluster.start("single");
+  t.after(() => cluster.close());
+  const server = cluster.server("single");
+  const sql = (text: string) => cluster.query(server, `SET synchronous_commit = local; ${text}`);
+  const count = async (text: string): Promise<number> => (await cluster.query(server, text)).length;
+  await sql(`
+    CREATE ROLE market LOGIN PASSWORD 'x'; GRANT CREATE ON DATABASE postgres TO market;
+    CREATE SCHEMA other; GRANT USAGE ON SCHEMA other TO market;
+    ${settings.map((setting) => `ALTER ROLE market SET ${setting};`).join("")}`);
+  const url = `postgres://market:x@127.0.0.1:${server.port}/postgres`;
+  const external = `${url}?replication=external`;
+
+  await t.test("do not change what is stored", async (t) => {
+    const engine = open(t, external);
+    assert.ok(await engine.write(firstRecord, firstChunk));
+    const [chunk] = await engine.chunks(logIndex(0), 1);
+    assert.deepEqual([...(chunk?.payloads[0] ?? [])], [...(firstChunk.payloads[0] ?? [])]);
+    await engine.putRecord("a\\", "é € \\'");
+    assert.deepEqual(await engine.records("a\\"), new Map([["a\\", "é € \\'"]]));
+  });
+
+  await t.test("do not turn a lost race into an error", async (t) => {
+    const rival = new Client({ connectionString: url });
+    await rival.connect();
+    t.after(() => rival.end());
+    await rival.query("BEGIN; UPDATE bazaar.state SET sequence = 2");
+    const write = open(t, external).write({ ...firstRecord, sequence: 2 }, undefined);
+    await until(async () => (await count("SELECT FROM pg_stat_activity WHERE wait_event_type = 'Lock'")) > 0);
+    await rival.query("COMMIT");
+    assert.equal(await write, false);
+  });
+
+  await t.test("may end idle sessions", async (t) => {
+    const engine = open(t, `${external}&application_name=idle&options=-c%20idle_session_timeout%3D500`);
+    await engine.read();
+    await until(
+      async () => (await count("SELECT FROM pg_stat_activity WHERE application_name = 'idle'")) === 0,
+    );
+    await assert.doesNotReject(engine.read());
+  });
+
+  const setStandbys = async (names: string): Promise<void> => {
+    await cluster.query(server, `ALTER SYSTEM SET synchronous_standby_names = '${names}'`);
+    await cluster.query(server, "SELECT pg_reload_conf()");
+    await until(
+      async () => (await count(`SELECT WHERE current_setting('synchronous_standby_names') = '${names}'`)) > 0,
+    );
+    // Commits wait only once the checkpointer has read the setting.
+    await cluster.query(server, "CHECKPOINT");
+  };
+  const waiting = "FROM pg_stat_activity WHERE wait_event = 'SyncRep'";
+  // This function hides PostgreSQL's own, so what the driver sets for the whole session is lost, as behind a pooler.
+  await sql("CREATE FUNCTION other.set_config(text, text, boolean) RETURNS text LANGUAGE sql AS 'SELECT $2'");
+  await setStandbys("nobody");
+
+  await t.test("do not hide that a wait for the standby was cancelled", async (t) => {
+    const engine = open(t, url);
+    for (const ask of [
+      () => engine.write({ ...firstRecord, sequence: 3 }, undefined),
+      () => engine.read(),
+      () => engine.chunks(logIndex(0), 1),
+      () => engine.removeChunks(logIndex(1)),
+      () => engine.putRecord("b", ""),
+      () => engine.addRecord("b", ""),
+      () => engine.records(""),
+      () => engine.removeRecord("b"),
+    ])
+      await Promise.all([
+        assert.rejects(ask(), /does not confirm a write: canceling wait for synchronous replication/),
+        until(async () => (await count(`SELECT pg_cancel_backend(pid) ${waiting}`)) > 0),
+      ]);
+  });
+
+  await t.test("do not hide that the wait ended because the list of standbys was cleared", async (t) => {
+    const write = open(t, url).write({ ...firstRecord, sequence: 4 }, undefined);
+    await Promise.all([
+      assert.rejects(write, /has no synchronous standby/),
+      until(async () => (await count(`SELECT ${waiting}`)) > 0).then(() => setStandbys("")),
+    ]);
+  });
+});

@@ -1,0 +1,149 @@
+/**
+ * The member's copy of the log's record, and writes whose outcome is certain. The reply to a write can be lost. Then the
+ * stored record tells whether the write happened, because nobody else can write a record of the same leader and
+ * sequence. If it did not happen yet, it is repeated unchanged: only one of the attempts can succeed.
+ */
+import { setTimeout as sleep } from "node:timers/promises";
+import { DurationHistogram } from "../../lib/duration-histogram.ts";
+import type { Chunk, Engine, LogRecord } from "./port/engine.ts";
+import { engineTimes } from "./port/engine-times.ts";
+
+function isSameWrite(a: LogRecord, b: LogRecord): boolean {
+  return (
+    a.sequence === b.sequence && a.term === b.term && a.leader === b.leader && a.incarnation === b.incarnation
+  );
+}
+
+export interface RecordEvents {
+  /** Somebody else wrote this record. */
+  news(record: LogRecord): void;
+  /** The engine has begun or ceased to answer. */
+  reachable(isReachable: boolean): void;
+  /** The engine has no record, or an older one than before. The writer is closed by then. */
+  wentBack(): void;
+}
+
+export class RecordWriter {
+  /** How long each successful write took, repetitions included. */
+  readonly durations = new DurationHistogram();
+  readonly #engine: Engine;
+  readonly #events: RecordEvents;
+  #newest: LogRecord;
+  /** When the newest record was first seen. */
+  #newsAt = performance.now();
+  /** The record that this member is writing. Others may report it before the reply to the write arrives. */
+  #pending: LogRecord | undefined;
+  #answeredAt = performance.now();
+  #isReachable = true;
+  #closed = false;
+
+  constructor(engine: Engine, newest: LogRecord, events: RecordEvents) {
+    this.#newest = newest;
+    this.#engine = engine;
+    this.#events = events;
+  }
+
+  /** The newest record that this member has seen. */
+  get newest(): LogRecord {
+    return this.#newest;
+  }
+
+  /** The size of the entries that the log still has, roughly. */
+  get keptBytes(): number {
+    return this.#newest.bytes - this.#newest.baseBytes;
+  }
+
+  /** For how long there was no newer record. */
+  get silentMs(): number {
+    return performance.now() - this.#newsAt;
+  }
+
+  /** Takes note of a record. Older ones are ignored: `watch` may repeat them. */
+  see(record: LogRecord): void {
+    if (record.sequence <= this.#newest.sequence || this.#closed) return;
+    if (this.#pending !== undefined && isSameWrite(record, this.#pending)) return;
+    this.#remember(record);
+    this.#events.news(record);
+  }
+
+  /** Reads the record. Resolves to whether the engine answered. */
+  async refresh(): Promise<boolean> {
+    const record = await this.#read();
+    if (record !== undefined) this.see(record);
+    return record !== undefined && !this.#closed;
+  }
+
+  /** `undefined`: the engine does not answer, or has gone back. */
+  async #read(): Promise<LogRecord | undefined> {
+    const before = this.#newest;
+    const record = await this.#engine.read().catch(() => null);
+    if (record === null || this.#closed) return undefined;
+    this.#answered();
+    if (record !== undefined && record.sequence >= before.sequence) return record;
+    this.close();
+    this.#events.wentBack();
+    return undefined;
+  }
+
+  /**
+   * Writes the record that follows the newest one, with the chunk. Resolves to whether that happened. Also resolves to
+   * false once `isPointless()` while the engine does not answer: then the outcome stays unknown.
+   */
+  async write(record: LogRecord, chunk: Chunk | undefined, isPointless: () => boolean): Promise<boolean> {
+    this.#pending = record;
+    const began = performance.now();
+    try {
+      const isWritten = await this.#writeUntilCertain(record, chunk, isPointless);
+      if (isWritten) this.durations.add(performance.now() - began);
+      return isWritten;
+    } finally {
+      this.#pending = undefined;
+    }
+  }
+
+  async #writeUntilCertain(
+    record: LogRecord,
+    chunk: Chunk | undefined,
+    isPointless: () => boolean,
+  ): Promise<boolean> {
+    while (!this.#closed) {
+      const written = await this.#engine.write(record, chunk).catch(() => undefined);
+      const stored = written === true ? record : await this.#read();
+      if (stored !== undefined && isSameWrite(stored, record)) {
+        this.#remember(record);
+        return true;
+      }
+      if (stored !== undefined && stored.sequence >= record.sequence) {
+        this.see(stored);
+        return false;
+      }
+      if (isPointless()) return false;
+      await sleep(engineTimes.retryMs);
+    }
+    return false;
+  }
+
+  close(): void {
+    this.#closed = true;
+  }
+
+  /** To be called regularly. */
+  reportSilence(): void {
+    if (!this.#isReachable || performance.now() - this.#answeredAt < engineTimes.lostMs) return;
+    this.#isReachable = false;
+    this.#events.reachable(false);
+  }
+
+  #answered(): void {
+    this.#answeredAt = performance.now();
+    if (this.#isReachable) return;
+    this.#isReachable = true;
+    this.#events.reachable(true);
+  }
+
+  #remember(record: LogRecord): void {
+    this.#answered();
+    this.#newest = record;
+    this.#newsAt = performance.now();
+  }
+}

@@ -1,0 +1,183 @@
+/**
+ * The part of the conformance suite that checks leases. Leases depend on real time, so these tests do too:
+ * they compare when an entry is delivered with the time until which holders could rely on their leases. A
+ * slow machine cannot make a test fail. If a lease expires early there, the test only proves less.
+ */
+import assert from "node:assert/strict";
+import { setTimeout } from "node:timers/promises";
+import { type LogIndex, logIndex } from "../../lib/units.ts";
+import { leaseTimes } from "../raft/lease-times.ts";
+import { bytes, take } from "./group.test-support.ts";
+import type { ReplicatedLog } from "./port.ts";
+import type { Rule, Trial } from "./trial.test-support.ts";
+
+let lastHolder = 0;
+
+/** A lease from the point of view of its holder. */
+class Holder {
+  readonly #log: ReplicatedLog;
+  readonly #number: number;
+  /** The holder may rely on the lease until then. */
+  until: number;
+
+  private constructor(log: ReplicatedLog, number: number, until: number) {
+    this.#log = log;
+    this.#number = number;
+    this.until = until;
+  }
+
+  /** Get a new lease as soon as the leader grants any. */
+  static fresh(group: Trial, leader: ReplicatedLog): Promise<Holder> {
+    return group.until(() => {
+      const number = ++lastHolder;
+      const askedAt = performance.now();
+      const remainingMs = leader.leases.grant(number, true);
+      return remainingMs === undefined ? undefined : new Holder(leader, number, askedAt + remainingMs);
+    });
+  }
+
+  /** Returns whether the lease is still live. */
+  renew(): boolean {
+    const askedAt = performance.now();
+    const remainingMs = this.#log.leases.grant(this.#number, false);
+    if (remainingMs !== undefined) this.until = Math.max(this.until, askedAt + remainingMs);
+    return remainingMs !== undefined;
+  }
+
+  /**
+   * Renew the lease as often as front-ends do, up to `times` times, until `given` settles or the lease has
+   * expired.
+   */
+  async keep(given: Promise<unknown>, times: number): Promise<void> {
+    const over = given.then(() => true);
+    for (let i = 0; i < times && this.renew(); i++) {
+      if (await Promise.race([over, setTimeout(leaseTimes.renewEveryMs, false)])) return;
+    }
+  }
+
+  acknowledge(through: LogIndex): void {
+    this.#log.leases.acknowledge(this.#number, through);
+  }
+
+  end(): void {
+    this.#log.leases.end(this.#number);
+  }
+}
+
+/** When the member delivers its next entry after `after`. */
+async function givenAt(member: ReplicatedLog, after = logIndex(0)): Promise<number> {
+  await take(member, 1, after);
+  return performance.now();
+}
+
+function append(leader: ReplicatedLog, payload: string): LogIndex {
+  return leader.append(bytes(payload), leader.leadership.term, 1);
+}
+
+export function itKeepsLeases(keeps: (what: string, rule: Rule) => void): void {
+  keeps(
+    "delivers no entry before a live lease has acknowledged it, however often the lease is renewed",
+    async (group) => {
+      const leader = await group.leader();
+      const holder = await Holder.fresh(group, leader);
+      const index = append(leader, "a");
+      const given = group.members().map((member) => givenAt(member));
+      await holder.keep(Promise.race(given), 10);
+      const acknowledgedAt = performance.now();
+      holder.acknowledge(index);
+      for (const at of await Promise.all(given)) {
+        assert.ok(at >= Math.min(acknowledgedAt, holder.until), `given ${acknowledgedAt - at} ms too early`);
+      }
+    },
+  );
+
+  keeps(
+    "waits until an unacknowledged lease has expired, and does not renew it afterwards",
+    async (group) => {
+      const leader = await group.leader();
+      const holder = await Holder.fresh(group, leader);
+      append(leader, "a");
+      const given = group.members().map((member) => givenAt(member));
+      for (const at of await Promise.all(given)) {
+        assert.ok(at >= holder.until, `given ${holder.until - at} ms too early`);
+      }
+      assert.equal(holder.renew(), false);
+    },
+  );
+
+  keeps("does not apply an acknowledgement to later entries", async (group) => {
+    const leader = await group.leader();
+    const holder = await Holder.fresh(group, leader);
+    const first = append(leader, "a");
+    append(leader, "b");
+    const second = givenAt(leader, first);
+    holder.acknowledge(first);
+    assert.ok((await second) >= holder.until);
+  });
+
+  keeps("needs no acknowledgement from a fresh holder for earlier entries", async (group) => {
+    const leader = await group.leader();
+    const former = await Holder.fresh(group, leader);
+    const index = append(leader, "a");
+    const given = givenAt(leader);
+    const fresh = await Holder.fresh(group, leader);
+    former.acknowledge(index);
+    // Renew for as long as this takes: if the entry had to wait for the fresh holder, this would never end.
+    await fresh.keep(given, Number.POSITIVE_INFINITY);
+    await given;
+  });
+
+  keeps("does not wait for a released lease, and does not renew it", async (group) => {
+    const leader = await group.leader();
+    let isInTime = false;
+    // If the entry comes after the lease would have expired anyway, it proves nothing. On a busy machine that
+    // happens, so try again.
+    while (!isInTime) {
+      const holder = await Holder.fresh(group, leader);
+      const index = append(leader, "a");
+      holder.end();
+      assert.equal(holder.renew(), false);
+      isInTime = (await givenAt(leader, logIndex(index - 1))) < holder.until;
+    }
+  });
+
+  keeps(
+    "does not deliver the entry under a later leader either before the lease has expired",
+    async (group) => {
+      const leader = await group.leader();
+      const holder = await Holder.fresh(group, leader);
+      append(leader, "a");
+      await group.crash(leader);
+      const next = await group.leader();
+      append(next, "b");
+      for (const at of await Promise.all(group.members().map((member) => givenAt(member)))) {
+        assert.ok(at >= holder.until, `given ${holder.until - at} ms too early`);
+      }
+    },
+  );
+
+  keeps(
+    "answers a later leader's barrier with an index that covers all remaining entries of earlier terms",
+    async (group) => {
+      const leader = await group.leader();
+      await Holder.fresh(group, leader);
+      append(leader, "a");
+      await group.crash(leader);
+      const next = await group.leader();
+      const { term } = next.leadership;
+      const covered = await next.barrier();
+      append(next, "b");
+      for await (const batch of next.committed(covered)) {
+        assert.ok(batch.every((entry) => entry.term >= term));
+        if (batch.some((entry) => entry.payload.length > 0)) break;
+      }
+    },
+  );
+
+  keeps("grants leases only on the leader", async (group) => {
+    await group.leader();
+    for (const { leadership, leases } of group.members()) {
+      if (!leadership.leading) assert.equal(leases.grant(++lastHolder, true), undefined);
+    }
+  });
+}

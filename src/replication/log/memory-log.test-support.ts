@@ -1,0 +1,266 @@
+/**
+ * The log port within one process: for tests of its users, and as its simplest implementation. All members
+ * share one array, so an entry is on a majority as soon as it is appended, and "durable" means that the group
+ * object still exists. Entries wait only for leases, and nothing is ever compacted.
+ */
+import { assert } from "../../lib/assert.ts";
+import { OperatingFailure } from "../../lib/failure.ts";
+import { type LogIndex, logIndex, type ReplicaId, type Term, term } from "../../lib/units.ts";
+import { leaseTimes } from "../raft/lease-times.ts";
+import type { CommittedEntry, Leadership, Leases, ReplicatedLog } from "./port.ts";
+
+interface Stored {
+  readonly term: Term;
+  readonly payload: Uint8Array;
+  readonly by: MemoryLog;
+  /** Removed once it was returned to a reader. */
+  token: number | undefined;
+}
+
+interface Lease {
+  /** The member that granted it. Holder numbers are unique only for each member. */
+  readonly by: MemoryLog;
+  readonly holder: number;
+  /** When the lease has certainly expired. This is later than its holder believes. */
+  expiresAt: number;
+  acknowledged: number;
+}
+
+const committedBatch = 1_000;
+
+/** The state that the members of a group share. */
+export class MemoryLogGroup {
+  readonly #now: () => number;
+  readonly #entries: Stored[] = [];
+  readonly #members = new Set<MemoryLog>();
+  /** Includes leases of former leaders, which hold back commits too. */
+  readonly #leases = new Set<Lease>();
+  #commit = 0;
+  #settling: NodeJS.Timeout | undefined;
+  #term: Term = term(0);
+  #leader: ReplicaId | undefined;
+  /** The number of entries when the term began. */
+  #termStart = 0;
+
+  /** `now`: a monotonic clock in milliseconds. */
+  constructor(now: () => number = () => performance.now()) {
+    this.#now = now;
+  }
+
+  /** The number of committed entries, which readers may be given. */
+  get commit(): number {
+    return this.#commit;
+  }
+
+  /** Whether all entries of earlier terms are committed. */
+  get termStarted(): boolean {
+    return this.#commit >= this.#termStart;
+  }
+
+  /** A member starts. It remembers nothing but the log. */
+  join(id: ReplicaId): MemoryLog {
+    const member = new MemoryLog(id, this);
+    this.#members.add(member);
+    this.updateCommit();
+    return member;
+  }
+
+  leave(member: MemoryLog): void {
+    this.#members.delete(member);
+    if (this.#leader === member.id) this.elect(undefined);
+    this.updateCommit();
+  }
+
+  /** Begin a new term with this leader, or without one. */
+  elect(leader: ReplicaId | undefined): void {
+    this.#term = term(this.#term + 1);
+    this.#leader = leader;
+    this.#termStart = this.#entries.length;
+    for (const member of this.#members) member.announce();
+  }
+
+  leadershipOf(id: ReplicaId): Leadership {
+    return { term: this.#term, leader: this.#leader, leading: this.#leader === id };
+  }
+
+  add(payload: Uint8Array, by: MemoryLog, token: number): LogIndex {
+    this.#entries.push({ term: this.#term, payload, by, token });
+    this.updateCommit();
+    return logIndex(this.#entries.length);
+  }
+
+  /** Committed entries after the first `after`, at most one batch. */
+  read(after: number): readonly Stored[] {
+    return this.#entries.slice(after, Math.min(after + committedBatch, this.#commit));
+  }
+
+  grant(by: MemoryLog, holder: number, fresh: boolean): number | undefined {
+    if (!this.leadershipOf(by.id).leading || !this.termStarted) return undefined;
+    const now = this.#now();
+    let lease = this.leaseOf(by, holder);
+    if (fresh) {
+      assert(lease === undefined, () => `holder number ${holder} was used before`);
+      lease = { by, holder, expiresAt: now, acknowledged: this.#entries.length };
+      this.#leases.add(lease);
+    } else if (lease === undefined || lease.expiresAt <= now) return undefined;
+    // All members are in this process, so leadership needs no confirmation from a majority.
+    lease.expiresAt = now + leaseTimes.leaseMs * leaseTimes.driftMargin;
+    return leaseTimes.leaseMs;
+  }
+
+  leaseOf(by: MemoryLog, holder: number): Lease | undefined {
+    for (const lease of this.#leases) if (lease.by === by && lease.holder === holder) return lease;
+    return undefined;
+  }
+
+  end(lease: Lease): void {
+    this.#leases.delete(lease);
+    this.updateCommit();
+  }
+
+  /** Commit everything that no live lease holds back, and check again when the next lease expires. */
+  updateCommit(): void {
+    clearTimeout(this.#settling);
+    const now = this.#now();
+    let through = this.#entries.length;
+    let nextOver = Number.POSITIVE_INFINITY;
+    for (const lease of this.#leases) {
+      if (lease.expiresAt <= now) this.#leases.delete(lease);
+      else {
+        through = Math.min(through, lease.acknowledged);
+        nextOver = Math.min(nextOver, lease.expiresAt);
+      }
+    }
+    if (through > this.#commit) {
+      this.#commit = through;
+      for (const member of this.#members) member.wake();
+    }
+    if (this.#commit === this.#entries.length || this.#members.size === 0) return;
+    this.#settling = setTimeout(() => this.updateCommit(), nextOver - now);
+  }
+}
+
+export class MemoryLog implements ReplicatedLog {
+  readonly id: ReplicaId;
+  readonly leases: Leases;
+  /** Nothing is ever compacted, so no member needs a snapshot. */
+  readonly behind = undefined;
+  readonly #group: MemoryLogGroup;
+  #listener: (leadership: Leadership) => void = () => {};
+  #more: PromiseWithResolvers<void> = Promise.withResolvers();
+  #closed = false;
+  #reading = false;
+
+  constructor(id: ReplicaId, group: MemoryLogGroup) {
+    this.id = id;
+    this.#group = group;
+    this.leases = {
+      grant: (holder, fresh) => (this.#closed ? undefined : group.grant(this, holder, fresh)),
+      acknowledge: (holder, through) => {
+        const lease = group.leaseOf(this, holder);
+        if (lease === undefined || lease.acknowledged >= through) return;
+        lease.acknowledged = through;
+        group.updateCommit();
+      },
+      end: (holder) => {
+        const lease = group.leaseOf(this, holder);
+        if (lease !== undefined) group.end(lease);
+      },
+      // Leadership changes without notice here, so leases are never recalled.
+      onRecall: () => {},
+    };
+  }
+
+  get leadership(): Leadership {
+    return this.#group.leadershipOf(this.id);
+  }
+
+  get commitIndex(): LogIndex {
+    return logIndex(this.#group.commit);
+  }
+
+  onLeadership(listener: (leadership: Leadership) => void): void {
+    this.#listener = listener;
+  }
+
+  append(payload: Uint8Array, fence: Term, token: number): LogIndex {
+    assert(payload.length > 0, "a command must have a payload");
+    const { leading, term: current } = this.leadership;
+    if (this.#closed || !leading || current !== fence) throw notLeading();
+    return this.#group.add(payload, this, token);
+  }
+
+  async barrier(): Promise<LogIndex> {
+    const { term: asked } = this.leadership;
+    for (;;) {
+      const { leading, term: current } = this.leadership;
+      if (this.#closed || !leading || current !== asked) throw notLeading();
+      if (this.#group.termStarted) return this.commitIndex;
+      await this.#more.promise;
+    }
+  }
+
+  async *committed(after: LogIndex): AsyncGenerator<readonly CommittedEntry[], void, undefined> {
+    assert(!this.#reading, "a member has one reader at a time");
+    this.#reading = true;
+    try {
+      let next: number = after;
+      while (!this.#closed) {
+        const batch = this.#group.read(next);
+        if (batch.length === 0) {
+          await this.#more.promise;
+          continue;
+        }
+        const first = next + 1;
+        next += batch.length;
+        yield batch.map((stored, i) => ({
+          index: logIndex(first + i),
+          term: stored.term,
+          payload: stored.payload,
+          token: this.#takeToken(stored),
+        }));
+      }
+    } finally {
+      this.#reading = false;
+    }
+  }
+
+  #takeToken(stored: Stored): number | undefined {
+    if (stored.by !== this) return undefined;
+    const { token } = stored;
+    stored.token = undefined;
+    return token;
+  }
+
+  /** Nothing to do: `committed` can begin at any index. */
+  restore(): Promise<void> {
+    return Promise.resolve();
+  }
+
+  compact(): void {}
+
+  close(): Promise<void> {
+    if (!this.#closed) {
+      this.#closed = true;
+      this.#group.leave(this);
+      this.#more.resolve();
+    }
+    return Promise.resolve();
+  }
+
+  announce(): void {
+    this.#listener(this.leadership);
+    // Wake those who wait for a barrier of the old term, so that they are refused.
+    this.wake();
+  }
+
+  wake(): void {
+    const { resolve } = this.#more;
+    this.#more = Promise.withResolvers();
+    resolve();
+  }
+}
+
+function notLeading(): OperatingFailure {
+  return new OperatingFailure("not-leader", "This replica is not the leader.");
+}

@@ -1,0 +1,78 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { replicaId } from "../../lib/units.ts";
+import { bytes, type LogGroup, take } from "./group.test-support.ts";
+import { MemoryLogGroup } from "./memory-log.test-support.ts";
+import { type Trial, tryRule } from "./trial.test-support.ts";
+
+/** Groups with one member, which can be deposed. `closed` counts the closed groups. */
+class Groups {
+  readonly opened: MemoryLogGroup[] = [];
+  closed = 0;
+
+  readonly open = async (): Promise<LogGroup> => {
+    const group = new MemoryLogGroup();
+    this.opened.push(group);
+    const member = group.join(replicaId(1));
+    group.elect(member.id);
+    return {
+      members: () => [member],
+      leader: () => (member.leadership.leading ? member : undefined),
+      crash: async () => {
+        group.elect(undefined);
+        await member.close();
+      },
+      restart: async () => {},
+      close: async () => {
+        this.closed++;
+        await member.close();
+      },
+    };
+  };
+
+  depose(): void {
+    this.opened.at(-1)?.elect(undefined);
+  }
+}
+
+test("a trial whose leader is deposed ends, and the next one gets a new group", async ({ signal }) => {
+  const groups = new Groups();
+  const rule = async (trial: Trial): Promise<void> => {
+    const leader = await trial.leader();
+    if (groups.opened.length < 3) groups.depose();
+    else leader.append(bytes("a"), leader.leadership.term, 1);
+    await take(leader, 1);
+  };
+  await tryRule(groups.open, rule, signal);
+  assert.deepEqual([groups.opened.length, groups.closed], [3, 3]);
+});
+
+test("crashing the leader on purpose does not end the trial", async ({ signal }) => {
+  const groups = new Groups();
+  await tryRule(groups.open, async (trial) => trial.crash(await trial.leader()), signal);
+  assert.deepEqual([groups.opened.length, groups.closed], [1, 1]);
+});
+
+test("a broken rule fails at once, and its group is closed", async ({ signal }) => {
+  const groups = new Groups();
+  const rule = async (): Promise<void> => assert.fail("broken");
+  await assert.rejects(tryRule(groups.open, rule, signal), /broken/);
+  assert.deepEqual([groups.opened.length, groups.closed], [1, 1]);
+});
+
+test("a trial ends with its test, and so does everything that waits in it", async () => {
+  const groups = new Groups();
+  const outer = new AbortController();
+  const begun = Promise.withResolvers<void>();
+  const stopped = Promise.withResolvers<void>();
+  const rule = async (trial: Trial): Promise<void> => {
+    begun.resolve();
+    await trial.until(() => undefined).catch(() => stopped.resolve());
+  };
+  const tried = tryRule(groups.open, rule, outer.signal);
+  await begun.promise;
+  outer.abort();
+  await tried;
+  await stopped.promise;
+  assert.deepEqual([groups.opened.length, groups.closed], [1, 1]);
+});

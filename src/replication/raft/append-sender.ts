@@ -1,0 +1,131 @@
+/** The leader's side of AppendEntries (§5.3): which entries go to which follower, and when. */
+import { assert, present } from "../../lib/assert.ts";
+import { type LogIndex, logIndex, type ReplicaId } from "../../lib/units.ts";
+import { logLimits } from "./log-limits.ts";
+import type { Entry } from "./message.ts";
+import { type Progress, probeFrom, recordSent, windowHasRoom } from "./progress.ts";
+import { envelope, type LeaderState, type Raft, send } from "./raft.ts";
+import { raftTimes } from "./raft-times.ts";
+
+function leaderStateOf(raft: Raft): LeaderState {
+  return present(raft.leaderState, "the leader's state");
+}
+
+export function progressOf(raft: Raft, peer: ReplicaId): Progress {
+  return present(leaderStateOf(raft).progress.get(peer), "a member's progress");
+}
+
+function sendAppend(raft: Raft, to: ReplicaId, progress: Progress, entries: readonly Entry[]): void {
+  const prevIndex = logIndex(progress.next - 1);
+  const incarnation = raft.incarnations.get(to) ?? 0;
+  send(raft, {
+    ...envelope(raft, to),
+    kind: "append",
+    prevIndex,
+    prevTerm: present(raft.log.termAt(prevIndex), "the term of the entry before the append"),
+    entries,
+    commit: raft.commit,
+    base: raft.log.base.index,
+    round: leaderStateOf(raft).round,
+    caughtUpIncarnation: progress.match >= progress.catchUpIndex ? incarnation : 0,
+  });
+  const last = entries.at(-1);
+  if (last === undefined) return;
+  let bytes = 0;
+  for (const entry of entries) bytes += entry.payload.length;
+  recordSent(progress, last.index, bytes);
+}
+
+/**
+ * Send the entries that the follower lacks, as far as its in-flight window allows. Returns true if anything was sent.
+ */
+export function replicateTo(raft: Raft, to: ReplicaId): boolean {
+  const progress = progressOf(raft, to);
+  // Check this also while the disk is being read for the follower: the entries to be read may have been compacted.
+  if (progress.next <= raft.log.base.index) waitForSnapshot(raft, progress);
+  if (progress.diskSpace === "full" || progress.mode === "fetch" || progress.mode === "snapshot")
+    return false;
+  if (progress.mode === "probe" && progress.probeSent) return false;
+  let sent = false;
+  while (progress.next <= raft.log.lastIndex && windowHasRoom(progress)) {
+    const entries = raft.log.slice(progress.next, logLimits.appendBytes);
+    if (entries === undefined) {
+      progress.mode = "fetch";
+      progress.fetchFrom = progress.next;
+      raft.effects.push({ kind: "fetch", peer: to, from: progress.next });
+      return sent;
+    }
+    sendAppend(raft, to, progress, entries);
+    sent = true;
+    if (progress.mode === "probe") {
+      progress.probeSent = true;
+      return true;
+    }
+  }
+  return sent;
+}
+
+export function replicateToAll(raft: Raft): void {
+  for (const peer of leaderStateOf(raft).progress.keys()) replicateTo(raft, peer);
+}
+
+/**
+ * The follower's next entry was compacted. Until the follower has a snapshot, heartbeats only tell it where this log
+ * begins.
+ */
+export function waitForSnapshot(raft: Raft, progress: Progress): void {
+  probeFrom(progress, logIndex(raft.log.base.index + 1));
+  progress.mode = "snapshot";
+}
+
+/** Entries were read from disk for a follower. If its needs have changed meanwhile, decide again. */
+export function handleFetched(raft: Raft, peer: ReplicaId, from: LogIndex, entries: readonly Entry[]): void {
+  const progress = raft.leaderState?.progress.get(peer);
+  if (progress === undefined || progress.mode !== "fetch" || progress.fetchFrom !== from) return;
+  progress.mode = "pipeline";
+  // The read may have been requested in an earlier leadership; other entries may have replaced these since.
+  const present = entries.every(({ index, term }) => raft.log.termAt(index) === term);
+  if (
+    progress.next === from &&
+    entries.length > 0 &&
+    present &&
+    progress.diskSpace !== "full" &&
+    windowHasRoom(progress)
+  ) {
+    assert(entries[0]?.index === from, "the disk returns the requested entries");
+    sendAppend(raft, peer, progress, entries);
+  }
+  replicateTo(raft, peer);
+}
+
+/**
+ * Begin a new round: send every follower the entries that it lacks, or a heartbeat. Replies from a majority prove
+ * that this replica was the leader when the round began.
+ */
+export function broadcastRound(raft: Raft): void {
+  const leaderState = leaderStateOf(raft);
+  leaderState.round++;
+  leaderState.roundsSent.push({ round: leaderState.round, at: raft.now });
+  leaderState.nextHeartbeatAt = raft.now + raftTimes.heartbeatMs;
+  for (const [peer, progress] of leaderState.progress) {
+    progress.timedRound ??= { round: leaderState.round, sentAt: raft.now };
+    // The transport may lose messages, so each round gives up on unanswered probes.
+    progress.probeSent = false;
+    // The log may have been compacted since.
+    if (progress.mode === "snapshot") waitForSnapshot(raft, progress);
+    if (!replicateTo(raft, peer)) sendAppend(raft, peer, progress, []);
+  }
+}
+
+/** A follower restarted. Acknowledgements of its earlier incarnation no longer count, and it has yet to catch up. */
+export function resetProgress(raft: Raft, peer: ReplicaId): void {
+  const progress = raft.leaderState?.progress.get(peer);
+  if (progress === undefined) return;
+  progress.match = logIndex(0);
+  progress.round = 0;
+  progress.knowsMembers = false;
+  progress.barrier = undefined;
+  progress.caughtUpSince = undefined;
+  progress.catchUpIndex = raft.log.lastIndex;
+  probeFrom(progress, logIndex(raft.log.lastIndex + 1));
+}

@@ -1,0 +1,129 @@
+/**
+ * The interface of the consensus core: inputs tell it what happened, effects tell its driver what to do. The core
+ * uses no network, disk or clock. The driver carries out the effects in order and reports their results as inputs.
+ */
+import type { LogIndex, ReplicaId, Term } from "../../lib/units.ts";
+import type { LogBase } from "./log-view.ts";
+import type { Membership, MembershipChange } from "./membership.ts";
+import type { DiskSpace, Entry, Message } from "./message.ts";
+
+export type Input =
+  /** Time has passed. To be sent every few milliseconds, and after any pause. */
+  | { readonly kind: "tick" }
+  | { readonly kind: "message"; readonly message: Message }
+  /**
+   * Append a command. Ignored unless this replica is the leader and is not transferring leadership (see `mayAppend`).
+   */
+  | { readonly kind: "propose"; readonly payload: Uint8Array }
+  /** Change the members. Ignored if `changeRefusal` gives a reason. Leaders promote learners without being asked. */
+  | { readonly kind: "change-membership"; readonly change: MembershipChange }
+  /**
+   * For `forMs`, a leader does not transfer leadership merely because it prefers another replica: somebody is about
+   * to act on the present leader.
+   */
+  | { readonly kind: "postpone-transfer"; readonly forMs: number }
+  /** All writes up to and including this ticket are durable. Tickets complete in order. */
+  | { readonly kind: "persisted"; readonly ticket: number }
+  /** The result of `fetch`: entries from `from` on, read from disk. */
+  | {
+      readonly kind: "fetched";
+      readonly peer: ReplicaId;
+      readonly from: LogIndex;
+      readonly entries: readonly Entry[];
+    }
+  /** Request a linearizable read index. An `id` is never reused. */
+  | { readonly kind: "read"; readonly id: number }
+  /** The peer's process has ended: its connection was reset, and a new one was refused. */
+  | { readonly kind: "peer-gone"; readonly peer: ReplicaId }
+  /**
+   * A client outside the group requests a lease, or renews it. `fresh`: a new lease, whose holder number was never
+   * used before.
+   */
+  | { readonly kind: "lease"; readonly holder: number; readonly fresh: boolean }
+  | { readonly kind: "lease-acknowledged"; readonly holder: number; readonly through: LogIndex }
+  | { readonly kind: "lease-ended"; readonly holder: number }
+  /** The log up to `base` was removed from disk. `base` is never beyond the delivered entries. */
+  | { readonly kind: "compacted"; readonly base: LogBase }
+  /**
+   * A snapshot that includes all entries up to `base` is installed durably. The group had committed those entries.
+   */
+  | { readonly kind: "restored"; readonly base: LogBase }
+  /** The recovering mark is removed from disk: this replica votes and is counted again. */
+  | { readonly kind: "recovered" }
+  /**
+   * Whether the state machine is complete, so that entries can be applied. `InitialState` gives the value at startup.
+   */
+  | { readonly kind: "state-machine"; readonly ready: boolean }
+  /** Initially `available`. */
+  | { readonly kind: "disk-space"; readonly diskSpace: DiskSpace };
+
+/** The persistent state besides the log: the current term, and who got this replica's vote in it (Raft, figure 2). */
+export interface HardState {
+  readonly term: Term;
+  readonly votedFor: ReplicaId | undefined;
+}
+
+export type Effect =
+  /** Write durably, then report `persisted`. The entries replace everything on disk from the first one's index on. */
+  | {
+      readonly kind: "persist";
+      readonly ticket: number;
+      readonly hardState: HardState | undefined;
+      readonly entries: readonly Entry[];
+    }
+  /**
+   * The uncommitted entries from `from` to `to` were removed from this log. Whoever waits for them must not expect a
+   * result.
+   */
+  | { readonly kind: "truncated"; readonly from: LogIndex; readonly to: LogIndex }
+  | { readonly kind: "send"; readonly message: Message }
+  /**
+   * Replace the log on disk with an empty one that continues after `base`. Must be done in order with `persist`; then
+   * report `persisted`.
+   */
+  | {
+      readonly kind: "reset";
+      readonly ticket: number;
+      readonly base: LogBase;
+      readonly hardState: HardState;
+    }
+  /**
+   * This replica lacks entries up to `through` that every log has compacted. It needs a snapshot that includes them.
+   */
+  | { readonly kind: "behind"; readonly through: LogIndex }
+  /** The holder may use its lease for `remainingMs` from now. */
+  | { readonly kind: "lease-granted"; readonly holder: number; readonly remainingMs: number }
+  | { readonly kind: "lease-refused"; readonly holder: number }
+  /** Leadership is about to be transferred: holders should release their leases. */
+  | { readonly kind: "leases-recalled" }
+  /**
+   * Peers know a newer incarnation of this replica, and ignore all that it sends. It must restart with an incarnation
+   * above `newestKnown`.
+   */
+  | { readonly kind: "stale-incarnation"; readonly newestKnown: number }
+  /** A recovering replica has caught up: remove the recovering mark from disk durably, then report `recovered`. */
+  | { readonly kind: "recovered" }
+  /** Entries up to `through` are committed and durable here: pass them to the reader. */
+  | { readonly kind: "deliver"; readonly through: LogIndex }
+  /** Read entries from disk, then report `fetched`. */
+  | { readonly kind: "fetch"; readonly peer: ReplicaId; readonly from: LogIndex }
+  /** These reads may be served by any replica that has applied `index`. */
+  | { readonly kind: "read-ready"; readonly ids: readonly number[]; readonly index: LogIndex }
+  /** This replica is not, or is no longer, the leader: these reads were not confirmed. */
+  | { readonly kind: "read-refused"; readonly ids: readonly number[] }
+  /** The role, the term, the leader, or whether this replica may append has changed. */
+  | { readonly kind: "leadership" }
+  /** The members according to this replica's log have changed; `undefined` if its log does not contain them. */
+  | { readonly kind: "membership"; readonly members: Membership | undefined }
+  /** No acknowledged entry is missing any more: the mark of the cut tail may be removed from disk. */
+  | { readonly kind: "doubt-cleared" }
+  | { readonly kind: "event"; readonly event: RaftEvent };
+
+/** Events for observers. Nothing depends on them. */
+export type RaftEvent =
+  | { readonly kind: "vote-granted"; readonly term: Term; readonly to: ReplicaId }
+  | { readonly kind: "transfer-started"; readonly to: ReplicaId }
+  | { readonly kind: "quorum-lost"; readonly term: Term }
+  /** No write was completed for `diskHangsMs`, although some are pending. */
+  | { readonly kind: "disk-hangs" }
+  | { readonly kind: "disk-answers"; readonly afterMs: number };

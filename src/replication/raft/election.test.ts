@@ -1,0 +1,113 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { logIndex, term } from "../../lib/units.ts";
+import { bootstrapMembership, encodeMembership } from "./membership.ts";
+import { acknowledge, Replica } from "./one-replica.test-support.ts";
+
+/** A candidate of term 1 whose term and vote are not durable yet. */
+function candidateOfASlowDisk(): Replica {
+  const replica = new Replica();
+  replica.fastDisk = false;
+  replica.becomeCandidate();
+  replica.takeEffects();
+  return replica;
+}
+
+test("a candidate begins no other election before its vote requests could be sent", () => {
+  const replica = candidateOfASlowDisk();
+  for (let i = 0; i < 10; i++) replica.tick(500);
+  assert.deepEqual(replica.takeSent("vote-request"), []);
+  replica.persist();
+  assert.deepEqual(
+    replica.takeSent("vote-request").map(({ to, term, pre }) => [to, term, pre]),
+    [
+      [2, 1, false],
+      [3, 1, false],
+    ],
+  );
+});
+
+test("a candidate waits for votes for as long as a disk like its own needs", () => {
+  const replica = candidateOfASlowDisk();
+  replica.tick(600);
+  replica.persist();
+  replica.tick(600);
+  replica.tick(600);
+  replica.receive("vote-reply", 2, 1);
+  assert.equal(replica.raft.role, "leader");
+});
+
+test("a voter does not campaign before its vote could be sent", () => {
+  const replica = new Replica();
+  replica.fastDisk = false;
+  replica.receive("vote-request", 2, 1);
+  replica.tick(1_000);
+  replica.persist();
+  replica.tick(100);
+  assert.deepEqual(replica.takeSent("vote-request"), []);
+  assert.equal(replica.raft.role, "follower");
+  replica.tick(1_000);
+  assert.equal(replica.raft.role, "pre-candidate");
+});
+
+test("after its disk hung for long, a replica campaigns again soon", () => {
+  const replica = candidateOfASlowDisk();
+  replica.tick(1_000_000);
+  replica.persist();
+  replica.tick(5_000);
+  assert.equal(replica.raft.role, "pre-candidate");
+});
+
+test("a replica whose disk hangs forgets a leader that it no longer hears", () => {
+  const replica = new Replica();
+  replica.fastDisk = false;
+  replica.receive("append", 2, 1);
+  assert.equal(replica.raft.leader, 2);
+  replica.tick(1_000);
+  assert.equal(replica.raft.leader, undefined);
+  assert.deepEqual(replica.takeSent("vote-request"), []);
+});
+
+test("a replica that is not a member neither deposes a leader with its term nor gets its vote", () => {
+  const replica = new Replica();
+  replica.becomeLeader();
+  acknowledge(replica, 2);
+  replica.receive("rejected", 9, 7);
+  replica.receive("vote-request", 9, 7, { transfer: true, lastIndex: logIndex(9), lastTerm: term(6) });
+  assert.equal(replica.raft.role, "leader");
+});
+
+test("a vote for an earlier incarnation is not counted", () => {
+  const replica = new Replica();
+  replica.becomeCandidate();
+  replica.receive("vote-reply", 2, 1, { requestIncarnation: 0 });
+  assert.equal(replica.raft.role, "candidate");
+});
+
+test("a learner with a newer log abstains, because it cannot campaign", () => {
+  const replica = new Replica();
+  const members = bootstrapMembership(replica.raft.config.knownReplicas).map((member) =>
+    member.id === 1 ? { ...member, role: "learner" as const } : member,
+  );
+  const payload = encodeMembership(members);
+  const entries = [{ index: logIndex(1), term: term(1), kind: "membership", payload }] as const;
+  replica.receive("append", 3, 1, { entries });
+  replica.tick(1_000);
+  replica.receive("vote-request", 2, 2);
+  replica.receive("vote-request", 2, 3, { lastIndex: logIndex(1), lastTerm: term(1) });
+  const ballots = replica.takeSent("vote-reply").map(({ ballot }) => ballot);
+  assert.deepEqual(ballots, ["abstained", "granted"]);
+});
+
+test("a recovered replica votes once its recovery is on disk", () => {
+  const replica = new Replica({ recovering: true, log: [1] });
+  replica.receive("append", 3, 1, { prevIndex: logIndex(1), prevTerm: term(1), commit: logIndex(1) });
+  replica.receive("recover-grant", 3, 1, { index: logIndex(1) });
+  assert.ok(replica.takeEffects().some(({ kind }) => kind === "recovered"));
+  const asked = { lastIndex: logIndex(1), lastTerm: term(1), transfer: true } as const;
+  replica.receive("vote-request", 2, 2, asked);
+  replica.input({ kind: "recovered" });
+  replica.receive("vote-request", 2, 3, asked);
+  const ballots = replica.takeSent("vote-reply").map(({ ballot }) => ballot);
+  assert.deepEqual(ballots, ["abstained", "granted"]);
+});

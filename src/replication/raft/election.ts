@@ -1,0 +1,306 @@
+/**
+ * Leader election (§5.2, §5.4.1), with pre-vote and check-quorum (thesis 9.6, 6.2). Replicas with higher ids have
+ * shorter election timeouts, so the highest id usually leads; no vote is ever refused for that reason. A leader can
+ * ask a follower to campaign (TimeoutNow, thesis 3.10).
+ */
+import { assert, present } from "../../lib/assert.ts";
+import { logIndex, type ReplicaId, type Term, term } from "../../lib/units.ts";
+import { broadcastRound } from "./append-sender.ts";
+import { advanceCommit } from "./commit.ts";
+import { endFormerLeaseWait, formerLeaseWaitMs, hasDrainedLeases } from "./leases.ts";
+import { encodeMembership, isVoter } from "./membership.ts";
+import type { Ballot, VoteReply, VoteRequest } from "./message.ts";
+import { isHardStateDurable, sendAfterHardState } from "./persistence.ts";
+import { markUnreachable, newProgress } from "./progress.ts";
+import { tally } from "./quorum.ts";
+import { canServe, envelope, mayCampaign, peers, type Raft, send, votersAbove } from "./raft.ts";
+import { raftTimes } from "./raft-times.ts";
+import { refuseReads } from "./read-index.ts";
+import { clearDoubt } from "./replication.ts";
+
+/**
+ * When a leader's process has certainly ended, nobody waits for a timeout: the highest id campaigns at once, and each
+ * lower one this much later.
+ */
+const leaderGoneStepMs = 20;
+/**
+ * A pre-vote changes no state, so it can be repeated soon. Other replicas may notice a dead leader a little later.
+ */
+const preVoteRetryMs = 50;
+const notReadyDelayMs = 2 * raftTimes.electionTimeoutSpreadMs;
+/** In units of `electionTimeoutSpreadMs`: about 5 s. */
+const backoffFactorMax = 31;
+/** A write that takes longer than this is a sign of a hung disk, and says nothing about the disks of the others. */
+const slowWriteMs = 1_500;
+
+function rank({ log, config }: Raft, without: ReplicaId | undefined): number {
+  return votersAbove(log.members, config.id, without);
+}
+
+/**
+ * A replica that is not ready to serve lets others campaign first. If no other can win, it leads until it can
+ * transfer leadership.
+ */
+function extraElectionDelayMs(raft: Raft): number {
+  return canServe(raft) ? 0 : notReadyDelayMs;
+}
+
+function resetElectionTimer(raft: Raft): void {
+  const spread = raftTimes.electionTimeoutSpreadMs;
+  const bias = (rank(raft, undefined) * spread) / 2;
+  const timeoutMs = raftTimes.electionTimeoutMinMs + bias + (raft.config.random() * spread) / 2;
+  raft.electionAt = raft.now + timeoutMs + extraElectionDelayMs(raft);
+}
+
+/**
+ * Votes that arrive after their election has timed out are wasted, and each election costs the voters' disks further
+ * writes. So every unsuccessful election doubles the time for the next one.
+ */
+function electionBackoffMs(candidacies: number): number {
+  return Math.min(2 ** candidacies - 1, backoffFactorMax) * raftTimes.electionTimeoutSpreadMs;
+}
+
+/** Only a higher term clears the vote. */
+function adoptTerm(raft: Raft, newer: Term): void {
+  assert(newer > raft.term, () => `term ${raft.term} cannot become ${newer}`);
+  raft.term = newer;
+  raft.votedFor = undefined;
+  raft.leasesDrained = false;
+  raft.hardStateChanged = true;
+}
+
+export function becomeFollower(raft: Raft, newTerm: Term, leader: ReplicaId | undefined): void {
+  const changed = raft.role !== "follower" || raft.term !== newTerm || raft.leader !== leader;
+  if (newTerm > raft.term) adoptTerm(raft, newTerm);
+  if (raft.leaderState !== undefined) refuseReads(raft, raft.leaderState);
+  raft.leaderState = undefined;
+  raft.role = "follower";
+  raft.leader = leader;
+  raft.ballots = new Map();
+  if (leader === undefined) raft.leaderContactAt = undefined;
+  else raft.electionAttempts = 0;
+  if (changed) {
+    resetElectionTimer(raft);
+    raft.effects.push({ kind: "leadership" });
+  }
+}
+
+/** Called for every message of the current leader. */
+export function recordLeaderContact(raft: Raft, leader: ReplicaId): void {
+  assert(raft.role !== "leader", () => `two leaders in term ${raft.term}: ${raft.config.id} and ${leader}`);
+  if (raft.role !== "follower" || raft.leader !== leader) becomeFollower(raft, raft.term, leader);
+  raft.leaderContactAt = raft.now;
+  resetElectionTimer(raft);
+}
+
+/** Ask whether an election could be won, without disturbing the group (PreVote). */
+export function startPreVote(raft: Raft): void {
+  const changed = raft.role !== "pre-candidate" || raft.leader !== undefined;
+  raft.role = "pre-candidate";
+  raft.leader = undefined;
+  raft.leaderContactAt = undefined;
+  raft.electionAt = raft.now + preVoteRetryMs * (1 + raft.config.random());
+  if (changed) raft.effects.push({ kind: "leadership" });
+  requestVotes(raft, true, false);
+}
+
+/** Begin an election in a new term. `transfer`: at the request of the current leader. */
+export function startElection(raft: Raft, transfer: boolean): void {
+  adoptTerm(raft, term(raft.term + 1));
+  raft.votedFor = raft.config.id;
+  raft.role = "candidate";
+  raft.leader = undefined;
+  raft.leaderContactAt = undefined;
+  resetElectionTimer(raft);
+  raft.electionAt += electionBackoffMs(raft.electionAttempts++);
+  raft.effects.push({ kind: "leadership" });
+  requestVotes(raft, false, transfer);
+}
+
+function requestVotes(raft: Raft, pre: boolean, transfer: boolean): void {
+  raft.ballots = new Map([[raft.config.id, raft.doubtful ? "doubtful" : "granted"]]);
+  for (const to of peers(raft)) {
+    if (!isVoter(raft.log.members, to)) continue;
+    const request = {
+      ...envelope(raft, to),
+      kind: "vote-request",
+      term: pre ? term(raft.term + 1) : raft.term,
+      pre,
+      lastIndex: raft.log.lastIndex,
+      lastTerm: raft.log.lastTerm,
+      transfer,
+    } as const;
+    // The candidate's own vote must be durable before it can form a majority with the votes of others.
+    if (pre) send(raft, request);
+    else sendAfterHardState(raft, request);
+  }
+  decideElection(raft);
+}
+
+/**
+ * The current term and vote became durable `tookMs` after they changed. Only now can other replicas hear of them, so
+ * the election timeout must not include that time: otherwise candidates with slow disks would begin election after
+ * election before anyone had heard of the last one.
+ *
+ * A candidate also allows for the disks of the others, by twice the time that its own disk took: they may have to
+ * write a candidacy of their own before the vote.
+ */
+export function extendElectionTimeout(raft: Raft, tookMs: number): void {
+  if (raft.leader !== undefined) return;
+  raft.electionAt += tookMs;
+  if (raft.role === "candidate") raft.electionAt += 2 * Math.min(tookMs, slowWriteMs);
+}
+
+/** A candidate's own vote has become durable. If it is the only voter, it wins. */
+export function decideIfCandidate(raft: Raft): void {
+  if (raft.role === "candidate") decideElection(raft);
+}
+
+function decideElection(raft: Raft): void {
+  // Nobody, not even a learner, may hear of a term before it is durable: after a crash the same term could
+  // begin again.
+  if (raft.role === "candidate" && !isHardStateDurable(raft)) return;
+  const result = tally(raft.ballots, present(raft.log.members, "a candidate knows the members"));
+  if (result === "open") return;
+  if (result === "lost") becomeFollower(raft, raft.term, undefined);
+  else if (raft.role === "pre-candidate") startElection(raft, false);
+  else becomeLeader(raft);
+}
+
+function becomeLeader(raft: Raft): void {
+  assert(raft.role === "candidate", () => `a ${raft.role} cannot win`);
+  assert(mayCampaign(raft), "a leader is a voter of its own log");
+  const last = raft.log.lastIndex;
+  const termStartIndex = logIndex(last + 1);
+  raft.role = "leader";
+  raft.leader = raft.config.id;
+  raft.electionAttempts = 0;
+  raft.leaderState = {
+    progress: new Map(
+      peers(raft).map((peer) => [peer, newProgress(last, raft.now, isVoter(raft.log.members, peer))]),
+    ),
+    round: 0,
+    roundsSent: [],
+    confirmedRound: 0,
+    confirmedAt: raft.now,
+    grace: { round: undefined, until: raft.now },
+    nextHeartbeatAt: raft.now,
+    readsInRound: undefined,
+    readsWaiting: [],
+    termStartIndex,
+    transfer: undefined,
+    nextTransferAt: raft.now + raftTimes.transferCooldownMs,
+    nextForcedTransferAt: raft.now,
+    leases: new Map(),
+    formerLeasesExpireAt: raft.now + (raft.leasesDrained ? 0 : formerLeaseWaitMs(raft)),
+  };
+  // The first entry of a term repeats the members. It changes nothing, but every replica that holds it knows
+  // the members, and it cannot be lost with a torn tail (recovery.ts).
+  const payload = encodeMembership(present(raft.log.members, "a leader knows the members"));
+  raft.log.append({ index: termStartIndex, term: raft.term, kind: "membership", payload });
+  // A doubtful replica wins either without needing its own vote, or with the vote of every voter that can
+  // vote. So no other replica holds a committed entry that the winner lacks.
+  clearDoubt(raft);
+  raft.effects.push({ kind: "leadership" });
+  broadcastRound(raft);
+  advanceCommit(raft);
+}
+
+/**
+ * Whether the current leader asked for this election. A leader knows that it never asked a replica that is no longer
+ * a member.
+ */
+function isRequestedByLeader({ leaderState }: Raft, { transfer, from }: VoteRequest): boolean {
+  return transfer && (leaderState === undefined || leaderState.progress.has(from));
+}
+
+/** Whether this replica has recently heard from a leader. If so it ignores other candidates (thesis 6.2). */
+function hearsLeader(raft: Raft): boolean {
+  const since = raft.leaderState === undefined ? raft.leaderContactAt : raft.leaderState.confirmedAt;
+  return since !== undefined && raft.now - since < raftTimes.electionTimeoutMinMs;
+}
+
+/**
+ * Handle a vote request of any term. A newer term is adopted only here, so that a request that is ignored does not
+ * raise it.
+ *
+ * The candidate need not be a member by this replica's log, nor this replica a voter: either may follow from an entry
+ * that has not arrived here yet.
+ */
+export function handleVoteRequest(raft: Raft, message: VoteRequest): void {
+  if (!isRequestedByLeader(raft, message) && hearsLeader(raft)) return;
+  const leasesDrained = !message.pre && hasDrainedLeases(raft, message.term);
+  if (!message.pre && message.term > raft.term) becomeFollower(raft, message.term, undefined);
+  const ballot = ballotFor(raft, message);
+  const reply = {
+    ...envelope(raft, message.from),
+    kind: "vote-reply",
+    term: ballot === "refused" ? raft.term : message.term,
+    pre: message.pre,
+    requestIncarnation: message.incarnation,
+    ballot,
+    leasesDrained,
+  } as const;
+  if (message.pre || ballot === "refused") {
+    send(raft, reply);
+    return;
+  }
+  if (ballot !== "abstained" && raft.votedFor === undefined) {
+    raft.votedFor = message.from;
+    raft.hardStateChanged = true;
+    resetElectionTimer(raft);
+    raft.effects.push({ kind: "event", event: { kind: "vote-granted", term: raft.term, to: message.from } });
+  }
+  // An abstention is a promise too: the replica will not recover, or acknowledge entries, in an older term.
+  sendAfterHardState(raft, reply);
+}
+
+function ballotFor(raft: Raft, { pre, from, term: asked, lastIndex, lastTerm }: VoteRequest): Ballot {
+  const { term: own, votedFor, recovery, log, config, doubtful } = raft;
+  if (pre ? asked <= own : asked < own) return "refused";
+  // It may have voted in that term in an earlier incarnation, and have lost that vote with its disk.
+  if (recovery !== undefined) return "abstained";
+  const free = pre || votedFor === undefined || votedFor === from;
+  if (!free) return "refused";
+  if (log.isUpToDate(lastIndex, lastTerm)) return doubtful ? "doubtful" : "granted";
+  // A learner cannot campaign, although its log is newer. A candidate that waited for its vote might wait for
+  // ever, so the learner abstains. If any entry of the newer part is committed, a majority of the voters
+  // refuses anyway: they hold the first entry of that term, which cannot be lost with a torn tail.
+  const { members } = log;
+  return members !== undefined && !isVoter(members, config.id) ? "abstained" : "refused";
+}
+
+/** Handle a reply to a vote request of this replica. */
+export function handleVoteReply(raft: Raft, message: VoteReply): void {
+  if (message.requestIncarnation !== raft.config.incarnation) return;
+  const refused = message.ballot === "refused";
+  if (refused && message.term > raft.term) {
+    becomeFollower(raft, message.term, undefined);
+    return;
+  }
+  if (!refused && message.leasesDrained && message.term === raft.term) {
+    raft.leasesDrained = true;
+    // The reply may come after the election was won, but can still say that the former leader's leases have expired.
+    if (raft.leaderState !== undefined) endFormerLeaseWait(raft, raft.leaderState);
+    advanceCommit(raft);
+  }
+  const asked = message.pre ? "pre-candidate" : "candidate";
+  const expected = !refused && message.pre ? raft.term + 1 : raft.term;
+  if (raft.role !== asked || message.term !== expected) return;
+  raft.ballots.set(message.from, message.ballot);
+  decideElection(raft);
+}
+
+/**
+ * A peer's process has certainly ended. If it was the leader, the followers need not wait for an election timeout. A
+ * leader no longer relies on that peer until it answers again.
+ */
+export function handlePeerGone(raft: Raft, peer: ReplicaId): void {
+  const progress = raft.leaderState?.progress.get(peer);
+  if (progress !== undefined) markUnreachable(progress);
+  if (raft.leader !== peer || raft.role === "leader") return;
+  const without = raft.leader;
+  becomeFollower(raft, raft.term, undefined);
+  const waitMs = leaderGoneStepMs * (rank(raft, without) + raft.config.random());
+  raft.electionAt = raft.now + waitMs + extraElectionDelayMs(raft);
+}

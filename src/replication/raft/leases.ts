@@ -1,0 +1,120 @@
+/**
+ * Leases for clients outside the group that cache what they read (Gray & Cheriton, SOSP 1989), based on Raft's
+ * heartbeat rounds.
+ *
+ * A lease holder acts like one more voter: a leader commits nothing that a live lease has not acknowledged. Three
+ * rules make this safe. None of them relies on followers refusing to vote.
+ *
+ * 1. A lease ends `leaseMs` after the leader *sent* a round that a majority confirmed in its term. Whoever wins a
+ *    later election needs the vote of a member of that majority, and that member votes after it confirmed. So the
+ *    lease ends at most `leaseMs` after any later leader has won.
+ * 2. A new leader commits nothing for that long after it has won, plus a margin for clocks that run at different
+ *    rates.
+ * 3. A new leader need not wait if the leader of the term just before voted for it and reported that its leases had
+ *    expired. A leader that has voted in a later term grants no more leases, however late its vote arrives. So a
+ *    leader drains its leases before it transfers leadership. No other message could carry this report: a TimeoutNow,
+ *    for example, can arrive long after the leader has given up the transfer.
+ */
+import { assert } from "../../lib/assert.ts";
+import { type LogIndex, logIndex, type Term } from "../../lib/units.ts";
+import { leaseTimes } from "./lease-times.ts";
+import type { LeaderState, Raft } from "./raft.ts";
+
+/** How long a new leader waits before it commits anything, so that the leases of former leaders expire. */
+export function formerLeaseWaitMs(raft: Raft): number {
+  return raft.config.leaseMs * leaseTimes.driftMargin;
+}
+
+/** The highest index that the leases let the leader commit now. */
+export function leaseCommitLimit(raft: Raft, leaderState: LeaderState): LogIndex {
+  if (raft.now < leaderState.formerLeasesExpireAt) return raft.commit;
+  let limit: number = raft.log.lastIndex;
+  for (const { expiresAt, acknowledged } of leaderState.leases.values()) {
+    if (expiresAt <= raft.now || acknowledged >= limit) continue;
+    // Holders are not told of membership entries, because these do not affect what holders cache. So such
+    // entries need no acknowledgement.
+    const through = raft.log.skipMemberships(acknowledged > raft.commit ? acknowledged : raft.commit);
+    if (through < limit) limit = through;
+  }
+  return logIndex(limit);
+}
+
+/** Whether all leases that this leader or any leader before it granted have expired. */
+export function allLeasesExpired(raft: Raft, leaderState: LeaderState): boolean {
+  if (raft.now < leaderState.formerLeasesExpireAt) return false;
+  for (const lease of leaderState.leases.values()) if (lease.expiresAt > raft.now) return false;
+  return true;
+}
+
+/**
+ * Whether this replica, as a voter, can tell the candidate of term `candidacy` that all leases have expired. It can
+ * if it led the term just before.
+ */
+export function hasDrainedLeases(raft: Raft, candidacy: Term): boolean {
+  const { leaderState } = raft;
+  return leaderState !== undefined && raft.term + 1 === candidacy && allLeasesExpired(raft, leaderState);
+}
+
+/**
+ * A new lease must last for at least this long. If the only followers are slow, a confirmed round is old already. A
+ * lease that ends before it can be renewed costs its holder the cache again and again.
+ */
+const newLeaseMsMin = 2 * leaseTimes.renewEveryMs;
+
+/**
+ * Grant a lease, or renew it. `fresh`: the holder number was never used before, and the holder need not acknowledge
+ * the entries that are already in the log.
+ */
+export function grantLease(raft: Raft, holder: number, fresh: boolean): void {
+  const { leaderState } = raft;
+  const held = leaderState?.leases.get(holder);
+  assert(!fresh || held === undefined, () => `holder number ${holder} was used before`);
+  const remainingMs = leaderState === undefined ? 0 : grantableMs(raft, leaderState);
+  const live = fresh || (held !== undefined && held.expiresAt > raft.now);
+  if (leaderState === undefined || !live || remainingMs <= (fresh ? newLeaseMsMin : 0)) {
+    raft.effects.push({ kind: "lease-refused", holder });
+    return;
+  }
+  const expiresAt = raft.now + remainingMs * leaseTimes.driftMargin;
+  if (held !== undefined) held.expiresAt = Math.max(held.expiresAt, expiresAt);
+  else {
+    removeExpired(raft, leaderState);
+    leaderState.leases.set(holder, { expiresAt, acknowledged: raft.log.lastIndex });
+  }
+  raft.effects.push({ kind: "lease-granted", holder, remainingMs });
+}
+
+/** Remove expired leases. They have no effect, but would accumulate. */
+function removeExpired({ now }: Raft, { leases }: LeaderState): void {
+  for (const [holder, { expiresAt }] of leases) if (expiresAt <= now) leases.delete(holder);
+}
+
+/** For how many milliseconds a lease could be granted now. */
+function grantableMs({ config, commit, now }: Raft, leaderState: LeaderState): number {
+  // A lease needs a confirmed round. The leader must also know everything that former leaders may have committed.
+  if (
+    leaderState.confirmedRound === 0 ||
+    commit < leaderState.termStartIndex ||
+    leaderState.transfer !== undefined
+  )
+    return 0;
+  return leaderState.confirmedAt + config.leaseMs - now;
+}
+
+export function acknowledgeLease(raft: Raft, holder: number, through: LogIndex): void {
+  const lease = raft.leaderState?.leases.get(holder);
+  if (lease !== undefined && through > lease.acknowledged) lease.acknowledged = through;
+}
+
+/** The holder has released its lease. */
+export function releaseLease(raft: Raft, holder: number): void {
+  raft.leaderState?.leases.delete(holder);
+}
+
+/**
+ * The former leader has reported that its leases have expired, perhaps in a vote that came after the election was
+ * won. So the new leader can stop waiting.
+ */
+export function endFormerLeaseWait({ now }: Raft, leaderState: LeaderState): void {
+  leaderState.formerLeasesExpireAt = Math.min(leaderState.formerLeasesExpireAt, now);
+}

@@ -1,0 +1,157 @@
+/**
+ * Ensures that a replica makes no promise before it is durable.
+ *
+ * All changes of a step are written together, as one write with a ticket. A message that makes a promise (a vote, an
+ * acknowledgement, a candidacy) is held until the write that it depends on is durable. All other messages leave at
+ * once, so a leader's appends travel while its own disk is still writing.
+ */
+import { assert } from "../../lib/assert.ts";
+import { type LogIndex, logIndex } from "../../lib/units.ts";
+import { advanceCommit } from "./commit.ts";
+import { recordCompletedWrite } from "./disk-health.ts";
+import type { LogBase } from "./log-view.ts";
+import type { Message } from "./message.ts";
+import { type Raft, send } from "./raft.ts";
+
+/** Send the message once the current term and vote are durable. */
+export function sendAfterHardState(raft: Raft, message: Message): void {
+  hold(raft, message, raft.hardStateChanged ? raft.lastTicket + 1 : raft.hardStateTicket);
+}
+
+export function isHardStateDurable(raft: Raft): boolean {
+  return !raft.hardStateChanged && raft.hardStateTicket <= raft.persistedTicket;
+}
+
+/** Send the message once the log up to `index` and the current term are durable. */
+export function sendAfterEntries(raft: Raft, message: Message, index: LogIndex): void {
+  if (index <= raft.durable) {
+    sendAfterHardState(raft, message);
+    return;
+  }
+  const changed = raft.hardStateChanged || raft.firstUnwritten <= raft.log.lastIndex;
+  hold(raft, message, changed ? raft.lastTicket + 1 : raft.lastTicket);
+}
+
+function hold(raft: Raft, message: Message, ticket: number): void {
+  if (ticket <= raft.persistedTicket) {
+    send(raft, message);
+    return;
+  }
+  // While its disk hangs, a follower keeps hearing from its leader. Only the last of its equal replies to the
+  // same write is needed.
+  const { heldMessages } = raft;
+  const before = heldMessages.findLastIndex(
+    (one) => one.ticket === ticket && isRepeated(one.message, message),
+  );
+  if (before === -1) heldMessages.push({ ticket, message });
+  else heldMessages[before] = { ticket, message: mergeAccepted(heldMessages[before]?.message, message) };
+}
+
+function isRepeated(a: Message, b: Message): boolean {
+  return a.kind === b.kind && a.term === b.term && (b.kind === "received" || b.kind === "accepted");
+}
+
+/** Remove the entries from `from` on in memory. On disk, the entries that replace them do so. */
+export function truncateLog(raft: Raft, from: LogIndex): void {
+  assert(from > raft.commit, () => `cannot truncate at ${from}: entries up to ${raft.commit} are committed`);
+  raft.effects.push({ kind: "truncated", from, to: raft.log.lastIndex });
+  raft.log.truncate(from);
+  if (raft.durable >= from) raft.durable = logIndex(from - 1);
+  if (raft.firstUnwritten > from) raft.firstUnwritten = from;
+  // A pending write will be followed by one that replaces some of its entries. So its completion makes only
+  // the entries before them durable.
+  for (const write of raft.pendingWrites) if (write.lastIndex >= from) write.lastIndex = logIndex(from - 1);
+}
+
+/**
+ * A snapshot that includes all entries up to `base` was installed. If this log contains the entry at `base`, it
+ * continues; otherwise it is reset to begin after `base`, together with the current term and vote.
+ */
+export function restoreLog(raft: Raft, base: LogBase): void {
+  if (base.index < raft.log.base.index) return;
+  raft.stateMachineReady = true;
+  if (base.index === raft.log.base.index) return;
+  if (raft.log.termAt(base.index) !== base.term) {
+    raft.log.reset(base);
+    raft.firstUnwritten = logIndex(base.index + 1);
+    raft.durable = base.index;
+    // Acknowledgements that wait for a replaced write refer to entries that no longer exist.
+    raft.pendingWrites.length = 0;
+    raft.heldMessages = raft.heldMessages.filter(({ message }) => message.kind !== "accepted");
+    const ticket = nextTicket(raft);
+    raft.hardStateTicket = ticket;
+    raft.hardStateAt = raft.now;
+    raft.hardStateChanged = false;
+    const hardState = { term: raft.term, votedFor: raft.votedFor };
+    raft.effects.push({ kind: "reset", ticket, base, hardState });
+  }
+  if (raft.commit < base.index) raft.commit = base.index;
+  if (raft.delivered < base.index) raft.delivered = base.index;
+}
+
+/** At the end of a step, write everything that the step changed. */
+export function writeChanges(raft: Raft): void {
+  const { log } = raft;
+  const entries = log.slice(raft.firstUnwritten, Number.MAX_SAFE_INTEGER);
+  assert(entries !== undefined, "unwritten entries are in memory");
+  if (!raft.hardStateChanged && entries.length === 0) return;
+  const ticket = nextTicket(raft);
+  const hardState = raft.hardStateChanged ? { term: raft.term, votedFor: raft.votedFor } : undefined;
+  if (hardState !== undefined) {
+    raft.hardStateTicket = ticket;
+    raft.hardStateAt = raft.now;
+  }
+  raft.hardStateChanged = false;
+  raft.firstUnwritten = logIndex(log.lastIndex + 1);
+  raft.pendingWrites.push({ ticket, lastIndex: log.lastIndex });
+  raft.effects.push({ kind: "persist", ticket, hardState, entries });
+}
+
+function nextTicket(raft: Raft): number {
+  if (raft.lastTicket === raft.persistedTicket) raft.disk.busySince = raft.now;
+  return ++raft.lastTicket;
+}
+
+/**
+ * Mark a write as durable, except entries that a later write replaces. Comparing terms would not be enough: entries
+ * can be truncated and then written again unchanged while a write is pending (etcd's append ABA race).
+ */
+export function persisted(raft: Raft, ticket: number): void {
+  assert(
+    ticket > raft.persistedTicket && ticket <= raft.lastTicket,
+    () => `ticket ${ticket} completed out of order`,
+  );
+  raft.persistedTicket = ticket;
+  recordCompletedWrite(raft);
+  let done = 0;
+  for (const write of raft.pendingWrites) {
+    if (write.ticket > ticket) break;
+    if (write.lastIndex > raft.durable) raft.durable = write.lastIndex;
+    done++;
+  }
+  raft.pendingWrites.splice(0, done);
+  releaseHeld(raft);
+  advanceCommit(raft);
+}
+
+/** Send the messages that waited for writes that are now durable. Drop those of older terms. */
+function releaseHeld(raft: Raft): void {
+  if (raft.heldMessages.length === 0) return;
+  const waiting: typeof raft.heldMessages = [];
+  let accepted: Message | undefined;
+  for (const held of raft.heldMessages) {
+    if (held.ticket > raft.persistedTicket) waiting.push(held);
+    else if (held.message.term === raft.term) {
+      // The last of several acknowledgements to the same leader includes the others.
+      if (held.message.kind === "accepted") accepted = mergeAccepted(accepted, held.message);
+      else send(raft, held.message);
+    }
+  }
+  if (accepted !== undefined) send(raft, accepted);
+  raft.heldMessages = waiting;
+}
+
+function mergeAccepted(a: Message | undefined, b: Message): Message {
+  if (a === undefined || a.kind !== "accepted" || b.kind !== "accepted") return b;
+  return { ...b, match: a.match > b.match ? a.match : b.match, round: Math.max(a.round, b.round) };
+}

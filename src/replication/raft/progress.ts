@@ -1,0 +1,164 @@
+/**
+ * What a leader knows about one follower, and how fast it may send to it.
+ *
+ * - `probe`: the last common entry is unknown. The leader sends one append at a time to find it.
+ * - `pipeline`: the leader sends without waiting for replies, within a limit of bytes and messages.
+ * - `fetch`: the next entry is no longer in memory and is being read from disk.
+ * - `snapshot`: the next entry was compacted. The leader only sends heartbeats until the follower has a snapshot.
+ */
+
+import { type LogIndex, logIndex } from "../../lib/units.ts";
+import { logLimits } from "./log-limits.ts";
+import type { DiskSpace, Readiness } from "./message.ts";
+import { raftTimes } from "./raft-times.ts";
+
+interface InFlight {
+  readonly last: LogIndex;
+  readonly bytes: number;
+}
+
+/**
+ * A recovering follower's request: the round that will answer it, and the leader's last index when that round began.
+ */
+export interface BarrierRequest {
+  readonly incarnation: number;
+  readonly round: number;
+  readonly index: LogIndex;
+}
+
+export interface Progress {
+  /** False for a learner, which receives the same entries but is not counted. */
+  voter: boolean;
+  mode: "probe" | "pipeline" | "fetch" | "snapshot";
+  /** The follower holds all entries up to here durably. Never falls within one incarnation of the follower. */
+  match: LogIndex;
+  /** The next entry to send. */
+  next: LogIndex;
+  /** In `probe`: an append was sent, and has been neither answered nor given up by a later round. */
+  probeSent: boolean;
+  /** In `fetch`: the index that was requested last. Results of older requests are ignored. */
+  fetchFrom: LogIndex;
+  inFlight: InFlight[];
+  inFlightBytes: number;
+  /** The newest round of the leader that the follower has confirmed. */
+  round: number;
+  /** The round that is being timed, and when it was sent. Its reply, or that of a later round, gives a sample. */
+  timedRound: { readonly round: number; readonly sentAt: number } | undefined;
+  /**
+   * A moving average of how long the follower takes to answer a round, without writing entries to disk. Infinite until
+   * it was measured; kept while the follower is silent.
+   */
+  answerMs: number;
+  /** As of its last reply. */
+  readiness: Readiness;
+  /** Whether its log contains the members, in its present incarnation. */
+  knowsMembers: boolean;
+  /** A follower whose disk is full is sent no entries. */
+  diskSpace: DiskSpace;
+  /** Set while a recovering follower waits for a barrier. */
+  barrier: BarrierRequest | undefined;
+  /** When the follower last answered; and since when it has been caught up and able to lead without interruption. */
+  lastContactAt: number;
+  caughtUpSince: number | undefined;
+  /**
+   * The leader's last index when this incarnation of the follower appeared. Once `match` reaches it, the follower
+   * holds every entry that it may have acknowledged before.
+   */
+  catchUpIndex: LogIndex;
+}
+
+export function newProgress(last: LogIndex, now: number, voter: boolean): Progress {
+  return {
+    voter,
+    mode: "probe",
+    match: logIndex(0),
+    next: logIndex(last + 1),
+    probeSent: false,
+    fetchFrom: logIndex(0),
+    inFlight: [],
+    inFlightBytes: 0,
+    round: 0,
+    timedRound: undefined,
+    answerMs: Number.POSITIVE_INFINITY,
+    readiness: "ready",
+    knowsMembers: false,
+    diskSpace: "available",
+    barrier: undefined,
+    lastContactAt: now,
+    caughtUpSince: undefined,
+    catchUpIndex: last,
+  };
+}
+
+/** Whether its replies are counted towards a majority. */
+export function countsTowardMajority({ voter, readiness, knowsMembers }: Progress): boolean {
+  return voter && knowsMembers && readiness !== "recovering";
+}
+
+/** A follower that has been silent for this long is considered disconnected. */
+const silentMs = 4 * raftTimes.heartbeatMs;
+
+export function isResponsive({ lastContactAt }: Progress, now: number): boolean {
+  return now - lastContactAt < silentMs;
+}
+
+/** The follower has answered `round`. Call this before `lastContactAt` is updated. */
+export function recordAnswer(progress: Progress, round: number, now: number): void {
+  const { timedRound, answerMs } = progress;
+  if (timedRound === undefined || round < timedRound.round) return;
+  progress.timedRound = undefined;
+  // The first reply after a silence would only measure how long the follower was down, paused or cut off.
+  if (!isResponsive(progress, now)) return;
+  const sampleMs = now - timedRound.sentAt;
+  // The weight of TCP's smoothed round-trip time (RFC 6298).
+  progress.answerMs = Number.isFinite(answerMs) ? answerMs + (sampleMs - answerMs) / 8 : sampleMs;
+}
+
+/** Treat the follower as disconnected until it answers again. */
+export function markUnreachable(progress: Progress): void {
+  progress.lastContactAt = Number.NEGATIVE_INFINITY;
+  progress.caughtUpSince = undefined;
+}
+
+/** The follower rejected an append, or restarted: search for the last common entry before `next`. */
+export function probeFrom(progress: Progress, next: LogIndex): void {
+  progress.mode = "probe";
+  progress.next = next;
+  progress.probeSent = false;
+  progress.inFlight = [];
+  progress.inFlightBytes = 0;
+}
+
+/**
+ * The follower answered a probe: send from `next` on without waiting for replies. Earlier probes may be lost, so they
+ * no longer occupy the window.
+ */
+export function pipelineFrom(progress: Progress, next: LogIndex): void {
+  probeFrom(progress, next);
+  progress.mode = "pipeline";
+}
+
+export function windowHasRoom(progress: Progress): boolean {
+  return (
+    progress.inFlight.length < logLimits.inFlightMessages && progress.inFlightBytes < logLimits.inFlightBytes
+  );
+}
+
+export function recordSent(progress: Progress, last: LogIndex, bytes: number): void {
+  progress.next = logIndex(last + 1);
+  progress.inFlight.push({ last, bytes });
+  progress.inFlightBytes += bytes;
+}
+
+/** The follower holds all entries up to `match`. */
+export function recordMatch(progress: Progress, match: LogIndex): void {
+  if (match > progress.match) progress.match = match;
+  if (progress.next <= progress.match) progress.next = logIndex(progress.match + 1);
+  let answered = 0;
+  for (const sent of progress.inFlight) {
+    if (sent.last > progress.match) break;
+    progress.inFlightBytes -= sent.bytes;
+    answered++;
+  }
+  if (answered > 0) progress.inFlight.splice(0, answered);
+}

@@ -1,0 +1,79 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import fc from "fast-check";
+import { replicaId } from "../../lib/units.ts";
+import { bootstrapMembership, type Membership } from "./membership.ts";
+import type { Ballot } from "./message.ts";
+import { largestOfMajority, type Tally, tally } from "./quorum.ts";
+
+test("the value that a majority has reached is the largest one that enough voters have reached", () => {
+  fc.assert(
+    fc.property(fc.array(fc.nat(20), { minLength: 1, maxLength: 7 }), (reached) => {
+      const value = largestOfMajority(reached);
+      const atLeast = (low: number) => reached.filter((each) => each >= low).length;
+      assert.ok(2 * atLeast(value) > reached.length);
+      assert.ok(2 * atLeast(value + 1) <= reached.length);
+    }),
+  );
+});
+
+const yes = "granted";
+const no = "refused";
+const doubtful = "doubtful";
+const abstained = "abstained";
+
+/** The first members send these ballots. */
+function tallied(ballots: readonly Ballot[], members: Membership): Tally {
+  return tally(new Map(ballots.map((ballot, i) => [replicaId(i + 1), ballot])), members);
+}
+
+function group(voters: number, learners = 0): Membership {
+  const members = bootstrapMembership(Array.from({ length: voters + learners }, (_, i) => replicaId(i + 1)));
+  return members.map((member, i) => (i < voters ? member : { ...member, role: "learner" }));
+}
+
+test("votes of learners are not counted", () => {
+  assert.equal(tallied([yes, no, no, yes, yes], group(3, 2)), "lost");
+  assert.equal(tallied([yes], group(1, 2)), "won");
+});
+
+test("a doubtful vote that is needed does not require votes of learners", () => {
+  assert.equal(tallied([doubtful, no], group(1, 1)), "won");
+  assert.equal(tallied([doubtful, yes, no], group(2, 1)), "won");
+});
+
+test("votes of replicas that are not members are not counted", () => {
+  const ballots = [1, 8, 9].map((id) => [replicaId(id), yes] as const);
+  assert.equal(tally(new Map(ballots), group(3)), "open");
+});
+
+const elections = [
+  [[yes], 1, "won"],
+  [[doubtful], 1, "won"],
+  [[yes], 3, "open"],
+  [[yes, yes], 3, "won"],
+  [[yes, doubtful], 3, "open"],
+  [[yes, doubtful, yes], 3, "won"],
+  [[yes, doubtful, no], 3, "open"],
+  [[yes, doubtful, doubtful], 3, "won"],
+  [[yes, no, no], 3, "lost"],
+  [[yes, doubtful], 2, "won"],
+  [[yes, doubtful, doubtful, doubtful], 5, "open"],
+  [[yes, yes, doubtful, no], 5, "open"],
+  [[yes, no, no, no], 5, "lost"],
+  [[yes, abstained], 3, "open"],
+  [[yes, yes, abstained], 3, "won"],
+  [[doubtful, doubtful, abstained], 3, "won"],
+  [[yes, abstained, abstained], 3, "open"],
+  [[doubtful, no, abstained], 3, "open"],
+  [[yes, doubtful, abstained], 5, "open"],
+  [[yes, yes, doubtful, abstained], 5, "open"],
+  [[doubtful, doubtful, doubtful, abstained, abstained], 5, "won"],
+  [[doubtful, doubtful, abstained, abstained, abstained], 5, "open"],
+] as const satisfies readonly (readonly [readonly Ballot[], number, Tally])[];
+
+for (const [ballots, members, result] of elections) {
+  test(`of ${members} members ${ballots.join(", ")}: the election is ${result}`, () => {
+    assert.equal(tallied(ballots, group(members)), result);
+  });
+}

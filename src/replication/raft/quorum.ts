@@ -1,0 +1,40 @@
+/** Majorities. Everything rests on this file, so it is kept small enough to check by eye. */
+import type { ReplicaId } from "../../lib/units.ts";
+import type { Membership } from "./membership.ts";
+import type { Ballot } from "./message.ts";
+
+export function majority(members: number): number {
+  return Math.floor(members / 2) + 1;
+}
+
+/** The largest value that a majority has reached. `reached` holds one value for each voter. */
+export function largestOfMajority(reached: readonly number[]): number {
+  const sorted = [...reached].sort((a, b) => b - a);
+  return sorted[majority(reached.length) - 1] ?? 0;
+}
+
+export type Tally = "won" | "lost" | "open";
+
+/**
+ * The result of an election so far. Only ballots of voters are counted.
+ *
+ * A voter that cut a torn tail may have forgotten an entry that it had acknowledged, so its vote is *doubtful*.
+ * Doubtful votes decide an election only if every voter that does not abstain grants its vote. Then any other holder
+ * of that entry has voted too, and the winner's log is at least as up to date. The entry can be lost only together
+ * with more disks than a minority: those of the voters that abstain, and all others that held it. (The write-ahead
+ * log ensures that membership entries cannot be lost with a torn tail.)
+ */
+export function tally(ballots: ReadonlyMap<ReplicaId, Ballot>, members: Membership): Tally {
+  const count = { granted: 0, doubtful: 0, refused: 0, abstained: 0 };
+  let voters = 0;
+  for (const { id, role } of members) {
+    if (role === "learner") continue;
+    voters++;
+    const ballot = ballots.get(id);
+    if (ballot !== undefined) count[ballot]++;
+  }
+  const enough = majority(voters);
+  const votes = count.granted + count.doubtful;
+  if (count.granted >= enough || (votes >= enough && votes + count.abstained === voters)) return "won";
+  return count.refused > voters - enough ? "lost" : "open";
+}

@@ -1,0 +1,161 @@
+/** AppendEntries on the follower, and the leader's handling of the replies (§5.3). */
+import { assert } from "../../lib/assert.ts";
+import { type LogIndex, logIndex, type ReplicaId } from "../../lib/units.ts";
+import { progressOf, replicateTo, resetProgress, waitForSnapshot } from "./append-sender.ts";
+import { advanceCommit, commitTo } from "./commit.ts";
+import { isDiskSuspect } from "./disk-health.ts";
+import { repeatMembership } from "./membership-changes.ts";
+import type { Accepted, Append, Readiness, Received, Rejected } from "./message.ts";
+import { isHardStateDurable, sendAfterEntries, sendAfterHardState, truncateLog } from "./persistence.ts";
+import { pipelineFrom, probeFrom, recordAnswer, recordMatch } from "./progress.ts";
+import { envelope, type Raft, send } from "./raft.ts";
+import { confirmRounds } from "./read-index.ts";
+import { grantBarriers } from "./recovery.ts";
+
+function readinessOf(raft: Raft): Readiness {
+  if (raft.recovery !== undefined) return "recovering";
+  return raft.stateMachineReady && !isDiskSuspect(raft) ? "ready" : "not-ready";
+}
+
+function replyTo(raft: Raft, leader: ReplicaId, round: number) {
+  return {
+    ...envelope(raft, leader),
+    round,
+    readiness: readinessOf(raft),
+    diskSpace: raft.diskSpace,
+    knowsMembers: raft.log.knowsMembersAt(raft.durable),
+  };
+}
+
+/**
+ * An append from the leader of an older term. The higher term in the reply makes that leader step down. Send it only
+ * once that term is durable: a candidate whose disk hangs cannot win, and must not depose a leader.
+ */
+export function rejectStaleLeader(raft: Raft, { from, prevIndex, prevTerm }: Append): void {
+  if (!isHardStateDurable(raft)) return;
+  const reply = replyTo(raft, from, 0);
+  send(raft, { ...reply, kind: "rejected", prevIndex, hintIndex: logIndex(0), hintTerm: prevTerm });
+}
+
+/** Handle an append from the leader of the current term. */
+export function handleAppend(raft: Raft, message: Append): void {
+  const { log } = raft;
+  const reply = replyTo(raft, message.from, message.round);
+  if (!log.matches(message.prevIndex, message.prevTerm)) {
+    assert(message.prevIndex > raft.commit, "a leader has everything that is committed");
+    const hintIndex = log.lastIndexWithTermAtMost(message.prevIndex, message.prevTerm);
+    assert(hintIndex !== undefined, "the leader's log has every entry that is committed here");
+    const hintTerm = log.termAt(hintIndex);
+    assert(hintTerm !== undefined, "the hint is within the log");
+    // If the logs do not agree at the base of the leader's log, they agree nowhere in it.
+    if (message.prevIndex <= message.base || hintIndex < message.base)
+      raft.effects.push({ kind: "behind", through: message.base });
+    send(raft, { ...reply, kind: "rejected", prevIndex: message.prevIndex, hintIndex, hintTerm });
+    return;
+  }
+  // Without disk space the entries are treated as lost in transit. The reply tells the leader, which sends no
+  // more until there is space.
+  const entries = raft.diskSpace === "full" ? [] : message.entries;
+  for (const entry of entries) {
+    // This entry was committed, and has been compacted since.
+    if (entry.index <= log.base.index) continue;
+    const present = log.termAt(entry.index);
+    if (present === entry.term) continue;
+    // Only a real conflict truncates the log. An old or repeated append must not shorten it.
+    if (present !== undefined) truncateLog(raft, entry.index);
+    log.append(entry);
+  }
+  const match = logIndex(message.prevIndex + entries.length);
+  commitTo(raft, message.commit < match ? message.commit : match);
+  if (message.caughtUpIncarnation === raft.config.incarnation) clearDoubt(raft);
+  if (match > raft.durable && isNewRound(raft, message)) {
+    // Confirm the leader's round before its entries are durable. So a slow disk neither costs the leader its
+    // leadership nor delays reads.
+    sendAfterHardState(raft, { ...reply, kind: "received" });
+  }
+  // Sent once the entries up to `match` are durable.
+  const knowsMembers = log.knowsMembersAt(match);
+  sendAfterEntries(raft, { ...reply, kind: "accepted", knowsMembers, match }, match);
+}
+
+/** Whether this is the first message of a round. One early confirmation for each round is enough. */
+function isNewRound(raft: Raft, { term, round }: Append): boolean {
+  if (raft.confirmed.term === term && raft.confirmed.round >= round) return false;
+  raft.confirmed = { term, round };
+  return true;
+}
+
+/**
+ * A leader has confirmed that this replica holds all entries that it may have forgotten: its vote counts fully again.
+ */
+export function clearDoubt(raft: Raft): void {
+  if (!raft.doubtful) return;
+  raft.doubtful = false;
+  raft.effects.push({ kind: "doubt-cleared" });
+}
+
+export function handleReceived(raft: Raft, message: Received): void {
+  recordReply(raft, message);
+}
+
+export function handleAccepted(raft: Raft, message: Accepted): void {
+  const progress = progressOf(raft, message.from);
+  assert(message.match <= raft.log.lastIndex, "a follower acknowledges no more than it was sent");
+  recordReply(raft, message);
+  const before = progress.match;
+  recordMatch(progress, message.match);
+  if (progress.mode === "probe" || progress.mode === "snapshot")
+    pipelineFrom(progress, logIndex(progress.match + 1));
+  if (progress.match > before) advanceCommit(raft);
+  repeatMembershipIfUnknown(raft, message, message.match);
+  replicateTo(raft, message.from);
+}
+
+/** Append the members again if the follower does not know them and no entry after `index` would tell it. */
+function repeatMembershipIfUnknown(raft: Raft, { knowsMembers }: Accepted | Rejected, index: LogIndex): void {
+  if (!knowsMembers && index >= raft.log.membersFrom) repeatMembership(raft);
+}
+
+export function handleRejected(raft: Raft, message: Rejected): void {
+  const progress = progressOf(raft, message.from);
+  recordReply(raft, message);
+  // This reply is older than what the leader knows: the logs agree at `match`, so there is no need to search
+  // before it.
+  if (message.prevIndex <= progress.match || message.prevIndex >= progress.next) return;
+  const common = raft.log.lastIndexWithTermAtMost(message.hintIndex, message.hintTerm);
+  // The last common entry was compacted, so the follower needs a snapshot.
+  if (common === undefined) waitForSnapshot(raft, progress);
+  else {
+    const agreed = logIndex(Math.max(common, progress.match));
+    probeFrom(progress, logIndex(agreed + 1));
+    // Do this now. If this leader fails, the follower may have the newest log, and could not campaign without
+    // knowing the members.
+    repeatMembershipIfUnknown(raft, message, agreed);
+  }
+  replicateTo(raft, message.from);
+}
+
+/** Any reply of this term confirms the round, whatever else it says. */
+function recordReply(raft: Raft, message: Received | Accepted | Rejected): void {
+  const progress = progressOf(raft, message.from);
+  recordAnswer(progress, message.round, raft.now);
+  progress.lastContactAt = raft.now;
+  progress.readiness = message.readiness;
+  progress.knowsMembers = message.knowsMembers;
+  progress.diskSpace = message.diskSpace;
+  if (message.round <= progress.round) return;
+  progress.round = message.round;
+  confirmRounds(raft);
+  if (raft.leaderState !== undefined) grantBarriers(raft, raft.leaderState);
+}
+
+/** Returns false if the message is of an older incarnation of its sender and must be dropped. */
+export function recordIncarnation(raft: Raft, from: Append["from"], incarnation: number): boolean {
+  const known = raft.incarnations.get(from) ?? 0;
+  if (incarnation < known) return false;
+  if (incarnation > known) {
+    raft.incarnations.set(from, incarnation);
+    if (raft.leaderState !== undefined) resetProgress(raft, from);
+  }
+  return true;
+}

@@ -1,0 +1,236 @@
+/**
+ * The entry point of the core: takes one input and returns its effects, in the order in which they must be carried
+ * out. It is deterministic: the same state, clock, random numbers and input give the same effects.
+ */
+import { assert, present, unreachable } from "../../lib/assert.ts";
+import { logIndex } from "../../lib/units.ts";
+import { broadcastRound, handleFetched, replicateToAll } from "./append-sender.ts";
+import { advanceCommit, deliver } from "./commit.ts";
+import { diskHangs, watchDisk } from "./disk-health.ts";
+import type { Effect, Input } from "./effect.ts";
+import {
+  becomeFollower,
+  decideIfCandidate,
+  extendElectionTimeout,
+  handlePeerGone,
+  handleVoteReply,
+  handleVoteRequest,
+  recordLeaderContact,
+  startElection,
+  startPreVote,
+} from "./election.ts";
+import { advanceTransfer, postponeTransfer, updateTransfer } from "./leadership-transfer.ts";
+import { acknowledgeLease, grantLease, releaseLease } from "./leases.ts";
+import { voterCount } from "./membership.ts";
+import { changeMembership, promoteLearner } from "./membership-changes.ts";
+import type { Message } from "./message.ts";
+import { isHardStateDurable, persisted, restoreLog, writeChanges } from "./persistence.ts";
+import {
+  envelope,
+  type LeaderState,
+  majorityHasDiskSpace,
+  mayAppend,
+  mayCampaign,
+  type Raft,
+  send,
+} from "./raft.ts";
+import { raftTimes } from "./raft-times.ts";
+import { confirmRounds, read } from "./read-index.ts";
+import { checkRecovered, handleRecoverGrant, handleRecoverRequest, requestBarrier } from "./recovery.ts";
+import {
+  handleAccepted,
+  handleAppend,
+  handleReceived,
+  handleRejected,
+  recordIncarnation,
+  rejectStaleLeader,
+} from "./replication.ts";
+
+/** `now`: the driver's monotonic clock in milliseconds, never less than at the previous step. */
+export function step(raft: Raft, now: number, input: Input): readonly Effect[] {
+  assert(now >= raft.now, () => `the clock went back from ${raft.now} to ${now}`);
+  raft.now = now;
+  raft.effects = [];
+  dispatch(raft, input);
+  checkRecovered(raft);
+  reportMembership(raft);
+  writeChanges(raft);
+  deliver(raft);
+  raft.log.trim(raft.durable);
+  return raft.effects;
+}
+
+function dispatch(raft: Raft, input: Input): void {
+  switch (input.kind) {
+    case "tick":
+      return tick(raft);
+    case "message":
+      return receive(raft, input.message);
+    case "propose":
+      return propose(raft, input.payload);
+    case "change-membership":
+      return changeMembership(raft, input.change);
+    case "postpone-transfer":
+      return postponeTransfer(raft, input.forMs);
+    case "persisted": {
+      const wasDurable = isHardStateDurable(raft);
+      persisted(raft, input.ticket);
+      if (!wasDurable && isHardStateDurable(raft)) extendElectionTimeout(raft, raft.now - raft.hardStateAt);
+      return decideIfCandidate(raft);
+    }
+    case "fetched":
+      return handleFetched(raft, input.peer, input.from, input.entries);
+    case "read":
+      return read(raft, input.id);
+    case "peer-gone":
+      return handlePeerGone(raft, input.peer);
+    case "lease":
+      return grantLease(raft, input.holder, input.fresh);
+    case "lease-acknowledged":
+      acknowledgeLease(raft, input.holder, input.through);
+      return advanceCommit(raft);
+    case "lease-ended":
+      releaseLease(raft, input.holder);
+      return advanceCommit(raft);
+    case "compacted":
+      return raft.log.compact(input.base);
+    case "restored":
+      // The snapshot may be of a term that this replica has not heard of. A replica's term is never below
+      // that of its log.
+      if (input.base.term > raft.term) becomeFollower(raft, input.base.term, undefined);
+      restoreLog(raft, input.base);
+      // A log that was reset does not contain the members.
+      if (raft.role !== "follower" && !mayCampaign(raft)) becomeFollower(raft, raft.term, undefined);
+      return;
+    case "recovered":
+      raft.recovery = undefined;
+      return;
+    case "state-machine":
+      raft.stateMachineReady = input.ready;
+      return;
+    case "disk-space":
+      raft.diskSpace = input.diskSpace;
+      return;
+    default:
+      return unreachable(input);
+  }
+}
+
+function tick(raft: Raft): void {
+  const passedMs = raft.now - raft.tickedAt;
+  raft.tickedAt = raft.now;
+  // A longer step of the clock means that this process was paused or busy. Messages that arrived meanwhile
+  // are handled after this tick.
+  const ranMs = Math.min(passedMs, raftTimes.heartbeatMs);
+  watchDisk(raft, Math.min(ranMs, raft.now - raft.disk.busySince));
+  if (raft.leaderState !== undefined) lead(raft, raft.leaderState, ranMs < passedMs);
+  else if (raft.recovery !== undefined) requestBarrier(raft, raft.recovery);
+  else if (!mayCampaign(raft) || !isHardStateDurable(raft) || diskHangs(raft)) forgetLeader(raft);
+  else if (raft.now >= raft.electionAt) startPreVote(raft);
+}
+
+/** A replica that may not campaign now still forgets a leader that it no longer hears. */
+function forgetLeader(raft: Raft): void {
+  if (raft.now >= raft.electionAt && raft.leader !== undefined) becomeFollower(raft, raft.term, undefined);
+}
+
+function reportMembership(raft: Raft): void {
+  const { members } = raft.log;
+  if (members === raft.members) return;
+  raft.members = members;
+  raft.effects.push({ kind: "membership", members });
+}
+
+/**
+ * Called at every tick of a leader: check-quorum (thesis 6.2), heartbeats, transfers, promotions. `isLate`: this
+ * process did not run for a while.
+ */
+function lead(raft: Raft, leaderState: LeaderState, isLate: boolean): void {
+  const alone = voterCount(present(raft.log.members, "a leader knows the members")) === 1;
+  const isSilent = raft.now - leaderState.confirmedAt >= raftTimes.electionTimeoutMinMs;
+  // After a pause the followers may still follow this leader, so they get one heartbeat interval to answer.
+  // If an election timeout has already passed, this extra time is given only once for each confirmed round. A
+  // short pause before that must not use it up.
+  if (isLate && !(isSilent && leaderState.grace.round === leaderState.confirmedRound))
+    leaderState.grace = {
+      round: isSilent ? leaderState.confirmedRound : undefined,
+      until: raft.now + raftTimes.heartbeatMs,
+    };
+  if (!alone && isSilent && raft.now >= leaderState.grace.until) {
+    raft.effects.push({ kind: "event", event: { kind: "quorum-lost", term: raft.term } });
+    becomeFollower(raft, raft.term, undefined);
+    return;
+  }
+  if (raft.now >= leaderState.nextHeartbeatAt) {
+    broadcastRound(raft);
+    // A leader without other voters confirms its rounds itself.
+    confirmRounds(raft);
+  }
+  updateTransfer(raft, leaderState);
+  promoteLearner(raft, leaderState);
+  // A lease that held up a commit may have expired.
+  advanceCommit(raft);
+}
+
+function propose(raft: Raft, payload: Uint8Array): void {
+  if (!mayAppend(raft) || raft.diskSpace !== "available" || !majorityHasDiskSpace(raft)) return;
+  assert(payload.length > 0, "a command must have a payload");
+  raft.log.append({ index: logIndex(raft.log.lastIndex + 1), term: raft.term, kind: "command", payload });
+  replicateToAll(raft);
+}
+
+function receive(raft: Raft, message: Message): void {
+  assert(
+    message.to === raft.config.id,
+    () => `replica ${raft.config.id} got a message for replica ${message.to}`,
+  );
+  if (!recordIncarnation(raft, message.from, message.incarnation))
+    return reportStaleIncarnation(raft, message);
+  switch (message.kind) {
+    case "vote-request":
+      return handleVoteRequest(raft, message);
+    case "vote-reply":
+      return handleVoteReply(raft, message);
+    case "append":
+      if (message.term < raft.term) return rejectStaleLeader(raft, message);
+      if (message.term > raft.term) becomeFollower(raft, message.term, message.from);
+      recordLeaderContact(raft, message.from);
+      return handleAppend(raft, message);
+    case "received":
+    case "accepted":
+    case "rejected":
+      // Ignore replies of replicas that are not members: their term may come from elections that they could not win.
+      if (raft.leaderState?.progress.has(message.from) === false) return;
+      if (message.term > raft.term) return becomeFollower(raft, message.term, undefined);
+      if (message.term < raft.term || raft.leaderState === undefined) return;
+      if (message.kind === "received") return handleReceived(raft, message);
+      if (message.kind === "rejected") return handleRejected(raft, message);
+      handleAccepted(raft, message);
+      return raft.leaderState === undefined ? undefined : advanceTransfer(raft, raft.leaderState);
+    case "timeout-now":
+      if (message.term !== raft.term || raft.leader !== message.from) return;
+      if (!mayCampaign(raft) || diskHangs(raft)) return;
+      return startElection(raft, true);
+    case "stale-incarnation":
+      if (message.newestKnown > raft.config.incarnation)
+        raft.effects.push({ kind: "stale-incarnation", newestKnown: message.newestKnown });
+      return;
+    case "recover-request":
+      return handleRecoverRequest(raft, message);
+    case "recover-grant":
+      if (message.term > raft.term) becomeFollower(raft, message.term, message.from);
+      return handleRecoverGrant(raft, message);
+    default:
+      return unreachable(message);
+  }
+}
+
+/**
+ * In most cases the message was only delayed, and the sender already runs with its newest incarnation and ignores
+ * this reply.
+ */
+function reportStaleIncarnation(raft: Raft, { kind, from: to }: Message): void {
+  if (kind === "stale-incarnation") return;
+  const newestKnown = present(raft.incarnations.get(to), "a newer incarnation");
+  send(raft, { ...envelope(raft, to), kind: "stale-incarnation", newestKnown });
+}

@@ -1,0 +1,228 @@
+/**
+ * Ongaro's thesis, "Consensus: Bridging Theory and Practice", where it goes beyond the paper: the first entry of a
+ * term (3.6.2), leadership transfer (3.10), check-quorum (6.2), reads without log entries (6.4), pre-vote (9.6).
+ */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { logIndex, type ReplicaId, replicaId } from "../../lib/units.ts";
+import type { Effect } from "./effect.ts";
+import { acknowledge, Replica } from "./one-replica.test-support.ts";
+import { raftTimes } from "./raft-times.ts";
+
+test("thesis 3.6.2: a leader begins its term with an entry that changes nothing: it repeats the members", () => {
+  const replica = new Replica({ log: [1] });
+  replica.becomeLeader();
+  assert.deepEqual(replica.terms, [1, 2]);
+  assert.equal(replica.raft.log.slice(logIndex(2), 1)?.[0]?.kind, "membership");
+});
+
+/** Leads until it begins to transfer leadership to `target`, which is always caught up. */
+function untilTransfer(replica: Replica, target: number): void {
+  replica.becomeLeader();
+  for (let ms = 0; replica.raft.leaderState?.transfer === undefined; ms += 50) {
+    assert.ok(ms <= raftTimes.transferCooldownMs, "a transfer begins");
+    acknowledge(replica, target);
+    acknowledge(replica, 2);
+    replica.tick(50);
+  }
+}
+
+test("thesis 3.10: the prior leader stops accepting requests, and tells a target with all entries to time out", () => {
+  const replica = new Replica();
+  untilTransfer(replica, 3);
+  const last = replica.raft.log.lastIndex;
+  replica.propose();
+  assert.equal(replica.raft.log.lastIndex, last);
+  assert.deepEqual(
+    replica.takeSent("timeout-now").map((message) => message.to),
+    [3],
+  );
+});
+
+test("thesis 3.10: if the target does not take over within an election timeout, the leader goes on", () => {
+  const replica = new Replica();
+  untilTransfer(replica, 3);
+  for (let ms = 0; ms < raftTimes.electionTimeoutMinMs; ms += 50) {
+    acknowledge(replica, 2);
+    replica.tick(50);
+  }
+  const last = replica.raft.log.lastIndex;
+  replica.propose();
+  assert.equal(replica.raft.log.lastIndex, last + 1);
+});
+
+test("thesis 3.10: a leader that is asked to postpone transfers begins none until that time has passed", () => {
+  const replica = new Replica();
+  replica.becomeLeader();
+  const forMs = 2 * raftTimes.transferCooldownMs;
+  replica.input({ kind: "postpone-transfer", forMs });
+  const follow = (): void => {
+    acknowledge(replica, 2);
+    acknowledge(replica, 3);
+    replica.tick(50);
+  };
+  for (let ms = 0; ms < forMs - 50; ms += 50) {
+    follow();
+    assert.equal(replica.raft.leaderState?.transfer, undefined);
+  }
+  for (let ms = 0; ms < 100; ms += 50) follow();
+  assert.equal(replica.raft.leaderState?.transfer?.to, 3);
+});
+
+test("thesis 3.10: the target starts an election at once, and voters that hear the leader do not ignore it", () => {
+  const target = new Replica();
+  target.receive("append", 2, 1);
+  target.receive("timeout-now", 2, 1);
+  assert.equal(target.raft.role, "candidate");
+  assert.ok(target.takeSent("vote-request").every((request) => request.transfer && !request.pre));
+
+  const voter = new Replica();
+  voter.receive("append", 2, 1);
+  voter.receive("vote-request", 3, 2, { transfer: true });
+  assert.equal(voter.takeSent("vote-reply")[0]?.ballot, "granted");
+});
+
+test("thesis 3.10: a TimeoutNow that is late, or not from the leader, is ignored", () => {
+  const replica = new Replica();
+  replica.receive("append", 2, 2);
+  replica.receive("timeout-now", 2, 1);
+  replica.receive("timeout-now", 3, 2);
+  assert.equal(replica.raft.role, "follower");
+});
+
+test("thesis 6.2: a leader steps down if an election timeout passes without a confirmed round", () => {
+  const replica = new Replica();
+  replica.becomeLeader();
+  acknowledge(replica, 2);
+  for (let ms = 0; ms < raftTimes.electionTimeoutMinMs; ms += raftTimes.heartbeatMs) {
+    assert.equal(replica.raft.role, "leader");
+    replica.tick(raftTimes.heartbeatMs);
+  }
+  assert.equal(replica.raft.role, "follower");
+});
+
+test("a leader that was paused for an election timeout waits for replies before it steps down", () => {
+  const replica = new Replica();
+  replica.becomeLeader();
+  acknowledge(replica, 2);
+  replica.tick(raftTimes.electionTimeoutMinMs);
+  replica.tick(10);
+  acknowledge(replica, 2);
+  replica.tick(raftTimes.heartbeatMs);
+  assert.equal(replica.raft.role, "leader");
+  replica.tick(raftTimes.electionTimeoutMinMs);
+  replica.tick(raftTimes.heartbeatMs + 1);
+  assert.equal(replica.raft.role, "follower", "nobody answers, however late its ticks are");
+});
+
+test("a leader that was busy twice in a row waits for replies before it steps down", () => {
+  const replica = new Replica();
+  replica.becomeLeader();
+  acknowledge(replica, 2);
+  replica.tick(raftTimes.heartbeatMs + 10);
+  replica.tick(raftTimes.electionTimeoutMinMs);
+  assert.equal(replica.raft.role, "leader");
+  acknowledge(replica, 2);
+  replica.tick(raftTimes.heartbeatMs);
+  assert.equal(replica.raft.role, "leader");
+});
+
+test("thesis 6.2: a vote request is ignored within the minimum election timeout after hearing a leader", () => {
+  const replica = new Replica();
+  replica.receive("append", 2, 1);
+  replica.takeEffects();
+  replica.now += raftTimes.electionTimeoutMinMs - 1;
+  replica.receive("vote-request", 3, 7);
+  assert.equal(replica.raft.term, 1);
+  assert.deepEqual(replica.takeSent("vote-reply"), []);
+  replica.now += 1;
+  replica.receive("vote-request", 3, 7);
+  assert.equal(replica.takeSent("vote-reply")[0]?.ballot, "granted");
+});
+
+function readsOf(effects: readonly Effect[]): readonly (readonly [number, number])[] {
+  return effects.flatMap((effect) =>
+    effect.kind === "read-ready" ? effect.ids.map((id) => [id, effect.index] as const) : [],
+  );
+}
+
+test("thesis 6.4: a read waits until the leader has committed an entry of its term", () => {
+  const replica = new Replica({ log: [1] });
+  replica.becomeLeader();
+  replica.input({ kind: "read", id: 1 });
+  replica.receive("accepted", 2, 2, { match: logIndex(1), round: 1 });
+  assert.deepEqual(readsOf(replica.takeEffects()), []);
+  acknowledge(replica, 2);
+  acknowledge(replica, 2);
+  assert.deepEqual(readsOf(replica.takeEffects()), [[1, 2]]);
+});
+
+test("thesis 6.4: a read is served at its commit index after a round of heartbeats that began later", () => {
+  const replica = new Replica();
+  replica.becomeLeader();
+  acknowledge(replica, 2);
+  replica.tick(raftTimes.heartbeatMs);
+  const underWay = replica.raft.leaderState?.round ?? 0;
+  replica.input({ kind: "read", id: 1 });
+  replica.receive("accepted", 2, 1, { match: logIndex(1), round: underWay });
+  assert.deepEqual(readsOf(replica.takeEffects()), [], "the answer was under way when the read was asked");
+  replica.receive("accepted", 2, 1, { match: logIndex(1), round: underWay + 1 });
+  assert.deepEqual(readsOf(replica.takeEffects()), [[1, 1]]);
+});
+
+test("thesis 6.4: a deposed leader serves none of its reads", () => {
+  const replica = new Replica();
+  replica.becomeLeader();
+  acknowledge(replica, 2);
+  replica.input({ kind: "read", id: 1 });
+  replica.input({ kind: "read", id: 2 });
+  replica.receive("append", 2, 5);
+  const refused = replica
+    .takeEffects()
+    .flatMap((effect) => (effect.kind === "read-refused" ? effect.ids : []));
+  assert.deepEqual(refused, [1, 2]);
+});
+
+test("thesis 9.6: a candidate first asks whether it could win the next term, and only then raises its own", () => {
+  const replica = new Replica({ term: 1 });
+  replica.tick(1_000);
+  assert.deepEqual(
+    replica.takeSent("vote-request").map((request) => [request.term, request.pre]),
+    [
+      [2, true],
+      [2, true],
+    ] as const,
+  );
+  assert.equal(replica.raft.term, 1);
+  replica.receive("vote-reply", 2, 2, { pre: true });
+  assert.equal(replica.raft.term, 2);
+});
+
+test("thesis 9.6: granting a pre-vote changes nothing, and any number of candidates may get one", () => {
+  const replica = new Replica({ term: 1 });
+  replica.receive("vote-request", 2, 2, { pre: true });
+  replica.receive("vote-request", 3, 2, { pre: true });
+  const effects = replica.takeEffects();
+  assert.ok(effects.every((effect) => effect.kind === "send" && effect.message.kind === "vote-reply"));
+  assert.equal(effects.length, 2);
+  assert.equal(replica.raft.term, 1);
+  assert.equal(replica.raft.votedFor, undefined);
+});
+
+test("thesis 9.6: no pre-vote is granted while the leader is heard", () => {
+  const replica = new Replica();
+  const leader: ReplicaId = replicaId(2);
+  replica.receive("append", leader, 1);
+  replica.takeEffects();
+  replica.receive("vote-request", 3, 2, { pre: true });
+  assert.deepEqual(replica.takeSent("vote-reply"), []);
+});
+
+test("a leader without other voters does not accumulate rounds", () => {
+  const replica = new Replica({ members: 1 });
+  replica.tick(1);
+  for (let i = 0; i < 100; i++) replica.tick(raftTimes.heartbeatMs);
+  const { leaderState } = replica.raft;
+  assert.ok(leaderState !== undefined, "it leads");
+  assert.ok(leaderState.roundsSent.length <= 1);
+});

@@ -1,0 +1,72 @@
+/**
+ * The base record says where the log begins, that is, which entries are no longer in it.
+ *
+ * Compaction and resets take effect by replacing this record as a whole. So a start finds the log either as
+ * it was before or as it is afterwards, whatever else was in progress. Older segments are then obsolete, and
+ * whoever finds one removes it.
+ */
+import { logIndex, replicaId, term } from "../../lib/units.ts";
+import { type LogBase, zeroBase } from "../raft/log-view.ts";
+import type { Membership } from "../raft/membership.ts";
+import { readRecord, writeRecord } from "./checked-record.ts";
+import { WalDamaged } from "./damage.ts";
+import type { LogDirectory } from "./log-directory.ts";
+
+export const baseName = "base.json";
+
+/** The log continues after the entry with this index and term. */
+export interface BaseRecord extends LogBase {
+  /** The first segment of the log. */
+  readonly segment: number;
+  /**
+   * The sequence number of the first group whose entries belong to the log. Earlier groups in the segment are
+   * from before a reset, and only their term and vote are used. All of them were durable when the record was
+   * written.
+   */
+  readonly sequence: number;
+  /** The members as of the base entry; `undefined` if unknown. */
+  readonly members: Membership | undefined;
+}
+
+/** The base of a log from which nothing was ever removed. */
+const original: BaseRecord = { ...zeroBase, segment: 1, sequence: 0, members: undefined };
+
+/** The base record of a new log that continues after `base`. `members`: the bootstrap members of a new group. */
+export function originalBase(base: LogBase, members: Membership | undefined): BaseRecord {
+  return { ...original, index: base.index, term: base.term, members };
+}
+
+/** Durable when it resolves. After a failure, either the old or the new record is in force. */
+export function writeBase(directory: LogDirectory, base: BaseRecord): Promise<void> {
+  const { index, term, segment, sequence, members } = base;
+  const said = members === undefined ? {} : { members };
+  return writeRecord(directory, baseName, { index, term, segment, sequence, ...said });
+}
+
+/** Throws `WalDamaged` if the record is invalid. */
+export async function readBase(directory: LogDirectory): Promise<BaseRecord> {
+  const record = await readRecord(directory, baseName);
+  if (record === undefined) return original;
+  const { index, term: ofTerm, segment, sequence, members } = record as Record<string, unknown>;
+  return {
+    index: logIndex(count(index)),
+    term: term(count(ofTerm)),
+    segment: count(segment),
+    sequence: count(sequence),
+    members: members === undefined ? undefined : membersOf(members),
+  };
+}
+
+function membersOf(value: unknown): Membership {
+  const wrong = new WalDamaged(baseName, 0, "it does not contain a valid list of members");
+  if (!Array.isArray(value)) throw wrong;
+  return value.map(({ id, role, address }: Record<string, unknown>) => {
+    if ((role !== "voter" && role !== "learner") || typeof address !== "string") throw wrong;
+    return { id: replicaId(count(id)), role, address };
+  });
+}
+
+function count(value: unknown): number {
+  if (typeof value === "number" && Number.isSafeInteger(value) && value >= 0) return value;
+  throw new WalDamaged(baseName, 0, "it does not contain a valid log position");
+}

@@ -1,0 +1,135 @@
+/**
+ * The content of a simulated file: its bytes as the operating system's cache has them, and for each sector
+ * that was written but not synced, what the disk still holds.
+ */
+import type { Random } from "../../../lib/random.ts";
+
+/** A sector is written completely or not at all. */
+const sectorBytes = 512;
+/** The buffer size that is kept for later writes; a larger buffer is freed. */
+const beforeBytesKept = 16 * 1024;
+/** Used instead of an offset for a sector of zeros. */
+const allZeros = -1;
+
+export class CrashContent {
+  #bytes = new Uint8Array(0);
+  #length = 0;
+  /** Sectors written since the last sync, with the offset in `#before` of what the disk still holds. */
+  readonly #unsynced = new Map<number, number>();
+  /** One shared buffer, because allocating one for each sector would dominate the cost of a write. */
+  #before = new Uint8Array(4 * sectorBytes);
+  #beforeLength = 0;
+  /**
+   * The same for sectors that the cache considers clean after a failed sync. Only another write brings them
+   * to the disk.
+   */
+  readonly #forgotten = new Map<number, Uint8Array>();
+  #syncedLength = 0;
+
+  get length(): number {
+    return this.#length;
+  }
+
+  /** A view of the bytes, for inspection and for damaging them. */
+  get bytes(): Uint8Array {
+    return this.#bytes.subarray(0, this.#length);
+  }
+
+  /** Returns the number of bytes read. */
+  read(into: Uint8Array, position: number): number {
+    const found = this.#bytes.subarray(position, Math.min(this.#length, position + into.length));
+    into.set(found);
+    return found.length;
+  }
+
+  write(bytes: Uint8Array, position: number): void {
+    const end = position + bytes.length;
+    // Sectors after this one were never written.
+    const known = Math.ceil(this.#length / sectorBytes);
+    if (end > this.#bytes.length) this.#grow(end);
+    for (let sector = Math.floor(position / sectorBytes); sector * sectorBytes < end; sector++) {
+      if (this.#unsynced.has(sector)) continue;
+      this.#unsynced.set(sector, sector < known ? this.#keep(sector) : allZeros);
+    }
+    this.#bytes.set(bytes, position);
+    if (end > this.#length) this.#length = end;
+  }
+
+  /** Grow by whole sectors, so that any sector can be restored. */
+  #grow(needed: number): void {
+    const wanted = Math.max(needed, this.#bytes.length * 2);
+    const grown = new Uint8Array(Math.ceil(wanted / sectorBytes) * sectorBytes);
+    grown.set(this.#bytes);
+    this.#bytes = grown;
+  }
+
+  /** Save what the disk holds in place of a sector that is about to be written. */
+  #keep(sector: number): number {
+    const at = this.#beforeLength;
+    this.#beforeLength += sectorBytes;
+    if (this.#beforeLength > this.#before.length) {
+      const grown = new Uint8Array(this.#before.length * 2);
+      grown.set(this.#before);
+      this.#before = grown;
+    }
+    const forgotten = this.#forgotten.size === 0 ? undefined : this.#forgotten.get(sector);
+    const from = sector * sectorBytes;
+    this.#before.set(forgotten ?? this.#bytes.subarray(from, from + sectorBytes), at);
+    if (forgotten !== undefined) this.#forgotten.delete(sector);
+    return at;
+  }
+
+  /** Returns a view. */
+  #kept(at: number): Uint8Array {
+    return at === allZeros ? new Uint8Array(sectorBytes) : this.#before.subarray(at, at + sectorBytes);
+  }
+
+  #markSynced(): void {
+    if (this.#unsynced.size > 0) this.#unsynced.clear();
+    this.#beforeLength = 0;
+    if (this.#before.length > beforeBytesKept) this.#before = new Uint8Array(beforeBytesKept);
+  }
+
+  sync(): void {
+    this.#markSynced();
+    this.#syncedLength = this.#length;
+  }
+
+  /** A sync failed: the cache now considers the sectors clean, and no later sync writes them. */
+  forget(): void {
+    for (const [sector, at] of this.#unsynced) this.#forgotten.set(sector, this.#kept(at).slice());
+    this.#markSynced();
+  }
+
+  /** Whether these bytes are certainly on the disk. */
+  isSynced(from: number, to: number): boolean {
+    if (to > this.#syncedLength) return false;
+    for (let sector = Math.floor(from / sectorBytes); sector * sectorBytes < to; sector++) {
+      if (this.#unsynced.has(sector) || this.#forgotten.has(sector)) return false;
+    }
+    return true;
+  }
+
+  losePower(random: Random): void {
+    for (const [sector, at] of this.#unsynced) {
+      if (random() >= 0.5) this.#bytes.set(this.#kept(at), sector * sectorBytes);
+    }
+    for (const [sector, old] of this.#forgotten) {
+      if (random() >= 0.5) this.#bytes.set(old, sector * sectorBytes);
+    }
+    if (random() < 0.5) this.#length = this.#syncedLength;
+    this.#settle();
+  }
+
+  /** Cut the file off here, on the disk too. The rest counts as synced. */
+  truncate(length: number): void {
+    this.#length = Math.min(this.#length, length);
+    this.#settle();
+  }
+
+  #settle(): void {
+    this.#bytes.fill(0, this.#length);
+    this.#forgotten.clear();
+    this.sync();
+  }
+}

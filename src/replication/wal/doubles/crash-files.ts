@@ -1,0 +1,286 @@
+/**
+ * An in-memory file system that simulates the faults of real disks, for tests and the simulator. A power
+ * failure keeps any subset of the unsynced sectors, and only the first few of the unsynced directory changes.
+ * Calls can be made to fail, the disk can be full, and the process can die between any two calls. Random
+ * numbers and the duration of calls are arguments, so a seed can be replayed.
+ */
+import { dirname } from "node:path";
+import type { Random } from "../../../lib/random.ts";
+import { diskFullError } from "../disk-full.ts";
+import type { WalFile, WalFiles } from "../files.ts";
+import { CrashContent } from "./crash-content.ts";
+
+export type Operation = keyof WalFiles | keyof WalFile;
+
+/**
+ * Runs `run` once, later, and never within the call itself. The operation is carried out and answered at that
+ * moment.
+ */
+export type CallScheduler = (operation: Operation, run: () => void) => void;
+
+/** A change of file names that a power failure may undo. */
+interface NameChange {
+  readonly directory: string;
+  undo(): void;
+}
+
+const failed = (code: string, message: string): Error =>
+  Object.assign(new Error(`${code}: ${message}`), { code });
+
+export class CrashFiles implements WalFiles {
+  readonly #random: Random;
+  readonly #scheduleCall: CallScheduler;
+  readonly #names = new Map<string, CrashContent>();
+  #unsynced: NameChange[] = [];
+  /** Counts the lives of the simulated process. Calls of an earlier life are never answered. */
+  #life = 1;
+  /** Operations of the current life that are not carried out yet. */
+  readonly #underWay = new Set<() => unknown>();
+  #callsLeft = Number.POSITIVE_INFINITY;
+  #died: () => void = () => {};
+
+  /** The total size of all files. Writes that would exceed it fail. */
+  capacity = Number.POSITIVE_INFINITY;
+  /** Whether `freeBytes` reports the remaining capacity. It does not see a quota, for example. */
+  reportsFreeBytes = true;
+  /** The process is down, and calls have no effect. */
+  off = false;
+  /** After a failed sync, treat the unwritten data as clean, as Linux does. */
+  failedSyncForgets = false;
+
+  /**
+   * Called before every operation. An error that it returns becomes the result of the operation. It may also
+   * call `die`.
+   */
+  fault: (operation: Operation) => Error | undefined = () => undefined;
+
+  /** By default, calls are answered in the next turn of the event loop. */
+  constructor(random: Random, answering: CallScheduler = (_operation, run) => void setImmediate(run)) {
+    this.#random = random;
+    this.#scheduleCall = answering;
+  }
+
+  /** Let the process die after `calls` more calls. Resolves when it has died. */
+  dieAfter(calls: number): Promise<void> {
+    this.#callsLeft = calls;
+    return new Promise((resolve) => {
+      this.#died = resolve;
+    });
+  }
+
+  /**
+   * Let the process die now. What it wrote remains in the system's cache, and calls in progress may or may
+   * not still be carried out.
+   */
+  die(): void {
+    for (const act of this.#underWay) if (this.#random() < 0.5) runIgnoringErrors(act);
+    this.#underWay.clear();
+    this.#life++;
+    this.#callsLeft = Number.POSITIVE_INFINITY;
+    this.#died();
+  }
+
+  /** Let the process die in a power failure. */
+  losePower(): void {
+    this.die();
+    const kept = Math.floor(this.#random() * (this.#unsynced.length + 1));
+    for (const change of this.#unsynced.slice(kept).reverse()) change.undo();
+    this.#unsynced = [];
+    for (const content of this.#names.values()) content.losePower(this.#random);
+  }
+
+  /** The paths of all files, in no particular order. */
+  get paths(): string[] {
+    return [...this.#names.keys()];
+  }
+
+  #content(path: string): CrashContent {
+    const content = this.#names.get(path);
+    if (content === undefined) throw failed("ENOENT", `there is no file ${path}`);
+    return content;
+  }
+
+  /** The bytes of a file, for inspection and for damaging them. */
+  bytes(path: string): Uint8Array {
+    return this.#content(path).bytes;
+  }
+
+  /** Whether the bytes [from, to) of the file are certainly on the disk. */
+  isSynced(path: string, from: number, to: number): boolean {
+    return this.#content(path).isSynced(from, to);
+  }
+
+  /** Cut the file off at `length`, permanently. */
+  truncate(path: string, length: number): void {
+    this.#content(path).truncate(length);
+  }
+
+  /** Delete a file or a whole directory, permanently. */
+  wipe(path: string): void {
+    const isBelow = (name: string): boolean => name === path || name.startsWith(`${path}/`);
+    // Unsynced changes in it must not bring anything back.
+    this.#unsynced = this.#unsynced.filter(({ directory }) => directory !== path && !isBelow(directory));
+    for (const name of this.#names.keys()) if (isBelow(name)) this.#names.delete(name);
+  }
+
+  get usedBytes(): number {
+    let bytes = 0;
+    for (const content of this.#names.values()) bytes += content.length;
+    return bytes;
+  }
+
+  /** A copy of the bytes of every file. */
+  image(): Map<string, Uint8Array> {
+    return new Map([...this.#names].map(([path, content]) => [path, content.bytes.slice()]));
+  }
+
+  /** Replace all files by those of an `image`, fully synced. */
+  restore(image: ReadonlyMap<string, Uint8Array>): void {
+    this.#names.clear();
+    this.#unsynced = [];
+    for (const [path, bytes] of image) {
+      const content = new CrashContent();
+      content.write(bytes, 0);
+      content.sync();
+      this.#names.set(path, content);
+    }
+  }
+
+  /**
+   * Carry out the operation and answer later. The process may die before the operation, after it, or before
+   * the answer; then nobody is answered. `content`: the file that is synced.
+   */
+  #call<T>(life: number, operation: Operation, act: () => T, content?: CrashContent): Promise<T> {
+    return new Promise((resolve, reject) => {
+      if (life !== this.#life || this.off) return;
+      this.#underWay.add(act);
+      if (this.#callsLeft-- <= 0) {
+        this.die();
+        return;
+      }
+      this.#scheduleCall(operation, () => {
+        if (life !== this.#life) return;
+        this.#underWay.delete(act);
+        const error = this.fault(operation);
+        if (life !== this.#life) return;
+        if (error !== undefined) {
+          if (this.failedSyncForgets) content?.forget();
+          reject(error);
+          return;
+        }
+        try {
+          resolve(act());
+        } catch (failure) {
+          reject(failure);
+        }
+      });
+    });
+  }
+
+  #change(path: string, content: CrashContent | undefined): NameChange {
+    const before = this.#names.get(path);
+    if (content === undefined) this.#names.delete(path);
+    else this.#names.set(path, content);
+    return {
+      directory: dirname(path),
+      undo: () => {
+        if (before === undefined) this.#names.delete(path);
+        else this.#names.set(path, before);
+      },
+    };
+  }
+
+  makeDirectory(_path: string): Promise<void> {
+    return this.#call(this.#life, "makeDirectory", () => {});
+  }
+
+  list(path: string): Promise<readonly string[]> {
+    return this.#call(this.#life, "list", () => {
+      const below = [...this.#names.keys()].filter((name) => name.startsWith(`${path}/`));
+      return [...new Set(below.map((name) => name.slice(path.length + 1).split("/", 1)[0] ?? ""))];
+    });
+  }
+
+  open(path: string, how: "existing" | "new"): Promise<WalFile> {
+    const life = this.#life;
+    return this.#call(life, "open", () => {
+      const there = this.#names.get(path);
+      if (there !== undefined && how === "new") throw failed("EEXIST", `${path} exists`);
+      if (there === undefined && how === "existing") throw failed("ENOENT", `${path} does not exist`);
+      const content = there ?? new CrashContent();
+      if (there === undefined) this.#unsynced.push(this.#change(path, content));
+      return this.#file(life, content);
+    });
+  }
+
+  #file(life: number, content: CrashContent): WalFile {
+    const write = (bytes: Uint8Array, position: number): void => {
+      const more = position + bytes.length - content.length;
+      if (more > 0 && this.capacity !== Number.POSITIVE_INFINITY && this.usedBytes + more > this.capacity) {
+        throw diskFullError("the disk is full");
+      }
+      content.write(bytes, position);
+    };
+    const pwrite: WalFile["pwrite"] = (bytes, position) =>
+      this.#call(life, "pwrite", () => write(bytes, position));
+    const fdatasync = (): Promise<void> => this.#call(life, "fdatasync", () => content.sync(), content);
+    return {
+      pwrite,
+      fdatasync,
+      // Two calls, because the system may crash or fail between them.
+      writeThrough: async (bytes, position) => {
+        await pwrite(bytes, position);
+        await fdatasync();
+      },
+      pread: (into, position) => this.#call(life, "pread", () => content.read(into, position)),
+      size: () => this.#call(life, "size", () => content.length),
+      fsync: () => this.#call(life, "fsync", () => content.sync(), content),
+      close: () => this.#call(life, "close", () => {}),
+    };
+  }
+
+  rename(from: string, to: string): Promise<void> {
+    return this.#call(this.#life, "rename", () => {
+      const moved = [...this.#names].filter(([name]) => name === from || name.startsWith(`${from}/`));
+      const parts = moved.flatMap(([name, content]) => [
+        this.#change(name, undefined),
+        this.#change(to + name.slice(from.length), content),
+      ]);
+      // A simplification: renaming a directory makes earlier changes inside it permanent.
+      this.#unsynced = this.#unsynced.filter((change) => change.directory !== from);
+      this.#unsynced.push({
+        directory: dirname(to),
+        undo: () => {
+          for (const part of parts.reverse()) part.undo();
+        },
+      });
+    });
+  }
+
+  remove(path: string): Promise<void> {
+    return this.#call(this.#life, "remove", () => {
+      this.#unsynced.push(this.#change(path, undefined));
+    });
+  }
+
+  syncDirectory(path: string): Promise<void> {
+    return this.#call(this.#life, "syncDirectory", () => {
+      this.#unsynced = this.#unsynced.filter((change) => change.directory !== path);
+    });
+  }
+
+  freeBytes(): Promise<number> {
+    return this.#call(this.#life, "freeBytes", () =>
+      this.reportsFreeBytes ? Math.max(0, this.capacity - this.usedBytes) : Number.POSITIVE_INFINITY,
+    );
+  }
+}
+
+/** Errors are ignored, because nobody would hear of them. */
+function runIgnoringErrors(act: () => unknown): void {
+  try {
+    act();
+  } catch {
+    // The process that made the call is dead.
+  }
+}

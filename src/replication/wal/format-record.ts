@@ -1,0 +1,121 @@
+/**
+ * The format record proves that a directory was formatted for one particular replica of one cluster. It is
+ * written last, so a directory that has it is complete. `open` never creates it: a replica whose disk was
+ * emptied may have voted and acknowledged entries before, and must not start as if it were new.
+ *
+ * The record also says whether the log was made for a replica that had lost its own. A log cannot be opened
+ * without this record, so that fact cannot be lost separately.
+ */
+import { OperatingFailure } from "../../lib/failure.ts";
+import { baseName } from "./base-record.ts";
+import { readRecord, writeRecord } from "./checked-record.ts";
+import type { LogDirectory } from "./log-directory.ts";
+import { cutName } from "./recover.ts";
+import { formatVersion, segmentHeaderBytes, segmentName, type WalIdentity } from "./segment-format.ts";
+import { inspectTail } from "./segment-tail.ts";
+import { createFirstSegment, firstSegmentBytes, listSegments } from "./segments.ts";
+
+const formatName = "format.json";
+/**
+ * Replaces the format record once the replica has recovered. It is created beforehand, because the disk may
+ * be full by then.
+ */
+const recoveredName = "recovered.json";
+
+/** Whether the directory has a format record, of any replica. Without one, the replica's disk was emptied. */
+export function isFormatted(directory: LogDirectory): Promise<boolean> {
+  return directory.has(formatName);
+}
+
+/**
+ * Make the directory an empty log. Refuses a directory that has a format record or contains entries. `prepare`
+ * writes the other files, before the format record is written. `recovering`: the replica had lost its own log.
+ */
+export async function formatDirectory(
+  directory: LogDirectory,
+  identity: WalIdentity,
+  segmentBytes: number,
+  { recovering, prepare }: { readonly recovering: boolean; readonly prepare: () => Promise<void> },
+): Promise<void> {
+  await directory.files.makeDirectory(directory.path);
+  await directory.parent.sync();
+  if (await isFormatted(directory)) {
+    throw new OperatingFailure(
+      "wrong-data",
+      `${directory.path} already holds a write-ahead log, and formatting it would lose what it holds. ` +
+        "Open it instead, or choose another directory.",
+    );
+  }
+  await removeLeftovers(directory);
+  await createFirstSegment(directory, Math.min(segmentBytes, firstSegmentBytes), identity);
+  await prepare();
+  const { cluster, replica } = identity;
+  const record = { version: formatVersion, cluster, replica };
+  if (recovering) await writeRecord(directory, recoveredName, record);
+  await writeRecord(directory, formatName, recovering ? { ...record, recovering } : record);
+}
+
+/** Mark the replica as recovered. Durable when it resolves; call it again after a failure. */
+export async function clearRecovering(directory: LogDirectory): Promise<void> {
+  if (await directory.has(recoveredName)) await directory.rename(recoveredName, formatName);
+  await directory.sync();
+}
+
+/** The first segment in the directory that contains a group. */
+export async function segmentWithGroups(directory: LogDirectory): Promise<string | undefined> {
+  for (const name of (await listSegments(directory)).map(segmentName)) {
+    const { usedTo } = await directory.withFile(name, async (file) =>
+      inspectTail(file, await file.size(), segmentHeaderBytes, 0, 0),
+    );
+    if (usedTo !== undefined) return name;
+  }
+  return undefined;
+}
+
+/**
+ * Remove what an interrupted format left behind: a first segment without a group. Refuses to remove anything
+ * more, which would be data.
+ */
+async function removeLeftovers(directory: LogDirectory): Promise<void> {
+  const segment = await segmentWithGroups(directory);
+  if (segment !== undefined) {
+    throw new OperatingFailure(
+      "wrong-data",
+      `${directory.path} has no ${formatName}, but ${segment} holds entries, which formatting would lose. ` +
+        "Move its files away, or choose another directory.",
+    );
+  }
+  const segments = (await listSegments(directory)).map(segmentName);
+  for (const name of [...segments, baseName, cutName, recoveredName]) await directory.remove(name);
+  await directory.sync();
+}
+
+/** Throws `OperatingFailure("wrong-data")` unless the directory was formatted for this replica in this version. */
+export async function checkFormat(
+  directory: LogDirectory,
+  identity: WalIdentity,
+): Promise<{ readonly recovering: boolean }> {
+  const record = (await readRecord(directory, formatName)) as Readonly<Record<string, unknown>> | undefined;
+  const refuse = (what: string, next: string): never => {
+    throw new OperatingFailure("wrong-data", `${directory.path} ${what} ${next}`);
+  };
+  if (record === undefined) {
+    return refuse(
+      `has no ${formatName}: it was never formatted, or its files were lost. A replica that lost its votes must not vote.`,
+      "The other replicas continue without it until its log is formatted again as that of a recovering replica.",
+    );
+  }
+  if (record.version !== formatVersion) {
+    return refuse(
+      `holds a write-ahead log of format version ${record.version}, and this program reads version ${formatVersion}.`,
+      "Use the program that wrote it, or start with another --data directory.",
+    );
+  }
+  if (record.cluster !== identity.cluster || record.replica !== identity.replica) {
+    return refuse(
+      `belongs to replica ${record.replica} of cluster ${record.cluster}, not to replica ${identity.replica} of cluster ${identity.cluster}.`,
+      "Start with the --data directory that is this replica's.",
+    );
+  }
+  return { recovering: record.recovering === true };
+}

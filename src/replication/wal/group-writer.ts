@@ -1,0 +1,203 @@
+/**
+ * Writes groups to disk, one after the other, each with one durable write after the previous group. When the
+ * current segment is full, it continues in the next one.
+ */
+import { DurationHistogram } from "../../lib/duration-histogram.ts";
+import { OperatingFailure } from "../../lib/failure.ts";
+import type { DiskSpaceWaiter } from "./disk-full.ts";
+import type { Group } from "./group.ts";
+import type { GroupQueue } from "./group-queue.ts";
+import type { LogDirectory } from "./log-directory.ts";
+import type { GroupPosition } from "./scan.ts";
+import { checksumSeedOf, segmentHeaderBytes, segmentName, type WalIdentity } from "./segment-format.ts";
+import { type Segment, SegmentSupply } from "./segments.ts";
+import { walLimits } from "./wal-types.ts";
+
+export interface GroupEvents {
+  /**
+   * A group is durable at `place`. If this returns a promise, the next group is written only after that has
+   * resolved to true.
+   */
+  durable(group: Group, segment: number, place: GroupPosition): Promise<boolean> | undefined;
+  /** There may now be more or less space for entries. */
+  spaceMayHaveChanged(): void;
+  failed(error: OperatingFailure): void;
+}
+
+export class GroupWriter {
+  /** The time that each group took, from the write until it was durable. */
+  readonly durations = new DurationHistogram();
+  readonly #directory: LogDirectory;
+  readonly #identity: WalIdentity;
+  readonly #seed: number;
+  readonly #queue: GroupQueue;
+  readonly #supply: SegmentSupply;
+  readonly #space: DiskSpaceWaiter;
+  readonly #events: GroupEvents;
+
+  #segment: Segment;
+  /** The position of the next group. */
+  #next: GroupPosition;
+  #inProgress: Group | undefined;
+  /** Set while groups are written, or will be at the end of this turn of the event loop. */
+  #running: Promise<void> | undefined;
+  readonly #failure: PromiseWithResolvers<void> = Promise.withResolvers();
+  #failed = false;
+  #syncs = 0;
+
+  constructor(
+    directory: LogDirectory,
+    identity: WalIdentity,
+    segmentBytes: number,
+    segment: Segment,
+    next: GroupPosition,
+    queue: GroupQueue,
+    space: DiskSpaceWaiter,
+    events: GroupEvents,
+  ) {
+    this.#directory = directory;
+    this.#identity = identity;
+    this.#seed = checksumSeedOf(identity);
+    this.#segment = segment;
+    this.#next = next;
+    this.#queue = queue;
+    this.#space = space;
+    this.#events = events;
+    this.#supply = new SegmentSupply(directory, segmentBytes, space, this.fail, () =>
+      events.spaceMayHaveChanged(),
+    );
+    this.#prepareNext();
+  }
+
+  /** The newest segment in use. */
+  get segment(): number {
+    return this.#segment.number;
+  }
+
+  /** The position of the next group. */
+  get end(): { readonly segment: string; readonly offset: number } {
+    return { segment: segmentName(this.#segment.number), offset: this.#next.offset };
+  }
+
+  /** The sequence number of the next group. */
+  get sequence(): number {
+    return this.#next.sequence;
+  }
+
+  get syncs(): number {
+    return this.#syncs;
+  }
+
+  /**
+   * Whether entries may be queued. True unless the next segment could not be prepared and the current one has
+   * little space left.
+   */
+  get hasRoom(): boolean {
+    if (!this.#supply.full) return true;
+    const reserve = Math.max(this.#segment.bytes * walLimits.reservePart, walLimits.reserveBytesMin);
+    return this.#bytesLeft >= reserve + walLimits.largestWriteBytes;
+  }
+
+  /**
+   * Whether entries of this size could be queued even if `hasRoom` is false, and would leave enough space for
+   * terms and votes.
+   */
+  fits(bytes: number): boolean {
+    return !this.#supply.full || this.#bytesLeft >= bytes + walLimits.votesBytes;
+  }
+
+  get #bytesLeft(): number {
+    return this.#segment.bytes - this.#next.offset - (this.#inProgress?.length ?? 0) - this.#queue.bytes;
+  }
+
+  /**
+   * Something was queued. Begin to write it at the end of this turn of the event loop, unless a write is in
+   * progress.
+   */
+  schedule(): void {
+    if (this.#supply.full) this.#events.spaceMayHaveChanged();
+    this.#running ??= Promise.resolve().then(() => this.#run());
+  }
+
+  /** Write everything that is queued and fits on the disk. Nothing may be queued any more. */
+  async finish(): Promise<void> {
+    this.#space.close();
+    await Promise.race([this.#running, this.#failure.promise]);
+  }
+
+  /** Call this after `finish`. */
+  async close(): Promise<void> {
+    await this.#supply.close();
+    // After a failure the process is about to exit, and the file may already be closed.
+    await this.#segment.file.close().catch(this.fail);
+  }
+
+  /** Stop writing, and report no further write as done. */
+  readonly fail = (error: Error): void => {
+    if (this.#failed) return;
+    this.#failed = true;
+    this.#failure.resolve();
+    this.#events.failed(
+      new OperatingFailure(
+        "storage",
+        `The write-ahead log in ${this.#directory.path} could not be written: ${error.message}. ` +
+          "Nothing more is acknowledged, and the process must exit. Check the disk, then start it again.",
+        { cause: error },
+      ),
+    );
+  };
+
+  /** Write groups until none is waiting. */
+  async #run(): Promise<void> {
+    try {
+      for (let writing = this.#writeNext(); writing !== undefined; ) {
+        const group = await writing;
+        if (group === undefined) return;
+        // Begin to write the next group before reporting this one, so that the disk is not idle.
+        writing = this.#writeNext();
+        if (writing === undefined) this.#running = undefined;
+        for (const done of group.done) done();
+        this.#queue.recycle(group);
+      }
+    } catch (error) {
+      this.fail(error as Error);
+    }
+  }
+
+  #writeNext(): Promise<Group | undefined> | undefined {
+    this.#inProgress = this.#queue.shift();
+    return this.#inProgress && this.#write(this.#inProgress);
+  }
+
+  /** Resolves when the group is durable; to `undefined` if the log has failed, or was closed on a full disk. */
+  async #write(group: Group): Promise<Group | undefined> {
+    const from = this.#next;
+    const chain = group.seal(from, this.#seed);
+    const isFirst = from.offset + group.length > this.#segment.bytes;
+    if (isFirst) {
+      // The next segment is usually ready long before, and is large enough for the group.
+      const next = await this.#supply.take(this.#segment.number + 1, segmentHeaderBytes + group.length);
+      if (next === undefined) return undefined;
+      await this.#segment.file.close();
+      this.#segment = next;
+      this.#next = { ...from, offset: segmentHeaderBytes };
+    }
+    const place = this.#next;
+    const { file, number } = this.#segment;
+    const bytes = group.image(isFirst ? { identity: this.#identity, number, from } : undefined);
+    const begunMs = performance.now();
+    await file.writeThrough(bytes, isFirst ? 0 : place.offset);
+    if (this.#failed) return undefined;
+    this.durations.add(performance.now() - begunMs);
+    this.#syncs++;
+    this.#next = { offset: place.offset + group.length, sequence: place.sequence + 1, chain };
+    this.#prepareNext();
+    const isComplete = this.#events.durable(group, number, place);
+    return isComplete === undefined || ((await isComplete) && !this.#failed) ? group : undefined;
+  }
+
+  #prepareNext(): void {
+    if (this.#next.offset > this.#segment.bytes * walLimits.prepareNextAt)
+      this.#supply.prepare(this.#segment.number + 1);
+  }
+}

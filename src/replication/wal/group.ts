@@ -1,0 +1,138 @@
+/**
+ * A group that collects writes. Entries are encoded at once into the buffer that will be written to disk, so
+ * only the callbacks are kept besides. The buffer has space for a segment header in front: the first group of
+ * a segment is written together with the header.
+ */
+import { crc32 } from "node:zlib";
+import { assert } from "../../lib/assert.ts";
+import { type LogIndex, logIndex, term } from "../../lib/units.ts";
+import type { HardState } from "../raft/effect.ts";
+import type { LogBase } from "../raft/log-view.ts";
+import type { Entry } from "../raft/message.ts";
+import {
+  type ChainPoint,
+  entryHeaderBytes,
+  groupAlignment,
+  groupField,
+  groupHeaderBytes,
+  groupMagic,
+  membershipBit,
+  segmentHeaderBytes,
+  type WalIdentity,
+  writeSegmentHeader,
+  writeUint64,
+} from "./segment-format.ts";
+
+const start = segmentHeaderBytes;
+const initialBytes = 64 * 1024;
+
+export class Group {
+  #bytes = new Uint8Array(initialBytes);
+  #view = new DataView(this.#bytes.buffer);
+  #length = start + groupHeaderBytes;
+  /** The index of the first entry; undefined while `entries` is 0. */
+  first: LogIndex = logIndex(0);
+  entries = 0;
+  /** Set when no more writes may be added. */
+  closed = false;
+  /**
+   * Set for the last group of a reset: once it is durable, the log is emptied and continues after this entry.
+   */
+  base: LogBase | undefined;
+  /** As of the last write that was added. */
+  hardState: HardState = { term: term(0), votedFor: undefined };
+  /** Called in this order when the group is durable. */
+  readonly done: (() => void)[] = [];
+
+  /** The size of the group on disk, without a segment header. */
+  get length(): number {
+    return this.#length - start;
+  }
+
+  /** The size of the buffer. */
+  get capacity(): number {
+    return this.#bytes.length;
+  }
+
+  /** The index after the last entry. */
+  get end(): LogIndex {
+    return logIndex(this.first + this.entries);
+  }
+
+  /** `done` is called when the group is durable. */
+  add(entries: readonly Entry[], done?: () => void): void {
+    if (done !== undefined) this.done.push(done);
+    const head = entries[0];
+    if (head === undefined) return;
+    if (this.entries === 0) this.first = head.index;
+    let needed = 0;
+    for (const entry of entries) needed += entryHeaderBytes + entry.payload.length;
+    this.#reserve(needed);
+    let at = this.#length;
+    for (const entry of entries) {
+      assert(entry.index === this.first + this.entries, "the entries of a write have consecutive indexes");
+      const membership = entry.kind === "membership" ? membershipBit : 0;
+      this.#view.setUint32(at, entry.payload.length + membership, true);
+      writeUint64(this.#view, at + 4, entry.term);
+      this.#bytes.set(entry.payload, at + entryHeaderBytes);
+      at += entryHeaderBytes + entry.payload.length;
+      this.entries++;
+    }
+    this.#length = at;
+  }
+
+  /** Complete the header; nothing may be added afterwards. Returns the chain checksum after this group. */
+  seal(from: ChainPoint, seed: number): number {
+    const { hardState } = this;
+    const padded = Math.ceil(this.#length / groupAlignment) * groupAlignment;
+    this.#reserve(padded - this.#length);
+    this.#bytes.fill(0, this.#length, padded);
+    this.#length = padded;
+    const view = this.#view;
+    view.setUint32(start + groupField.magic, groupMagic, true);
+    view.setUint32(start + groupField.length, padded - start - groupHeaderBytes, true);
+    writeUint64(view, start + groupField.sequence, from.sequence);
+    writeUint64(view, start + groupField.firstIndex, this.entries === 0 ? 0 : this.first);
+    view.setUint32(start + groupField.entries, this.entries, true);
+    view.setUint32(
+      start + groupField.votedFor,
+      hardState.votedFor === undefined ? 0 : hardState.votedFor + 1,
+      true,
+    );
+    writeUint64(view, start + groupField.term, hardState.term);
+    const self = crc32(this.#bytes.subarray(start + groupField.magic, start + groupHeaderBytes), seed);
+    view.setUint32(start + groupField.self, self, true);
+    const chain = crc32(this.#bytes.subarray(start + groupField.self, padded), from.chain);
+    view.setUint32(start + groupField.chain, chain, true);
+    return chain;
+  }
+
+  /** The bytes to write, including the segment header if the group is the first of its segment. */
+  image(
+    segment:
+      | { readonly identity: WalIdentity; readonly number: number; readonly from: ChainPoint }
+      | undefined,
+  ): Uint8Array {
+    if (segment === undefined) return this.#bytes.subarray(start, this.#length);
+    writeSegmentHeader(this.#bytes, this.#view, segment.identity, segment.number, segment.from);
+    return this.#bytes.subarray(0, this.#length);
+  }
+
+  /** Empty the group for reuse. */
+  reset(): void {
+    this.#length = start + groupHeaderBytes;
+    this.entries = 0;
+    this.closed = false;
+    this.base = undefined;
+    this.done.length = 0;
+  }
+
+  #reserve(more: number): void {
+    const needed = this.#length + more;
+    if (needed <= this.#bytes.length) return;
+    const grown = new Uint8Array(Math.max(needed, this.#bytes.length * 2));
+    grown.set(this.#bytes.subarray(0, this.#length));
+    this.#bytes = grown;
+    this.#view = new DataView(grown.buffer);
+  }
+}

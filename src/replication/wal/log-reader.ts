@@ -1,0 +1,127 @@
+/**
+ * Reads a replica's log from its files without changing them, even while the replica writes and compacts it.
+ * Used to inspect logs.
+ *
+ * All segments are opened first, so they remain readable if they are deleted meanwhile. Then the groups are
+ * read twice. The first pass finds out which entries were replaced by later leaders; the second pass returns
+ * the others. Each pass follows the chain of checksums from the first segment to its end. Groups that were
+ * written between the passes are ignored. Invalid data is not reported: only a start of the replica
+ * (recover.ts) distinguishes a torn tail from damage.
+ */
+import { systemCode } from "../../lib/failure.ts";
+import { logIndex } from "../../lib/units.ts";
+import type { Entry } from "../raft/message.ts";
+import { type BaseRecord, readBase } from "./base-record.ts";
+import { WalDamaged } from "./damage.ts";
+import type { WalFile } from "./files.ts";
+import { LogDirectory } from "./log-directory.ts";
+import { entriesOf, type GroupPosition, type ScannedGroup, scanGroups } from "./scan.ts";
+import { readSegmentHeader, segmentHeaderBytes, segmentName, type WalIdentity } from "./segment-format.ts";
+import { listSegments } from "./segments.ts";
+
+/** If the log is compacted this often while it is being opened, something else is wrong. */
+const opensMax = 20;
+
+interface OpenLog {
+  readonly base: BaseRecord;
+  readonly segments: { readonly number: number; readonly file: WalFile }[];
+}
+
+/** All segments of the log at one moment; `undefined` if it was compacted meanwhile. */
+async function openOnce(directory: LogDirectory): Promise<OpenLog | undefined> {
+  const log: OpenLog = { base: await readBase(directory), segments: [] };
+  const numbers = (await listSegments(directory)).filter((number) => number >= log.base.segment);
+  if (numbers[0] !== log.base.segment) return undefined;
+  try {
+    for (const number of numbers)
+      log.segments.push({ number, file: await directory.open(segmentName(number)) });
+  } catch (error) {
+    await closeLog(log);
+    if (systemCode(error) !== "ENOENT") throw error;
+    return undefined;
+  }
+  return log;
+}
+
+async function openLog(directory: LogDirectory): Promise<OpenLog> {
+  for (let i = 0; i < opensMax; i++) {
+    const log = await openOnce(directory);
+    if (log !== undefined) return log;
+  }
+  const { segment } = await readBase(directory);
+  throw new WalDamaged(segmentName(segment), 0, "the segment is missing");
+}
+
+async function closeLog(log: OpenLog): Promise<void> {
+  for (const { file } of log.segments) await file.close();
+}
+
+/** Calls `each` with every group of the chain, in order, until it returns false. */
+async function scanChain(
+  log: OpenLog,
+  identity: WalIdentity,
+  each: (group: ScannedGroup) => boolean,
+): Promise<void> {
+  let wanted = true;
+  let before: GroupPosition | undefined;
+  for (const { number, file } of log.segments) {
+    const header = new Uint8Array(segmentHeaderBytes);
+    await file.pread(header, 0);
+    const from = readSegmentHeader(header, identity, number);
+    // Either the segment is only prepared, or the segment before it has grown since it was read.
+    if (from === undefined) return;
+    if (before !== undefined && (from.sequence !== before.sequence || from.chain !== before.chain)) return;
+    const start = { ...from, offset: segmentHeaderBytes };
+    before = await scanGroups(file, await file.size(), start, false, (group) => {
+      wanted = each(group);
+      return wanted;
+    });
+    if (!wanted) return;
+  }
+}
+
+/** For each group in order, its last entry that was not replaced by a later group; 0 if there is none. */
+async function lastOfGroups(log: OpenLog, identity: WalIdentity): Promise<readonly number[]> {
+  const groups: (readonly [first: number, last: number] | undefined)[] = [];
+  let last: number = log.base.index;
+  await scanChain(log, identity, ({ firstIndex, entries, place }) => {
+    const counts = entries > 0 && place.sequence >= log.base.sequence;
+    // If it does not continue, the log was reset while it was being read. What follows belongs to another log.
+    if (counts && (firstIndex <= log.base.index || firstIndex > last + 1)) return false;
+    if (counts) last = firstIndex + entries - 1;
+    groups.push(counts ? [firstIndex, last] : undefined);
+    return true;
+  });
+  let replacedFrom = Number.POSITIVE_INFINITY;
+  const lasts = groups.toReversed().map((group) => {
+    if (group === undefined) return 0;
+    const valid = Math.min(group[1], replacedFrom - 1);
+    replacedFrom = Math.min(replacedFrom, group[0]);
+    return valid;
+  });
+  return lasts.reverse();
+}
+
+/**
+ * Calls `each` with every entry of the log in the directory `path`, in order, until it returns false. The payload
+ * is valid only during the call.
+ */
+export async function readLog(
+  path: string,
+  identity: WalIdentity,
+  each: (entry: Entry) => boolean,
+): Promise<void> {
+  const log = await openLog(new LogDirectory(path));
+  try {
+    const lasts = await lastOfGroups(log, identity);
+    let at = 0;
+    await scanChain(log, identity, (group) => {
+      const last = lasts[at++];
+      if (last === undefined) return false;
+      if (last < group.firstIndex) return true;
+      return entriesOf(group, logIndex(group.firstIndex), logIndex(last)).every(each);
+    });
+  } finally {
+    await closeLog(log);
+  }
+}

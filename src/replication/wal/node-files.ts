@@ -1,0 +1,128 @@
+/** The write-ahead log's file operations on a real disk. */
+import * as fs from "node:fs";
+import { promises } from "node:fs";
+import { promisify } from "node:util";
+import { systemCode } from "../../lib/failure.ts";
+import type { WalFile, WalFiles } from "./files.ts";
+
+const [write, read] = [promisify(fs.write), promisify(fs.read)];
+const [fdatasync, fsync, fstat] = [promisify(fs.fdatasync), promisify(fs.fsync), promisify(fs.fstat)];
+const [open, close] = [promisify(fs.open), promisify(fs.close)];
+
+/**
+ * With this flag, each write includes an fdatasync. One call instead of two saves a trip to Node's thread pool, which
+ * takes longer than writing a small group to the system's cache. Elsewhere than on Linux the flag promises less than
+ * Node's fdatasync, or does not exist.
+ */
+const writeThroughFlags =
+  process.platform === "linux" ? fs.constants.O_RDWR | fs.constants.O_DSYNC : undefined;
+
+/**
+ * Linux caches a file in units (folios) as large as the writes that created it, and visits every block of a unit when
+ * one of them is written again. After writes of 1 MiB, that took 7 % of a market's processor time. Smaller pieces
+ * would take too many turns of a busy event loop to fill the next segment in time.
+ */
+const cachedWriteBytes = 128 * 1024;
+
+class NodeFile implements WalFile {
+  readonly #path: string;
+  readonly #handle: number;
+  /** A second handle with those flags, opened when it is first needed. */
+  #writeThrough: Promise<number> | undefined;
+
+  constructor(path: string, handle: number) {
+    this.#path = path;
+    this.#handle = handle;
+  }
+
+  async pwrite(bytes: Uint8Array, position: number): Promise<void> {
+    for (let at = 0; at < bytes.length; at += cachedWriteBytes)
+      await this.#write(this.#handle, bytes.subarray(at, at + cachedWriteBytes), position + at);
+  }
+
+  async writeThrough(bytes: Uint8Array, position: number): Promise<void> {
+    if (writeThroughFlags === undefined) {
+      await this.#write(this.#handle, bytes, position);
+      await this.fdatasync();
+      return;
+    }
+    this.#writeThrough ??= open(this.#path, writeThroughFlags);
+    await this.#write(await this.#writeThrough, bytes, position);
+  }
+
+  /** The system may write fewer bytes than requested. If the reason is an error, the next call reports it. */
+  async #write(handle: number, bytes: Uint8Array, position: number): Promise<void> {
+    for (let done = 0; done < bytes.length; ) {
+      const left = bytes.length - done;
+      const { bytesWritten } = await write(handle, bytes, done, left, position + done);
+      if (bytesWritten === 0)
+        throw new Error(`a write of ${left} bytes at offset ${position + done} wrote nothing`);
+      done += bytesWritten;
+    }
+  }
+
+  async pread(into: Uint8Array, position: number): Promise<number> {
+    let done = 0;
+    while (done < into.length) {
+      const { bytesRead } = await read(this.#handle, into, done, into.length - done, position + done);
+      if (bytesRead === 0) break;
+      done += bytesRead;
+    }
+    return done;
+  }
+
+  fdatasync(): Promise<void> {
+    return fdatasync(this.#handle);
+  }
+
+  fsync(): Promise<void> {
+    return fsync(this.#handle);
+  }
+
+  async size(): Promise<number> {
+    return (await fstat(this.#handle)).size;
+  }
+
+  async close(): Promise<void> {
+    // If it could not be opened, the write has reported that.
+    const writeThrough = await this.#writeThrough?.catch(() => undefined);
+    if (writeThrough !== undefined) await close(writeThrough);
+    await close(this.#handle);
+  }
+}
+
+export const nodeFiles: WalFiles = {
+  async makeDirectory(path) {
+    await promises.mkdir(path, { recursive: true });
+  },
+
+  async list(path) {
+    try {
+      return await promises.readdir(path);
+    } catch (error) {
+      if (systemCode(error) === "ENOENT") return [];
+      throw error;
+    }
+  },
+
+  open: async (path, how) => new NodeFile(path, await open(path, how === "new" ? "wx+" : "r+")),
+
+  rename: (from, to) => promises.rename(from, to),
+
+  remove: (path) => promises.rm(path, { force: true }),
+
+  async syncDirectory(path) {
+    const directory = await promises.open(path, "r");
+    try {
+      await directory.sync();
+    } finally {
+      await directory.close();
+    }
+  },
+
+  async freeBytes(path) {
+    const { bavail, blocks, bsize } = await promises.statfs(path);
+    // Some file systems do not report their size.
+    return blocks === 0 ? Number.POSITIVE_INFINITY : bavail * bsize;
+  },
+};

@@ -1,0 +1,168 @@
+/** Reads groups in order and checks their chain of checksums, at a start and to read old entries. */
+import { crc32 } from "node:zlib";
+import { type LogIndex, logIndex, replicaId, type Term, term } from "../../lib/units.ts";
+import type { HardState } from "../raft/effect.ts";
+import { decodeMembership } from "../raft/membership.ts";
+import type { MembershipRun } from "../raft/membership-history.ts";
+import type { Entry } from "../raft/message.ts";
+import type { WalFile } from "./files.ts";
+import {
+  type ChainPoint,
+  entryHeaderBytes,
+  groupField,
+  groupHeaderBytes,
+  groupMagic,
+  membershipBit,
+  readUint64,
+  viewOf,
+} from "./segment-format.ts";
+
+/** The chunk size for reading: for whole logs at a start, and for parts of the log later. */
+const scanChunkBytes = 1024 * 1024;
+const keptChunkBytes = 320 * 1024;
+
+/** A position in a segment and in the chain. */
+export interface GroupPosition extends ChainPoint {
+  readonly offset: number;
+}
+
+/**
+ * A group with valid checksums. It is a view of the read buffer, valid until the next group is read unless
+ * the scan keeps its buffers.
+ */
+export interface ScannedGroup {
+  readonly bytes: Uint8Array;
+  readonly view: DataView;
+  /** The offset of its header in `bytes`. */
+  readonly at: number;
+  readonly length: number;
+  readonly firstIndex: number;
+  readonly entries: number;
+  /** Its position in the file and in the chain. */
+  readonly place: GroupPosition;
+}
+
+export function hardStateOf(group: ScannedGroup): HardState {
+  const vote = group.view.getUint32(group.at + groupField.votedFor, true);
+  return {
+    term: term(readUint64(group.view, group.at + groupField.term)),
+    votedFor: vote === 0 ? undefined : replicaId(vote - 1),
+  };
+}
+
+/** Calls `each` with every entry's index, term, payload position in `group.bytes`, and kind. */
+function forEachEntry(
+  group: ScannedGroup,
+  each: (index: number, term: number, offset: number, length: number, kind: Entry["kind"]) => void,
+): void {
+  let at = group.at + groupHeaderBytes;
+  for (let i = 0; i < group.entries; i++) {
+    const field = group.view.getUint32(at, true);
+    const kind = field >= membershipBit ? "membership" : "command";
+    const length = kind === "membership" ? field - membershipBit : field;
+    each(group.firstIndex + i, readUint64(group.view, at + 4), at + entryHeaderBytes, length, kind);
+    at += entryHeaderBytes + length;
+  }
+}
+
+/** The entries [from, to]. Payloads are views of the group's bytes. */
+export function entriesOf(group: ScannedGroup, from: LogIndex, to: LogIndex): Entry[] {
+  const entries: Entry[] = [];
+  forEachEntry(group, (index, ofTerm, offset, length, kind) => {
+    if (index < from || index > to) return;
+    const payload = new Uint8Array(group.bytes.buffer, group.bytes.byteOffset + offset, length);
+    entries.push({ index: logIndex(index), term: term(ofTerm), kind, payload });
+  });
+  return entries;
+}
+
+interface ScannedMembership extends MembershipRun {
+  /** The term of the membership entry. */
+  readonly term: Term;
+}
+
+/** The membership entries of the group. */
+export function membershipsOf(group: ScannedGroup): readonly ScannedMembership[] {
+  const runs: ScannedMembership[] = [];
+  forEachEntry(group, (index, ofTerm, offset, length, kind) => {
+    if (kind !== "membership") return;
+    const members = decodeMembership(group.bytes.subarray(offset, offset + length));
+    runs.push({ from: logIndex(index), term: term(ofTerm), members });
+  });
+  return runs;
+}
+
+/**
+ * Calls `run` for each entry whose term differs from that of the entry before it. `before`: the term before
+ * the first entry.
+ */
+export function forEachTermRun(
+  group: ScannedGroup,
+  before: Term | undefined,
+  run: (from: LogIndex, term: Term) => void,
+): void {
+  let last: number | undefined = before;
+  forEachEntry(group, (index, ofTerm) => {
+    if (ofTerm === last) return;
+    last = ofTerm;
+    run(logIndex(index), term(ofTerm));
+  });
+}
+
+/**
+ * Reads groups from `from` on until one is invalid, the file ends, or `each` returns false. Returns the
+ * position after the last valid group. `keep`: groups stay valid, because no buffer is reused.
+ */
+export async function scanGroups(
+  file: WalFile,
+  size: number,
+  from: GroupPosition,
+  keep: boolean,
+  each: (group: ScannedGroup) => boolean,
+): Promise<GroupPosition> {
+  let bytes = new Uint8Array(0);
+  let view = viewOf(bytes);
+  let have = 0;
+  let at = 0;
+  let { offset, sequence, chain } = from;
+
+  /** Ensure that `needed` bytes from `at` on are in the buffer. Returns false if the file ends before. */
+  const fill = async (needed: number): Promise<boolean> => {
+    if (offset + needed > size) return false;
+    const rest = bytes.subarray(at, have);
+    const chunkBytes = Math.min(keep ? keptChunkBytes : scanChunkBytes, size - offset);
+    const next = keep || bytes.length < needed ? new Uint8Array(Math.max(needed, chunkBytes)) : bytes;
+    next.set(rest);
+    bytes = next;
+    view = viewOf(next);
+    at = 0;
+    have = rest.length;
+    have += await file.pread(next.subarray(have, size - offset), offset + have);
+    return have >= needed;
+  };
+
+  for (;;) {
+    if (have - at < groupHeaderBytes && !(await fill(groupHeaderBytes))) break;
+    if (view.getUint32(at + groupField.magic, true) !== groupMagic) break;
+    const length = groupHeaderBytes + view.getUint32(at + groupField.length, true);
+    if (have - at < length && !(await fill(length))) break;
+    if (readUint64(view, at + groupField.sequence) !== sequence) break;
+    const sum = crc32(bytes.subarray(at + groupField.self, at + length), chain);
+    if (sum !== view.getUint32(at + groupField.chain, true)) break;
+    const continues = each({
+      bytes,
+      view,
+      at,
+      length,
+      firstIndex: readUint64(view, at + groupField.firstIndex),
+      entries: view.getUint32(at + groupField.entries, true),
+      place: { offset, sequence, chain },
+    });
+    at += length;
+    offset += length;
+    sequence++;
+    chain = sum;
+    if (!continues) break;
+  }
+  return { offset, sequence, chain };
+}

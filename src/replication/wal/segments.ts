@@ -1,0 +1,198 @@
+/**
+ * Creates segment files before they are needed.
+ *
+ * If the blocks of a file are allocated and its length does not change, fdatasync only has to write data. So
+ * each segment is first filled with zeros and synced. This happens in the background while the current
+ * segment is in use, in small parts that are synced separately, so that no commit waits for a long flush. The
+ * next segment stays all zeros until its first group is written together with the header, so a change of
+ * segment costs nothing extra.
+ *
+ * So writes to the log never need new disk space. A full disk is noticed only here, where no data is at risk.
+ */
+import { assert } from "../../lib/assert.ts";
+import { type DiskSpaceWaiter, diskFullError } from "./disk-full.ts";
+import type { WalFile } from "./files.ts";
+import type { LogDirectory } from "./log-directory.ts";
+import {
+  checksumSeedOf,
+  segmentHeaderBytes,
+  segmentName,
+  segmentNumber,
+  viewOf,
+  type WalIdentity,
+  writeSegmentHeader,
+} from "./segment-format.ts";
+import { walLimits } from "./wal-types.ts";
+
+/**
+ * The size of the first segment. Later ones grow fourfold each time, up to `segmentBytes`, so that a new
+ * cluster starts quickly.
+ */
+export const firstSegmentBytes = 4 * 1024 * 1024;
+export const defaultSegmentBytes = 64 * 1024 * 1024;
+
+const sliceBytes = 1024 * 1024;
+const zeros = new Uint8Array(sliceBytes);
+
+function sizeOfSegment(number: number, segmentBytes: number): number {
+  return Math.min(segmentBytes, firstSegmentBytes * 4 ** Math.min(number - 1, 8));
+}
+
+/** The numbers of the segments in a directory, in ascending order. */
+export async function listSegments(directory: LogDirectory): Promise<readonly number[]> {
+  const numbers = (await directory.list()).map(segmentNumber).filter((number) => number !== undefined);
+  return numbers.sort((a, b) => a - b);
+}
+
+/** Overwrites the bytes [from, to) with zeros. */
+export async function writeZeros(file: WalFile, from: number, to: number): Promise<void> {
+  for (let at = from; at < to; at += sliceBytes) {
+    await file.pwrite(zeros.subarray(0, Math.min(sliceBytes, to - at)), at);
+  }
+}
+
+/** Creates the first segment of a log, including its header. Durable when it resolves. */
+export async function createFirstSegment(
+  directory: LogDirectory,
+  bytes: number,
+  identity: WalIdentity,
+): Promise<void> {
+  const file = await directory.open(segmentName(1), "new");
+  const header = new Uint8Array(segmentHeaderBytes);
+  const from = { sequence: 1, chain: checksumSeedOf(identity) };
+  writeSegmentHeader(header, viewOf(header), identity, 1, from);
+  await writeZeros(file, 0, bytes);
+  await file.pwrite(header, 0);
+  await file.fsync();
+  await directory.sync();
+  await file.close();
+}
+
+/** A segment that is ready to be written to. */
+export interface Segment {
+  readonly number: number;
+  readonly file: WalFile;
+  /** Its file size, which must not be exceeded. */
+  readonly bytes: number;
+}
+
+/**
+ * Prepares the next segment. If the disk is full, it deletes the unfinished file and tries again later. This is
+ * safe, because a prepared segment contains no data until it is taken.
+ */
+export class SegmentSupply {
+  readonly #directory: LogDirectory;
+  readonly #segmentBytes: number;
+  readonly #space: DiskSpaceWaiter;
+  readonly #failed: (error: Error) => void;
+  readonly #fullChanged: () => void;
+  #next: { readonly number: number; readonly segment: Promise<Segment | undefined> } | undefined;
+  #full = false;
+  #closed = false;
+
+  /** `failed` is called for every error other than a full disk; `fullChanged` whenever `full` changes. */
+  constructor(
+    directory: LogDirectory,
+    segmentBytes: number,
+    space: DiskSpaceWaiter,
+    failed: (error: Error) => void,
+    fullChanged: () => void,
+  ) {
+    this.#directory = directory;
+    this.#segmentBytes = segmentBytes;
+    this.#space = space;
+    this.#failed = failed;
+    this.#fullChanged = fullChanged;
+  }
+
+  /** Whether the disk was full at the last attempt to prepare a segment. */
+  get full(): boolean {
+    return this.#full;
+  }
+
+  /**
+   * Begin to prepare segment `number` with space for `atLeast` bytes, unless one is already being prepared.
+   */
+  prepare(number: number, atLeast = 0): void {
+    if (this.#next !== undefined || this.#closed) return;
+    const segment = this.#make(number, Math.max(atLeast, sizeOfSegment(number, this.#segmentBytes)));
+    segment.catch(this.#failed);
+    this.#next = { number, segment };
+  }
+
+  /**
+   * Returns segment `number` with space for `atLeast` bytes once it is ready, however long the disk is full.
+   * `undefined` if the log is closed before.
+   */
+  async take(number: number, atLeast: number): Promise<Segment | undefined> {
+    for (;;) {
+      this.prepare(number, atLeast);
+      const next = this.#next;
+      assert(next?.number === number, () => `segment ${number} is not the prepared one`);
+      const segment = await next.segment;
+      this.#next = undefined;
+      if (segment === undefined || segment.bytes >= atLeast) return segment;
+      await segment.file.close();
+    }
+  }
+
+  /** An unfinished segment remains; the next start completes it. */
+  async close(): Promise<void> {
+    this.#closed = true;
+    try {
+      await (await this.#next?.segment)?.file.close();
+    } catch {
+      // The error was already reported, and there is nothing to close.
+    }
+    this.#next = undefined;
+  }
+
+  async #make(number: number, bytes: number): Promise<Segment | undefined> {
+    let segment: Segment | undefined;
+    const create = async (): Promise<void> => {
+      segment = await this.#createAndFill(number, bytes);
+      this.#setFull(false);
+    };
+    await this.#space.retry(create, async () => {
+      // Free the space for others. After a failed sync, the content of the file is unknown anyway.
+      await this.#directory.remove(segmentName(number));
+      await this.#directory.sync();
+      this.#setFull(true);
+    });
+    return segment;
+  }
+
+  async #createAndFill(number: number, bytesWanted: number): Promise<Segment> {
+    const name = segmentName(number);
+    const file = await this.#directory.open(name, (await this.#directory.has(name)) ? "existing" : "new");
+    try {
+      const size = await file.size();
+      const bytes = Math.max(size, bytesWanted);
+      if (size < bytes) await this.#checkFreeSpace(bytes - size);
+      for (let at = size; at < bytes && !this.#closed; at += sliceBytes) {
+        await writeZeros(file, at, Math.min(bytes, at + sliceBytes));
+        await file.fdatasync();
+      }
+      await file.fsync();
+      await this.#directory.sync();
+      return { number, file, bytes };
+    } catch (error) {
+      await file.close();
+      throw error;
+    }
+  }
+
+  /** Check first, instead of filling the disk completely and making other processes fail. */
+  async #checkFreeSpace(bytes: number): Promise<void> {
+    const free = await this.#directory.files.freeBytes(this.#directory.path);
+    if (free < bytes + walLimits.reservedFreeBytes) {
+      throw diskFullError(`a segment needs ${bytes} more bytes, but only ${free} are free`);
+    }
+  }
+
+  #setFull(full: boolean): void {
+    if (this.#full === full) return;
+    this.#full = full;
+    this.#fullChanged();
+  }
+}

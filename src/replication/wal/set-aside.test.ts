@@ -1,0 +1,200 @@
+/** A lost log is set aside, and replaced by an empty one whose replica is recovering. */
+import assert from "node:assert/strict";
+import { existsSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { test } from "node:test";
+import { byDepth } from "../../lib/depth.test-support.ts";
+import { seededRandom } from "../../lib/random.ts";
+import { logIndex, term } from "../../lib/units.ts";
+import { zeroBase } from "../raft/log-view.ts";
+import { WalDamaged } from "./damage.ts";
+import { CrashFiles } from "./doubles/crash-files.ts";
+import { isFormatted } from "./format-record.ts";
+import { nextIncarnation } from "./incarnation.ts";
+import { LogDirectory } from "./log-directory.ts";
+import { check, identity, LogModel, open, write } from "./model.test-support.ts";
+import { segmentName } from "./segment-format.ts";
+import { formatRecovering, setAside } from "./set-aside.ts";
+import { WriteAheadLog } from "./write-ahead-log.ts";
+
+const dir = "/replica/log";
+const segmentBytes = 2_048;
+const base = { index: logIndex(40), term: term(3) };
+const wallClockMs = 1_700_000_000_000;
+const random = seededRandom(1);
+
+/** The files of a damaged log. */
+async function damaged(seed: number): Promise<CrashFiles> {
+  const files = new CrashFiles(seededRandom(seed));
+  await WriteAheadLog.format(new LogDirectory(dir, files), identity, { segmentBytes });
+  const { wal } = await open(files, dir, segmentBytes);
+  const model = new LogModel();
+  for (let i = 1; i <= 12; i++) await write(wal, model, { from: i, count: 1, term: 2, bytes: 300, vote: 1 });
+  await nextIncarnation(new LogDirectory(dir, files));
+  await wal.close();
+  const bytes = files.bytes(join(dir, segmentName(1)));
+  bytes[400] = (bytes[400] ?? 0) ^ 1;
+  return files;
+}
+
+/** What a start does if the log is missing or damaged. */
+async function begin(files: CrashFiles): Promise<void> {
+  try {
+    if (await isFormatted(new LogDirectory(dir, files))) {
+      const { wal } = await open(files, dir, segmentBytes);
+      await wal.close();
+      return;
+    }
+  } catch (error) {
+    assert.ok(error instanceof WalDamaged, `${error}`);
+  }
+  await setAside(new LogDirectory(dir, files));
+  await formatRecovering(new LogDirectory(dir, files), identity, base, { random, segmentBytes, wallClockMs });
+}
+
+/** Expects an empty log that continues after the base, belongs to a recovering replica, and can be used. */
+async function expectRecovering(files: CrashFiles): Promise<void> {
+  const first = await open(files, dir, segmentBytes);
+  const model = new LogModel();
+  model.reset(base, { term: base.term, votedFor: undefined });
+  await check(first.wal, first.recovered, model);
+  assert.equal(first.recovered.recovering, true);
+  assert.ok((await nextIncarnation(new LogDirectory(dir, files))) >= wallClockMs);
+  await write(first.wal, model, { from: 41, count: 2, term: 5, bytes: 100, vote: 2 });
+  files.losePower();
+  const second = await open(files, dir, segmentBytes);
+  await check(second.wal, second.recovered, model);
+  assert.equal(second.recovered.recovering, true, "it says so until it is told");
+  await second.wal.clearRecovering();
+  files.losePower();
+  const third = await open(files, dir, segmentBytes);
+  await check(third.wal, third.recovered, model);
+  assert.equal(third.recovered.recovering, false);
+  await third.wal.close();
+}
+
+test("every damaged log is kept under a name of its own", async () => {
+  const files = await damaged(1);
+  const whole = files.image();
+  assert.equal(await setAside(new LogDirectory(dir, files)), `${dir}.set-aside-1`);
+  assert.equal(await isFormatted(new LogDirectory(dir, files)), false);
+  for (const [path, bytes] of whole) {
+    assert.deepEqual(files.bytes(path.replace(dir, `${dir}.set-aside-1`)), bytes, "every byte is kept");
+  }
+  assert.equal(await setAside(new LogDirectory(dir, files)), undefined, "there is nothing left to set aside");
+  await formatRecovering(new LogDirectory(dir, files), identity, zeroBase, { random, segmentBytes });
+  assert.equal(await setAside(new LogDirectory(dir, files)), `${dir}.set-aside-2`);
+});
+
+test("a log that was set aside remains so after a power failure", async () => {
+  for (let seed = 1; seed <= 10; seed++) {
+    const files = await damaged(seed);
+    await setAside(new LogDirectory(dir, files));
+    files.losePower();
+    assert.equal(await isFormatted(new LogDirectory(dir, files)), false, `seed ${seed}`);
+    assert.equal(await isFormatted(new LogDirectory(`${dir}.set-aside-1`, files)), true, `seed ${seed}`);
+  }
+});
+
+test("the log of a recovering replica continues after the base, with higher incarnations than before", async () => {
+  const files = await damaged(1);
+  await begin(files);
+  await expectRecovering(files);
+});
+
+test("incarnations continue above those that were set aside if the wall clock was set back", async () => {
+  const files = await damaged(1);
+  await begin(files);
+  const before = await nextIncarnation(new LogDirectory(dir, files));
+  assert.ok(before >= wallClockMs);
+  await setAside(new LogDirectory(dir, files));
+  await formatRecovering(new LogDirectory(dir, files), identity, base, {
+    random,
+    segmentBytes,
+    wallClockMs: wallClockMs - 1_000,
+  });
+  assert.ok(
+    (await nextIncarnation(new LogDirectory(dir, files))) > before + 1,
+    "it may have been the number of a life that is forgotten",
+  );
+});
+
+test("an existing log is never replaced by an empty one", async () => {
+  const files = await damaged(1);
+  const image = files.image();
+  const again = () =>
+    formatRecovering(new LogDirectory(dir, files), identity, base, { random, segmentBytes, wallClockMs });
+  await assert.rejects(again(), { code: "wrong-data" });
+  files.restore(new Map([...image].filter(([path]) => !path.endsWith("format.json"))));
+  await assert.rejects(again(), { code: "wrong-data" }, "a log that lost its format record holds entries");
+  assert.equal(await setAside(new LogDirectory(dir, files)), `${dir}.set-aside-1`);
+  await again();
+  await expectRecovering(files);
+});
+
+test("after a crash at any call of setting aside and formatting, the next start completes it", async () => {
+  let deaths = 0;
+  for (let seed = 1; seed <= byDepth(1, 4); seed++) {
+    const files = await damaged(seed);
+    const image = files.image();
+    for (let calls = 0; ; calls++) {
+      files.restore(image);
+      const died = files.dieAfter(calls).then(() => false);
+      const whole = await Promise.race([begin(files).then(() => true), died]);
+      void files.dieAfter(Number.POSITIVE_INFINITY);
+      if (seed % 2 === 0) files.losePower();
+      else files.die();
+      await begin(files);
+      await expectRecovering(files);
+      const aside = [...files.image()].filter(([path]) => path.startsWith(`${dir}.set-aside-1/`));
+      for (const [path, bytes] of image) {
+        const kept = aside.find(([name]) => name === path.replace(dir, `${dir}.set-aside-1`));
+        assert.deepEqual(kept?.[1], bytes, `${path} is kept, seed ${seed}, call ${calls}`);
+      }
+      assert.ok(
+        ![...files.image().keys()].some((path) => path.includes("set-aside-2")),
+        "it is set aside once",
+      );
+      if (whole) break;
+      deaths++;
+    }
+  }
+  assert.ok(deaths > byDepth(15, 60), `${deaths} starts died`);
+});
+
+test("a crash while the recovering mark is removed leaves the log unchanged, with or without the mark", async () => {
+  const files = await damaged(1);
+  await begin(files);
+  const image = files.image();
+  const seen = new Set<boolean>();
+  for (let calls = 0; calls < 12; calls++) {
+    files.restore(image);
+    const { wal } = await open(files, dir, segmentBytes);
+    const died = files.dieAfter(calls);
+    await Promise.race([wal.clearRecovering(), died]);
+    files.losePower();
+    const again = await open(files, dir, segmentBytes);
+    seen.add(again.recovered.recovering);
+    assert.deepEqual(again.recovered.base, base);
+    files.die();
+  }
+  assert.equal(seen.size, 2);
+});
+
+test("a real disk gives the same result", async () => {
+  const folder = mkdtempSync(join(tmpdir(), "bazaar-aside-"));
+  try {
+    const path = join(folder, "log");
+    assert.equal(await setAside(new LogDirectory(path)), undefined);
+    await WriteAheadLog.format(new LogDirectory(path), identity, { segmentBytes });
+    assert.equal(await setAside(new LogDirectory(path)), `${path}.set-aside-1`);
+    assert.ok(!existsSync(path));
+    await formatRecovering(new LogDirectory(path), identity, base, { random, segmentBytes });
+    assert.ok((await nextIncarnation(new LogDirectory(path))) > wallClockMs);
+    assert.equal(await setAside(new LogDirectory(path)), `${path}.set-aside-2`);
+    assert.deepEqual(readdirSync(folder).sort(), ["log.set-aside-1", "log.set-aside-2"]);
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
+  }
+});

@@ -1,0 +1,69 @@
+/**
+ * Handles a lost or damaged log. The remains are renamed instead of deleted, so that they can be examined,
+ * and an empty log is created that is marked as *recovering*. The replica may have voted and acknowledged
+ * entries before, so it does not vote and is not counted until it has recovered from its peers.
+ *
+ * A crash during this leaves an unformatted directory. The next start repeats both steps. An interrupted
+ * format leaves nothing worth setting aside.
+ */
+import type { Random } from "../../lib/random.ts";
+import type { LogBase } from "../raft/log-view.ts";
+import { originalBase, writeBase } from "./base-record.ts";
+import { formatDirectory, isFormatted, segmentWithGroups } from "./format-record.ts";
+import { highestIncarnation, seedIncarnation } from "./incarnation.ts";
+import { LogDirectory } from "./log-directory.ts";
+import type { WalIdentity } from "./segment-format.ts";
+import { defaultSegmentBytes } from "./segments.ts";
+
+/**
+ * Renames the log's directory. Returns its new path, which is durable; `undefined` if the directory contains
+ * nothing of a log.
+ */
+export async function setAside(directory: LogDirectory): Promise<string | undefined> {
+  if (!(await isFormatted(directory)) && (await segmentWithGroups(directory)) === undefined) return undefined;
+  const { name, parent } = directory;
+  const aside = `${asidePrefix(directory)}${Math.max(0, ...(await numbersTaken(directory))) + 1}`;
+  await parent.rename(name, aside);
+  await parent.sync();
+  return `${parent.path}/${aside}`;
+}
+
+const asidePrefix = ({ name }: LogDirectory): string => `${name}.set-aside-`;
+
+/** The numbers of the directories that were set aside earlier. */
+async function numbersTaken(directory: LogDirectory): Promise<readonly number[]> {
+  const prefix = asidePrefix(directory);
+  return (await directory.parent.list())
+    .filter((name) => name.startsWith(prefix))
+    .map((name) => Number(name.slice(prefix.length)))
+    .filter((number) => Number.isSafeInteger(number));
+}
+
+/**
+ * Make `directory` an empty log for a replica that has lost its own and must recover. The log continues after
+ * `base`, the last entry in the replica's store, if there is any. Incarnation numbers continue from the wall
+ * clock or, if the clock was set back, above those of the logs that were set aside (incarnation.ts).
+ *
+ * Durable when it resolves. Throws `OperatingFailure("wrong-data")` if the directory already contains a log.
+ */
+export async function formatRecovering(
+  directory: LogDirectory,
+  identity: WalIdentity,
+  base: LogBase,
+  options: {
+    readonly random: Random;
+    /** The current time if not given. */
+    readonly wallClockMs?: number;
+    readonly segmentBytes?: number;
+  },
+): Promise<void> {
+  const { segmentBytes = defaultSegmentBytes, wallClockMs = Date.now(), random } = options;
+  const prepare = async (): Promise<void> => {
+    const kept = (await numbersTaken(directory)).map(
+      (number) => new LogDirectory(`${directory.path}.set-aside-${number}`, directory.files),
+    );
+    await seedIncarnation(directory, await highestIncarnation(kept), wallClockMs, random);
+    await writeBase(directory, originalBase(base, undefined));
+  };
+  await formatDirectory(directory, identity, segmentBytes, { recovering: true, prepare });
+}

@@ -1,0 +1,308 @@
+/**
+ * The write-ahead log of one replica. It stores the entries, the term and the vote, and reports them as
+ * durable.
+ *
+ * It uses group commit: while one group is being written and synced, further writes collect in the next
+ * group. A group takes one durable write at a known position in a preallocated file. It waits at most until
+ * the end of the event loop turn in which its first write arrived. A failed write or sync is
+ * fatal: the content of the disk is then unknown, and a second attempt might report data as durable that the
+ * system's cache has already dropped.
+ *
+ * A full disk is not fatal. It is noticed while a new segment is prepared, which contains no data yet
+ * (segments.ts). `hasRoom` becomes false early enough to refuse entries, so that the rest of the current
+ * segment remains for terms and votes. A write that does not fit even so waits, unacknowledged, until there
+ * is space.
+ */
+import { assert } from "../../lib/assert.ts";
+import type { OperatingFailure } from "../../lib/failure.ts";
+import { type LogIndex, logIndex } from "../../lib/units.ts";
+import type { HardState } from "../raft/effect.ts";
+import { type LogBase, zeroBase } from "../raft/log-view.ts";
+import { decodeMembership, type Membership } from "../raft/membership.ts";
+import type { Entry } from "../raft/message.ts";
+import { originalBase, writeBase } from "./base-record.ts";
+import { removeRecord, writeRecord } from "./checked-record.ts";
+import { Compactor } from "./compactor.ts";
+import { WalDamaged } from "./damage.ts";
+import { DiskSpaceWaiter } from "./disk-full.ts";
+import { checkFormat, clearRecovering, formatDirectory } from "./format-record.ts";
+import type { Group } from "./group.ts";
+import { GroupQueue } from "./group-queue.ts";
+import { GroupWriter } from "./group-writer.ts";
+import { firstIncarnation } from "./incarnation.ts";
+import type { LogDirectory } from "./log-directory.ts";
+import type { LogState } from "./log-state.ts";
+import { readEntries, readTail } from "./read-entries.ts";
+import { cutName, recover } from "./recover.ts";
+import type { GroupPosition } from "./scan.ts";
+import { segmentName, type WalIdentity } from "./segment-format.ts";
+import { defaultSegmentBytes, type Segment } from "./segments.ts";
+import type { Cut, Recovered, WalOptions, WalStats, WalWrite } from "./wal-types.ts";
+
+export type { WalIdentity } from "./segment-format.ts";
+export type { Recovered, WalOptions, WalStats, WalWrite } from "./wal-types.ts";
+
+export class WriteAheadLog {
+  /** Closed together with the log. Records that are written beside the log use it too. */
+  readonly space: DiskSpaceWaiter;
+  readonly #directory: LogDirectory;
+  readonly #options: WalOptions;
+  /** The entries and segments on disk, and the memberships as of the newest write. */
+  readonly #log: LogState;
+  readonly #queue: GroupQueue;
+  readonly #writer: GroupWriter;
+  readonly #compactor: Compactor;
+
+  /** As of the newest write or reset, durable or not. */
+  #baseIndex: LogIndex;
+  #lastIndex: LogIndex;
+  #state: "open" | "closed" | "failed" = "open";
+  #reportedRoom = true;
+
+  private constructor(
+    directory: LogDirectory,
+    identity: WalIdentity,
+    options: WalOptions,
+    log: LogState,
+    segment: Segment,
+  ) {
+    const { segmentBytes = defaultSegmentBytes, keptBytes = 0, retryLater } = options;
+    this.space = new DiskSpaceWaiter(retryLater);
+    this.#directory = directory;
+    this.#options = options;
+    this.#log = log;
+    this.#baseIndex = log.base.index;
+    this.#lastIndex = log.lastIndex;
+    this.#queue = new GroupQueue(log.hardState);
+    this.#compactor = new Compactor(directory, log, this.space, keptBytes);
+    const events = {
+      durable: (group: Group, number: number, place: GroupPosition) => this.#durable(group, number, place),
+      spaceMayHaveChanged: () => this.#reportRoom(),
+      failed: (error: OperatingFailure) => {
+        this.#state = "failed";
+        options.onFatal(error);
+      },
+    };
+    const { place } = log;
+    this.#writer = new GroupWriter(
+      directory,
+      identity,
+      segmentBytes,
+      segment,
+      place,
+      this.#queue,
+      this.space,
+      events,
+    );
+  }
+
+  /**
+   * Make the directory the empty log of this replica. `members`: the bootstrap members of a new group. Without them the
+   * replica joins an existing group, and learns the members from its leader. `base`: the entry after which
+   * the bootstrap members' logs begin. Throws `OperatingFailure("wrong-data")` if the directory already contains a log.
+   */
+  static async format(
+    directory: LogDirectory,
+    identity: WalIdentity,
+    options: {
+      readonly segmentBytes?: number;
+      readonly members?: Membership;
+      readonly base?: LogBase;
+    } = {},
+  ): Promise<void> {
+    const { segmentBytes = defaultSegmentBytes, members, base = zeroBase } = options;
+    const prepare = async (): Promise<void> => {
+      await firstIncarnation(directory);
+      if (members !== undefined) await writeBase(directory, originalBase(base, members));
+    };
+    await formatDirectory(directory, identity, segmentBytes, { recovering: false, prepare });
+  }
+
+  /**
+   * Throws `OperatingFailure("wrong-data")` if the directory belongs to another replica, and `WalDamaged` if
+   * there is damage other than a torn tail. In both cases nothing was changed. The caller must ensure that
+   * only one process has the log open.
+   */
+  static async open(
+    directory: LogDirectory,
+    identity: WalIdentity,
+    options: WalOptions,
+  ): Promise<{ readonly wal: WriteAheadLog; readonly recovered: Recovered }> {
+    const { recovering } = await checkFormat(directory, identity);
+    const log = await recover(directory, identity);
+    const tail = await readTail(directory, log.index, options.tailBytes);
+    const file = await directory.open(segmentName(log.segment));
+    const segment = { number: log.segment, file, bytes: await file.size() };
+    const { hardState, lastIndex, terms, newestMembership, cut } = log;
+    const recovered = {
+      hardState,
+      base: { index: log.base.index, term: log.base.term },
+      firstIndex: log.index.firstIndex,
+      lastIndex,
+      terms,
+      memberships: [...log.memberships.runs],
+      newestMembership,
+      tail,
+      cut,
+      recovering,
+    };
+    return { wal: new WriteAheadLog(directory, identity, options, log, segment), recovered };
+  }
+
+  get stats(): WalStats {
+    return {
+      firstIndex: this.#log.index.firstIndex,
+      bytes: this.#log.segments.bytes,
+      segments: this.#writer.segment + 1 - this.#log.base.segment,
+      syncs: this.#writer.syncs,
+      writes: this.#writer.durations.counts(),
+    };
+  }
+
+  /**
+   * Whether entries may be written. While it is false, the rest of the current segment is reserved for terms
+   * and votes. Entries that are written nevertheless may have to wait for disk space, and delay the votes
+   * after them.
+   */
+  get hasRoom(): boolean {
+    return this.#writer.hasRoom;
+  }
+
+  /** Whether entries of this size, including headers, still fit and leave enough space for votes. */
+  fits(bytes: number): boolean {
+    return this.#writer.fits(bytes);
+  }
+
+  /**
+   * Make a write durable, then call `done`. The callbacks run in the order of the writes, never within this
+   * call, and not at all after a failure. Payloads are copied before this returns.
+   */
+  write(write: WalWrite, done: () => void): void {
+    if (this.#state === "failed") return;
+    assert(this.#state === "open", "the log must be open for a write");
+    const first = write.entries[0];
+    if (first !== undefined) {
+      assert(
+        first.index > this.#baseIndex && first.index <= this.#lastIndex + 1,
+        () =>
+          `entry ${first.index} does not continue a log of the entries after ${this.#baseIndex} up to ${this.#lastIndex}`,
+      );
+      this.#log.index.truncate(first.index);
+      this.#lastIndex = logIndex(first.index + write.entries.length - 1);
+      this.#log.memberships.truncate(first.index);
+      for (const { kind, index, payload } of write.entries)
+        if (kind === "membership")
+          this.#log.memberships.add({ from: index, members: decodeMembership(payload) });
+    }
+    this.#queue.add(write, done);
+    this.#writer.schedule();
+  }
+
+  /**
+   * Empty the log, so that it continues after `base`, and store `hardState`, or the base's term without a
+   * vote if that term is later. Resolves when this is durable.
+   *
+   * A reset takes its turn among the writes: earlier writes are completed first, and writes after this call
+   * continue at `base.index` + 1, whether it has resolved or not. After a crash the log is either the old or
+   * the new one. The old one may already have the new term and vote; the new one always has. Waits while the
+   * disk is full. Never resolves after a failure.
+   */
+  reset(base: LogBase, hardState: HardState): Promise<void> {
+    return new Promise((resolve) => {
+      if (this.#state === "failed") return;
+      assert(this.#state === "open", "the log must be open for a reset");
+      assert(
+        base.index >= this.#baseIndex,
+        () => `cannot reset a log that begins after ${this.#baseIndex} to ${base.index}`,
+      );
+      this.#baseIndex = base.index;
+      this.#lastIndex = base.index;
+      this.#log.index.truncate(this.#log.index.firstIndex);
+      this.#log.memberships.clear();
+      // A replica that installs a snapshot of a later term has thereby seen that term.
+      const { term } = base;
+      const newest = hardState.term < term ? { term, votedFor: undefined } : hardState;
+      this.#queue.addReset({ index: base.index, term }, newest, resolve);
+      this.#writer.schedule();
+    });
+  }
+
+  /**
+   * Remove entries up to `through` in whole segments, except what `keptBytes` keeps for others. The entries
+   * must be committed and no longer needed here. Returns the last entry that was removed; `undefined` if none
+   * was, also because a compaction or a reset is in progress or the disk is full. Then try again later.
+   * Throws `WalDamaged` like `read`.
+   */
+  async compact(through: LogIndex): Promise<LogBase | undefined> {
+    if (this.#state !== "open" || this.#queue.resets > 0) return undefined;
+    try {
+      const base = await this.#compactor.compact(through);
+      // Only terms and votes were removed, or a reset has overtaken the compaction.
+      if (base === undefined || base.index <= this.#baseIndex) return undefined;
+      this.#baseIndex = base.index;
+      this.#log.memberships.compact(base.index);
+      return base;
+    } catch (error) {
+      if (error instanceof WalDamaged) throw error;
+      this.#writer.fail(error as Error);
+      return undefined;
+    }
+  }
+
+  /**
+   * Reads entries from `from` on from disk: at most `maxBytes` of payload, but at least one entry. Empty if
+   * `from` is not durable yet; `undefined` if it was compacted, perhaps during this call. Throws `WalDamaged`
+   * if data that was valid at the start is no longer valid.
+   */
+  read(from: LogIndex, maxBytes: number): Promise<readonly Entry[] | undefined> {
+    return readEntries(this.#directory, this.#log.index, from, maxBytes);
+  }
+
+  /** Record durably that the end of the log is missing, as after cutting a torn tail, until `clearCut`. */
+  async recordCut(): Promise<Cut> {
+    const cut: Cut = { ...this.#writer.end, bytes: 0 };
+    await writeRecord(this.#directory, cutName, cut);
+    return cut;
+  }
+
+  /** The replica has caught up after a cut. Later starts no longer report it. */
+  async clearCut(): Promise<void> {
+    await removeRecord(this.#directory, cutName);
+  }
+
+  /** The replica has recovered. From now on this log is like any other, durably. */
+  async clearRecovering(): Promise<void> {
+    await clearRecovering(this.#directory);
+  }
+
+  /** Completes all writes that fit on the disk, then closes the files. */
+  async close(): Promise<void> {
+    assert(this.#state !== "closed", "the log is closed only once");
+    this.#state = "closed";
+    await this.#writer.finish();
+    await this.#compactor.close();
+    await this.#writer.close();
+  }
+
+  #durable(group: Group, segment: number, place: GroupPosition): Promise<boolean> | undefined {
+    this.#log.segments.add(segment, group.length, group.entries > 0 ? group.first : undefined);
+    if (group.entries > 0) {
+      this.#log.index.add(group.first, logIndex(group.end - 1), segment, place);
+      for (const later of this.#queue.waiting) {
+        if (later.base !== undefined) this.#log.index.truncate(this.#log.index.firstIndex);
+        else if (later.entries > 0) this.#log.index.truncate(later.first);
+      }
+    }
+    // Writes after a reset belong to the new log, so they wait until it exists.
+    return group.base === undefined ? undefined : this.#compactor.reset(group.base, this.#writer.sequence);
+  }
+
+  #reportRoom(): void {
+    queueMicrotask(() => {
+      const { hasRoom } = this;
+      if (hasRoom === this.#reportedRoom || this.#state !== "open") return;
+      this.#reportedRoom = hasRoom;
+      this.#options.onRoom?.(hasRoom);
+    });
+  }
+}

@@ -1,9 +1,0 @@
-/** The thread that reads one workbook. */
-import { parentPort, workerData } from "node:worker_threads";
-import type { ThreadData } from "../threads/start-thread.ts";
-import { lowerThreadPriority } from "../threads/thread-priority.ts";
-import { readSheetTexts } from "./workbook-sheets.ts";
-
-lowerThreadPriority();
-const outcome = await readSheetTexts((workerData as ThreadData<Uint8Array>).data);
-parentPort?.postMessage(outcome, "problem" in outcome ? [] : outcome.map(({ bytes }) => bytes.buffer));

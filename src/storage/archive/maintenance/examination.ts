@@ -1,0 +1,74 @@
+/** Finds out whether an archive can be restored. It lists everything only when its copies or its damage have changed. */
+import { hash } from "node:crypto";
+import type { ArchiveSurvey } from "../../../protocol/archive.ts";
+import type { MarketObjects } from "../objects/objects.ts";
+import { listSegments, type Segment } from "../objects/segment.ts";
+import type { Findings } from "./findings.ts";
+import { type FullCopy, hasAllParts } from "./full-copy.ts";
+import { type Inventory, surveyOf } from "./inventory.ts";
+import { verifyCopies } from "./verification.ts";
+
+/** The inventory has merged segments, and nothing that is known to be damaged. */
+export interface Examination extends Inventory {
+  readonly damagedCopies: readonly FullCopy[];
+  readonly survey: ArchiveSurvey;
+}
+
+/** Updates `findings`. `through`: the index of an entry that the archive must include. */
+export async function examine(
+  objects: MarketObjects,
+  findings: Findings,
+  through: number,
+  nowMs: number,
+): Promise<Examination> {
+  const { damaged } = findings;
+  const { copies: all, unfinished } = await verifyCopies(objects, findings, nowMs);
+  // Forgets what was deleted, or is needed by no copy.
+  for (const [key, index] of Object.entries(damaged)) {
+    const isKept = key.endsWith("/")
+      ? all.some(({ folder }) => folder === key)
+      : index > (all[0]?.index ?? 0);
+    if (!isKept) delete damaged[key];
+  }
+  const copies = all.filter(({ folder }) => !(folder in damaged));
+  const inventory = { copies, unfinished, segments: await soundSegments(objects, findings, copies) };
+  const [newestDamage, damagedIndex = 0] = Object.entries(damaged).sort((a, b) => b[1] - a[1])[0] ?? [];
+  const byKeys = surveyOf(inventory, Math.max(through, damagedIndex));
+  findings.survey = {
+    ...byKeys,
+    // Another segment may have the same entries, but a restore may choose the damaged one.
+    isRestorable: byKeys.isRestorable && damagedIndex <= (copies.findLast(hasAllParts)?.index ?? 0),
+    surveyedAtMs: nowMs,
+    ...(newestDamage !== undefined && { damaged: newestDamage }),
+  };
+  return {
+    ...inventory,
+    survey: findings.survey,
+    damagedCopies: all.filter(({ folder }) => folder in damaged),
+  };
+}
+
+/** Those after the newest copy are always listed, because the newest state needs them. */
+async function soundSegments(
+  objects: MarketObjects,
+  findings: Findings,
+  copies: readonly FullCopy[],
+): Promise<readonly Segment[]> {
+  const { damaged, listed } = findings;
+  const undamaged: Pick<MarketObjects, "list"> = {
+    async *list(folder, after) {
+      for await (const key of objects.list(folder, after)) if (!(key in damaged)) yield key;
+    },
+  };
+  const newest = copies.findLast(hasAllParts);
+  const validFor = hash("sha256", JSON.stringify([copies.map(({ folder }) => folder), damaged]));
+  if (newest === undefined || listed?.validFor !== validFor) {
+    findings.listed = { validFor, segments: await listSegments(undamaged, 0, true) };
+    return findings.listed.segments;
+  }
+  const from = Math.min(newest.index, listed.segments.at(-1)?.last ?? 0);
+  const older = listed.segments
+    .filter(({ first }) => first <= from)
+    .map((each) => (each.last <= from ? each : { ...each, last: from, atMs: newest.atMs }));
+  return [...older, ...(await listSegments(undamaged, from, true))];
+}

@@ -1,0 +1,44 @@
+/**
+ * Notices that the market's folder in the archive has vanished, as it does when a volume is unmounted. The next write
+ * creates the folder again, so its existence proves nothing. Each host therefore leaves a marker with a random name in it.
+ */
+import { randomUUID } from "node:crypto";
+import { isoTime } from "../../../lib/iso-time.ts";
+import { ArchiveFailure, keysOf, type MarketObjects } from "../objects/objects.ts";
+import { raiseWarning, readNote, writeNote } from "../shipping/local-notes.ts";
+
+const markersFolder = "markers/";
+const noteKey = "marker.json";
+
+interface MarkerNote {
+  readonly folder: string;
+  readonly marker: string;
+  /** The marker of the folder that has vanished. Its return is no reason for another warning. */
+  readonly vanished?: string;
+}
+
+/** `folder`: the path or URL of `objects`. Raises a standing warning if this host's marker is gone. */
+export async function checkMarker(
+  objects: MarketObjects,
+  notes: MarketObjects,
+  folder: string,
+): Promise<void> {
+  const note = await readNote<MarkerNote>(notes, noteKey);
+  const known = note?.folder === folder ? note : undefined;
+  if (known !== undefined) {
+    const markers = await keysOf(objects, markersFolder);
+    if (markers.includes(known.marker)) return;
+    if (markers.includes(known.vanished ?? ""))
+      return await writeNote(notes, noteKey, { folder, marker: known.vanished });
+    await raiseWarning(notes, "vanished", {
+      title: "has lost this market's folder",
+      meaning: `${folder} was found empty or replaced at ${isoTime(Date.now())}. The market writes it anew, perhaps on the wrong disk, and without the earlier moments.`,
+      advice: "Check that the archive's volume is mounted.",
+    });
+  }
+  const marker = markersFolder + randomUUID();
+  await objects.put(marker, new Uint8Array(0));
+  if (!(await keysOf(objects, markersFolder)).includes(marker))
+    throw new ArchiveFailure(`${marker} was written, but is not listed`);
+  await writeNote(notes, noteKey, { folder, marker, vanished: known?.marker });
+}

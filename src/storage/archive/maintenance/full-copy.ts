@@ -1,0 +1,174 @@
+/**
+ * A full copy in the archive: a backup file in parts, so that no object is large.
+ *
+ *     copies/ID/part-000000 …           the file
+ *     copies/ID/alive-TIME              written every few seconds, so that nobody begins another copy
+ *     copies/ID/done-INDEX-TIME-BYTES   written last; INDEX is that of the last log entry that the copy includes
+ */
+import { randomBytes } from "node:crypto";
+import type { BackupOutput } from "../../backup/backup-writer.ts";
+import { BackupDamaged, type BackupFile, readChunks } from "../../backup/chunks.ts";
+import { ArchiveFailure, getIfPresent, keysOf, type MarketObjects, putVerified } from "../objects/objects.ts";
+import { Pruned } from "./pruned.ts";
+
+const partBytes = 8 * 1024 * 1024;
+const aliveEveryMs = 10_000;
+
+/** The objects of one copy, complete or not. */
+export interface CopyFolder {
+  readonly folder: string;
+  /** Ascending, so `done-` comes before the parts. */
+  readonly keys: readonly string[];
+  /** When it was last written to, in Unix milliseconds. */
+  readonly atMs: number;
+}
+
+export interface FullCopy extends CopyFolder {
+  readonly index: number;
+  readonly bytes: number;
+}
+
+const partKey = (folder: string, part: number): string => `${folder}part-${`${part}`.padStart(6, "0")}`;
+
+export const hasAllParts = ({ folder, keys, bytes }: Omit<FullCopy, "index" | "atMs">): boolean => {
+  const there = new Set(keys);
+  return Array.from({ length: Math.ceil(bytes / partBytes) }).every((_, i) => there.has(partKey(folder, i)));
+};
+
+/** `copies` ascend by their index. */
+export async function listCopies(
+  objects: MarketObjects,
+): Promise<{ readonly copies: readonly FullCopy[]; readonly unfinished: readonly CopyFolder[] }> {
+  const all = await keysOf(objects, "copies/");
+  const copies: FullCopy[] = [];
+  const unfinished: CopyFolder[] = [];
+  for (const [folder, keys] of Map.groupBy(all, (key) => /^copies\/\d+-\w+\//.exec(key)?.[0])) {
+    if (folder === undefined) continue;
+    const names = keys.join("\n");
+    const [, index, atMs, bytes] = /\/done-(\d+)-(\d+)-(\d+)$/m.exec(names) ?? [];
+    const times = Array.from(names.matchAll(/(?:^copies\/|\/alive-)(\d+)/gm), ([, time]) => Number(time));
+    if (index === undefined) unfinished.push({ folder, keys, atMs: Math.max(...times) });
+    else copies.push({ folder, keys, index: Number(index), atMs: Number(atMs), bytes: Number(bytes) });
+  }
+  return { copies: copies.sort((a, b) => a.index - b.index || a.atMs - b.atMs), unfinished };
+}
+
+/** Whether a process is still writing it. */
+export const isAlive = ({ keys, atMs }: CopyFolder, nowMs: number): boolean =>
+  Math.abs(nowMs - atMs) < 3 * aliveEveryMs && keys.some((key) => key.includes("/alive-"));
+
+export async function deleteCopy(objects: MarketObjects, { keys }: Pick<CopyFolder, "keys">): Promise<void> {
+  for (const key of keys) await objects.delete(key);
+}
+
+async function readPart(
+  objects: MarketObjects,
+  { folder, index }: FullCopy,
+  part: number,
+): Promise<Uint8Array> {
+  const bytes = await getIfPresent(objects, partKey(folder, part));
+  if (bytes !== undefined) return bytes;
+  const { copies } = await listCopies(objects);
+  // Pruning deletes `done-` before the parts.
+  const isPruned = copies.every((copy) => copy.folder !== folder) && index <= (copies.at(-1)?.index ?? -1);
+  throw isPruned ? new Pruned(folder) : new BackupDamaged("A part of it is missing.");
+}
+
+/** The copy as one file, to be read from its start to its end. */
+export function copyFile(objects: MarketObjects, copy: FullCopy): BackupFile {
+  const isWhole = hasAllParts(copy);
+  let held: { readonly part: number; readonly bytes: Uint8Array } | undefined;
+  return {
+    stat: () => Promise.resolve({ size: copy.bytes }),
+    async read(into, offset, length, position) {
+      if (!isWhole) throw new BackupDamaged("A part of it is missing.");
+      const part = Math.floor(position / partBytes);
+      if (held?.part !== part) held = { part, bytes: await readPart(objects, copy, part) };
+      const bytes = held.bytes.subarray(position % partBytes, (position % partBytes) + length);
+      into.set(bytes, offset);
+      return { bytesRead: bytes.length };
+    },
+  };
+}
+
+/** Reads all of it. Returns what is wrong with it, if anything. */
+export async function damageOfCopy(objects: MarketObjects, copy: FullCopy): Promise<string | undefined> {
+  try {
+    for await (const _ of readChunks(copyFile(objects, copy)));
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof BackupDamaged)) throw error;
+    return error.message;
+  }
+}
+
+export class CopyOutput implements BackupOutput {
+  readonly #objects: MarketObjects;
+  readonly #folder = `copies/${Date.now()}-${randomBytes(4).toString("hex")}/`;
+  readonly #part = Buffer.alloc(partBytes);
+  readonly #timer: NodeJS.Timeout;
+  #announcing: Promise<unknown> = Promise.resolve();
+  #bytes = 0;
+
+  constructor(objects: MarketObjects) {
+    this.#objects = objects;
+    const announce = (): void => {
+      // If this fails, another replica may take a copy too.
+      const put = (): Promise<void> => objects.put(`${this.#folder}alive-${Date.now()}`, new Uint8Array(0));
+      this.#announcing = this.#announcing.then(put).catch(() => {});
+    };
+    announce();
+    this.#timer = setInterval(announce, aliveEveryMs);
+  }
+
+  async write(bytes: Uint8Array): Promise<void> {
+    for (let from = 0; from < bytes.length; ) {
+      const copied = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).copy(
+        this.#part,
+        this.#bytes % partBytes,
+        from,
+      );
+      from += copied;
+      this.#bytes += copied;
+      if (this.#bytes % partBytes === 0) await this.#putPart(partBytes);
+    }
+  }
+
+  async restart(): Promise<void> {
+    this.#bytes = 0;
+    await deleteCopy(this.#objects, { keys: await this.#keys("part-") });
+  }
+
+  /** `index`: of the last entry that the copy includes. */
+  async finish(index: number): Promise<void> {
+    const [folder, bytes] = [this.#folder, this.#bytes];
+    if (bytes % partBytes > 0) await this.#putPart(bytes % partBytes);
+    if (!hasAllParts({ folder, bytes, keys: await this.#keys("part-") }))
+      throw new ArchiveFailure("parts of the full copy were deleted while it was written");
+    await putVerified(this.#objects, `${folder}done-${index}-${Date.now()}-${bytes}`, new Uint8Array(0));
+    await this.#end("alive-");
+  }
+
+  discard(): Promise<void> {
+    return this.#end("");
+  }
+
+  /** Deletes the objects whose names begin with `prefix`. What is left by a failure is deleted by a later upkeep. */
+  async #end(prefix: string): Promise<void> {
+    clearInterval(this.#timer);
+    await this.#announcing;
+    await this.#keys(prefix)
+      .then((keys) => deleteCopy(this.#objects, { keys }))
+      .catch(() => {});
+  }
+
+  async #keys(prefix: string): Promise<readonly string[]> {
+    const keys = await keysOf(this.#objects, this.#folder);
+    return keys.filter((key) => key.startsWith(this.#folder + prefix));
+  }
+
+  #putPart(length: number): Promise<void> {
+    const key = partKey(this.#folder, Math.floor((this.#bytes - 1) / partBytes));
+    return putVerified(this.#objects, key, this.#part.subarray(0, length));
+  }
+}

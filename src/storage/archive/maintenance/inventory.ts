@@ -1,0 +1,67 @@
+/** What the archive of one market has, and which times can be restored from it, judged by the keys alone. */
+
+import type { ArchiveSurvey } from "../../../protocol/archive.ts";
+import type { MarketObjects } from "../objects/objects.ts";
+import { chainAfter, listSegments, type Segment } from "../objects/segment.ts";
+import { type CopyFolder, type FullCopy, hasAllParts, listCopies } from "./full-copy.ts";
+
+export interface Inventory {
+  /** Ascending by index. */
+  readonly copies: readonly FullCopy[];
+  readonly unfinished: readonly CopyFolder[];
+  /** Ascending by their last index. */
+  readonly segments: readonly Segment[];
+}
+
+/** Every moment from a full copy to the end of the segments that follow it. Times are Unix milliseconds. */
+export interface Span {
+  readonly fromMs: number;
+  readonly toMs: number;
+  readonly lastIndex: number;
+}
+
+export async function takeInventory(objects: MarketObjects): Promise<Inventory> {
+  const before = await listCopies(objects);
+  const segments = await listSegments(objects);
+  // A copy that was pruned meanwhile has lost its segments, which would look like a gap.
+  const after = await listCopies(objects);
+  const copies = before.copies.filter(({ folder }) => after.copies.some((copy) => copy.folder === folder));
+  return { ...after, ...(copies.length > 0 && { copies }), segments };
+}
+
+/** The index of the newest entry that anything in the archive includes. */
+export const endOf = ({ copies, segments }: Inventory): number =>
+  Math.max(copies.at(-1)?.index ?? 0, segments.at(-1)?.last ?? 0);
+
+/** Oldest first. There is a gap between any two. */
+export function spansOf({ copies, segments }: Inventory): readonly Span[] {
+  const spans: Span[] = [];
+  for (const { index, atMs } of copies.filter(hasAllParts)) {
+    const before = spans.at(-1);
+    if (before !== undefined && index <= before.lastIndex) {
+      spans[spans.length - 1] = { ...before, toMs: Math.max(before.toMs, atMs) };
+      continue;
+    }
+    const chain = chainAfter(segments, index);
+    const toMs = chain.reduce((latest, segment) => Math.max(latest, segment.atMs), atMs);
+    spans.push({ fromMs: atMs, toMs, lastIndex: chain.at(-1)?.last ?? index });
+  }
+  return spans;
+}
+
+/** `through`: the index of an entry that must be included. No key tells of entries that a shipper had to skip. */
+export function surveyOf(inventory: Inventory, through: number): ArchiveSurvey {
+  const spans = spansOf(inventory);
+  const newest = inventory.copies.findLast(hasAllParts);
+  // The newest copy may be ahead of the segments for a moment. That is no gap unless later segments exist.
+  const end = Math.max(through, inventory.segments.at(-1)?.last ?? 0);
+  const gaps = spans.flatMap((span, i) => {
+    const next = spans[i + 1];
+    return next === undefined || span.lastIndex >= end ? [] : [{ fromMs: span.toMs, toMs: next.fromMs }];
+  });
+  return {
+    isRestorable: (spans.at(-1)?.lastIndex ?? -1) >= Math.max(end, endOf(inventory)),
+    ...(newest !== undefined && { fullCopyAtMs: newest.atMs }),
+    gaps,
+  };
+}

@@ -1,0 +1,42 @@
+/** Reads many segments in order. A day may have 86,400, so several are fetched ahead. */
+import { getIfPresent, type MarketObjects } from "../objects/objects.ts";
+import { decodeSegment, type Segment, type SegmentContents } from "../objects/segment.ts";
+import { listCopies } from "./full-copy.ts";
+import { Pruned } from "./pruned.ts";
+
+const fetchedAhead = 16;
+
+/** Instead of `contents` there is `damage` if the bytes are wrong or missing. */
+export type ReadSegment = { readonly segment: Segment } & (
+  | { readonly contents: SegmentContents }
+  | { readonly damage: string }
+);
+
+/** Throws `ArchiveFailure` if the storage fails, or `Pruned`. */
+export async function* readSegments(
+  objects: MarketObjects,
+  segments: readonly Segment[],
+): AsyncGenerator<ReadSegment> {
+  const fetch = ({ key }: Segment): Promise<Uint8Array | undefined> => {
+    const bytes = getIfPresent(objects, key);
+    // A failure is handled where it is awaited, and not at all if the reader stops before.
+    bytes.catch(() => {});
+    return bytes;
+  };
+  const fetched = segments.slice(0, fetchedAhead).map(fetch);
+  for (const [i, segment] of segments.entries()) {
+    const bytes = await fetched.shift();
+    const next = segments[i + fetchedAhead];
+    if (next !== undefined) fetched.push(fetch(next));
+    if (bytes === undefined) {
+      const [oldest] = (await listCopies(objects)).copies;
+      if (segment.last <= (oldest?.index ?? 0)) throw new Pruned(segment.key);
+      yield { segment, damage: `${segment.key} is missing` };
+      continue;
+    }
+    yield await decodeSegment(segment, bytes).then(
+      (contents) => ({ segment, contents }),
+      ({ message }: Error) => ({ segment, damage: message }),
+    );
+  }
+}

@@ -1,0 +1,107 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { dayMs } from "../../../lib/iso-time.ts";
+import { logIndex, term } from "../../../lib/units.ts";
+import type { ArchiveSurvey } from "../../../protocol/archive.ts";
+import { ChunkEncoder } from "../../backup/chunks.ts";
+import type { Origin } from "../../backup/metadata.ts";
+import { MemoryObjects } from "../objects/objects.test-support.ts";
+import { encodeSegment, segmentOf } from "../objects/segment.ts";
+import { takeInventory } from "./inventory.ts";
+import { keepUp } from "./upkeep.ts";
+
+/** An archive with one entry in each segment. */
+class Archive {
+  readonly objects = new MemoryObjects();
+  survey: ArchiveSurvey | undefined;
+  index = 0;
+
+  async ship(): Promise<void> {
+    const entry = { index: logIndex(++this.index), term: term(1), payload: new Uint8Array(0) };
+    const bytes = await encodeSegment({ entries: [entry], stateHash: undefined });
+    await this.objects.put(segmentOf(this.index, entry, Date.now()).key, bytes);
+  }
+
+  upkeep(): Promise<void> {
+    return keepUp({
+      ...{ objects: this.objects, keepDays: 3, through: this.index, origin: {} as Origin, now: Date.now },
+      ...{ notes: new MemoryObjects(), folder: "archive", surveyor: "only" },
+      takeBackup: async (output) => {
+        const encoder = new ChunkEncoder();
+        for (const bytes of [encoder.begin(), encoder.chunk({ kind: "end", bytes: new Uint8Array(1) })])
+          await output.write(bytes);
+        return { index: this.index };
+      },
+      report: (survey) => {
+        this.survey = survey;
+      },
+    });
+  }
+
+  async contents(): Promise<string> {
+    const { copies, segments } = await takeInventory(this.objects);
+    return `copies ${copies.map(({ index }) => index)}; log ${segments.map(({ last }) => last)}`;
+  }
+}
+
+test("there is a full copy of each day, and nothing older than the oldest moment needs", async (t) => {
+  t.mock.timers.enable({ apis: ["Date"], now: 1e12 });
+  const archive = new Archive();
+  const halfDays = async (count: number) => {
+    for (let i = 0; i < count; i++) {
+      t.mock.timers.tick(dayMs / 2);
+      await archive.ship();
+      await archive.upkeep();
+    }
+  };
+  await halfDays(12);
+  assert.equal(await archive.contents(), "copies 5,7,9,11; log 6,7,8,9,10,11,12");
+
+  const part = [...archive.objects.stored.keys()].filter((key) => key.includes("part-"))[1] ?? "";
+  (await archive.objects.get(part)).fill(0, 30, 40);
+  await halfDays(2);
+  assert.equal(await archive.contents(), "copies 5,9,11,13; log 6,7,8,9,10,11,12,13,14", "7 was damaged");
+});
+
+test("a gap is followed by a full copy, and stays in the report", async (t) => {
+  t.mock.timers.enable({ apis: ["Date"], now: 1_000 });
+  const archive = new Archive();
+  await archive.upkeep();
+  t.mock.timers.tick(1_000);
+  await archive.ship();
+  archive.index++;
+  t.mock.timers.tick(1_000);
+  await archive.upkeep();
+  assert.deepEqual(archive.survey, {
+    isRestorable: true,
+    surveyedAtMs: 3_000,
+    fullCopyAtMs: 3_000,
+    gaps: [{ fromMs: 2_000, toMs: 3_000 }],
+  });
+});
+
+test("a clock that is far ahead deletes nothing, and neither a full nor a locked archive is stuck", async (t) => {
+  t.mock.timers.enable({ apis: ["Date"], now: 1e12 });
+  const archive = new Archive();
+  for (const days of [0, 1, 1]) {
+    t.mock.timers.tick(days * dayMs);
+    await archive.ship();
+    await archive.upkeep();
+  }
+  t.mock.timers.tick(365 * dayMs);
+  await archive.ship();
+  await archive.upkeep();
+  assert.equal(await archive.contents(), "copies 1,2,3,4; log 1,2,3,4");
+
+  t.mock.timers.tick(dayMs);
+  await archive.ship();
+  const refuse = (method: "put" | "delete") =>
+    t.mock.method(archive.objects, method, () => Promise.reject(new Error(method)));
+  const locked = refuse("delete");
+  await assert.rejects(archive.upkeep(), /delete/);
+  assert.equal(await archive.contents(), "copies 1,2,3,4,5; log 1,2,3,4,5");
+  locked.mock.restore();
+  refuse("put");
+  await assert.rejects(archive.upkeep(), /put/);
+  assert.equal(await archive.contents(), "copies 2,3,4,5; log 3,4,5");
+});

@@ -1,0 +1,145 @@
+/** Keeps an archive restorable and bounded: verifies it, takes a full copy when one is due, and deletes what is too old. */
+
+import { dayMs } from "../../../lib/iso-time.ts";
+import { type ArchiveSurvey, copyEveryMs, upkeepEveryMs } from "../../../protocol/archive.ts";
+import type { BackupOutput } from "../../backup/backup-writer.ts";
+import type { Contents, Origin } from "../../backup/metadata.ts";
+import { isStored, type MarketObjects, putVerified } from "../objects/objects.ts";
+import { keyBefore, segmentsFolder } from "../objects/segment.ts";
+import { endCopyRequest, isCopyRequested } from "../shipping/copy-request.ts";
+import type { UpkeepRun } from "../shipping/upkeep-schedule.ts";
+import { type Examination, examine } from "./examination.ts";
+import { type Findings, freshFindings, readFindings, writeFindings } from "./findings.ts";
+import { checkMarker } from "./folder-marker.ts";
+import { CopyOutput, damageOfCopy, deleteCopy, hasAllParts, isAlive, listCopies } from "./full-copy.ts";
+import { persistentRead } from "./persistent-read.ts";
+import { verifySegments } from "./verification.ts";
+
+/** More than a market has replicas. */
+const surveyorsKept = 32;
+/** An unfinished copy is deleted when nothing was written to it for this long. */
+const abandonedMs = 60 * 60_000;
+
+/** The object with what may have changed since the newest full copy, and is not in the log. */
+export const currentKey = "market.json";
+export type Current = Pick<Origin, "market" | "tokenHash">;
+
+export interface Upkeep extends UpkeepRun {
+  readonly objects: MarketObjects;
+  /** The path or URL of `objects`. */
+  readonly folder: string;
+  /** Those of this host (storage/archive/shipping/local-notes.ts). */
+  readonly notes: MarketObjects;
+  readonly keepDays: number;
+  readonly origin: Origin;
+  /** Unix milliseconds. */
+  now(): number;
+  takeBackup(output: BackupOutput): Promise<Pick<Contents, "index">>;
+}
+
+export async function keepUp(upkeep: Upkeep): Promise<void> {
+  const { objects, folder, notes, keepDays, through, surveyor, now, report } = upkeep;
+  const stored = await readFindings(objects);
+  const isTrusted = stored.surveyors.includes(surveyor) && !(await isCopyRequested(notes));
+  const findings = isTrusted ? stored : freshFindings(stored);
+  const shared = surveyByAnother(findings, upkeep);
+  if (shared !== undefined) {
+    await checkMarker(objects, notes, folder);
+    return report(shared);
+  }
+  findings.surveyors = [...stored.surveyors.filter((each) => each !== surveyor), surveyor].slice(
+    -surveyorsKept,
+  );
+  await verifySegments(objects, findings, through, now());
+  let examined = await examine(objects, findings, through, now());
+  // Bad news does not wait for the writes, which may fail.
+  if (!examined.survey.isRestorable) report(examined.survey);
+  try {
+    // First, because a full archive needs the space.
+    if (await prune(objects, examined, keepDays, now()))
+      examined = await examine(objects, findings, through, now());
+  } finally {
+    // Also if nothing may be deleted.
+    await renew(upkeep, findings, examined.survey);
+  }
+}
+
+/** Of the replicas that share an archive, the last to examine it continues to do so, until it is late or finds trouble. */
+function surveyByAnother(
+  { surveyors, survey }: Findings,
+  { surveyor, keepDays, now }: Upkeep,
+): ArchiveSurvey | undefined {
+  const isRecent = Math.abs(now() - (survey?.surveyedAtMs ?? 0)) < 1.5 * upkeepEveryMs(keepDays);
+  if (survey === undefined || !isRecent || surveyors.at(-1) === surveyor) return undefined;
+  return needsCopy(survey, keepDays, now()) ? undefined : survey;
+}
+
+const needsCopy = (
+  { isRestorable, fullCopyAtMs = 0 }: ArchiveSurvey,
+  keepDays: number,
+  nowMs: number,
+): boolean => !isRestorable || Math.abs(nowMs - fullCopyAtMs) >= copyEveryMs(keepDays);
+
+async function renew(
+  { objects, folder, notes, keepDays, origin, through, now, takeBackup, report }: Upkeep,
+  findings: Findings,
+  survey: ArchiveSurvey,
+): Promise<void> {
+  await checkMarker(objects, notes, folder);
+  const current = Buffer.from(JSON.stringify({ market: origin.market, tokenHash: origin.tokenHash }));
+  // Some providers allow only one write a second to a key.
+  if (!(await persistentRead(objects, () => isStored(objects, currentKey, current))))
+    await putVerified(objects, currentKey, current);
+  await writeFindings(objects, findings);
+  report(survey);
+  const isRequested = await isCopyRequested(notes);
+  if (!isRequested && !needsCopy(survey, keepDays, now())) return;
+  if ((await listCopies(objects)).unfinished.some((copy) => isAlive(copy, now()))) return;
+  const output = new CopyOutput(objects);
+  try {
+    await output.finish((await takeBackup(output)).index);
+  } catch (error) {
+    await output.discard();
+    throw error;
+  }
+  report((await examine(objects, findings, through, now())).survey);
+  if (isRequested) await endCopyRequest(notes);
+  // This write may come too soon after the first. Without it, the next run only has more to read.
+  await writeFindings(objects, findings).catch(() => {});
+}
+
+/** Deletes everything before the newest copy from which the oldest kept moment can be restored. Returns whether there was a copy to delete. */
+async function prune(
+  objects: MarketObjects,
+  { copies, damagedCopies, unfinished, segments }: Examination,
+  keepDays: number,
+  nowMs: number,
+): Promise<boolean> {
+  for (const copy of unfinished) if (nowMs - copy.atMs > abandonedMs) await deleteCopy(objects, copy);
+  // Both this host's clock and the leader's must say so, because either may be wrong.
+  const oldestMs = Math.min(nowMs, segments.at(-1)?.atMs ?? 0) - keepDays * dayMs;
+  // On one machine they are the same clock. So the number of copies that these days bring stays in any case.
+  const kept = Math.ceil((keepDays * dayMs) / copyEveryMs(keepDays));
+  const base = copies
+    .filter(hasAllParts)
+    .slice(0, -kept)
+    .findLast((copy) => copy.atMs <= oldestMs);
+  if (base === undefined) return false;
+  const older = [
+    ...damagedCopies.filter(({ index }) => index <= base.index),
+    ...copies.slice(0, copies.indexOf(base)),
+  ];
+  if (older.length > 0 && (await damageOfCopy(objects, base)) !== undefined) {
+    // The older copies and the log still restore its time.
+    await deleteCopy(objects, base);
+    return true;
+  }
+  for (const copy of older) await deleteCopy(objects, copy);
+  // The newest segment stays, because shippers continue from it.
+  const end = keyBefore(Math.min(base.index + 1, segments.at(-1)?.last ?? 0));
+  for await (const key of objects.list(segmentsFolder)) {
+    if (key >= end) break;
+    await objects.delete(key);
+  }
+  return older.length > 0;
+}

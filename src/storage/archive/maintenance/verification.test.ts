@@ -1,0 +1,225 @@
+/** What a running market notices about its archive, and what that costs. */
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import { dayMs } from "../../../lib/iso-time.ts";
+import { MemoryObjects } from "../objects/objects.test-support.ts";
+import { ArchiveFailure, keysOf } from "../objects/objects.ts";
+import { keyBefore } from "../objects/segment.ts";
+import { damageIn } from "../restore/check-archive.ts";
+import { isCopyRequested, requestCopy } from "../shipping/copy-request.ts";
+import { standingWarnings } from "../shipping/local-notes.ts";
+import { isHealthy, restoredOrders, SimulatedMarket } from "../simulated-market.test-support.ts";
+import { freshFindings } from "./findings.ts";
+import { listCopies } from "./full-copy.ts";
+import { takeInventory } from "./inventory.ts";
+import { despitePruning } from "./pruned.ts";
+import { verifySegments } from "./verification.ts";
+
+async function started(t: TestContext) {
+  const objects = new MemoryObjects();
+  const market = new SimulatedMarket(t, () => objects);
+  await market.run(8);
+  return {
+    objects,
+    market,
+    copies: async () => (await listCopies(objects)).copies.length,
+    refuseWrites(folder = "") {
+      const put = objects.put.bind(objects);
+      const refusing: typeof put = (key, bytes) =>
+        key.startsWith(folder) ? Promise.reject(new ArchiveFailure("403")) : put(key, bytes);
+      return t.mock.method(objects, "put", refusing).mock;
+    },
+    async assertWhole() {
+      assert.ok(isHealthy(market.status), JSON.stringify(market.status));
+      assert.ok((await restoredOrders(objects)) >= market.promisedOrders);
+    },
+  };
+}
+
+for (const [folder, place] of [
+  ["log/", 1],
+  ["copies/", -1],
+] as const)
+  for (const harm of ["truncated", "deleted"])
+    for (const occasion of ["at a start", "within 15 minutes"])
+      test(`a ${harm} object in ${folder} is reported ${occasion}, and repaired by one full copy`, async (t) => {
+        const { objects, market, copies, refuseWrites, assertWhole } = await started(t);
+        const key = (await keysOf(objects, folder)).at(place) ?? "";
+        if (harm === "deleted") await objects.delete(key);
+        else await objects.put(key, (await objects.get(key)).subarray(0, -1));
+        assert.equal(await restoredOrders(objects), -1);
+        market.compact();
+        const refusal = refuseWrites("copies/");
+        if (occasion === "at a start") market.restart(0, 1, 2);
+        else await market.skip();
+        await market.run(5);
+        assert.equal(market.status.isRestorable, false);
+        assert.equal(market.status.damaged !== undefined, harm === "truncated");
+        refusal.restore();
+        await market.skip();
+        await assertWhole();
+        market.restart(0, 1, 2);
+        await market.run(5);
+        await market.skip();
+        assert.equal(await copies(), 2);
+        assert.equal(market.status.gaps?.length, folder === "log/" ? 1 : 0);
+      });
+
+test("verification begins with the newest segments, keeps its budget, and reaches all", async (t) => {
+  const objects = new MemoryObjects();
+  const keys = Array.from(
+    { length: 3_200 },
+    (_, i) => `${keyBefore(7 * i + 7)}-${7 * i + 1}-0-${"0".repeat(16)}.gz`,
+  );
+  for (const key of keys) await objects.put(key, new Uint8Array(0));
+  const read: string[] = [];
+  const missing = new ArchiveFailure("pruned", undefined, true);
+  t.mock.method(objects, "get", async (key: string) => {
+    read.push(key);
+    throw missing;
+  });
+  const findings = freshFindings();
+  for (const [minutes, count] of [
+    [0, 1_500],
+    [1, 1_500],
+    [15, 3_000],
+    [30, 3_200],
+    [45, 3_200],
+  ] as const) {
+    await verifySegments(objects, findings, 7 * keys.length, minutes * 60_000);
+    assert.deepEqual(read, keys.toReversed().slice(0, count));
+  }
+  await verifySegments(objects, findings, 7 * keys.length, dayMs);
+  assert.deepEqual([read[keys.length], findings.damaged], [keys.at(-1), {}]);
+});
+
+test("an outage is no damage, but a single object that cannot be read is", async (t) => {
+  const { objects, market, copies, assertWhole } = await started(t);
+  const [, bad] = await keysOf(objects, "log/");
+  const get = objects.get.bind(objects);
+  let isOutage = true;
+  objects.get = async (key) => {
+    if (key !== bad) return await get(key);
+    if (isOutage) t.mock.method(objects, "list", () => assert.fail("the storage is down"), { times: 1 });
+    throw new ArchiveFailure("EIO");
+  };
+  await market.skip();
+  assert.deepEqual([market.status.problem, market.status.damaged], ["the storage is down", undefined]);
+  isOutage = false;
+  await market.skip();
+  assert.deepEqual([market.status.damaged, await copies()], [bad, 2]);
+  await assertWhole();
+});
+
+test("a request brings one full copy", async (t) => {
+  const { market, copies } = await started(t);
+  await requestCopy(market.notes);
+  await market.run(10);
+  assert.deepEqual([await isCopyRequested(market.notes), await copies()], [false, 2]);
+});
+
+test("each loss of the folder is reported until it is acknowledged, and its return is not", async (t) => {
+  const { objects, market, assertWhole } = await started(t);
+  const warnings = () => market.archivers.map(({ status }) => status.warnings?.length);
+  let hidden = new Map<string, Uint8Array>();
+  const toggleMount = (): void => {
+    const shown = hidden;
+    hidden = new Map(objects.stored);
+    objects.stored.clear();
+    for (const [key, bytes] of shown) objects.stored.set(key, bytes);
+  };
+  for (const isStopped of [false, true]) {
+    toggleMount();
+    if (!isStopped) {
+      await market.run(13);
+      assert.deepEqual(warnings(), [1, 1, 1]);
+    }
+    market.restart(0, 1, 2);
+    await market.run(6);
+    assert.deepEqual(warnings(), [1, 1, 1]);
+    await assertWhole();
+    toggleMount();
+    for (const key of (await standingWarnings(market.notes)).keys()) await market.notes.delete(key);
+    await market.run(13);
+    assert.deepEqual(warnings(), [0, 0, 0]);
+    await assertWhole();
+  }
+});
+
+test("the lag survives a restart, and a clean stop leaves none", async (t) => {
+  const { market, refuseWrites, assertWhole } = await started(t);
+  const refusal = refuseWrites();
+  await market.run(10);
+  t.mock.timers.tick(60_000);
+  market.restart(0, 1, 2);
+  await market.run(1);
+  for (const { status } of market.archivers) assert.ok(status.lagMs >= 70_000 && status.lagMs < 75_000);
+  refusal.restore();
+  await market.run(5);
+  await assertWhole();
+  for (const archiver of market.archivers) await archiver.close(new Promise(() => {}));
+  t.mock.timers.tick(dayMs);
+  refuseWrites();
+  market.restart(0, 1, 2);
+  await market.run(1);
+  assert.ok(market.status.lagMs <= 1_000);
+});
+
+test("a healthy archive is rarely listed, and market.json is written only if it differs", async (t) => {
+  const { objects, market } = await started(t);
+  const [lists, puts] = [t.mock.method(objects, "list").mock, t.mock.method(objects, "put").mock];
+  const writes = (name: string) => puts.calls.filter(({ arguments: [key] }) => key.startsWith(name)).length;
+  await market.run(60);
+  assert.ok(lists.callCount() <= 8, `${lists.callCount()} lists in a minute`);
+  for (let i = 0; i < 4; i++) await market.skip();
+  assert.deepEqual([writes("findings"), writes("market.json")], [4, 0]);
+  assert.ok(
+    lists.calls.every(({ arguments: [, after] }) => after !== keyBefore(0)),
+    "no list of everything",
+  );
+  objects.stored.set("market.json", new Uint8Array(1));
+  await market.skip();
+  assert.equal(writes("market.json"), 1);
+});
+
+test("followers keep the five seconds if the leader cannot write, or writes elsewhere", async (t) => {
+  const [shared, separate] = [new MemoryObjects(), new MemoryObjects()];
+  const ofLeader: MemoryObjects = Object.create(shared);
+  const market = new SimulatedMarket(t, (replica) => [ofLeader, shared][replica] ?? separate);
+  await market.run(8);
+  for (let second = 0; second < 16; second++) {
+    if (second === 8) ofLeader.put = () => Promise.reject(new ArchiveFailure("no route"));
+    await market.run(1);
+    for (const objects of [shared, separate])
+      assert.ok((await restoredOrders(objects)) >= market.promisedOrders);
+  }
+});
+
+test("a check and a restore tell pruning from loss", async (t) => {
+  const { objects, market } = await started(t);
+  const passDays = async (): Promise<void> => {
+    for (let day = 0; day < 4; day++) await market.skip(dayMs);
+  };
+  const before = await takeInventory(objects);
+  await passDays();
+  assert.ok(!objects.stored.has(before.segments[0]?.key ?? assert.fail()));
+  assert.deepEqual(await damageIn({ objects, inventory: before }), []);
+
+  const said: string[] = [];
+  const overtaken: MemoryObjects = Object.create(objects);
+  overtaken.get = async (key) => {
+    if (said.length === 0) await passDays();
+    return await objects.get(key);
+  };
+  const orders = await despitePruning(
+    () => restoredOrders(overtaken),
+    (line) => said.push(line),
+  );
+  assert.ok(orders >= market.promisedOrders && said.length === 1);
+
+  await market.run(3);
+  const inventory = await takeInventory(objects);
+  const { key } = inventory.segments.at(-1) ?? assert.fail();
+  await objects.delete(key);
+  assert.deepEqual(await damageIn({ objects, inventory }), [`${key} is missing`]);
+});

@@ -1,0 +1,102 @@
+/** Reads a bounded part of an archive in each run of the upkeep, and records in the findings what is damaged. */
+
+import { dayMs } from "../../../lib/iso-time.ts";
+import { getIfPresent, type MarketObjects } from "../objects/objects.ts";
+import { isIntact, type Segment, segmentsFrom } from "../objects/segment.ts";
+import type { Findings } from "./findings.ts";
+import { damageOfCopy, hasAllParts, listCopies } from "./full-copy.ts";
+import { persistentRead } from "./persistent-read.ts";
+
+const mebibyte = 1024 * 1024;
+/** What is read in a period. A busy market writes about 750 segments in that time. */
+const budget = {
+  periodMs: 15 * 60_000,
+  segments: 1_500,
+  segmentBytes: 256 * mebibyte,
+  copyBytes: 8 * mebibyte,
+} as const;
+/** An archive that does not fit into one budget is read at most this often. */
+const sweepEveryMs = dayMs;
+const concurrentReads = 8;
+
+/** Reads the new segments, newest first, and older ones with the rest of the budget. `end`: about the newest index. */
+export async function verifySegments(
+  objects: MarketObjects,
+  findings: Findings,
+  end: number,
+  nowMs: number,
+): Promise<void> {
+  const left = { segments: budget.segments as number, bytes: budget.segmentBytes };
+  const read = async (segment: Segment): Promise<boolean> => {
+    const bytes = await getIfPresent(objects, segment.key);
+    left.bytes -= bytes?.length ?? 0;
+    // A list shows whether a missing one was pruned or leaves a gap.
+    return bytes === undefined || (await isIntact(segment, bytes));
+  };
+  const verify = async (segment: Segment): Promise<void> => {
+    left.segments--;
+    if (await persistentRead(objects, () => read(segment))) delete findings.damaged[segment.key];
+    else findings.damaged[segment.key] = segment.last;
+    findings.verifiedThrough = Math.max(findings.verifiedThrough, segment.last);
+  };
+  /** Returns the index below which to continue; 0 if all were read. */
+  const verifyBetween = async (from: number, below: number): Promise<number> => {
+    const unread = await newestSegments(objects, { from, below, end }, left.segments + 1);
+    while (unread.length > 0 && left.segments > 0 && left.bytes > 0)
+      await Promise.all(unread.splice(0, Math.min(concurrentReads, left.segments)).map(verify));
+    return (unread[0]?.last ?? -1) + 1;
+  };
+
+  const { verifiedThrough, sweep } = findings;
+  const unreadBelow = await verifyBetween(verifiedThrough + 1, Number.POSITIVE_INFINITY);
+  const hasPassed = (sinceMs: number, ms: number): boolean => Math.abs(nowMs - sinceMs) >= ms;
+  const isSmall = sweep.continuedMs === sweep.begunMs;
+  const begun = { begunMs: nowMs, continuedMs: nowMs };
+  if (verifiedThrough === 0 || unreadBelow > 0) findings.sweep = { ...begun, below: unreadBelow };
+  else if (sweep.below > 0 && hasPassed(sweep.continuedMs, budget.periodMs))
+    findings.sweep = { ...sweep, continuedMs: nowMs, below: await verifyBetween(1, sweep.below) };
+  else if (sweep.below === 0 && hasPassed(sweep.begunMs, isSmall ? budget.periodMs : sweepEveryMs))
+    findings.sweep = { ...begun, below: await verifyBetween(1, verifiedThrough + 1) };
+}
+
+/** Up to `count` of those that end in the range, newest first. A list only ascends, so this lists ever wider windows. */
+async function newestSegments(
+  objects: MarketObjects,
+  { from, below, end }: { readonly from: number; readonly below: number; readonly end: number },
+  count: number,
+): Promise<Segment[]> {
+  let found: Segment[] = [];
+  for (let top = below, width = budget.segments; top > from && found.length < count; width *= 4) {
+    const bottom = Math.max(from, Math.min(top, end) - width);
+    const window: Segment[] = [];
+    for await (const segment of segmentsFrom(objects, bottom)) {
+      if (segment.last >= top) break;
+      window.push(segment);
+    }
+    found = found.concat(window.reverse());
+    top = bottom;
+  }
+  return found.slice(0, count);
+}
+
+/** Reads copies, newest first, until one is sound. A sound one is read again as often as the budget allows. */
+export async function verifyCopies(
+  objects: MarketObjects,
+  findings: Findings,
+  nowMs: number,
+): ReturnType<typeof listCopies> {
+  const listed = await listCopies(objects);
+  for (const copy of listed.copies.filter(hasAllParts).reverse()) {
+    const { folder, bytes, index } = copy;
+    const { damaged, verifiedCopy } = findings;
+    if (folder in damaged) continue;
+    const pauseMs = Math.ceil(bytes / budget.copyBytes) * budget.periodMs;
+    if (verifiedCopy?.folder === folder && Math.abs(nowMs - verifiedCopy.atMs) < pauseMs) break;
+    if (await persistentRead(objects, async () => (await damageOfCopy(objects, copy)) === undefined)) {
+      findings.verifiedCopy = { folder, atMs: nowMs };
+      break;
+    }
+    damaged[folder] = index;
+  }
+  return listed;
+}

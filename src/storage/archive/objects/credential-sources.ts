@@ -1,0 +1,61 @@
+/**
+ * Where the credentials for S3 come from. The variables choose one source, and no other is tried: Amazon's chain of
+ * providers would answer a misspelt profile with the machine's role, or with a timeout of the metadata service.
+ */
+import { readFile } from "node:fs/promises";
+import { sourceFileVariable } from "../../../lib/command-line/setting.ts";
+import type { CredentialSource } from "./credentials.ts";
+
+export type Environment = Readonly<Record<string, string | undefined>>;
+
+/** Contacts and loads nothing. `undefined`: none is named, or only half a key. Amazon's providers read `process.env`. */
+export function credentialSource(environment: Environment, region: string): CredentialSource | undefined {
+  const { AWS_ACCESS_KEY_ID: id, AWS_SECRET_ACCESS_KEY: secret, AWS_PROFILE: profile } = environment;
+  if (id || secret) return id && secret ? accessKey(environment) : undefined;
+  const clientConfig = { region, requestHandler: { requestTimeout: 5_000, throwOnRequestTimeout: true } };
+  if (profile) {
+    const options = { profile, ignoreCache: true, parentClientConfig: clientConfig };
+    return {
+      name: "AWS_PROFILE",
+      load: async () => (await import("@aws-sdk/credential-provider-ini")).fromIni(options)(),
+    };
+  }
+  if (environment.AWS_WEB_IDENTITY_TOKEN_FILE) {
+    return {
+      name: "AWS_WEB_IDENTITY_TOKEN_FILE and AWS_ROLE_ARN",
+      load: async () =>
+        (await import("@aws-sdk/credential-provider-web-identity")).fromTokenFile({ clientConfig })(),
+    };
+  }
+  if (environment.AWS_CONTAINER_CREDENTIALS_FULL_URI || environment.AWS_CONTAINER_CREDENTIALS_RELATIVE_URI) {
+    return {
+      name: "the container's role",
+      load: async () => (await import("@aws-sdk/credential-provider-http")).fromHttp()(),
+    };
+  }
+  if (environment.AWS_EC2_METADATA_DISABLED !== "false") return undefined;
+  return {
+    name: "the instance's role",
+    load: async () =>
+      (await import("@smithy/credential-provider-imds")).fromInstanceMetadata({ maxRetries: 2 })(),
+  };
+}
+
+/** Reads the secrets that came from files again. While a file is missing or empty, its last value holds. */
+function accessKey(environment: Environment): CredentialSource {
+  const values = { ...environment };
+  const read = async (name: string): Promise<string> => {
+    const path = environment[sourceFileVariable(name)];
+    const text = path ? (await readFile(path, "utf8").catch(() => "")).trim() : "";
+    if (/^[ -~]+$/.test(text)) values[name] = text;
+    return values[name] ?? "";
+  };
+  return {
+    name: "AWS_ACCESS_KEY_ID",
+    load: async () => ({
+      accessKeyId: await read("AWS_ACCESS_KEY_ID"),
+      secretAccessKey: await read("AWS_SECRET_ACCESS_KEY"),
+      sessionToken: await read("AWS_SESSION_TOKEN"),
+    }),
+  };
+}

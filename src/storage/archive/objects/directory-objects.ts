@@ -1,0 +1,152 @@
+/**
+ * An archive in a directory, which may be on a network file system. Each method makes one system call at a time, so a
+ * mount that hangs occupies only one of the threads that the log's writes need too.
+ */
+import { randomBytes } from "node:crypto";
+import {
+  access,
+  constants,
+  type FileHandle,
+  mkdir,
+  open,
+  readdir,
+  readFile,
+  rename,
+  rm,
+  rmdir,
+  stat,
+} from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { systemCode } from "../../../lib/failure.ts";
+import { ArchiveFailure, type Objects } from "./objects.ts";
+
+/** An archive has customers' texts and the market's secret. */
+const modes = { file: 0o600, directory: 0o700 } as const;
+
+function failed(error: unknown): never {
+  if (error instanceof ArchiveFailure || systemCode(error) === undefined) throw error;
+  throw new ArchiveFailure((error as Error).message, error, systemCode(error) === "ENOENT");
+}
+
+async function syncDirectory(path: string): Promise<void> {
+  const handle = await open(path, "r");
+  try {
+    await handle.sync();
+  } catch (error) {
+    // Some network file systems cannot sync a directory.
+    if (systemCode(error) !== "EINVAL") throw error;
+  } finally {
+    await handle.close();
+  }
+}
+
+async function writeAndClose(handle: FileHandle, bytes: Uint8Array): Promise<void> {
+  try {
+    await handle.writeFile(bytes);
+    await handle.datasync();
+  } finally {
+    await handle.close();
+  }
+}
+
+export class DirectoryObjects implements Objects {
+  readonly #root: string;
+
+  /** `root` is never created here. If it is missing, its volume probably is. */
+  constructor(root: string) {
+    this.#root = root;
+  }
+
+  put(key: string, bytes: Uint8Array): Promise<void> {
+    return this.#put(key, bytes).catch(failed);
+  }
+
+  get(key: string): Promise<Uint8Array> {
+    return readFile(join(this.#root, key)).catch(failed);
+  }
+
+  async delete(key: string): Promise<void> {
+    await rm(join(this.#root, key), { force: true }).catch(failed);
+    try {
+      for (let folder = dirname(key); folder !== "."; folder = dirname(folder))
+        await rmdir(join(this.#root, folder));
+    } catch {
+      // The folder is not empty.
+    }
+  }
+
+  /** Also lists the `.part` files of interrupted writes, so that they are deleted with their neighbours. */
+  async *list(folder: string, after = ""): AsyncGenerator<string> {
+    for (const name of await this.#names(folder)) {
+      const key = folder + name;
+      if (!name.endsWith("/")) {
+        if (key > after) yield key;
+      } else if (key > after || after.startsWith(key)) yield* this.list(key, after);
+    }
+  }
+
+  async folders(): Promise<readonly string[]> {
+    return (await this.#names("")).filter((name) => name.endsWith("/")).map((name) => name.slice(0, -1));
+  }
+
+  /** Ascending. Those of folders end with `/`. */
+  async #names(folder: string): Promise<readonly string[]> {
+    try {
+      const entries = await readdir(join(this.#root, folder), { withFileTypes: true });
+      return entries.map((entry) => (entry.isDirectory() ? `${entry.name}/` : entry.name)).sort();
+    } catch (error) {
+      if (systemCode(error) !== "ENOENT") failed(error);
+      await this.#requireRoot();
+      return [];
+    }
+  }
+
+  /** If the root is missing where it could not have been created, the failure says so. */
+  async #requireRoot(): Promise<void> {
+    try {
+      await stat(this.#root);
+    } catch (error) {
+      const parent = dirname(this.#root);
+      const code = await access(parent, constants.W_OK).catch(systemCode);
+      if (systemCode(error) !== "ENOENT" || (code !== "EROFS" && code !== "EACCES")) failed(error);
+      const advice =
+        code === "EROFS"
+          ? "mount it writable; under systemd, add it to ReadWritePaths"
+          : "mount it, or create it for this user";
+      const message = `${this.#root} does not exist, and ${parent} is read-only (${code}): ${advice}`;
+      throw new ArchiveFailure(message, error, true);
+    }
+  }
+
+  async #put(key: string, bytes: Uint8Array): Promise<void> {
+    const path = join(this.#root, key);
+    const temporary = `${path}.${randomBytes(4).toString("hex")}.part`;
+    const handle = await open(temporary, "wx", modes.file).catch(async (error: unknown) => {
+      if (systemCode(error) !== "ENOENT") throw error;
+      await this.#requireRoot();
+      await this.#makeFolders(dirname(key));
+      return open(temporary, "wx", modes.file);
+    });
+    try {
+      await writeAndClose(handle, bytes);
+      await rename(temporary, path);
+    } catch (error) {
+      await rm(temporary, { force: true });
+      throw error;
+    }
+    await syncDirectory(dirname(path));
+  }
+
+  async #makeFolders(folder: string): Promise<void> {
+    let parent = this.#root;
+    for (const name of folder.split("/")) {
+      try {
+        await mkdir(join(parent, name), modes.directory);
+        await syncDirectory(parent);
+      } catch (error) {
+        if (systemCode(error) !== "EEXIST") throw error;
+      }
+      parent = join(parent, name);
+    }
+  }
+}

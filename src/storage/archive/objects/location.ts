@@ -1,0 +1,71 @@
+/** Where an archive is: a directory, or `s3://BUCKET/PATH` with the variables that AWS's own tools read. */
+import { resolve } from "node:path";
+import { usageFailure } from "../../../lib/command-line/command-failure.ts";
+import { shown } from "../../../lib/command-line/flags.ts";
+import { credentialSource, type Environment } from "./credential-sources.ts";
+import { DirectoryObjects } from "./directory-objects.ts";
+import type { Objects } from "./objects.ts";
+import { type Bucket, promptly, type Retries } from "./s3-client.ts";
+import { S3Objects } from "./s3-objects.ts";
+
+/** For a restore or a check, which one failed request of thousands would abort. */
+export const patiently: Retries = {
+  forMs: 60_000,
+  attempts: 3,
+  onDelay: (problem) => process.stderr.write(`Warning: ${problem}; trying again for about a minute\n`),
+};
+
+export const isUrl = (location: string): boolean => /^[a-z][a-z0-9+]*:\/\//i.test(location);
+
+/** Contacts nothing. Throws `CommandFailure` if the location or the variables are invalid. */
+export function openArchive(
+  location: string,
+  environment: Environment,
+  retries: Retries = promptly,
+): Objects {
+  return isUrl(location)
+    ? new S3Objects(bucketOf(location, environment), retries)
+    : new DirectoryObjects(resolve(location));
+}
+
+export function bucketOf(location: string, environment: Environment): Bucket {
+  const [, name, path = ""] = /^s3:\/\/([\w.-]+)((?:\/\w[\w.=-]*)*)\/?$/.exec(location) ?? [];
+  if (name === undefined) {
+    throw usageFailure(
+      `An archive must be a directory or s3://BUCKET/PATH, not ${shown(location.replace(/\/\/.*@/, "//…@"))}.`,
+      "The path may have letters, digits and - _ . = /. Name another server than Amazon's in AWS_ENDPOINT_URL.",
+    );
+  }
+  const region = environment.AWS_REGION || environment.AWS_DEFAULT_REGION || "us-east-1";
+  if (!/^[\w-]+$/.test(region))
+    throw usageFailure(`AWS_REGION must be a name such as eu-central-1, not ${shown(region)}.`);
+  const credentials = credentialSource(environment, region);
+  if (credentials === undefined) {
+    throw usageFailure(
+      `The archive ${location} needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.`,
+      "Set both variables. Or set neither, but AWS_PROFILE, or AWS_EC2_METADATA_DISABLED=false for the role of an EC2 instance (docs/backups.md).",
+    );
+  }
+  const prefix = path === "" ? "" : `${path.slice(1)}/`;
+  return { url: bucketUrl(name, region, environment), prefix, region, credentials };
+}
+
+function bucketUrl(name: string, region: string, environment: Environment): string {
+  const custom = environment.AWS_ENDPOINT_URL_S3 || environment.AWS_ENDPOINT_URL;
+  const endpoint = custom || `https://s3.${region}.amazonaws.com${region.startsWith("cn-") ? ".cn" : ""}`;
+  if (!/^https?:\/\/[^@?#]+$/.test(endpoint) || !URL.canParse(endpoint))
+    throw usageFailure(
+      "AWS_ENDPOINT_URL must be an address such as https://s3.example:9000, without a user.",
+    );
+  const base = endpoint.replace(/\/*$/, "/");
+  const style = environment.AWS_S3_ADDRESSING_STYLE || "auto";
+  if (!["auto", "path", "virtual"].includes(style))
+    throw usageFailure(`AWS_S3_ADDRESSING_STYLE must be auto, path or virtual, not ${shown(style)}.`);
+  // Amazon's certificate does not cover a host name with further dots.
+  if (style === "path" || (style === "auto" && (custom || name.includes(".")))) return `${base}${name}/`;
+  const url = base.replace("://", `://${name}.`);
+  if (URL.canParse(url)) return url;
+  throw usageFailure(
+    "AWS_S3_ADDRESSING_STYLE=virtual needs a host name in AWS_ENDPOINT_URL, not an IP address.",
+  );
+}

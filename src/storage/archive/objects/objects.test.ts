@@ -1,0 +1,95 @@
+import assert from "node:assert/strict";
+import { chmodSync, existsSync, mkdtempSync, rmSync, statSync } from "node:fs";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { test } from "node:test";
+import { runUnprivileged } from "../../../lib/unprivileged.test-support.ts";
+import { DirectoryObjects } from "./directory-objects.ts";
+import { bucketOf, openArchive, patiently } from "./location.ts";
+import { testObjects } from "./objects.test-support.ts";
+import { ArchiveFailure, keysOf } from "./objects.ts";
+
+const keys = { AWS_ACCESS_KEY_ID: "id", AWS_SECRET_ACCESS_KEY: "secret" };
+
+test("a directory", async (t) => {
+  const root = mkdtempSync(join(tmpdir(), "bazaar-test-"));
+  t.after(() => rmSync(root, { recursive: true, force: true }));
+  const objects = new DirectoryObjects(root);
+  await testObjects(t, objects, 35);
+  assert.equal(statSync(join(root, "a/b/c.gz")).mode & 0o077, 0);
+
+  rmSync(root, { recursive: true });
+  await assert.rejects(objects.put("a/b", new Uint8Array(1)), ArchiveFailure);
+  await assert.rejects(keysOf(objects, "a/"), ArchiveFailure);
+  assert.equal(existsSync(root), false, "a missing volume is not replaced by a local directory");
+});
+
+test("a directory that cannot be created or written is reported with the reason", async (t) => {
+  const root = mkdtempSync(join(tmpdir(), "bazaar-test-"));
+  t.after(() => rmSync(root, { recursive: true }));
+  chmodSync(root, 0o555);
+  const code = `const missing = new DirectoryObjects("shop");
+    for (const call of [() => missing.folders(), () => missing.put("a/b", ""), () => new DirectoryObjects(".").put("a/b", "")])
+      await call().catch(({ message }) => console.log(message));`;
+  assert.match(
+    await runUnprivileged(new URL("./directory-objects.ts", import.meta.url), root, code),
+    /^(shop does not exist, and \. is read-only \(EACCES\).*\n){2}EACCES: permission denied/,
+  );
+});
+
+test("the address of a bucket", () => {
+  const place = (location: string, more = {}) => {
+    const { url, prefix } = bucketOf(location, { ...keys, ...more });
+    return `${url} ${prefix}`;
+  };
+  assert.equal(place("s3://shop"), "https://shop.s3.us-east-1.amazonaws.com/ ");
+  assert.equal(
+    place("s3://a.b/c/d/", { AWS_REGION: "eu-west-1" }),
+    "https://s3.eu-west-1.amazonaws.com/a.b/ c/d/",
+  );
+  assert.equal(
+    place("s3://shop/x", { AWS_ENDPOINT_URL: "http://s3.example:9/" }),
+    "http://s3.example:9/shop/ x/",
+  );
+  assert.equal(
+    place("s3://shop", { AWS_REGION: "cn-north-1" }),
+    "https://shop.s3.cn-north-1.amazonaws.com.cn/ ",
+  );
+  const styled = (style: string, endpoint: string) =>
+    place("s3://shop", { AWS_S3_ADDRESSING_STYLE: style, AWS_ENDPOINT_URL: endpoint });
+  assert.equal(styled("virtual", "https://s3.example:9"), "https://shop.s3.example:9/ ");
+  assert.equal(styled("path", ""), "https://s3.us-east-1.amazonaws.com/shop/ ");
+  assert.throws(() => styled("virtual", "http://127.0.0.1"), /needs a host name/);
+  assert.throws(() => styled("host", ""), /must be auto, path or virtual/);
+  for (const wrong of ["s3://", "s3://shop/../x", "s3://shop/a b", "gs://shop", "s3://id:hidden@shop"])
+    assert.throws(() => place(wrong), /^(?!.*hidden).*must be a directory or s3:/, wrong);
+  assert.throws(() => bucketOf("s3://shop", {}), /needs AWS_ACCESS_KEY_ID/);
+  assert.throws(() => place("s3://shop", { AWS_ENDPOINT_URL: "s3.example" }), /AWS_ENDPOINT_URL must/);
+});
+
+test("answers of S3 that a small server does not give", async (t) => {
+  const page = (inner: string) => [200, `<ListBucketResult>${inner}</ListBucketResult>`] as const;
+  const answers = [
+    [503, "<Error><Code>SlowDown</Code></Error>"] as const,
+    page("<IsTruncated>true</IsTruncated><NextContinuationToken>a&amp;b+=</NextContinuationToken>"),
+    page("<IsTruncated>false</IsTruncated><Contents><Key>x/log/1</Key></Contents>"),
+    [200, "<html>Welcome</html>"] as const,
+    [301, "<Error><Code>PermanentRedirect</Code><Message>Elsewhere</Message></Error>"] as const,
+  ];
+  const tokens: (string | null)[] = [];
+  const server = createServer((request, response) => {
+    tokens.push(new URLSearchParams(request.url?.split("?")[1]).get("continuation-token"));
+    const [status, body] = answers.shift() ?? [500, ""];
+    response.writeHead(status, { "x-amz-bucket-region": "eu-north-1", connection: "close" }).end(body);
+  });
+  await new Promise<void>((listening) => server.listen(0, "127.0.0.1", listening));
+  t.after(() => server.close());
+  const endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const objects = openArchive("s3://shop/x", { ...keys, AWS_ENDPOINT_URL: endpoint }, patiently);
+  assert.deepEqual(await keysOf(objects, "log/"), ["log/1"]);
+  assert.deepEqual(tokens, [null, null, "a&b+="]);
+  await assert.rejects(keysOf(objects, "log/"), /does not answer as S3 does/);
+  await assert.rejects(objects.get("log/1"), /301 PermanentRedirect: Elsewhere; set AWS_REGION=eu-north-1/);
+});

@@ -1,0 +1,84 @@
+/**
+ * The storage of an archive: small objects under keys, as in S3. Keys consist of letters, digits, `-`, `.` and `/`. All
+ * methods reject with `ArchiveFailure`. objects.test-support.ts tests this contract.
+ */
+import { OperatingFailure } from "../../../lib/failure.ts";
+
+export interface Objects {
+  /** Durable when it resolves. Readers see the whole object or none. Replaces an object with the same key. */
+  put(key: string, bytes: Uint8Array): Promise<void>;
+  get(key: string): Promise<Uint8Array>;
+  /** Succeeds also if there is no such object. */
+  delete(key: string): Promise<void>;
+  /** The keys at any depth below `folder` that are greater than `after`, ascending. A folder ends with `/`. */
+  list(folder: string, after?: string): AsyncIterable<string>;
+  /** The names of the folders at the top. */
+  folders(): Promise<readonly string[]>;
+}
+
+/** The storage cannot be reached, or refuses. Its contents may be sound. */
+export class ArchiveFailure extends OperatingFailure {
+  /** The storage has answered that there is no such object. */
+  readonly isMissing: boolean;
+
+  constructor(message: string, cause?: unknown, isMissing = false) {
+    super("storage", message, { cause });
+    this.isMissing = isMissing;
+  }
+}
+
+/** The objects below `folder`, with keys relative to it. */
+export function within(objects: Objects, folder: string): Omit<Objects, "folders"> {
+  return {
+    put: (key, bytes) => objects.put(folder + key, bytes),
+    get: (key) => objects.get(folder + key),
+    delete: (key) => objects.delete(folder + key),
+    async *list(inner, after = "") {
+      for await (const key of objects.list(folder + inner, folder + after)) yield key.slice(folder.length);
+    },
+  };
+}
+
+/** The objects of one market. */
+export type MarketObjects = ReturnType<typeof within>;
+
+/** `undefined`: there is no such object. */
+export function getIfPresent(objects: Pick<Objects, "get">, key: string): Promise<Uint8Array | undefined> {
+  return objects.get(key).catch((error: unknown) => {
+    if (error instanceof ArchiveFailure && error.isMissing) return undefined;
+    throw error;
+  });
+}
+
+/** Whether the object exists, and has these bytes. */
+export async function isStored(
+  objects: Pick<Objects, "get">,
+  key: string,
+  bytes: Uint8Array,
+): Promise<boolean> {
+  const stored = await getIfPresent(objects, key);
+  return stored !== undefined && Buffer.compare(stored, bytes) === 0;
+}
+
+/** Writes an object and reads it back. If it differs, writes it once more. */
+export async function putVerified(
+  objects: Pick<Objects, "put" | "get">,
+  key: string,
+  bytes: Uint8Array,
+): Promise<void> {
+  for (let attempt = 0; attempt < 2; attempt++) {
+    await objects.put(key, bytes);
+    if (await isStored(objects, key, bytes)) return;
+  }
+  throw new ArchiveFailure(`the storage does not return ${key} as it was written`);
+}
+
+export async function keysOf(
+  objects: Pick<Objects, "list">,
+  folder: string,
+  after?: string,
+): Promise<string[]> {
+  const keys: string[] = [];
+  for await (const key of objects.list(folder, after)) keys.push(key);
+  return keys;
+}

@@ -1,0 +1,152 @@
+/**
+ * A segment of the archive: consecutive committed entries of the log, in one object.
+ *
+ *     log/0000000012/345/0000000012345678-12345600-1798333200000-5d41402abc4b2a76.gz
+ *
+ * The key has the index of the last entry, that of the first, the leader's time and the last entry's fingerprint. So
+ * keys sort by their last entry, and a list tells what is missing. The folders repeat the first digits.
+ *
+ * The bytes are gzip, whose CRC detects damage: format (u8), first index, the number of entries, each entry's term and
+ * payload, and the state hash after the last entry as text, which is empty if the writer no longer knew it.
+ */
+import { hash } from "node:crypto";
+import { promisify } from "node:util";
+import { constants, gunzip, gzip } from "node:zlib";
+import { ByteReader, ByteWriter } from "../../../lib/bytes.ts";
+import { OperatingFailure } from "../../../lib/failure.ts";
+import { logIndex, term } from "../../../lib/units.ts";
+import type { LogEntry } from "../../../replication/log/port.ts";
+import type { MarketObjects } from "./objects.ts";
+
+const segmentFormat = 1;
+/** Far more than a writer puts into one. */
+const segmentBytesMax = 256 * 1024 * 1024;
+
+export const segmentsFolder = "log/";
+
+export interface Segment {
+  readonly key: string;
+  readonly first: number;
+  readonly last: number;
+  /** Of the last entry that has a time, in Unix milliseconds. */
+  readonly atMs: number;
+  readonly fingerprint: string;
+}
+
+export interface SegmentContents {
+  /** At least one. */
+  readonly entries: readonly LogEntry[];
+  readonly stateHash: string | undefined;
+}
+
+/** Differs between two histories of a market, because a payload has the leader's time. */
+export const fingerprintOf = (entry: LogEntry): string =>
+  hash("sha256", Buffer.concat([Buffer.from(`${entry.term} `), entry.payload])).slice(0, 16);
+
+/** Sorts before the keys of all segments that end at `last` or later, and after all others. */
+export function keyBefore(last: number): string {
+  const digits = `${last}`.padStart(16, "0");
+  return `${segmentsFolder}${digits.slice(0, 10)}/${digits.slice(10, 13)}/${digits}`;
+}
+
+export function segmentOf(first: number, last: LogEntry, atMs: number): Segment {
+  const fingerprint = fingerprintOf(last);
+  const key = `${keyBefore(last.index)}-${first}-${atMs}-${fingerprint}.gz`;
+  return { key, first, last: last.index, atMs, fingerprint };
+}
+
+/** `undefined`: the key is not that of a segment. */
+export function segmentWithKey(key: string): Segment | undefined {
+  const [, last, first, atMs, fingerprint] = /\/(\d{16})-(\d+)-(\d+)-(\w{16})\.gz$/.exec(key) ?? [];
+  if (fingerprint === undefined) return undefined;
+  return { key, first: Number(first), last: Number(last), atMs: Number(atMs), fingerprint };
+}
+
+/** The segments that end at `from` or later, ascending by their ends. */
+export async function* segmentsFrom(
+  objects: Pick<MarketObjects, "list">,
+  from: number,
+): AsyncGenerator<Segment> {
+  for await (const key of objects.list(segmentsFolder, keyBefore(from))) {
+    const segment = segmentWithKey(key);
+    if (segment !== undefined) yield segment;
+  }
+}
+
+/**
+ * Collects `segmentsFrom`. With `isMerged`, those without a gap between them
+ * count as one, with the key of the last: a busy market has 86,400 a day.
+ */
+export async function listSegments(
+  objects: Pick<MarketObjects, "list">,
+  from = 0,
+  isMerged = false,
+): Promise<Segment[]> {
+  const segments: Segment[] = [];
+  for await (const segment of segmentsFrom(objects, from)) {
+    const before = segments.at(-1);
+    if (isMerged && before !== undefined && segment.first <= before.last + 1)
+      segments[segments.length - 1] = { ...segment, first: Math.min(before.first, segment.first) };
+    else segments.push(segment);
+  }
+  return segments;
+}
+
+/**
+ * The segments that continue the log after `index` without a gap, in order. They may overlap, because several replicas
+ * may write the same entries.
+ */
+export function chainAfter(segments: readonly Segment[], index: number): readonly Segment[] {
+  const chain: Segment[] = [];
+  let end = index;
+  for (const segment of segments.toSorted((a, b) => a.first - b.first || b.last - a.last)) {
+    if (segment.first > end + 1) break;
+    if (segment.last <= end) continue;
+    chain.push(segment);
+    end = segment.last;
+  }
+  return chain;
+}
+
+export function encodeSegment({ entries, stateHash = "" }: SegmentContents): Promise<Uint8Array> {
+  const writer = new ByteWriter(entries.reduce((sum, { payload }) => sum + payload.length + 16, 64));
+  writer.u8(segmentFormat);
+  writer.varint(entries[0]?.index ?? 0);
+  writer.varint(entries.length);
+  for (const entry of entries) {
+    writer.varint(entry.term);
+    writer.bytes(entry.payload);
+  }
+  writer.string(stateHash);
+  return promisify(gzip)(writer.peek(), { level: constants.Z_BEST_SPEED, chunkSize: 256 * 1024 });
+}
+
+export const isIntact = (segment: Segment, bytes: Uint8Array): Promise<boolean> =>
+  decodeSegment(segment, bytes).then(
+    () => true,
+    () => false,
+  );
+
+/** Rejects with `OperatingFailure("wrong-data")` if the bytes are damaged, or are those of another segment. */
+export async function decodeSegment(segment: Segment, bytes: Uint8Array): Promise<SegmentContents> {
+  try {
+    const reader = new ByteReader(await promisify(gunzip)(bytes, { maxOutputLength: segmentBytesMax }));
+    if (reader.u8() !== segmentFormat) throw new Error("a newer version of Bazaar wrote it");
+    const entries: LogEntry[] = [];
+    const first = reader.varint();
+    for (const count = reader.varint(); entries.length < count; )
+      entries.push({
+        index: logIndex(first + entries.length),
+        term: term(reader.varint()),
+        payload: reader.bytes(),
+      });
+    const stateHash = reader.string() || undefined;
+    const last = entries.at(-1);
+    if (last === undefined || segmentOf(first, last, segment.atMs).key !== segment.key)
+      throw new Error("it has other entries than its name says");
+    return { entries, stateHash };
+  } catch (error) {
+    const message = `${segment.key} cannot be read: ${(error as Error).message}`;
+    throw new OperatingFailure("wrong-data", message, { cause: error });
+  }
+}

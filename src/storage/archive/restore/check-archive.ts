@@ -1,0 +1,35 @@
+/** Reads every object of an archive, and finds those that are damaged. */
+import { damageOfCopy, listCopies } from "../maintenance/full-copy.ts";
+import { Pruned } from "../maintenance/pruned.ts";
+import { readSegments } from "../maintenance/read-segments.ts";
+import type { ArchivedMarket } from "./replay.ts";
+
+/** One sentence for each damaged object; none for one that is pruned meanwhile. Throws `ArchiveFailure` if the storage fails. */
+export async function damageIn({ objects, inventory }: ArchivedMarket): Promise<readonly string[]> {
+  const found: string[] = [];
+  for (const copy of inventory.copies) {
+    const damage = await damageOfCopy(objects, copy).catch(ignorePruning);
+    if (damage !== undefined) found.push(`${copy.folder}: ${damage}`);
+  }
+  for (let next = 0; ; ) {
+    try {
+      for await (const read of readSegments(objects, inventory.segments.slice(next))) {
+        if ("damage" in read) found.push(read.damage);
+        next++;
+      }
+      return found;
+    } catch (error) {
+      ignorePruning(error);
+      const [oldest] = (await listCopies(objects)).copies;
+      next =
+        Math.max(
+          next,
+          inventory.segments.findLastIndex(({ last }) => last <= (oldest?.index ?? 0)),
+        ) + 1;
+    }
+  }
+}
+
+function ignorePruning(error: unknown): undefined {
+  if (!(error instanceof Pruned)) throw error;
+}

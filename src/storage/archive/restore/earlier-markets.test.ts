@@ -1,0 +1,50 @@
+import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
+import { test } from "node:test";
+import { origin } from "../../backup/backup.test-support.ts";
+import { ChunkEncoder } from "../../backup/chunks.ts";
+import { writeJson } from "../../backup/metadata.ts";
+import { CopyOutput } from "../maintenance/full-copy.ts";
+import { MemoryObjects } from "../objects/objects.test-support.ts";
+import { successorOf } from "./earlier-markets.ts";
+import { type MarketSummary, marketLines, summarize } from "./market-summary.ts";
+
+const restorations = [{ backupPosition: 1, backupOrders: 1, resumedAfter: 9 }];
+const market = (id: string, firstMs: number, lastMs: number, others: object = {}): MarketSummary => ({
+  ...{ id, location: id, objects: new MemoryObjects(), firstMs, lastMs },
+  ...{ orders: 1, isExact: true, restorations: [], ...others },
+});
+
+test("a market is chosen for a restore only if it has taken over from all others", () => {
+  for (const [why, other, expected] of [
+    ["a replacement", market("b", 21, 30, { restorations }), "b"],
+    ["a trial that outlived the original", market("b", 15, 30, { restorations }), undefined],
+    ["a trial that ended", market("b", 15, 16, { restorations }), undefined],
+    ["a new market that sold nothing", market("b", 21, 30, { orders: 0 }), "a"],
+    ["a new market that sold", market("b", 21, 30), undefined],
+    ["no full copy", market("b", 21, 30, { orders: 0, isExact: false, restorations: undefined }), undefined],
+  ] as const)
+    assert.equal(successorOf([market("a", 10, 20), other])?.id, expected, why);
+});
+
+test("the orders of a large market are read from the end of its full copy", async () => {
+  const objects = new MemoryObjects();
+  const [output, encoder] = [new CopyOutput(objects), new ChunkEncoder()];
+  const contents = {
+    position: 9,
+    rules: 8,
+    items: 1,
+    orders: 7,
+    cancellations: 0,
+    answers: 0,
+    index: 9,
+    term: 1,
+  };
+  await output.write(encoder.begin());
+  await output.write(encoder.chunk({ kind: "description", bytes: writeJson(origin) }));
+  await output.write(encoder.chunk({ kind: "orders", bytes: randomBytes(3 * 2 ** 20) }));
+  await output.write(encoder.chunk({ kind: "end", bytes: writeJson(contents) }));
+  await output.finish(9);
+  const summary = await summarize({ id: "a", location: "/a", objects }, undefined);
+  assert.match(marketLines([summary]), /\/a +"made up", at least 7 orders until \S+, created new$/);
+});

@@ -1,0 +1,24 @@
+/** Reads the archived log after an index without applying it, so it continues beyond gaps and damage. */
+import type { Batch } from "../../../market/core/apply.ts";
+import { readBatch } from "../../store/entry-input.ts";
+import { endOf } from "../maintenance/inventory.ts";
+import { readSegments } from "../maintenance/read-segments.ts";
+import type { ArchivedMarket } from "./replay.ts";
+
+/** Yields each entry that has commands, and for each stretch that cannot be read the number of its entries. */
+export async function* laterEntries(
+  { objects, inventory }: ArchivedMarket,
+  after: number,
+): AsyncGenerator<(Batch & { readonly index: number }) | { readonly missing: number }> {
+  const later = inventory.segments.filter(({ last }) => last > after).sort((a, b) => a.first - b.first);
+  let through = after;
+  for await (const read of readSegments(objects, later)) {
+    if ("damage" in read) continue;
+    for (const { index, payload } of read.contents.entries.filter((entry) => entry.index > through)) {
+      if (index > through + 1) yield { missing: index - through - 1 };
+      through = index;
+      if (payload.length > 0) yield { index, ...readBatch(payload, index) };
+    }
+  }
+  if (through < endOf(inventory)) yield { missing: endOf(inventory) - through };
+}

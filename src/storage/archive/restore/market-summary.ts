@@ -1,0 +1,129 @@
+/** Says which markets an archive has, and what each has sold, from a bounded part of their objects. */
+import { basename } from "node:path";
+import { isoTime } from "../../../lib/iso-time.ts";
+import { marketState } from "../../../market/state/market.ts";
+import { count } from "../../../protocol/process-events.ts";
+import type { Restoration } from "../../../protocol/restoration.ts";
+import { readEnds } from "../../backup/chunks.ts";
+import { readContents, readOrigin } from "../../backup/metadata.ts";
+import { checkBackup } from "../../backup/restore.ts";
+import { MemoryStore } from "../../store/doubles/memory-store.ts";
+import { copyFile, type FullCopy } from "../maintenance/full-copy.ts";
+import { takeInventory } from "../maintenance/inventory.ts";
+import { ArchiveFailure, type MarketObjects, type Objects, within } from "../objects/objects.ts";
+import { type ArchivedMarket, replay } from "./replay.ts";
+
+/** Orders after the full copy are counted by a replay in memory, which reads at most this. An idle day has 1,440 segments. */
+const replayed = { bytesMax: 2 * 1024 * 1024, objectsMax: 2_000 } as const;
+
+export interface MarketFolder {
+  /** The market's cluster id. */
+  readonly id: string;
+  /** What `restore` takes. */
+  readonly location: string;
+  readonly objects: MarketObjects;
+}
+
+/** What cannot be read is absent. Times are Unix milliseconds. */
+export interface MarketSummary extends MarketFolder {
+  readonly name?: string | undefined;
+  readonly restorations?: readonly Restoration[];
+  readonly firstMs?: number;
+  readonly lastMs?: number;
+  readonly orders: number;
+  /** Otherwise there may be more orders. */
+  readonly isExact: boolean;
+  readonly hasHolds?: boolean;
+}
+
+/** If `location` is itself the folder of a market, that one is the first. */
+export async function marketFolders(storage: Objects, location: string): Promise<readonly MarketFolder[]> {
+  const names = await storage.folders();
+  const inner = names
+    .filter((name) => /^[0-9a-f]{32}$/.test(name))
+    .map((id) => ({
+      id,
+      location: `${location.replace(/\/+$/, "")}/${id}`,
+      objects: within(storage, `${id}/`),
+    }));
+  if (!names.includes("copies") && !names.includes("log")) return inner;
+  return [{ id: basename(location), location, objects: within(storage, "") }, ...inner];
+}
+
+/** `name`: from market.json. Throws `ArchiveFailure` if the objects cannot be listed. */
+export async function summarize(folder: MarketFolder, name: string | undefined): Promise<MarketSummary> {
+  const { objects } = folder;
+  const inventory = await takeInventory(objects);
+  const { copies, segments } = inventory;
+  const times = [...copies, ...segments].flatMap(({ atMs }) => atMs || []).sort((a, b) => a - b);
+  const [firstMs, lastMs] = [times[0], times.at(-1)];
+  if (firstMs === undefined || lastMs === undefined) return { ...folder, name, orders: 0, isExact: false };
+  const known = { ...folder, name, firstMs, lastMs };
+  for (const copy of copies.toReversed()) {
+    const ends = await readEnds(copyFile(objects, copy)).catch(() => undefined);
+    if (ends === undefined) continue;
+    const { market, restorations } = readOrigin(ends.first);
+    const sold = await countOrders({ objects, inventory }, copy, readContents(ends.last).orders);
+    return { ...known, name: market, restorations, ...sold };
+  }
+  return { ...known, orders: 0, isExact: false };
+}
+
+async function countOrders(
+  { objects, inventory }: ArchivedMarket,
+  copy: FullCopy,
+  inCopy: number,
+): Promise<Pick<MarketSummary, "orders" | "isExact" | "hasHolds">> {
+  if (copy.bytes > replayed.bytesMax) return { orders: inCopy, isExact: false };
+  let [bytes, reads] = [0, 0];
+  const get = async (key: string): Promise<Uint8Array> => {
+    const content = await objects.get(key);
+    bytes += content.length;
+    if (bytes > replayed.bytesMax || ++reads > replayed.objectsMax)
+      throw new ArchiveFailure("too much to replay");
+    return content;
+  };
+  const store = new MemoryStore();
+  const limited = { objects: { ...objects, get }, inventory };
+  // Whatever ends the replay, even a command that throws, the orders so far are a lower bound.
+  const end = await checkBackup(copyFile(objects, copy))
+    .then((backup) => replay(limited, { copy, backup }, Number.POSITIVE_INFINITY, store))
+    .catch(() => undefined);
+  return {
+    orders: Math.max(inCopy, store.mutableRows.orders.length),
+    isExact: end !== undefined && end.problem === undefined,
+    hasHolds: end !== undefined && marketState(end.market).items.some(({ held }) => held !== undefined),
+  };
+}
+
+export const lastWrittenFirst = (a: MarketSummary, b: MarketSummary): number =>
+  (b.lastMs ?? 0) - (a.lastMs ?? 0);
+
+export function ordersText({ orders, isExact, hasHolds }: MarketSummary): string {
+  if (!isExact) return orders === 0 ? "an unknown number of orders" : `at least ${count(orders, "order")}`;
+  return `${count(orders, "order")}${hasHolds ? " and open holds" : ""}`;
+}
+
+/** A restored market has its parent's restorations, and one more. Among several created markets the parent is unknown. */
+function originText({ name, restorations }: MarketSummary, all: readonly MarketSummary[]): string {
+  if (restorations === undefined) return "no usable full copy";
+  const last = restorations.at(-1);
+  if (last === undefined) return "created new";
+  const [parent, another] = all.filter(
+    (other) =>
+      other.name === name &&
+      other.restorations?.length === restorations.length - 1 &&
+      other.restorations.at(-1)?.resumedAfter === restorations.at(-2)?.resumedAfter,
+  );
+  return `restored from position ${last.backupPosition}${parent && !another ? ` of ${parent.id}` : ""}`;
+}
+
+/** One line for each market, the one that was written last first. */
+export function marketLines(markets: readonly MarketSummary[]): string {
+  const lines = markets.toSorted(lastWrittenFirst).map((market) => {
+    const { location, name, lastMs } = market;
+    const until = lastMs === undefined ? "" : ` until ${isoTime(lastMs)}`;
+    return `  ${location}  ${JSON.stringify(name) ?? "name unknown"}, ${ordersText(market)}${until}, ${originText(market, markets)}`;
+  });
+  return lines.join("\n");
+}

@@ -1,0 +1,76 @@
+/**
+ * Finds the markets in an archive that descend from the same original as the one to be restored, such as the result of a
+ * first attempt to undo a mistake. They share its secret and its clients, who hold their numbers too.
+ */
+import { dirname, resolve } from "node:path";
+import type { Restoration } from "../../../protocol/restoration.ts";
+import { BackupDamaged, readChunks } from "../../backup/chunks.ts";
+import { type Origin, readOrigin } from "../../backup/metadata.ts";
+import { restoredAtMs } from "../../backup/restored-state.ts";
+import { copyFile, listCopies } from "../maintenance/full-copy.ts";
+import { takeInventory } from "../maintenance/inventory.ts";
+import { isUrl, openArchive, patiently } from "../objects/location.ts";
+import { ArchiveFailure, type MarketObjects } from "../objects/objects.ts";
+import { type MarketFolder, marketFolders } from "./market-summary.ts";
+import type { ArchivedMarket } from "./replay.ts";
+
+export interface Relative extends ArchivedMarket {
+  readonly location: string;
+  /** Both markets have the same history up to this position. */
+  readonly sharedThrough: number;
+}
+
+/** `location`: what `restore` was given. Only the folder of a market can have others beside it. */
+export async function findRelatives(
+  location: string,
+  own: Origin,
+  warn: (message: string) => void,
+): Promise<readonly Relative[]> {
+  const path = isUrl(location) ? location.replace(/\/+$/, "") : resolve(location);
+  if (!path.endsWith(`/${own.cluster}`)) return [];
+  const parent = dirname(path);
+  const unreadable =
+    (place: string) =>
+    (error: unknown): readonly never[] => {
+      if (!(error instanceof ArchiveFailure)) throw error;
+      warn(
+        `${place} cannot be read: ${error.message}. If it has another restore of this market, that one's order numbers may be used again.`,
+      );
+      return [];
+    };
+  const folders = await marketFolders(openArchive(parent, process.env, patiently), parent).catch(
+    unreadable(parent),
+  );
+  const relatives: Relative[] = [];
+  for (const folder of folders.filter(({ id }) => id !== own.cluster))
+    relatives.push(...(await ifRelated(folder, own).catch(unreadable(folder.location))));
+  return relatives;
+}
+
+async function ifRelated({ location, objects }: MarketFolder, own: Origin): Promise<readonly Relative[]> {
+  const other = await originOf(objects);
+  if (other?.secret !== own.secret) return [];
+  const inventory = await takeInventory(objects);
+  const restoration = own.restorations.at(-1);
+  const sinceMs = restoration === undefined ? 0 : restoredAtMs(restoration);
+  // The restore that created this market has already seen a relative that had ended by then.
+  if ([...inventory.copies, ...inventory.segments].every(({ atMs }) => atMs < sinceMs)) return [];
+  const forks = [...unshared(own, other), ...unshared(other, own)];
+  const sharedThrough = Math.min(...forks.map(({ backupPosition }) => backupPosition));
+  return [{ location, objects, inventory, sharedThrough }];
+}
+
+const unshared = (of: Origin, other: Origin): readonly Restoration[] =>
+  of.restorations.filter(({ resumedAfter }, i) => resumedAfter !== other.restorations[i]?.resumedAfter);
+
+async function originOf(objects: MarketObjects): Promise<Origin | undefined> {
+  for (const copy of (await listCopies(objects)).copies.toReversed()) {
+    try {
+      for await (const { kind, bytes } of readChunks(copyFile(objects, copy)))
+        if (kind === "description") return readOrigin(bytes);
+    } catch (error) {
+      if (!(error instanceof BackupDamaged)) throw error;
+    }
+  }
+  return undefined;
+}

@@ -1,0 +1,138 @@
+/** Builds a market's state from an archive: a full copy, and then the log entries after it, applied as a replica does. */
+
+import { apply, type Command, type Reply, restoreMarket } from "../../../app/schema.ts";
+import { formatHash } from "../../../lib/hash128.ts";
+import { isoTime } from "../../../lib/iso-time.ts";
+import { logIndex, term } from "../../../lib/units.ts";
+import type { Batch } from "../../../market/core/apply.ts";
+import { type Market, marketState } from "../../../market/state/market.ts";
+import type { RowChanges } from "../../../market/state/state.ts";
+import { EntryError } from "../../../protocol/crash.ts";
+import type { EntryId } from "../../../replication/log/port.ts";
+import { BackupDamaged } from "../../backup/chunks.ts";
+import { type CheckedBackup, checkBackup, fillStore } from "../../backup/restore.ts";
+import { loadKnownRows, readBatch } from "../../store/entry-input.ts";
+import type { Store } from "../../store/port.ts";
+import { copyFile, type FullCopy } from "../maintenance/full-copy.ts";
+import { endOf, type Inventory } from "../maintenance/inventory.ts";
+import { readSegments } from "../maintenance/read-segments.ts";
+import type { MarketObjects } from "../objects/objects.ts";
+import { chainAfter, type SegmentContents } from "../objects/segment.ts";
+
+export interface ArchivedMarket {
+  readonly objects: MarketObjects;
+  readonly inventory: Inventory;
+}
+
+export interface SoundCopy {
+  readonly copy: FullCopy;
+  readonly backup: CheckedBackup;
+}
+
+/** A market in memory with its store. */
+export interface Replayed {
+  readonly market: Market;
+  readonly store: Store;
+  /** The last entry that was applied. */
+  last: EntryId;
+  /** The latest time that is known to be included, in Unix milliseconds. */
+  atMs: number;
+}
+
+/** The newest full copy that has nothing from after `untilMs`. `onDamage` hears of each that is passed over. */
+export async function soundCopy(
+  { objects, inventory }: ArchivedMarket,
+  untilMs: number,
+  onDamage: (message: string) => void,
+): Promise<SoundCopy | undefined> {
+  for (const copy of inventory.copies.filter(({ atMs }) => atMs <= untilMs).reverse()) {
+    try {
+      const backup = await checkBackup(copyFile(objects, copy));
+      // The clock of the copy's host may have been behind the leader's.
+      if (backup.state.counters.time <= untilMs) return { copy, backup };
+    } catch (error) {
+      if (!(error instanceof BackupDamaged)) throw error;
+      onDamage(`The full copy of ${isoTime(copy.atMs)} in ${copy.folder} cannot be used. ${error.message}`);
+    }
+  }
+  return undefined;
+}
+
+/**
+ * Fills an empty store with the state before the first entry whose time is after `untilMs`, or at the archive's end.
+ * `problem` says why it stopped earlier.
+ */
+export async function replay(
+  { objects, inventory }: ArchivedMarket,
+  { copy, backup }: SoundCopy,
+  untilMs: number,
+  store: Store,
+): Promise<Replayed & { readonly problem?: string }> {
+  const market = restoreMarket(await fillStore(copyFile(objects, copy), backup, undefined, store));
+  const last = { index: logIndex(backup.contents.index), term: term(backup.contents.term) };
+  const replayed: Replayed = { market, store, last, atMs: copy.atMs };
+  /** Everything up to `untilMs` may be there although later entries are not. */
+  const stopped = (problem: string): Replayed & { readonly problem?: string } =>
+    replayed.atMs >= untilMs ? replayed : { ...replayed, problem };
+  for await (const read of readSegments(objects, chainAfter(inventory.segments, last.index))) {
+    if ("damage" in read) return stopped(read.damage);
+    const { atMs } = replayed;
+    const { isSound, isCut, problem } = await applySegment(replayed, read.contents, untilMs);
+    if (problem !== undefined) return { ...replayed, problem };
+    if (!isSound)
+      return { ...replayed, atMs, problem: `the state after ${read.segment.key} does not match its hash` };
+    // Entries with the very same time may follow, but the next segment is not needed to name this moment.
+    if (isCut || replayed.atMs === untilMs) return { ...replayed, atMs: untilMs };
+  }
+  const missing = replayed.last.index + 1;
+  return missing > endOf(inventory) ? replayed : stopped(`it lacks the log's entries from ${missing} on`);
+}
+
+/** Entries after `untilMs` are applied only to a copy of the market, to compare its hash. */
+async function applySegment(
+  replayed: Replayed,
+  { entries, stateHash }: SegmentContents,
+  untilMs: number,
+): Promise<{ readonly isSound: boolean; readonly isCut: boolean; readonly problem?: string }> {
+  const decoded = entries
+    .filter(({ index }) => index > replayed.last.index)
+    .map(({ payload, ...id }) => ({
+      id,
+      batch: payload.length === 0 ? undefined : readBatch(payload, id.index),
+    }));
+  const known = await loadKnownRows(replayed, decoded);
+  let beyond: Market | undefined;
+  for (const { id, batch } of decoded) {
+    if (batch === undefined) continue;
+    if (batch.at > untilMs) beyond ??= restoreMarket(marketState(replayed.market));
+    let rows: RowChanges;
+    try {
+      ({ rows } = apply(beyond ?? replayed.market, batch, known));
+    } catch (error) {
+      if (beyond !== undefined) return { isSound: true, isCut: true };
+      replayed.atMs = Math.min(replayed.atMs, batch.at - 1);
+      // Only applied entries are archived.
+      const problem = `${new EntryError(id.index, batch.commands, error).message}. The version that wrote the archive can apply it`;
+      return { isSound: false, isCut: true, problem };
+    }
+    known.remember(rows);
+    if (beyond !== undefined) continue;
+    replayed.store.append(id.index, id.term, rows);
+    replayed.last = id;
+    replayed.atMs = Math.max(replayed.atMs, batch.at);
+    // Short entries may produce large rows.
+    await replayed.store.waitForCapacity();
+  }
+  if (beyond === undefined) replayed.last = decoded.at(-1)?.id ?? replayed.last;
+  const found = formatHash((beyond ?? replayed.market).stateHash.value());
+  return { isSound: found === (stateHash ?? found), isCut: beyond !== undefined };
+}
+
+/** Applies a batch as the next entry of the log. */
+export async function appendEntry(replayed: Replayed, batch: Batch<Command>): Promise<readonly Reply[]> {
+  const { rows, replies } = apply(replayed.market, batch, await loadKnownRows(replayed, [{ batch }]));
+  replayed.last = { ...replayed.last, index: logIndex(replayed.last.index + 1) };
+  replayed.store.append(replayed.last.index, replayed.last.term, rows);
+  await replayed.store.waitForCapacity();
+  return replies;
+}

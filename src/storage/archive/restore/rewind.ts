@@ -1,0 +1,135 @@
+/**
+ * What a restore keeps of the history that it drops: the numbers that were given out, and whatever protects the market or
+ * its customers. Each feature says what the latter is (`Feature.rewind`).
+ */
+
+import { type Command, readChangeRow, requiredRules, schema } from "../../../app/schema.ts";
+import { assert } from "../../../lib/assert.ts";
+import { type Position, position } from "../../../lib/units.ts";
+import { actorsSince } from "../../../market/changes/actor.ts";
+import type { AnyChange } from "../../../market/changes/change.ts";
+import { personalRow, withoutCustomer } from "../../../market/changes/erased-rows.ts";
+import type { AnyCommand } from "../../../market/core/command.ts";
+import type { ChangesFilter } from "../../../market/state/changes-page.ts";
+import type { Market } from "../../../market/state/market.ts";
+import type { Store } from "../../store/port.ts";
+import { decodeRange } from "../../store/row-ranges.ts";
+import { laterEntries } from "./later-entries.ts";
+import { type ArchivedMarket, appendEntry, type Replayed } from "./replay.ts";
+
+/** The id 0 stands for the operator's own token. */
+const restorer = { key: { id: 0, name: "restore" } };
+const changesPerPage = 1_000;
+
+const rewinds = schema.features.flatMap(({ rewind }) => rewind ?? []);
+const finals = new Map(rewinds.flatMap(({ final = [] }) => final.map((each) => [each.change.name, each])));
+
+/** Receives what a restore drops, oldest first. */
+export interface DroppedSink {
+  /** The rows of a `ChangesPage`. */
+  changes(rows: Uint8Array): void;
+  /** A client's command that no change shows. `isReplayed`: otherwise it lies beyond damage. */
+  command(command: AnyCommand, atMs: number, isReplayed: boolean): void;
+}
+
+const repeatedIn = (market: Market, command: AnyCommand): readonly AnyCommand[] =>
+  rewinds.flatMap(({ repeat }) => repeat?.(market, command) ?? []);
+
+/** `isComplete`: whether all later entries could be read. Erasures beyond damage are also applied to `newest`. */
+export async function protectingCommands(
+  archive: ArchivedMarket,
+  moment: Replayed,
+  newest: Replayed,
+  dropped: DroppedSink | undefined,
+): Promise<{ readonly commands: readonly AnyCommand[]; readonly isComplete: boolean }> {
+  const { market } = moment;
+  const [replayedThrough, through] = [newest.last.index, newest.market.position];
+  const commands = rewinds.flatMap(({ carryOver }) => carryOver?.(market, newest.market) ?? []);
+  let isComplete = true;
+  for await (const entry of laterEntries(archive, moment.last.index)) {
+    if ("missing" in entry) {
+      isComplete = false;
+      continue;
+    }
+    const isReplayed = entry.index <= replayedThrough;
+    for (const command of entry.commands) {
+      commands.push(...repeatedIn(market, command));
+      if (!isReplayed) await protect(newest, repeatedIn(newest.market, command));
+      const { from, changes } = schema.kindOf(command);
+      if (from === "client" && (!isReplayed || changes.length === 0))
+        dropped?.command(command, entry.at, isReplayed);
+    }
+  }
+  // These come after the erasures, which do not know the rows that they add.
+  for await (const rows of changePages(newest.store, { after: market.position, through })) {
+    dropped?.changes(rows);
+    commands.push(...(await keepFinal(moment, changesOf(rows))));
+  }
+  return { commands, isComplete };
+}
+
+/**
+ * Keeps the final changes that a related market has made after a position. They lose their customers, who may have been
+ * erased in another market.
+ */
+export async function finalCommands(
+  moment: Replayed,
+  relative: Replayed,
+  after: Position,
+): Promise<readonly AnyCommand[]> {
+  const commands: AnyCommand[] = [];
+  for await (const rows of changePages(relative.store, { after, through: relative.market.position }))
+    commands.push(...(await keepFinal(moment, changesOf(rows).map(anonymous))));
+  return commands;
+}
+
+function anonymous(change: AnyChange): AnyChange {
+  const row = personalRow(schema, change);
+  return row === undefined
+    ? change
+    : { ...change, [schema.personalField(change) as string]: withoutCustomer(row) };
+}
+
+async function keepFinal(
+  { market, store }: Replayed,
+  changes: readonly AnyChange[],
+): Promise<readonly AnyCommand[]> {
+  const commands: AnyCommand[] = [];
+  for (const change of changes) {
+    const final = finals.get(change.kind);
+    if (final === undefined) continue;
+    const key = final.change.key?.(change);
+    const own: AnyChange[] = [];
+    if (key !== undefined)
+      for await (const rows of changePages(store, { key, after: position(0), through: market.position }))
+        own.push(...changesOf(rows));
+    const command = final.keep(change, own);
+    if (command !== undefined) commands.push(command);
+  }
+  return commands;
+}
+
+async function* changePages(store: Store, filter: Omit<ChangesFilter, "limit">): AsyncGenerator<Uint8Array> {
+  for (let { after } = filter; after < filter.through; ) {
+    const { rows, next } = await store.changes({ ...filter, after, limit: changesPerPage });
+    yield rows;
+    after = next;
+  }
+}
+
+const changesOf = (rows: Uint8Array): readonly AnyChange[] =>
+  [...decodeRange(rows, readChangeRow)].flatMap(({ changes }) => changes);
+
+/** Makes them the first commands of the restored market. */
+export async function protect(restored: Replayed, commands: readonly AnyCommand[]): Promise<void> {
+  if (commands.length === 0) return;
+  const version = commands.reduce((most, command) => Math.max(most, requiredRules(command)), actorsSince);
+  // The moment's own time, so that no sale date passes by this.
+  const at = restored.atMs;
+  if (version > restored.market.rules.version)
+    await appendEntry(restored, { at, commands: [{ kind: "adopt-rules", version }] });
+  for (const command of commands) {
+    const [reply] = await appendEntry(restored, { at, commands: [{ ...command, by: restorer } as Command] });
+    assert(reply?.kind !== "refused", () => `the restored market refuses ${command.kind}`);
+  }
+}

@@ -1,0 +1,63 @@
+/**
+ * The order numbers and item ids that a restored market must not give out again. All other ids are random, or are
+ * positions, which a restore advances anyway (restored-state.ts).
+ */
+
+import { type Command, schema } from "../../../app/schema.ts";
+import { orderNumber } from "../../../lib/units.ts";
+import { orderPlaced } from "../../../market/changes/order-changes.ts";
+import type { Market } from "../../../market/state/market.ts";
+import { newOrderNumber } from "../../../market/state/order-numbers.ts";
+import { smallWork, workPerTurn } from "../../../market/values/work.ts";
+import { laterEntries } from "./later-entries.ts";
+import type { ArchivedMarket, Replayed } from "./replay.ts";
+
+/** The leader limits an entry by its work. */
+const ordersPerEntryMax = workPerTurn / smallWork;
+/** For all unreadable entries together. The index of orders needs numbers below 2^32. */
+const unreadOrdersMax = 100_000_000;
+/** Retired items take dropped ids only up to this share of the limit on items, so that there is room for new ones. */
+const itemsShareMax = 0.9;
+/** All changes of a command are on one page of the feed. */
+const itemsPerCommand = 500;
+
+export interface UsedNumbers {
+  readonly nextOrder: number;
+  readonly lastItem: number;
+}
+
+/** `end`: as far as the archive can be replayed. Each command beyond it is taken to have succeeded. */
+export async function usedNumbers(archive: ArchivedMarket, end: Replayed): Promise<UsedNumbers> {
+  let nextOrder: number = newOrderNumber(end.market);
+  let lastItem = end.market.items.length;
+  let unread = 0;
+  for await (const entry of laterEntries(archive, end.last.index)) {
+    if ("missing" in entry) {
+      unread += entry.missing;
+      continue;
+    }
+    nextOrder += entry.commands.filter((each) => schema.kindOf(each).changes.includes(orderPlaced)).length;
+    lastItem += entry.commands.filter(({ kind }) => kind === "add-item").length;
+  }
+  return { nextOrder: nextOrder + Math.min(unread * ordersPerEntryMax, unreadOrdersMax), lastItem };
+}
+
+/** The commands after which `market` uses none of these numbers. */
+export function skippingCommands(
+  market: Market,
+  used: readonly UsedNumbers[],
+  warn: (message: string) => void,
+): readonly Command[] {
+  const next = orderNumber(Math.max(0, ...used.map(({ nextOrder }) => nextOrder)));
+  const commands: Command[] = next > newOrderNumber(market) ? [{ kind: "skip-orders", next }] : [];
+  const lastItem = Math.max(0, ...used.map((each) => each.lastItem));
+  const room = Math.max(market.items.length, Math.floor(itemsShareMax * market.rules.itemsMax));
+  if (lastItem > room)
+    warn(
+      `The market is near its limit of items, so new items may get the dropped ids above ${room}. Look items up by name or sku.`,
+    );
+  const last = Math.min(lastItem, room);
+  for (let count = market.items.length; count < last; count += itemsPerCommand)
+    commands.push({ kind: "skip-items", through: Math.min(last, count + itemsPerCommand) });
+  return commands;
+}

@@ -1,0 +1,138 @@
+/** The archive's part in an order replica: it joins the shipper, the upkeep and the host's notes, and reports on them. */
+import {
+  type ArchiveConfig,
+  type ArchiveStatus,
+  type ArchiveWarning,
+  lagMaxMs,
+} from "../../../protocol/archive.ts";
+import type { MarketObjects } from "../objects/objects.ts";
+import { isCopyRequested } from "./copy-request.ts";
+import { readNote, standingWarnings, writeNote } from "./local-notes.ts";
+import { Shipper, type ShipperHost } from "./shipper.ts";
+import { type UpkeepRunner, UpkeepSchedule } from "./upkeep-schedule.ts";
+
+const exchangeNotesEveryMs = 1_000;
+
+export interface ArchiverHost extends Pick<ShipperHost, "log" | "keptBytes" | "applied" | "writtenByLeader"> {
+  /** Of the replica. */
+  readonly name: string;
+  warn(message: string): void;
+}
+
+interface ArchiverPorts extends UpkeepRunner {
+  readonly objects: MarketObjects;
+  readonly notes: MarketObjects;
+}
+
+/** Entries up to `through` have waited for the archive since this Unix time. */
+interface Lag {
+  readonly through: number;
+  readonly sinceMs: number;
+}
+
+/** `shipper.poll`, `maintain` and `exchangeNotes` are to be called several times a second. They never reject. */
+export class Archiver {
+  readonly shipper: Shipper;
+  readonly #location: string;
+  readonly #host: ArchiverHost;
+  readonly #ports: ArchiverPorts;
+  readonly #upkeep: UpkeepSchedule;
+  readonly #lagKey: string;
+  readonly #lagResumed: Promise<void>;
+  #notedLag: Lag | undefined;
+  #warnings: ReadonlyMap<string, ArchiveWarning> = new Map();
+  #notesDueMs = 0;
+  #wasFailing = false;
+  #knownDamage: string | undefined;
+
+  constructor({ location, keepDays }: Omit<ArchiveConfig, "data">, host: ArchiverHost, ports: ArchiverPorts) {
+    this.#location = location;
+    this.#host = host;
+    this.#ports = ports;
+    this.#upkeep = new UpkeepSchedule(keepDays, ports);
+    this.shipper = new Shipper({
+      ...host,
+      ...ports,
+      onGap: (warning) => {
+        if (warning !== undefined) host.warn(warning);
+        this.#upkeep.hurry();
+      },
+    });
+    this.#lagKey = `lag-of-${host.name}.json`;
+    this.#lagResumed = this.#resumeLag();
+  }
+
+  get status(): ArchiveStatus {
+    const problem = this.shipper.problem ?? this.#upkeep.problem;
+    return {
+      location: this.#location,
+      lagMs: Math.round(this.shipper.lagMs),
+      ...this.#upkeep.survey,
+      warnings: [...this.#warnings.values()],
+      ...(problem !== undefined && { problem }),
+    };
+  }
+
+  /** Warns of new trouble, and runs the upkeep if it is due. */
+  async maintain(): Promise<void> {
+    const { log, warn } = this.#host;
+    const { problem, damaged } = this.status;
+    if (problem !== undefined && !this.#wasFailing)
+      warn(`The archive ${this.#location} is not written: ${problem}`);
+    this.#wasFailing = problem !== undefined;
+    if (damaged !== undefined && damaged !== this.#knownDamage)
+      warn(`The archive ${this.#location} has a damaged file: ${damaged}.`);
+    this.#knownDamage = damaged;
+    // A full copy of another history would spoil the archive.
+    if (this.shipper.isVerified) await this.#upkeep.poll(log.leadership.leading, this.shipper.cursor);
+  }
+
+  /** Reads what other processes of this host have noted, and notes the lag for the next start. */
+  async exchangeNotes(): Promise<void> {
+    const { notes, now } = this.#ports;
+    if (now() < this.#notesDueMs) return;
+    this.#notesDueMs = Number.POSITIVE_INFINITY;
+    try {
+      const known = this.#warnings;
+      this.#warnings = await standingWarnings(notes);
+      for (const [key, { title, meaning, advice }] of this.#warnings)
+        if (!known.has(key)) this.#host.warn(`The archive ${title}. ${meaning} ${advice}`);
+      this.#upkeep.setCopyRequested(await isCopyRequested(notes));
+      await this.#noteLag(this.shipper.problem === undefined ? lagMaxMs : 0);
+    } catch {
+      // The log and the store report a failing data directory.
+    }
+    this.#notesDueMs = now() + exchangeNotesEveryMs;
+  }
+
+  /** Ships what is left, until `timeout` resolves. */
+  async close(timeout: Promise<void>): Promise<void> {
+    await Promise.race([this.shipper.flush(), timeout]);
+    await this.#noteLag(0).catch(() => {});
+    if (this.shipper.lagMs > 0 && this.#host.log.leadership.leading)
+      this.#host.warn(
+        `The archive ${this.#location} lacks the newest commands. It gets them when the market runs again.`,
+      );
+  }
+
+  async #resumeLag(): Promise<void> {
+    const lag = await readNote<Lag>(this.#ports.notes, this.#lagKey).catch(() => undefined);
+    if (lag !== undefined) this.shipper.resumeLag(lag.through, Math.max(0, Date.now() - lag.sinceMs));
+    this.#notedLag = lag;
+  }
+
+  /** A lag of up to `usualMs` is not worth a write. */
+  async #noteLag(usualMs: number): Promise<void> {
+    await this.#lagResumed;
+    const { notes } = this.#ports;
+    const { lagMs, cursor } = this.shipper;
+    if (this.#notedLag !== undefined && (lagMs === 0 || cursor > this.#notedLag.through)) {
+      await notes.delete(this.#lagKey);
+      this.#notedLag = undefined;
+    }
+    if (this.#notedLag !== undefined || lagMs <= usualMs) return;
+    const lag = { through: this.#host.applied().index, sinceMs: Date.now() - lagMs };
+    await writeNote(notes, this.#lagKey, lag);
+    this.#notedLag = lag;
+  }
+}

@@ -1,0 +1,11 @@
+/** `archive copy` leaves a note for the replicas of its host, and the upkeep deletes it when the copy is complete. */
+import { getIfPresent, type MarketObjects } from "../objects/objects.ts";
+
+const key = "copy-request";
+
+export const requestCopy = (notes: MarketObjects): Promise<void> => notes.put(key, new Uint8Array(0));
+
+export const isCopyRequested = async (notes: MarketObjects): Promise<boolean> =>
+  (await getIfPresent(notes, key)) !== undefined;
+
+export const endCopyRequest = (notes: MarketObjects): Promise<void> => notes.delete(key);

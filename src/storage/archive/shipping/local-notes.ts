@@ -1,0 +1,44 @@
+/**
+ * What a host remembers about its archive: small JSON files in the data directory, which its processes share. They
+ * survive a restart, and the loss of the archive.
+ */
+import type { ArchiveWarning } from "../../../protocol/archive.ts";
+import { DirectoryObjects } from "../objects/directory-objects.ts";
+import { ArchiveFailure, keysOf, type MarketObjects, within } from "../objects/objects.ts";
+
+const warningsFolder = "warnings/";
+
+export const notesIn = (data: string): MarketObjects => within(new DirectoryObjects(data), "archive-notes/");
+
+/** For a data directory without a market, in which an interrupted start may have left notes. */
+export async function forgetNotes(data: string): Promise<void> {
+  const notes = notesIn(data);
+  for (const key of await keysOf(notes, "")) await notes.delete(key);
+}
+
+/** `undefined`: the note is missing or damaged. */
+export async function readNote<Note>(notes: MarketObjects, key: string): Promise<Note | undefined> {
+  try {
+    return JSON.parse(Buffer.from(await notes.get(key)).toString()) ?? undefined;
+  } catch (error) {
+    if (error instanceof ArchiveFailure && !error.isMissing) throw error;
+    return undefined;
+  }
+}
+
+export const writeNote = (notes: MarketObjects, key: string, note: unknown): Promise<void> =>
+  notes.put(key, Buffer.from(JSON.stringify(note)));
+
+/** The warning stands until the operator acknowledges it. It replaces one of the same name. */
+export const raiseWarning = (notes: MarketObjects, name: string, warning: ArchiveWarning): Promise<void> =>
+  writeNote(notes, `${warningsFolder}${name}.json`, warning);
+
+/** The warnings that nobody has acknowledged, by their keys. Deleting a key acknowledges its warning. */
+export async function standingWarnings(notes: MarketObjects): Promise<ReadonlyMap<string, ArchiveWarning>> {
+  const warnings = new Map<string, ArchiveWarning>();
+  for (const key of await keysOf(notes, warningsFolder)) {
+    const warning = key.endsWith(".json") && (await readNote<ArchiveWarning>(notes, key));
+    if (warning) warnings.set(key, warning);
+  }
+  return warnings;
+}

@@ -1,0 +1,161 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { encodeBatch } from "../../../app/schema.ts";
+import { seededRandom } from "../../../lib/random.ts";
+import { logIndex, term } from "../../../lib/units.ts";
+import type { LogEntry } from "../../../replication/log/port.ts";
+import { MemoryObjects } from "../objects/objects.test-support.ts";
+import { ArchiveFailure } from "../objects/objects.ts";
+import { chainAfter, decodeSegment, listSegments } from "../objects/segment.ts";
+import { Shipper, type ShipperHost } from "./shipper.ts";
+
+/** A committed log, and replicas that apply and compact it. */
+class Group {
+  readonly objects = new MemoryObjects();
+  readonly entries: LogEntry[] = [];
+  readonly warnings: (string | undefined)[] = [];
+  nowMs = 0;
+  leader = 0;
+  /** Whether the next request to the archive fails. A write may have had its effect nevertheless. */
+  fails = (): boolean => false;
+
+  commit(): void {
+    const payload = encodeBatch(this.nowMs, []);
+    this.entries.push({ index: logIndex(this.entries.length + 1), term: term(1), payload });
+  }
+
+  replica(id: number, state = { applied: 0, compacted: 0, bytes: 0 }) {
+    const group = this;
+    const log = {
+      get leadership() {
+        return { leading: group.leader === id };
+      },
+      get lastIndex() {
+        return group.entries.length;
+      },
+      stats: state,
+      read: async (from: number) =>
+        from <= state.compacted ? undefined : this.entries.slice(from - 1, Math.min(from + 4, state.applied)),
+    } as unknown as ShipperHost["log"];
+    const check = (): void => {
+      if (this.fails()) throw new ArchiveFailure("no answer");
+    };
+    const objects: ShipperHost["objects"] = {
+      async put(key, bytes) {
+        check();
+        await group.objects.put(key, bytes);
+        check();
+      },
+      get: (key) => group.objects.get(key),
+      async *list(folder, after) {
+        check();
+        yield* group.objects.list(folder, after);
+      },
+    };
+    const shipper = new Shipper({
+      ...{ objects, log, keptBytes: 1, now: () => this.nowMs },
+      applied: () => ({ index: logIndex(state.applied), stateHash: `hash ${state.applied}` }),
+      writtenByLeader: async () => [],
+      onGap: (warning) => this.warnings.push(warning),
+    });
+    const step = (): Promise<void> => {
+      while (state.applied < this.entries.length) shipper.add(logIndex(++state.applied), true);
+      state.compacted = Math.max(state.compacted, shipper.compactable(logIndex(state.applied)));
+      return shipper.poll();
+    };
+    return { state, shipper, step };
+  }
+
+  /** A new entry every 200 ms. */
+  async run(seconds: number, ...replicas: { step(): Promise<void> }[]): Promise<void> {
+    for (let i = 0; i < 5 * seconds; i++) {
+      this.nowMs += 200;
+      this.commit();
+      await Promise.all(replicas.map(({ step }) => step()));
+    }
+  }
+
+  async archivedAfter(index: number): Promise<number> {
+    return chainAfter(await listSegments(this.objects), index).at(-1)?.last ?? index;
+  }
+}
+
+test("while leaders change, replicas restart and requests fail, the archive gets every entry", async () => {
+  for (let seed = 1; seed <= 20; seed++) {
+    const random = seededRandom(seed);
+    const group = new Group();
+    const replicas = [0, 1, 2].map((id) => group.replica(id));
+    await group.run(2, ...replicas);
+    group.fails = () => random() < 0.3;
+    for (let round = 0; round < 15; round++) {
+      const id = Math.floor(3 * random());
+      if (random() < 0.3) group.leader = Math.floor(4 * random());
+      if (random() < 0.3) replicas[id] = group.replica(id, replicas[id]?.state);
+      await group.run(1, ...replicas.filter(() => random() < 0.7));
+    }
+    group.fails = () => false;
+    await group.run(5, ...replicas);
+    assert.ok((await group.archivedAfter(0)) >= group.entries.length - 15, `seed ${seed}`);
+    assert.deepEqual(group.warnings, [], `seed ${seed}`);
+    for (const segment of await listSegments(group.objects)) {
+      const { entries, stateHash } = await decodeSegment(segment, await group.objects.get(segment.key));
+      const texts = (some: readonly LogEntry[]) =>
+        some.map(({ index, payload }) => `${index} ${[...payload]}`);
+      assert.deepEqual(texts(entries), texts(group.entries.slice(segment.first - 1, segment.last)));
+      assert.ok([undefined, `hash ${segment.last}`].includes(stateHash));
+    }
+  }
+});
+
+test("followers write nothing while the leader does", async () => {
+  const group = new Group();
+  const replicas = [0, 1, 2].map((id) => group.replica(id));
+  await group.run(30, ...replicas);
+  const segments = await listSegments(group.objects);
+  assert.ok(
+    segments.length >= 20 && segments.every(({ first }, i) => first === (segments[i - 1]?.last ?? 0) + 1),
+  );
+});
+
+test("the log keeps entries for a failing archive until it is large; then the gap is reported", async () => {
+  const group = new Group();
+  const replica = group.replica(0);
+  await group.run(3, replica);
+  const before = await group.archivedAfter(0);
+  group.fails = () => true;
+  await group.run(10, replica);
+  assert.deepEqual([replica.shipper.problem, replica.state.compacted], ["no answer", before - 1]);
+  assert.ok(replica.shipper.lagMs >= 9_800);
+  replica.state.bytes = 1;
+  await group.run(1, replica);
+  replica.state.bytes = 0;
+  group.fails = () => false;
+  await group.run(5, replica);
+  assert.match(`${group.warnings}`, new RegExp(`^The archive has a gap: .* from ${before + 1} on`));
+  assert.equal(replica.shipper.problem, undefined);
+  assert.equal(await group.archivedAfter(0), before);
+  assert.ok((await group.archivedAfter(group.entries.length - 15)) >= group.entries.length - 6);
+});
+
+test("an archive that was emptied is noticed", async () => {
+  const group = new Group();
+  const replica = group.replica(0);
+  await group.run(3, replica);
+
+  group.objects.stored.clear();
+  await group.run(12, replica);
+  assert.equal(group.warnings.length, 1);
+});
+
+test("a data directory that was put back does not write into the archive of its later self", async () => {
+  const group = new Group();
+  await group.run(5, group.replica(0));
+  const keys = [...group.objects.stored.keys()];
+  group.entries.length = 5;
+  const replica = group.replica(0, { applied: 5, compacted: 0, bytes: 0 });
+  for (const seconds of [1, 10]) {
+    await group.run(seconds, replica);
+    assert.match(`${replica.shipper.problem}`, /another history/);
+  }
+  assert.deepEqual([...group.objects.stored.keys()], keys);
+});

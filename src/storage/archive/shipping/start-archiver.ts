@@ -1,0 +1,65 @@
+/** Connects an archiver to the real storage, clock and processes. */
+import { mkdir, readFile, stat, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import type { ArchiveConfig } from "../../../protocol/archive.ts";
+import { isUrl, openArchive } from "../objects/location.ts";
+import { within } from "../objects/objects.ts";
+import { Archiver, type ArchiverHost } from "./archiver.ts";
+import { notesIn } from "./local-notes.ts";
+import { runUpkeepProcess } from "./upkeep-process.ts";
+
+const pollMs = 200;
+/** How long a replica that stops waits for the archive. */
+const closeMs = 3_000;
+
+/**
+ * Creates the archive's directory only when this host first uses it. If it is missing later, its volume probably is, and
+ * a new one would be on the wrong disk. Never rejects: the shipper reports why the directory cannot be written.
+ */
+async function createOnce({ location, data }: ArchiveConfig): Promise<void> {
+  const note = join(data, "archive");
+  if (isUrl(location) || (await readFile(note, "utf8").catch(() => "")) === location) return;
+  try {
+    await mkdir(location, 0o700).catch(() => stat(location));
+    await writeFile(note, location);
+  } catch {
+    // The next start tries again.
+  }
+}
+
+export interface RunningArchiver extends Pick<Archiver, "shipper" | "status"> {
+  /** Ships what is left. To be called before the log is closed. */
+  close(): Promise<void>;
+}
+
+export function startArchiver(config: ArchiveConfig, cluster: string, host: ArchiverHost): RunningArchiver {
+  const stopped = new AbortController();
+  const archiver = new Archiver(config, host, {
+    objects: within(openArchive(config.location, process.env), `${cluster}/`),
+    notes: notesIn(config.data),
+    now: () => performance.now(),
+    runUpkeep: (run) => runUpkeepProcess(config, run, stopped.signal),
+  });
+  let isPrepared = false;
+  void createOnce(config).then(() => {
+    isPrepared = true;
+  });
+  const timer = setInterval(() => {
+    void archiver.exchangeNotes();
+    if (!isPrepared) return;
+    void archiver.shipper.poll();
+    void archiver.maintain();
+  }, pollMs);
+  return {
+    shipper: archiver.shipper,
+    get status() {
+      return archiver.status;
+    },
+    close() {
+      clearInterval(timer);
+      stopped.abort();
+      return archiver.close(sleep(closeMs, undefined, { ref: false }));
+    },
+  };
+}

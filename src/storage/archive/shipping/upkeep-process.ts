@@ -1,0 +1,42 @@
+/**
+ * Runs the archive's upkeep (storage/archive/maintenance/upkeep.ts) in a process of its own, because a full copy takes much processor
+ * time, and decodes the whole state.
+ */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { createInterface } from "node:readline";
+import { fileURLToPath } from "node:url";
+import { programFolder } from "../../../lib/module-url.ts";
+import type { ArchiveConfig, ArchiveSurvey } from "../../../protocol/archive.ts";
+import { ArchiveFailure } from "../objects/objects.ts";
+import type { UpkeepRun } from "./upkeep-schedule.ts";
+
+/** The process ends when its input does: when `stopped` is aborted, and also when this process is killed. */
+export async function runUpkeepProcess(
+  { location, keepDays, data }: ArchiveConfig,
+  { through, surveyor, report }: UpkeepRun,
+  stopped: AbortSignal,
+): Promise<void> {
+  const entry = fileURLToPath(new URL("bin/bazaar.mjs", programFolder));
+  const flags = { archive: location, "archive-keep": keepDays, through, surveyor, data };
+  const words = Object.entries(flags).flatMap(([name, value]) => [`--${name}`, `${value}`]);
+  const child = spawn(process.execPath, ["--no-warnings", entry, "archive-upkeep", ...words]);
+  const stop = (): unknown => child.stdin?.end();
+  const reported = (line: string): void => {
+    try {
+      report(JSON.parse(line) as ArchiveSurvey);
+    } catch {
+      // The process was killed while it wrote the line.
+    }
+  };
+  let errors = "";
+  child.stdin?.on("error", () => {});
+  child.stderr?.on("data", (chunk: Buffer) => {
+    errors = `${errors}${chunk}`.slice(0, 400);
+  });
+  if (child.stdout) createInterface(child.stdout).on("line", reported);
+  stopped.addEventListener("abort", stop);
+  const [code, signal] = await once(child, "close").finally(() => stopped.removeEventListener("abort", stop));
+  if (code !== 0)
+    throw new ArchiveFailure(errors.trim().replaceAll("\n", " ") || `it ended with ${signal ?? code}`);
+}

@@ -1,0 +1,177 @@
+/**
+ * A market under load with three archivers, on a virtual clock. Its commands, segments, full copies and restores are the
+ * real ones; the replicated log is an array.
+ */
+import type { TestContext } from "node:test";
+import {
+  apply,
+  type Command,
+  emptyMarket,
+  encodeBatch,
+  encodeCommand,
+  latestRules,
+  schema,
+} from "../../app/schema.ts";
+import { present } from "../../lib/assert.ts";
+import { formatHash } from "../../lib/hash128.ts";
+import { itemId, logIndex, term } from "../../lib/units.ts";
+import { StoredRowCache } from "../../market/state/stored-rows.ts";
+import { type ArchiveStatus, combinedStatus, lagMaxMs } from "../../protocol/archive.ts";
+import type { LogEntry } from "../../replication/log/port.ts";
+import { backUp, origin } from "../backup/backup.test-support.ts";
+import type { BackupOutput } from "../backup/backup-writer.ts";
+import type { Contents } from "../backup/metadata.ts";
+import { openSource } from "../state-copy/copy.test-support.ts";
+import { openMemoryStore } from "../store/doubles/memory-store.ts";
+import { sampleDefinition, sampleKey } from "../store/sample-entries.test-support.ts";
+import { takeInventory } from "./maintenance/inventory.ts";
+import { keepUp } from "./maintenance/upkeep.ts";
+import { MemoryObjects } from "./objects/objects.test-support.ts";
+import type { MarketObjects } from "./objects/objects.ts";
+import { replay, soundCopy } from "./restore/replay.ts";
+import { Archiver, type ArchiverHost } from "./shipping/archiver.ts";
+
+const stepMs = 200;
+
+/** Whether the status says that the archive has everything but the last five seconds. */
+export const isHealthy = ({ isRestorable, problem, lagMs }: ArchiveStatus): boolean =>
+  isRestorable === true && problem === undefined && lagMs <= lagMaxMs;
+
+export class SimulatedMarket {
+  readonly notes = new MemoryObjects();
+  readonly archivers: Archiver[] = [];
+  readonly #t: TestContext;
+  readonly #storageOf: (replica: number) => MarketObjects;
+  readonly #market = emptyMarket();
+  readonly #rows = new StoredRowCache(schema);
+  readonly #store = openMemoryStore();
+  readonly #entries: LogEntry[] = [];
+  readonly #orderTimes: number[] = [];
+  /** The shippers and archivers that wait for the storage. */
+  readonly #busy = new Set<unknown>();
+  #term = 0;
+  #compacted = 0;
+
+  constructor(t: TestContext, storageOf: (replica: number) => MarketObjects) {
+    t.mock.timers.enable({ apis: ["Date"], now: 1e12 });
+    this.#t = t;
+    this.#storageOf = storageOf;
+    this.#commit({ kind: "found", rules: latestRules, definition: sampleDefinition });
+    this.restart(0, 1, 2);
+  }
+
+  get leader(): Archiver {
+    return present(this.archivers[this.#term % 3], "the leader");
+  }
+
+  /** What `status` and `doctor` judge. */
+  get status(): ArchiveStatus {
+    return present(
+      combinedStatus(
+        this.archivers.map(({ status }) => status),
+        this.leader.status,
+      ),
+      "a status",
+    );
+  }
+
+  /** The number of orders that are older than five seconds. */
+  get promisedOrders(): number {
+    return this.#orderTimes.findLastIndex((atMs) => atMs < Date.now() - lagMaxMs) + 1;
+  }
+
+  /** Drops the entries that every replica has seen in the archive. */
+  compact(): void {
+    this.#compacted = Math.min(...this.archivers.map(({ shipper }) => shipper.cursor)) - 1;
+  }
+
+  changeLeader(): void {
+    this.#term++;
+  }
+
+  /** As after a kill. */
+  restart(...replicas: number[]): void {
+    for (const replica of replicas) {
+      const ports = { objects: this.#storageOf(replica), notes: this.notes, now: () => Date.now() };
+      const config = { location: "archive", keepDays: 1 };
+      const upkeep = { ...ports, ...config, folder: "archive/c", origin, takeBackup: this.#backUp };
+      this.archivers[replica] = new Archiver(config, this.#hostOf(replica), {
+        ...ports,
+        runUpkeep: (run) => keepUp({ ...upkeep, ...run }),
+      });
+    }
+  }
+
+  /** Five orders a second. One task runs at a time, so a seed repeats; a slow storage calls this again to let the others run. */
+  async run(seconds: number): Promise<void> {
+    for (let ms = 0; ms < seconds * 1_000; ms += stepMs) {
+      this.#t.mock.timers.tick(stepMs);
+      const id = { kind: "client", key: sampleKey(this.#orderTimes.push(Date.now())), earlier: [] } as const;
+      const lines = [{ item: { kind: "id", id: itemId(1) }, quantity: 1 }] as const;
+      this.#commit({ kind: "place", id, side: "buy", shape: "single", lines });
+      for (const archiver of this.archivers) {
+        await archiver.exchangeNotes();
+        await this.#unlessBusy(archiver.shipper, () => archiver.shipper.poll());
+        await this.#unlessBusy(archiver, () => archiver.maintain());
+      }
+    }
+  }
+
+  /** Skips to the next regular upkeep, or further. */
+  async skip(ms = 15 * 60_000): Promise<void> {
+    this.#t.mock.timers.tick(ms);
+    await this.run(5);
+  }
+
+  async #unlessBusy(worker: unknown, work: () => Promise<void>): Promise<void> {
+    if (this.#busy.has(worker)) return;
+    this.#busy.add(worker);
+    await work();
+    this.#busy.delete(worker);
+  }
+
+  #commit(command: Command): void {
+    const index = logIndex(this.#entries.length + 1);
+    const { rows } = apply(this.#market, { at: Date.now(), commands: [command] }, this.#rows);
+    this.#rows.remember(rows);
+    this.#store.append(index, term(1), rows);
+    this.#entries.push({ index, term: term(1), payload: encodeBatch(Date.now(), [encodeCommand(command)]) });
+    for (const { shipper } of this.archivers) shipper.add(index, true);
+  }
+
+  readonly #backUp = async (output: BackupOutput): Promise<Contents> => {
+    const source = await openSource(this.#t, 1, this.#store, { partBytes: 1e6, rangeBytes: 1e5 });
+    return await backUp(output, [source]).finally(source.close);
+  };
+
+  #hostOf(replica: number): ArchiverHost {
+    const entries = this.#entries;
+    const leadership = () => ({ term: this.#term, leading: this.#term % 3 === replica });
+    const log = {
+      get leadership() {
+        return leadership();
+      },
+      get lastIndex() {
+        return entries.length;
+      },
+      read: async (from: number) => (from <= this.#compacted ? undefined : entries.slice(from - 1)),
+    } as unknown as ArchiverHost["log"];
+    return {
+      ...{ name: `order-${replica}`, log, keptBytes: 1, warn: () => {} },
+      applied: () => ({
+        index: logIndex(entries.length),
+        stateHash: formatHash(this.#market.stateHash.value()),
+      }),
+      writtenByLeader: async () => this.leader.shipper.written,
+    };
+  }
+}
+
+/** The number of orders after a restore of the newest state, whose hashes the restore compares; -1 if it fails. */
+export async function restoredOrders(objects: MarketObjects): Promise<number> {
+  const archive = { objects, inventory: await takeInventory(objects) };
+  const copy = await soundCopy(archive, Number.POSITIVE_INFINITY, () => {});
+  if (copy === undefined) return -1;
+  const { market, problem } = await replay(archive, copy, Number.POSITIVE_INFINITY, openMemoryStore());
+  return problem === undefined ? market.nextOrder : -1;
+}

@@ -1,0 +1,122 @@
+/** Whatever the storage does, the archive restores every order but the last five seconds, or the market says that it cannot. */
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import { integerBetween, seededRandom } from "../../lib/random.ts";
+import { MemoryObjects } from "./objects/objects.test-support.ts";
+import { ArchiveFailure, keysOf, type MarketObjects } from "./objects/objects.ts";
+import { isHealthy, restoredOrders, SimulatedMarket } from "./simulated-market.test-support.ts";
+
+const firstSeed = Number(process.env.BAZAAR_TEST_SEED ?? 1);
+const seeds = process.env.BAZAAR_TEST_DEPTH === "full" ? 100 : 3;
+const faults = ["lost", "truncated", "slow", "refused", "reset"] as const;
+type Fault = (typeof faults)[number];
+
+const half = (bytes: Uint8Array): Uint8Array => bytes.subarray(0, bytes.length >> 1);
+
+/** A write that is lost or truncated reports success. One that is reset has had its effect. */
+function faulty(
+  objects: MarketObjects,
+  draw: (key: string) => Fault | undefined,
+  wait: () => Promise<void>,
+): MarketObjects {
+  async function request<Result>(key: string, act: (fault?: Fault) => Promise<Result>): Promise<Result> {
+    const fault = draw(key);
+    if (fault === "refused") throw new ArchiveFailure("503");
+    const result = await act(fault);
+    if (fault === "reset") throw new ArchiveFailure("ECONNRESET");
+    return result;
+  }
+  return {
+    put: (key, bytes) =>
+      request(key, async (fault) => {
+        // The market does not wait for a sign of life.
+        if (fault === "slow" && !key.includes("/alive-")) await wait();
+        if (fault !== "lost") await objects.put(key, fault === "truncated" ? half(bytes) : bytes);
+      }),
+    get: (key) =>
+      request(key, (fault) =>
+        objects.get(key).then((bytes) => (fault === "truncated" ? half(bytes) : bytes)),
+      ),
+    delete: (key) => request(key, () => objects.delete(key)),
+    async *list(folder, after) {
+      yield* await request(folder, async (fault) => {
+        const keys = await keysOf(objects, folder, after);
+        if (fault === "slow") await wait();
+        return keys;
+      });
+    },
+  };
+}
+
+async function history(t: TestContext, seed: number, seen: Set<string>): Promise<void> {
+  const random = seededRandom(seed);
+  const pick = <Value>(values: readonly Value[]): Value =>
+    values[integerBetween(random, 0, values.length - 1)] as Value;
+  const objects = new MemoryObjects();
+  let [rate, kinds, slowLeft] = [0, faults as readonly Fault[], 0];
+  const requests = new Map<string, number>();
+  // Concurrent reads end in any order, so each key has its own sequence of faults. Random names do not count.
+  const draw = (key: string): Fault | undefined => {
+    const name = key.replace(/-\w{8}\/|[\w-]{36}$/, "");
+    const state =
+      requests.get(name) ?? Buffer.from(name).reduce((sum, byte) => (sum * 31 + byte) >>> 0, seed);
+    requests.set(name, state + 1);
+    const own = seededRandom(state);
+    const fault = own() < rate ? kinds[integerBetween(own, 0, kinds.length - 1)] : undefined;
+    if (fault !== undefined) seen.add(fault);
+    return fault;
+  };
+  const judge = async (): Promise<void> => {
+    const { status } = market;
+    const isGreen = isHealthy(status);
+    seen.add(isGreen ? "restored" : "reported");
+    if (isGreen) assert.ok((await restoredOrders(objects)) >= market.promisedOrders, JSON.stringify(status));
+  };
+  const wait = async (): Promise<void> => {
+    if (slowLeft-- > 0) await market.run(pick([1, 3, 7]));
+  };
+  const market = new SimulatedMarket(t, () => faulty(objects, draw, wait));
+
+  // First each kind alone, on a healthy archive: amid other faults, the market reports trouble anyway.
+  for (const fault of faults) {
+    rate = 0;
+    await market.skip();
+    [rate, kinds, slowLeft] = [0.3, [fault], 1];
+    await market.run(6);
+    await judge();
+  }
+  for (let run = 0; run < 6; run++) {
+    [rate, kinds, slowLeft] = [pick([0.02, 0.1, 0.3, 1]), pick([faults, [pick(faults)]]), 2];
+    if (random() < 0.5) market.compact();
+    if (random() < 0.3) market.changeLeader();
+    if (random() < 0.3) market.restart(pick([0, 1, 2]));
+    await market.run(pick([2, 7]));
+    await judge();
+    if (random() < 0.6 || objects.stored.size === 0) continue;
+    // What decays after it was written is noticed at a start or in the next pass.
+    const [key, bytes] = pick([...objects.stored].slice(-12));
+    if (random() < 0.5) objects.stored.delete(key);
+    else objects.stored.set(key, half(bytes));
+    if (random() < 0.5) market.restart(0, 1, 2);
+    else await market.skip(24 * 60 * 60_000);
+    await market.run(1);
+    await judge();
+  }
+  rate = 0;
+  await market.run(2);
+  await market.skip();
+  await market.skip();
+  assert.ok(
+    market.archivers.every(({ status }) => isHealthy(status)),
+    "the archive recovers by itself",
+  );
+  await judge();
+}
+
+test("under storage faults, the archive is restorable or the market says that it is not", async (t) => {
+  const seen = new Set<string>();
+  for (let seed = firstSeed; seed < firstSeed + seeds; seed++)
+    await t.test(`BAZAAR_TEST_SEED=${seed}`, (part) => history(part, seed, seen));
+  // A few other seeds may lack a kind of fault.
+  if (firstSeed === 1) assert.deepEqual([...seen].sort(), [...faults, "reported", "restored"].sort());
+});

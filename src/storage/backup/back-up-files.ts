@@ -1,0 +1,49 @@
+/** Takes a backup from the database of a replica that is stopped or has failed. It needs no log and no supervisor. */
+import { setImmediate } from "node:timers/promises";
+import { present } from "../../lib/assert.ts";
+import { CommandFailure, exitCodes } from "../../lib/command-line/command-failure.ts";
+import { OperatingFailure } from "../../lib/failure.ts";
+import type { Identity } from "../sqlite/file/database.ts";
+import { openFileSnapshot } from "../sqlite/file-snapshot.ts";
+import type { Snapshot } from "../store/port.ts";
+import { type BackupOutput, BackupWriter } from "./backup-writer.ts";
+import type { Contents, Origin } from "./metadata.ts";
+
+const rangeBytes = 512 * 1024;
+
+/** Rejects with `CommandFailure`, the output's own failure, or the signal's reason. */
+export async function backUpFiles(
+  { directory, identity }: { readonly directory: string; readonly identity: Identity },
+  origin: Origin,
+  output: BackupOutput,
+  signal: AbortSignal,
+): Promise<Contents> {
+  let snapshot: Snapshot | undefined;
+  try {
+    snapshot = await openFileSnapshot(directory, identity);
+    const writer = new BackupWriter(output, origin);
+    await writer.begin();
+    for (const table of ["orders", "cancellations", "journal", "answers"] as const) {
+      for (;;) {
+        // Lets signals in.
+        await setImmediate();
+        signal.throwIfAborted();
+        const range = await snapshot.rows(table, writer.progress[table], rangeBytes);
+        // A range begins with the number of its rows.
+        if (range[0] === 0) break;
+        await writer.add(table, range);
+      }
+    }
+    await writer.install(snapshot.index, snapshot.term, snapshot.state);
+    return present(writer.contents, "the contents of a complete backup");
+  } catch (error) {
+    if (!(error instanceof OperatingFailure)) throw error;
+    throw new CommandFailure(
+      exitCodes.failure,
+      `The database in ${directory} cannot be backed up: ${error.message}`,
+      ["Name another replica with --from, or restore an earlier backup."],
+    );
+  } finally {
+    await snapshot?.close();
+  }
+}

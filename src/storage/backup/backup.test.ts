@@ -1,0 +1,200 @@
+/** Backs up a store and restores the backup into another store. */
+
+import assert from "node:assert/strict";
+import { open } from "node:fs/promises";
+import { type TestContext, test } from "node:test";
+import { webhooksTable } from "../../features/webhooks/tables.ts";
+import { OperatingFailure } from "../../lib/failure.ts";
+import { logIndex } from "../../lib/units.ts";
+import { orderRow } from "../../market/tables/rows.ts";
+import { rowsIn } from "../../market/tables/table.ts";
+import { freezingAs, openSource, ordersOf, sorted, storeOf } from "../state-copy/copy.test-support.ts";
+import { openMemoryStore } from "../store/doubles/memory-store.ts";
+import type { Snapshot, Store } from "../store/port.ts";
+import { encodeRange } from "../store/row-ranges.ts";
+import { backUp, fileOf, MemoryOutput, origin } from "./backup.test-support.ts";
+import { fillStore } from "./restore.ts";
+
+const restoration = { backupPosition: 0, backupOrders: 0, resumedAfter: 5_000_000 };
+
+/** Returns a store that was restored from these bytes. */
+async function restored(t: TestContext, bytes: Uint8Array): Promise<Store> {
+  const backup = await fileOf(t, bytes);
+  const checked = await backup.check();
+  const store = openMemoryStore();
+  const file = await open(backup.path);
+  try {
+    await fillStore(file, checked, restoration, store);
+  } finally {
+    await file.close();
+  }
+  return store;
+}
+
+/** The state without the fields that a restore changes on purpose. */
+async function comparable(store: Store): Promise<unknown> {
+  const { state, index, term } = await store.load();
+  const { sessions: _, counters, ...rest } = sorted(state) as { sessions: unknown; counters: object };
+  const webhooks = state && rowsIn(state, webhooksTable).map(({ claim: __, failure: ___, ...row }) => row);
+  const orders = await store.orders({ limit: 1_000_000 });
+  // The hash includes the webhooks. `digest` checks it.
+  const unchanged = { ...counters, position: undefined, hash: undefined };
+  return { index, term, rest: { ...rest, webhooks }, counters: unchanged, orders };
+}
+
+test("a backup contains the whole state, and a store restored from it passes its checks", async (t) => {
+  const model = storeOf(60);
+  const output = new MemoryOutput();
+  const contents = await backUp(output, [await openSource(t, 1, model), await openSource(t, 2, model)]);
+  const store = await restored(t, output.bytes);
+  assert.deepEqual(await comparable(store), await comparable(model));
+  assert.deepEqual((await store.digest()).problems, []);
+  const { state, index } = await store.load();
+  assert.equal(state?.counters.position, restoration.resumedAfter);
+  assert.ok(rowsIn(state, webhooksTable).length > 0);
+  for (const { claim, failure } of rowsIn(state, webhooksTable))
+    assert.deepEqual([claim, failure?.isFinal], [undefined, true], "webhooks wait until they are resumed");
+  const { counters } = (await model.load()).state ?? assert.fail("a state");
+  assert.equal(contents.orders, counters.nextOrder);
+  assert.equal(contents.position, counters.position);
+  assert.equal(contents.index, index);
+});
+
+test("requests made in a session after the backup are not carried out after a restore", async (t) => {
+  const model = storeOf(60);
+  const output = new MemoryOutput();
+  await backUp(output, [await openSource(t, 1, model)]);
+  const before = (await model.load()).state;
+  const after = (await (await restored(t, output.bytes)).load()).state;
+  assert.ok((after?.sessions.length ?? 0) > 0);
+  for (const session of after?.sessions ?? []) {
+    assert.deepEqual(session.open, []);
+    assert.ok(session.below > 2 ** 40);
+  }
+  assert.deepEqual(after?.sessionAnswers.length, before?.sessionAnswers.length);
+});
+
+/** A store that fails after `ranges` ranges of orders. */
+function failingAfter(frozen: Snapshot, ranges: number): Snapshot {
+  let left = ranges;
+  return {
+    ...frozen,
+    rows: (table, cursor, maxBytes) =>
+      table !== "orders" || left-- > 0
+        ? frozen.rows(table, cursor, maxBytes)
+        : Promise.reject(new OperatingFailure("unavailable", "it dies")),
+  };
+}
+
+test("a market that lacks some of its initial items cannot be backed up", async (t) => {
+  const duringBootstrap = (frozen: Snapshot): Snapshot => {
+    const { definition, ...rest } = frozen.state;
+    const state = { ...rest, definition: { ...definition, itemCount: 5_000 } };
+    return { ...frozen, state };
+  };
+  const sources = [await openSource(t, 1, freezingAs(storeOf(3), duringBootstrap))];
+  await assert.rejects(
+    backUp(new MemoryOutput(), sources),
+    /still being bootstrapped: \d+ of its 5000 items/,
+  );
+});
+
+test("when a source fails, the next one continues the backup", async (t) => {
+  const model = storeOf(60);
+  const dying = await openSource(
+    t,
+    1,
+    freezingAs(model, (frozen) => failingAfter(frozen, 3)),
+  );
+  const output = new MemoryOutput();
+  await backUp(output, [dying, await openSource(t, 2, model), await openSource(t, 3, model)]);
+  assert.equal(output.restarts, 0);
+  assert.deepEqual(await comparable(await restored(t, output.bytes)), await comparable(model));
+});
+
+test("if the copied rows are newer than a source's state, a newer state is requested", async (t) => {
+  const older = storeOf(40);
+  const model = storeOf(70);
+  const dying = await openSource(
+    t,
+    1,
+    freezingAs(storeOf(60), (frozen) => ({
+      ...frozen,
+      rows: (table, cursor, maxBytes) =>
+        table === "orders"
+          ? frozen.rows(table, cursor, maxBytes)
+          : Promise.reject(new OperatingFailure("unavailable", "it dies")),
+    })),
+  );
+  const rounds = [[dying, await openSource(t, 2, older)], [await openSource(t, 3, model)]];
+  const output = new MemoryOutput();
+  const contents = await backUp(output, [], {
+    sources: () =>
+      Promise.resolve({
+        atLeast: logIndex(1),
+        followers: (rounds.shift() ?? assert.fail("asked too often")).map(({ address }) => address),
+        leader: undefined,
+      }),
+  });
+  assert.equal(contents.index, 70);
+  assert.deepEqual(await comparable(await restored(t, output.bytes)), await comparable(model));
+});
+
+test("if the rows do not match the state's hash, the backup starts over from another source", async (t) => {
+  const model = storeOf(60);
+  const otherTimes = (frozen: Snapshot): Snapshot => ({
+    ...frozen,
+    rows: async (table, cursor, maxBytes) => {
+      const range = await frozen.rows(table, cursor, maxBytes);
+      if (table !== "orders") return range;
+      const later = ordersOf(range).map((order) => ({ ...order, at: order.at + 1 }));
+      return encodeRange(later, orderRow.write, Number.POSITIVE_INFINITY);
+    },
+  });
+  const damaged = await openSource(t, 1, freezingAs(model, otherTimes));
+  const output = new MemoryOutput();
+  const warnings: unknown[] = [];
+  await backUp(output, [damaged, await openSource(t, 2, model)], {
+    onEvent: (event) => event.kind === "warning" && warnings.push(event),
+  });
+  assert.equal(output.restarts, 1);
+  assert.equal(warnings.length, 1);
+  assert.deepEqual(await comparable(await restored(t, output.bytes)), await comparable(model));
+});
+
+test("the leader is copied only when no follower sends anything", async (t) => {
+  const model = storeOf(30);
+  const refusing = await openSource(
+    t,
+    1,
+    freezingAs(model, () => {
+      throw new OperatingFailure("unavailable", "not now");
+    }),
+  );
+  const output = new MemoryOutput();
+  const times = { followersMs: 300, allSourcesMs: 60_000 };
+  const leader = await openSource(t, 2, model);
+  const asked: string[] = [];
+  const onEvent = (event: { kind: string; from?: string }): void =>
+    void asked.push(`${event.kind} ${event.from}`);
+  const beganMs = performance.now();
+  await backUp(output, [refusing, leader], { times, onEvent });
+  assert.deepEqual(asked, ["snapshot-started order-2", "snapshot-installed order-2"]);
+  assert.ok(performance.now() - beganMs >= times.followersMs);
+});
+
+test("a backup fails after a timeout if no replica can be copied", async (t) => {
+  const gone = await openSource(t, 1, storeOf(3));
+  await gone.close();
+  const times = { followersMs: 50, allSourcesMs: 150 };
+  await assert.rejects(
+    backUp(new MemoryOutput(), [gone, gone], { times }),
+    /No order replica could be copied/,
+  );
+});
+
+test("a backup keeps the description of its origin", async (t) => {
+  const output = new MemoryOutput();
+  await backUp(output, [await openSource(t, 1, storeOf(3))]);
+  assert.deepEqual((await (await fileOf(t, output.bytes)).check()).origin, origin);
+});

@@ -1,0 +1,180 @@
+/**
+ * The format of a backup file: an identifying first line, then chunks. The last chunk marks the end of a complete
+ * file.
+ *
+ *     "bazaar backup 2\n"
+ *     each chunk: kind (u8), packed length (u32), length (u32), the packed bytes (deflate), a SHA-256 (32 bytes)
+ *
+ * Each SHA-256 covers the previous one, the chunk's header and its packed bytes, so the last one covers the whole
+ * file. An altered, missing or moved chunk is detected where it is, and a truncated file has no end chunk.
+ */
+import { createHash } from "node:crypto";
+import { constants, deflateRawSync, inflateRawSync } from "node:zlib";
+import { assert } from "../../lib/assert.ts";
+import { OperatingFailure } from "../../lib/failure.ts";
+
+/** Incremented by every change that older versions would misread. Format 2 added the journal. */
+const backupFormat = 2;
+const firstLine = (format: number): string => `bazaar backup ${format}\n`;
+const firstLinePattern = /^bazaar backup ([0-9]{1,9})\n/;
+/** Length of the longest line that `firstLinePattern` matches. */
+const firstLineBytesMax = 24;
+
+const headerBytes = 9;
+const hashBytes = 32;
+/** Ranges of rows are far smaller, and the state is split into chunks. */
+const chunkBytesMax = 64 * 1024 * 1024;
+/** More than the `end` chunk and the hash before it. */
+const tailBytes = 1024;
+
+const kinds = ["description", "orders", "cancellations", "answers", "state", "end", "journal"] as const;
+export type ChunkKind = (typeof kinds)[number];
+
+export interface Chunk {
+  readonly kind: ChunkKind;
+  readonly bytes: Uint8Array;
+}
+
+/** The part of a `FileHandle` that reading needs. */
+export interface BackupFile {
+  stat(): Promise<{ readonly size: number }>;
+  read(
+    into: Uint8Array,
+    offset: number,
+    length: number,
+    position: number,
+  ): Promise<{ readonly bytesRead: number }>;
+}
+
+/** The file is truncated or altered, or is not a backup. */
+export class BackupDamaged extends OperatingFailure {
+  constructor(message: string, cause?: unknown) {
+    super("wrong-data", message, { cause });
+  }
+}
+
+function hashOf(...parts: readonly Uint8Array[]): Uint8Array {
+  const hash = createHash("sha256");
+  for (const part of parts) hash.update(part);
+  return hash.digest();
+}
+
+/** Encodes a backup file, chunk by chunk. */
+export class ChunkEncoder {
+  #last: Uint8Array = new Uint8Array(0);
+
+  /** Returns the first bytes of a file. Resets an encoder that was used before. */
+  begin(): Uint8Array {
+    const line = Buffer.from(firstLine(backupFormat));
+    this.#last = hashOf(line);
+    return line;
+  }
+
+  chunk({ kind, bytes }: Chunk): Uint8Array {
+    assert(bytes.length <= chunkBytesMax, () => `a chunk of ${bytes.length} bytes`);
+    const packed = deflateRawSync(bytes, { level: constants.Z_BEST_SPEED });
+    const header = Buffer.alloc(headerBytes);
+    header.writeUInt8(kinds.indexOf(kind));
+    header.writeUInt32LE(packed.length, 1);
+    header.writeUInt32LE(bytes.length, 5);
+    this.#last = hashOf(this.#last, header, packed);
+    return Buffer.concat([header, packed, this.#last]);
+  }
+}
+
+/** Returns `length` bytes from `offset` on, or fewer at the end of the file, which has `size` bytes. */
+async function readAt(file: BackupFile, size: number, offset: number, length: number): Promise<Buffer> {
+  const bytes = Buffer.allocUnsafe(Math.min(length, size - offset));
+  for (let have = 0; have < bytes.length; ) {
+    const { bytesRead } = await file.read(bytes, have, bytes.length - have, offset + have);
+    if (bytesRead === 0) throw new BackupDamaged("The backup file became shorter while it was being read.");
+    have += bytesRead;
+  }
+  return bytes;
+}
+
+/** Throws unless it is the first line of a backup in this program's format. */
+function checkFirstLine(start: Buffer): Buffer {
+  const match = firstLinePattern.exec(start.toString("latin1"));
+  if (match === null) throw new BackupDamaged("This is not a Bazaar backup, or its beginning is damaged.");
+  const format = Number(match[1]);
+  if (format < 1 || format > backupFormat) {
+    throw new OperatingFailure(
+      "wrong-data",
+      `The backup has format ${format}, and this version of Bazaar reads formats 1 to ${backupFormat}. Restore it with the version that wrote it, or a newer one.`,
+    );
+  }
+  return start.subarray(0, match[0].length);
+}
+
+/**
+ * Yields every chunk of the file after verifying it. Ends after the `end` chunk. Throws `BackupDamaged` if that chunk
+ * is missing or is followed by more bytes.
+ */
+export async function* readChunks(file: BackupFile): AsyncGenerator<Chunk, void> {
+  const { size } = await file.stat();
+  const line = checkFirstLine(await readAt(file, size, 0, firstLineBytesMax));
+  let last = hashOf(line);
+  for (let from = line.length; ; ) {
+    const incomplete = new BackupDamaged(
+      `The backup is truncated or damaged: there is no complete chunk at byte ${from} of ${size}.`,
+    );
+    if (size - from < headerBytes + hashBytes) throw incomplete;
+    const header = await readAt(file, size, from, headerBytes);
+    const hashAt = from + headerBytes + header.readUInt32LE(1);
+    const end = hashAt + hashBytes;
+    if (end > size) throw incomplete;
+    const packed = await readAt(file, size, from + headerBytes, hashAt - from - headerBytes);
+    last = hashOf(last, header, packed);
+    if (!(await readAt(file, size, hashAt, hashBytes)).equals(last)) {
+      throw new BackupDamaged(
+        `The backup is damaged: bytes ${from} to ${end} of ${size} do not match their checksum.`,
+      );
+    }
+    const chunk = unpack(header, packed, from);
+    const ends = chunk.kind === "end";
+    if (ends && end < size)
+      throw new BackupDamaged(`The backup is damaged: ${size - end} bytes follow its end.`);
+    yield chunk;
+    if (ends) return;
+    from = end;
+  }
+}
+
+/** The bytes of the first and of the last chunk, without reading what is between them. Throws `BackupDamaged`. */
+export async function readEnds(
+  file: BackupFile,
+): Promise<{ readonly first: Uint8Array; readonly last: Uint8Array }> {
+  const { value: first } = await readChunks(file).next();
+  const { size } = await file.stat();
+  const tailAt = Math.max(0, size - tailBytes);
+  const tail = await readAt(file, size, tailAt, tailBytes);
+  // The last chunk begins where the previous hash, a header and the packed bytes give the file's last hash.
+  for (let at = tail.length - hashBytes - headerBytes; first !== undefined && at >= hashBytes; at--) {
+    if (!tail.subarray(-hashBytes).equals(hashOf(tail.subarray(at - hashBytes, -hashBytes)))) continue;
+    const { kind, bytes } = unpack(
+      tail.subarray(at),
+      tail.subarray(at + headerBytes, -hashBytes),
+      tailAt + at,
+    );
+    if (kind === "end") return { first: first.bytes, last: bytes };
+  }
+  throw new BackupDamaged("The end of the backup is missing or damaged.");
+}
+
+/** Decodes a chunk whose checksum is right. Any error now was made when the backup was written. */
+function unpack(header: Buffer, packed: Uint8Array, from: number): Chunk {
+  const unreadable = (cause?: unknown): BackupDamaged =>
+    new BackupDamaged(`The backup was written incorrectly: the chunk at byte ${from} cannot be read.`, cause);
+  const kind = kinds[header.readUInt8()];
+  const length = header.readUInt32LE(5);
+  if (kind === undefined || length > chunkBytesMax) throw unreadable();
+  let bytes: Uint8Array;
+  try {
+    bytes = inflateRawSync(packed, { maxOutputLength: Math.max(1, length) });
+  } catch (error) {
+    throw unreadable(error);
+  }
+  if (bytes.length !== length) throw unreadable();
+  return { kind, bytes };
+}

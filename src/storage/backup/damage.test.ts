@@ -1,0 +1,127 @@
+/** Any change to a backup file is detected, wherever it is. */
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import { byDepth } from "../../lib/depth.test-support.ts";
+import { integerBetween, seededRandom } from "../../lib/random.ts";
+import { openSource, storeOf } from "../state-copy/copy.test-support.ts";
+import { type BackupFile, backUp, fileOf, MemoryOutput, origin } from "./backup.test-support.ts";
+import { BackupDamaged, ChunkEncoder } from "./chunks.ts";
+import { writeJson } from "./metadata.ts";
+
+async function backupOf(t: TestContext): Promise<{ readonly bytes: Buffer; readonly file: BackupFile }> {
+  const output = new MemoryOutput();
+  await backUp(output, [await openSource(t, 1, storeOf(40))]);
+  return { bytes: output.bytes, file: await fileOf(t, output.bytes) };
+}
+
+/** Returns the offset of each chunk, and the end of the last one. */
+function boundaries(bytes: Buffer): number[] {
+  const found = [bytes.indexOf("\n") + 1];
+  for (let at = found[0] ?? 0; at < bytes.length; found.push(at)) at += 9 + bytes.readUInt32LE(at + 1) + 32;
+  return found;
+}
+
+const seed = Number(process.env.SEED ?? 1);
+const random = seededRandom(seed);
+const anywhere = (bytes: Buffer): number => integerBetween(random, 0, bytes.length - 1);
+
+type Damage = (bytes: Buffer, chunks: readonly number[]) => Buffer;
+
+function flipped(bytes: Buffer, at: number): Buffer {
+  const changed = Buffer.from(bytes);
+  changed.writeUInt8((changed.readUInt8(at) ^ (1 << integerBetween(random, 0, 7))) & 0xff, at);
+  return changed;
+}
+
+const damages: Readonly<Record<string, Damage>> = {
+  "a bit is flipped": (bytes) => flipped(bytes, anywhere(bytes)),
+  "a bit of a chunk's header is flipped": (bytes, chunks) =>
+    flipped(
+      bytes,
+      (chunks[integerBetween(random, 0, chunks.length - 2)] ?? 0) + integerBetween(random, 0, 8),
+    ),
+  "it is cut": (bytes) => bytes.subarray(0, anywhere(bytes)),
+  "it is cut between two chunks": (bytes, chunks) =>
+    bytes.subarray(0, chunks[integerBetween(random, 0, chunks.length - 2)]),
+  "a stretch of it is zeros": (bytes) => {
+    const at = anywhere(bytes);
+    const end = Math.min(at + 512, bytes.length);
+    if (bytes.subarray(at, end).every((byte) => byte === 0)) return flipped(bytes, at);
+    return Buffer.from(bytes).fill(0, at, end);
+  },
+  "a chunk is missing": (bytes, chunks) => {
+    const i = integerBetween(random, 0, chunks.length - 2);
+    return Buffer.concat([bytes.subarray(0, chunks[i]), bytes.subarray(chunks[i + 1])]);
+  },
+  "a chunk comes twice": (bytes, chunks) => {
+    const i = integerBetween(random, 0, chunks.length - 2);
+    return Buffer.concat([bytes.subarray(0, chunks[i + 1]), bytes.subarray(chunks[i])]);
+  },
+  "something is behind its end": (bytes) => Buffer.concat([bytes, Buffer.from([0])]),
+};
+
+for (const [what, damage] of Object.entries(damages)) {
+  test(`a backup is refused if ${what}`, async (t) => {
+    const { bytes, file } = await backupOf(t);
+    await file.check();
+    for (let i = 0; i < byDepth(3, 25); i++) {
+      const changed = damage(bytes, boundaries(bytes));
+      await file.change(changed);
+      // A flipped bit in the first line may change the format number, which gives another error.
+      await assert.rejects(file.check(), { code: "wrong-data" }, `SEED=${seed}, change ${i}`);
+    }
+  });
+}
+
+test("other files and empty files are rejected as backups", async (t) => {
+  const file = await fileOf(t, Buffer.from("order_number,line,position\r\n0,1,12\r\n"));
+  await assert.rejects(file.check(), /This is not a Bazaar backup/);
+  await file.change(Buffer.alloc(0));
+  await assert.rejects(file.check(), BackupDamaged);
+});
+
+test("the error for a backup of a later format says which version can read it", async (t) => {
+  const file = await fileOf(t, Buffer.from("bazaar backup 3\nwhatever comes then"));
+  await assert.rejects(
+    file.check(),
+    /has format 3, and this version of Bazaar reads formats 1 to 2\. .*newer/,
+  );
+});
+
+test("a backup with unknown rules is rejected before anything is created", async (t) => {
+  const chunks = new ChunkEncoder();
+  const contents = {
+    position: 1,
+    rules: 99,
+    items: 0,
+    orders: 0,
+    cancellations: 0,
+    answers: 0,
+    index: 1,
+    term: 1,
+  };
+  const { file, bytes } = await backupOf(t);
+  const description = bytes.subarray(...boundaries(bytes).slice(0, 2));
+  const first = chunks.begin();
+  await file.change(
+    Buffer.concat([first, description, chunks.chunk({ kind: "end", bytes: writeJson(contents) })]),
+  );
+  await assert.rejects(file.check(), BackupDamaged, "the chunks are of two files");
+  const whole = [
+    chunks.begin(),
+    chunks.chunk({ kind: "description", bytes: writeJson(origin) }),
+    chunks.chunk({ kind: "end", bytes: writeJson(contents) }),
+  ];
+  await file.change(Buffer.concat(whole));
+  await assert.rejects(file.check(), /uses rules 99, and this version of Bazaar knows rules 1 to/);
+});
+
+test("a backup that another program wrote without all metadata is rejected", async (t) => {
+  const file = await fileOf(t, Buffer.alloc(0));
+  for (const description of [null, { ...origin, secret: undefined }, { ...origin, replicas: "3" }]) {
+    const chunks = new ChunkEncoder();
+    const bytes = Buffer.from(JSON.stringify(description));
+    await file.change(Buffer.concat([chunks.begin(), chunks.chunk({ kind: "description", bytes })]));
+    await assert.rejects(file.check(), /metadata lacks `(begun|secret|replicas)`/);
+  }
+});

@@ -1,0 +1,87 @@
+/**
+ * The metadata of a backup, as JSON: its origin in the first chunk, and a summary of its contents in the last one.
+ */
+import type { Restoration } from "../../protocol/restoration.ts";
+import { BackupDamaged } from "./chunks.ts";
+
+export interface Origin {
+  /** When the backup was started, in ISO 8601. */
+  readonly begun: string;
+  readonly market: string;
+  /** The id of the cluster that was backed up. A restored cluster gets its own. */
+  readonly cluster: string;
+  /** The number of order replicas that the cluster was created with. */
+  readonly replicas: number;
+  /** Signs idempotency keys and order secrets. A restored cluster keeps it, so that those of clients remain valid. */
+  readonly secret: string;
+  /** The SHA-256 of the market's BAZAAR_TOKEN, if it had one, so that the restored market is protected too. */
+  readonly tokenHash?: string;
+  /** Earlier restorations of this market, oldest first. */
+  readonly restorations: readonly Restoration[];
+}
+
+/** A summary of the state in the backup. */
+export interface Contents {
+  readonly position: number;
+  readonly rules: number;
+  readonly items: number;
+  readonly orders: number;
+  readonly cancellations: number;
+  /** Rows of the journal. Absent from backups of the first format. */
+  readonly journal?: number;
+  /** Remembered answers to client keys. */
+  readonly answers: number;
+  /** Index of the last log entry that the state includes. */
+  readonly index: number;
+  readonly term: number;
+}
+
+type Types<Value> = {
+  readonly [Name in keyof Value & string as object extends Pick<Value, Name> ? never : Name]:
+    | "string"
+    | "number"
+    | "object";
+};
+
+const originTypes: Types<Origin> = {
+  begun: "string",
+  market: "string",
+  cluster: "string",
+  replicas: "number",
+  secret: "string",
+  restorations: "object",
+};
+
+const contentsTypes: Types<Contents> = {
+  position: "number",
+  rules: "number",
+  items: "number",
+  orders: "number",
+  cancellations: "number",
+  answers: "number",
+  index: "number",
+  term: "number",
+};
+
+export function writeJson(value: Origin | Contents): Uint8Array {
+  return Buffer.from(JSON.stringify(value));
+}
+
+export const readOrigin = (bytes: Uint8Array): Origin => readJson(bytes, originTypes);
+export const readContents = (bytes: Uint8Array): Contents => readJson(bytes, contentsTypes);
+
+/**
+ * The bytes passed their checksum, so errors here mean that another program wrote them. Unknown members are ignored.
+ */
+function readJson<Value extends Origin | Contents>(bytes: Uint8Array, types: Types<Value>): Value {
+  let value: Value;
+  try {
+    value = Object(JSON.parse(Buffer.from(bytes).toString("utf8")));
+  } catch (error) {
+    throw new BackupDamaged("The backup's metadata cannot be read.", error);
+  }
+  for (const name in types)
+    if (typeof value[name] !== types[name])
+      throw new BackupDamaged(`The backup's metadata lacks \`${name}\`.`);
+  return value;
+}

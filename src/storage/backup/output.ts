@@ -1,0 +1,144 @@
+/** Where a backup is written: standard output, or a file that gets its name only once the backup is complete. */
+import { randomBytes } from "node:crypto";
+import { existsSync } from "node:fs";
+import { type FileHandle, link, open, rename, rm, unlink } from "node:fs/promises";
+import { basename, dirname, join, resolve } from "node:path";
+import { CommandFailure, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
+import { systemCode } from "../../lib/failure.ts";
+import { syncDirectory } from "../../lib/files/sync-directory.ts";
+import type { BackupOutput } from "./backup-writer.ts";
+
+export interface OpenedOutput extends BackupOutput {
+  /** The backup is complete: make it durable under its final name. Returns its size in bytes. */
+  finish(): Promise<number>;
+  /** Delete what was written. */
+  discard(): Promise<void>;
+}
+
+const exists = (path: string): CommandFailure =>
+  usageFailure(`${path} exists already.`, "Choose another name, or overwrite the file with --force.");
+
+/**
+ * The file is synced each time this much was written. One sync of a large backup would block the syncs of the
+ * replicas' logs on the same disk, and with them orders.
+ */
+const syncedBytes = 8 * 1024 * 1024;
+
+/** Readable by the owner alone: a backup contains customers' texts and the market's secret. */
+const mode = 0o600;
+
+export async function openFileOutput(file: string, force: boolean): Promise<OpenedOutput> {
+  const path = resolve(file);
+  if (!force && existsSync(path)) throw exists(path);
+  const directory = dirname(path);
+  const temporary = join(directory, `.${basename(path)}.${randomBytes(4).toString("hex")}.part`);
+  let handle: FileHandle;
+  try {
+    handle = await open(temporary, "ax", mode);
+  } catch (error) {
+    throw unwritable(path, error);
+  }
+  return new FileOutput(path, temporary, handle, force);
+}
+
+function unwritable(path: string, error: unknown): unknown {
+  if (systemCode(error) === undefined) return error;
+  return new CommandFailure(exitCodes.failure, `${path} cannot be written: ${(error as Error).message}.`);
+}
+
+class FileOutput implements OpenedOutput {
+  readonly #path: string;
+  readonly #temporary: string;
+  readonly #handle: FileHandle;
+  readonly #force: boolean;
+  #bytes = 0;
+  #unsynced = 0;
+
+  constructor(path: string, temporary: string, handle: FileHandle, force: boolean) {
+    this.#path = path;
+    this.#temporary = temporary;
+    this.#handle = handle;
+    this.#force = force;
+  }
+
+  async write(bytes: Uint8Array): Promise<void> {
+    try {
+      await this.#handle.appendFile(bytes);
+      this.#bytes += bytes.length;
+      this.#unsynced += bytes.length;
+      if (this.#unsynced < syncedBytes) return;
+      this.#unsynced = 0;
+      await this.#handle.datasync();
+    } catch (error) {
+      throw unwritable(this.#path, error);
+    }
+  }
+
+  async restart(): Promise<void> {
+    await this.#handle.truncate(0);
+    this.#bytes = 0;
+  }
+
+  async finish(): Promise<number> {
+    try {
+      await this.#handle.sync();
+      await this.#handle.close();
+      await this.#giveName();
+      syncDirectory(dirname(this.#path));
+    } catch (error) {
+      throw unwritable(this.#path, error);
+    }
+    return this.#bytes;
+  }
+
+  async #giveName(): Promise<void> {
+    if (this.#force) return await rename(this.#temporary, this.#path);
+    try {
+      // Unlike a rename, a link never replaces a file that was created in the meantime.
+      await link(this.#temporary, this.#path);
+    } catch (error) {
+      if (systemCode(error) === "EEXIST") throw exists(this.#path);
+      // Not every file system supports hard links.
+      return await rename(this.#temporary, this.#path);
+    }
+    return await unlink(this.#temporary);
+  }
+
+  async discard(): Promise<void> {
+    await this.#handle.close().catch(() => undefined);
+    await rm(this.#temporary, { force: true });
+  }
+}
+
+/** Other subcommands exit with 0 when their reader closes the pipe; a backup fails, because it is incomplete. */
+export function openStandardOutput(): OpenedOutput {
+  const { stdout } = process;
+  if (stdout.isTTY)
+    throw usageFailure(
+      "A backup is binary and cannot be printed to a terminal: redirect the output, or name a file.",
+    );
+  stdout.removeAllListeners("error");
+  // The callback of the write reports the same error.
+  stdout.on("error", () => {});
+  let written = 0;
+  return {
+    write: (bytes) =>
+      new Promise((resolveWritten, reject) => {
+        written += bytes.length;
+        stdout.write(bytes, (error) => {
+          if (error) reject(unwritable("Standard output", error));
+          else resolveWritten();
+        });
+      }),
+    restart: (why) =>
+      Promise.reject(
+        new CommandFailure(
+          exitCodes.failure,
+          `${why}, and what was written to standard output cannot be undone. Try again.`,
+          ["If that does not help, `check --deep` shows whether a replica is damaged."],
+        ),
+      ),
+    finish: () => Promise.resolve(written),
+    discard: () => Promise.resolve(),
+  };
+}

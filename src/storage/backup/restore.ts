@@ -1,0 +1,76 @@
+/** Restores a backup in two passes: the first checks the file, the second fills a store from it. */
+
+import { knowsRules, latestRules, schema } from "../../app/schema.ts";
+import { ByteReader, DecodeError } from "../../lib/bytes.ts";
+import { OperatingFailure } from "../../lib/failure.ts";
+import { logIndex, term } from "../../lib/units.ts";
+import type { MarketState } from "../../market/state/state.ts";
+import { readState } from "../../market/state/state-codec.ts";
+import type { Restoration } from "../../protocol/restoration.ts";
+import type { Store } from "../store/port.ts";
+import { BackupDamaged, type BackupFile, readChunks } from "./chunks.ts";
+import { type Contents, type Origin, readContents, readOrigin } from "./metadata.ts";
+import { restoredState } from "./restored-state.ts";
+
+export interface CheckedBackup {
+  readonly origin: Origin;
+  readonly contents: Contents;
+  /** As it was when the backup was taken. */
+  readonly state: MarketState;
+}
+
+/**
+ * Reads and verifies the whole file. Throws `BackupDamaged`, or `OperatingFailure("wrong-data")` for a backup that
+ * this version cannot restore.
+ */
+export async function checkBackup(file: BackupFile): Promise<CheckedBackup> {
+  let origin: Origin | undefined;
+  const parts: Uint8Array[] = [];
+  for await (const { kind, bytes } of readChunks(file)) {
+    if (kind === "description") origin = readOrigin(bytes);
+    if (kind === "state") parts.push(bytes);
+    if (kind !== "end") continue;
+    const contents = readContents(bytes);
+    if (origin === undefined) break;
+    if (!knowsRules(contents.rules)) {
+      throw new OperatingFailure(
+        "wrong-data",
+        `The market uses rules ${contents.rules}, and this version of Bazaar knows rules 1 to ${latestRules}. Restore it with a newer version.`,
+      );
+    }
+    return { origin, contents, state: stateOf(parts) };
+  }
+  throw new BackupDamaged("The backup lacks the description of its origin.");
+}
+
+/**
+ * Fills an empty store from a verified backup. The store then holds the initial state of the restored market, or without
+ * `restoration` the state as it was. Throws
+ * `OperatingFailure("wrong-data")` if the rows do not match that state.
+ */
+export async function fillStore(
+  file: BackupFile,
+  { contents, state: original }: CheckedBackup,
+  restoration: Restoration | undefined,
+  store: Pick<Store, "beginCopy">,
+): Promise<MarketState> {
+  const copy = await store.beginCopy();
+  for await (const { kind, bytes } of readChunks(file)) {
+    if (kind !== "state" && kind !== "description" && kind !== "end") await copy.add(kind, bytes);
+  }
+  const state = restoration === undefined ? original : restoredState(original, restoration);
+  await copy.install(logIndex(contents.index), term(contents.term), state);
+  return state;
+}
+
+function stateOf(parts: readonly Uint8Array[]): MarketState {
+  try {
+    const reader = new ByteReader(Buffer.concat(parts));
+    const state = readState(schema, reader);
+    reader.end();
+    return state;
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error;
+    throw new BackupDamaged(`The backup's state cannot be read: ${error.message}.`, error);
+  }
+}

@@ -1,0 +1,65 @@
+/**
+ * Creates the order replicas of a market that is restored from a backup. The first replica's database is filled from
+ * the backup and copied for the others. Each log is empty and continues after the last entry that the database
+ * includes, as after a compaction.
+ */
+import { join } from "node:path";
+import { present } from "../../lib/assert.ts";
+import { replicaId } from "../../lib/units.ts";
+import type { MarketState } from "../../market/state/state.ts";
+import type { Restoration } from "../../protocol/restoration.ts";
+import { EmbeddedLog } from "../../replication/embedded/embedded-log.ts";
+import { bootstrapLog } from "../../replication/external/bootstrap-log.ts";
+import { openEngine } from "../../replication/external/open-engine.ts";
+import type { EntryId } from "../../replication/log/port.ts";
+import { duplicateStore } from "../sqlite/file/duplicate-store.ts";
+import type { Store } from "../store/port.ts";
+import { withNewStore } from "./new-store.ts";
+
+/** What a store was filled with. */
+export interface Filled {
+  readonly state: MarketState;
+  /** The last log entry that it includes. */
+  readonly base: EntryId;
+  readonly restoration: Restoration;
+}
+
+export interface RestoredReplica {
+  readonly cluster: string;
+  readonly replica: number;
+  /** All replicas. */
+  readonly bootstrapIds: readonly number[];
+  readonly directory: string;
+}
+
+/**
+ * The files are durable when this resolves. `onFull`: see `withNewStore`. `engineUrl`: the external engine that will
+ * keep the log.
+ */
+export async function buildReplicas(
+  replicas: readonly RestoredReplica[],
+  fill: (store: Store) => Promise<Filled>,
+  onFull: (full: boolean) => void,
+  engineUrl?: string,
+): Promise<Filled> {
+  const [first, ...others] = replicas;
+  const { directory, cluster, replica } = present(first, "a replica");
+  const filled = await withNewStore(directory, { cluster, replica }, onFull, fill);
+  for (const other of others) await duplicateStore(directory, other.directory, other.replica);
+  const { base } = filled;
+  if (engineUrl !== undefined) {
+    const engine = openEngine(engineUrl);
+    try {
+      await bootstrapLog(engine, cluster, base);
+    } finally {
+      await engine.close();
+    }
+    return filled;
+  }
+  for (const each of replicas) {
+    const identity = { cluster, replica: replicaId(each.replica) };
+    const bootstrapIds = each.bootstrapIds.map(replicaId);
+    await EmbeddedLog.format(join(each.directory, "log"), identity, { bootstrapIds, base });
+  }
+  return filled;
+}

@@ -1,0 +1,68 @@
+/**
+ * Derives the initial state of a restored market from the state in the backup. The original market kept running after
+ * the backup. Those later commands are lost, but clients may still refer to their positions and keys (see
+ * protocol/restoration.ts).
+ */
+
+import { schema } from "../../app/schema.ts";
+import { assert } from "../../lib/assert.ts";
+import { HashSum } from "../../lib/hash128.ts";
+import { position } from "../../lib/units.ts";
+import type { MarketState } from "../../market/state/state.ts";
+import { rowsIn, tablesWith } from "../../market/tables/table.ts";
+import type { Counters } from "../../market/values/counters.ts";
+import type { Restoration } from "../../protocol/restoration.ts";
+
+/**
+ * More than any market applies. So positions derived from the clock at this rate are ahead of those of every market.
+ */
+const positionsPerMs = 1_000;
+/** The clock counts from 2020, to keep positions small. */
+const epochMs = Date.UTC(2020, 0);
+/** Added to the backup's position if the clock is behind it. */
+const minimumGap = 1_000_000_000_000;
+/** SQLite stores larger numbers from JavaScript as floating point. The clock reaches this limit in 2091. */
+const positionMax = 2 ** 51;
+
+/**
+ * Returns the position at which a restored market continues. It is beyond every position that the original market, or
+ * another market restored from the same backup, can have reached by now. Pass `wallClockMs` with the clock's full
+ * precision: two markets restored at the same moment would otherwise issue the same keys and order secrets.
+ */
+export function positionAfterRestore(backupPosition: number, wallClockMs: number): number {
+  const byClock = Math.floor((wallClockMs - epochMs) * positionsPerMs);
+  const restored = byClock > backupPosition ? byClock : backupPosition + minimumGap;
+  assert(restored < positionMax, () => `position ${restored} is too high to continue from`);
+  return restored;
+}
+
+/** For a market that is restored now from a state with these counters. */
+export function restorationOf({ position: backupPosition, nextOrder: backupOrders }: Counters): Restoration {
+  const resumedAfter = positionAfterRestore(backupPosition, performance.timeOrigin + performance.now());
+  return { backupPosition, backupOrders, resumedAfter };
+}
+
+/** When the restore took place, in Unix milliseconds. */
+export const restoredAtMs = ({ resumedAfter }: Restoration): number =>
+  Math.floor(epochMs + resumedAfter / positionsPerMs);
+
+/** Returns the same market at its new position. Each table says what becomes of its rows. */
+export function restoredState(state: MarketState, restoration: Restoration): MarketState {
+  const at = restoredAtMs(restoration);
+  const hash = new HashSum(state.counters.hash);
+  const changed = tablesWith(
+    schema.tables.filter(({ restored }) => restored !== undefined),
+    (table) =>
+      rowsIn(state, table).map((row) => {
+        const after = table.restored?.(row, state.counters, at);
+        hash.subtract(table.hash(row));
+        hash.add(table.hash(after));
+        return after;
+      }),
+  );
+  return {
+    ...state,
+    ...changed,
+    counters: { ...state.counters, position: position(restoration.resumedAfter), hash: hash.value() },
+  };
+}

@@ -1,0 +1,100 @@
+/**
+ * Which order replicas a backup can be copied from, and which log index a copy must include to have every
+ * acknowledged order.
+ */
+import { setTimeout as sleep } from "node:timers/promises";
+import { CommandFailure, exitCodes, usageFailure } from "../../lib/command-line/command-failure.ts";
+import type { ServiceAddress } from "../../lib/net/address.ts";
+import { logIndex } from "../../lib/units.ts";
+import type { ClusterStatus } from "../../protocol/process.ts";
+import type { Sources } from "./take-backup.ts";
+
+type Row = ClusterStatus["processes"][number];
+
+/** How long to wait for a majority: replicas may be starting, or in an election. */
+const majorityWithinMs = 10_000;
+const pollMs = 200;
+
+function addressOf({ id, name, address, port }: Row): ServiceAddress {
+  return { id, name, host: address, port };
+}
+
+const isCopyable = (row: Row): boolean => row.up && row.state !== "recovering";
+
+/**
+ * An acknowledged entry is in the logs of a majority, and any two majorities share a replica. So the highest last
+ * index among any majority covers every acknowledged entry, with or without a leader. `undefined`: fewer than a
+ * majority answered with a log that is known to be complete.
+ */
+export function acknowledgedThrough(replicas: readonly Row[]): number | undefined {
+  const voters = replicas.filter(({ membership = "voter" }) => membership === "voter");
+  const ends = voters
+    .filter((row) => isCopyable(row) && row.silent !== true && row.inDoubt !== true)
+    .map(({ lastIndex }) => lastIndex)
+    .filter((index) => index !== undefined);
+  return ends.length * 2 > voters.length ? Math.max(...ends) : undefined;
+}
+
+/** No running replica will get beyond an entry that crashes them all, so a backup would wait in vain. */
+function refuseIfStuck(replicas: readonly Row[]): void {
+  const failed = replicas.find(({ failedEntry }) => failedEntry !== undefined);
+  const entry = failed?.failedEntry ?? 0;
+  if (failed === undefined || replicas.some(({ commitIndex = 0 }) => commitIndex >= entry)) return;
+  const where = failed.host === undefined ? "" : `, on the host ${failed.host}`;
+  throw new CommandFailure(
+    exitCodes.failure,
+    `${failed.name} cannot apply entry ${entry} of the log, and no running replica has applied it.`,
+    [
+      `Back up the state before that entry with --from ${failed.name}${where}. \`bazaar status\` shows the ways back.`,
+    ],
+  );
+}
+
+/** `status` asks for the current one. Waits up to `majorityWithinMs` for a majority. */
+export async function sourcesOf(status: () => Promise<ClusterStatus>): Promise<Sources> {
+  const untilMs = performance.now() + majorityWithinMs;
+  for (;;) {
+    const { engine, leader, processes } = await status();
+    const replicas = processes.filter(({ role }) => role === "order");
+    refuseIfStuck(replicas);
+    const through =
+      engine === "embedded"
+        ? acknowledgedThrough(replicas)
+        : // Only the leader knows at once what the external engine has.
+          replicas.find(({ name, silent }) => name === leader && silent !== true)?.lastIndex;
+    // Other hosts do not serve the internal connections of this one.
+    const sources = replicas.filter((row) => isCopyable(row) && row.host === undefined);
+    if (through !== undefined && sources.length > 0) {
+      const leading = sources.find(({ name }) => name === leader);
+      return {
+        atLeast: logIndex(through),
+        followers: sources.filter((row) => row !== leading).map(addressOf),
+        leader: leading && addressOf(leading),
+      };
+    }
+    if (performance.now() >= untilMs) {
+      throw new CommandFailure(
+        exitCodes.failure,
+        "Fewer than a majority of the order replicas respond, or none on this host, so it is unknown which orders were acknowledged.",
+        [
+          "Start the replicas that are down. If they are lost for good, back up a single replica with --from NAME.",
+        ],
+      );
+    }
+    await sleep(pollMs);
+  }
+}
+
+/** The replica with this name, whatever its log includes. */
+export function namedSource({ processes }: ClusterStatus, name: string): Sources {
+  const replicas = processes.filter(({ role }) => role === "order");
+  const row = replicas.find((replica) => replica.name === name);
+  if (row?.host !== undefined)
+    throw usageFailure(`${name} runs on the host ${row.host}. Use this command there.`);
+  if (row === undefined) {
+    throw usageFailure(
+      `${name} is not an order replica in this data directory; it has ${replicas.map((each) => each.name).join(", ")}.`,
+    );
+  }
+  return { atLeast: logIndex(0), followers: [addressOf(row)], leader: undefined };
+}

@@ -1,0 +1,81 @@
+/** Reads the feed of changes from the file. The time per page is bounded. */
+
+import type Database from "better-sqlite3";
+import { schema } from "../../app/schema.ts";
+import { present } from "../../lib/assert.ts";
+import { firstWhere } from "../../lib/binary-search.ts";
+import type { Hash128 } from "../../lib/hash128.ts";
+import type { JournalRow } from "../../market/changes/change.ts";
+import {
+  type ChangeSources,
+  type ChangesFilter,
+  type ChangesPage,
+  changesPage,
+  sourcesOfOrder,
+} from "../../market/state/changes-page.ts";
+import type { OrderState } from "../../market/tables/rows.ts";
+import { type JournalColumns, journalFromColumns } from "./tables/columns.ts";
+import { rowsFrom, type StateBounds } from "./tables/tables.ts";
+
+/** A page ends after this time, with the changes found so far. */
+const pageTimeMs = 50;
+/** The number of rows between two checks of the time. */
+const rowsPerCheck = 64;
+
+export function changeQueries(
+  database: Database.Database,
+  orderNumbered: (number: number) => OrderState | undefined,
+  now: () => number = () => performance.now(),
+): (filter: ChangesFilter) => ChangesPage {
+  const positionOf = database
+    .prepare("SELECT position FROM orders WHERE number >= +? ORDER BY number LIMIT 1")
+    .pluck();
+  const orderCount = database.prepare("SELECT next_order FROM state").pluck();
+  const journalRow = database.prepare("SELECT * FROM journal WHERE position = +?");
+
+  /** The number of the first order after the position. Numbers and positions ascend together, so no index is needed. */
+  const firstAfter = (position: number, nextOrder: number): number =>
+    firstWhere(
+      0,
+      nextOrder,
+      (number) => present(positionOf.get(number) as number | undefined, `order ${number}`) > position,
+    );
+
+  const withKey = ([word]: Hash128, after: number): readonly JournalRow[] => {
+    const select =
+      "SELECT journal.* FROM journal_keys JOIN journal USING (position) WHERE word = +? AND position > +? ORDER BY position";
+    return (database.prepare(select).all(word | 0, after) as JournalColumns[]).map(journalFromColumns);
+  };
+
+  const journalAt = (position: number): JournalRow | undefined => {
+    const row = journalRow.get(position) as JournalColumns | undefined;
+    return row && journalFromColumns(row);
+  };
+
+  const stateOf = (order: number): OrderState => present(orderNumbered(order), `order ${order}`);
+
+  function sourcesOf({ order, key, after, through }: ChangesFilter): ChangeSources {
+    if (order !== undefined) return sourcesOfOrder(stateOf(order), after, journalAt);
+    const orderOf: ChangeSources["orderOf"] = (cancellation) => stateOf(cancellation.order);
+    if (key !== undefined) return { orders: [], cancellations: [], journal: withKey(key, after), orderOf };
+    const nextOrder = (orderCount.get() as number | undefined) ?? 0;
+    const bounds: StateBounds = { nextOrder, position: through };
+    return {
+      orders: rowsFrom(database, "orders", firstAfter(after, nextOrder), bounds),
+      cancellations: rowsFrom(database, "cancellations", after, bounds),
+      journal: rowsFrom(database, "journal", after, bounds),
+      orderOf,
+    };
+  }
+
+  return database.transaction((filter: ChangesFilter) => {
+    const untilMs = now() + pageTimeMs;
+    let rows = 0;
+    return changesPage(
+      schema,
+      filter,
+      sourcesOf(filter),
+      () => ++rows % rowsPerCheck === 0 && now() >= untilMs,
+    );
+  });
+}

@@ -1,0 +1,164 @@
+import assert from "node:assert/strict";
+import { statSync } from "node:fs";
+import { afterEach, beforeEach, describe, it } from "node:test";
+import { assertSameOrders, assertSameState } from "../store/conformance.test-support.ts";
+import { copyAll } from "../store/copying.test-support.ts";
+import { openMemoryStore } from "../store/doubles/memory-store.ts";
+import type { Store } from "../store/port.ts";
+import { appendRange, sampleRows } from "../store/sample-entries.test-support.ts";
+import type { SqliteStoreOptions } from "./open-sqlite-store.ts";
+import { failsWith, Scratch } from "./scratch.test-support.ts";
+
+/** A disk whose space the test controls, in pages of the file. */
+class Disk {
+  readonly #pages = new Int32Array(new SharedArrayBuffer(4));
+  /** The values passed to `onFull`. */
+  readonly reported: boolean[] = [];
+  #changed = Promise.withResolvers<void>();
+
+  readonly options: Partial<SqliteStoreOptions> = {
+    pagesMax: this.#pages,
+    retryMs: 5,
+    onFull: (full) => {
+      this.reported.push(full);
+      this.#changed.resolve();
+      this.#changed = Promise.withResolvers();
+    },
+  };
+
+  /** No more space than the file already uses. */
+  fill(file: string): void {
+    this.#pages[0] = Math.max(1, statSync(file).size / 4_096);
+  }
+
+  free(): void {
+    this.#pages[0] = 0;
+  }
+
+  async until(full: boolean): Promise<void> {
+    while (this.reported.at(-1) !== full) await this.#changed.promise;
+  }
+}
+
+describe("the SQLite store on a full disk", () => {
+  const scratch = new Scratch();
+  let disk: Disk;
+  beforeEach(() => {
+    scratch.begin();
+    disk = new Disk();
+  });
+  afterEach(() => scratch.end());
+
+  it("reports it, waits for space, still answers reads, and loses nothing", async () => {
+    const store = await scratch.open(disk.options);
+    const model = openMemoryStore();
+    const entries = sampleRows();
+    appendRange(entries, 0, 20, [store, model]);
+    await store.flush();
+    disk.fill(scratch.file);
+    appendRange(entries, 20, 300, [store, model]);
+    const flushed = store.flush();
+    await disk.until(true);
+    assert.equal(store.full, true);
+    await assertSameOrders(store, model);
+    appendRange(entries, 300, 320, [store, model]);
+    await assert.rejects(store.openSnapshot(), failsWith("unavailable", /disk is full/));
+    disk.free();
+    await flushed;
+    await store.flush();
+    assert.equal(store.full, false);
+    assert.deepEqual(disk.reported, [true, false]);
+    await assertSameState(store, model);
+    await assertSameOrders(store, model);
+    assert.deepEqual((await store.digest()).problems, []);
+    assert.deepEqual(scratch.failures, []);
+  });
+
+  it("accepts no more entries once its write buffer is full, until there is space", async () => {
+    const store = await scratch.open(disk.options);
+    const model = openMemoryStore();
+    const entries = sampleRows();
+    appendRange(entries, 0, 1, [store, model]);
+    await store.flush();
+    disk.fill(scratch.file);
+    let at = 1;
+    while (at < 50_000) {
+      appendRange(entries, at, at + 1_000, [store, model]);
+      at += 1_000;
+      if (await waits(store.waitForCapacity())) break;
+    }
+    await disk.until(true);
+    const room = store.waitForCapacity();
+    assert.ok(await waits(room), "there is no room while the disk is full");
+    disk.free();
+    await room;
+    await store.flush();
+    await assertSameState(store, model);
+  });
+
+  it("drops unwritten rows when it is closed, because the log has them", async () => {
+    const store = await scratch.open(disk.options);
+    const entries = sampleRows();
+    appendRange(entries, 0, 20, [store]);
+    await store.flush();
+    disk.fill(scratch.file);
+    appendRange(entries, 20, 300, [store]);
+    const flush = assert.rejects(store.flush(), failsWith("unavailable", /the disk is full/));
+    await disk.until(true);
+    await store.close();
+    await flush;
+    assert.equal((await scratch.open()).flushed, 20);
+    assert.deepEqual(scratch.failures, []);
+  });
+
+  it("does the same if the disk becomes full while the store is being closed", async () => {
+    const store = await scratch.open(disk.options);
+    const entries = sampleRows();
+    appendRange(entries, 0, 20, [store]);
+    await store.flush();
+    disk.fill(scratch.file);
+    appendRange(entries, 20, 300, [store]);
+    await store.close();
+    assert.deepEqual(disk.reported, [true]);
+    assert.equal((await scratch.open()).flushed, 20);
+  });
+
+  it("continues a copy when there is space", async () => {
+    const source = openMemoryStore();
+    appendRange(sampleRows(), 0, 300, [source]);
+    const snapshot = await source.openSnapshot();
+    const store = await scratch.open(disk.options);
+    const copy = await store.beginCopy();
+    disk.fill(scratch.file);
+    const adding = copy.add("orders", await snapshot.rows("orders", copy.progress.orders, 1_000_000));
+    await disk.until(true);
+    disk.free();
+    await adding;
+    await copyAll(snapshot, copy, 1_000_000);
+    await assertSameState(store, source);
+    assert.deepEqual(await store.digest(), await source.digest());
+  });
+
+  it("keeps its write-ahead log within the configured size", async () => {
+    const pages = 50;
+    const store = await scratch.open({ checkpointPages: pages });
+    const entries = sampleRows();
+    for (let at = 0; at < 3_000; at += 50) {
+      appendRange(entries, at, at + 50, [store]);
+      await store.flush();
+    }
+    const bytes = statSync(`${scratch.file}-wal`).size;
+    assert.ok(statSync(scratch.file).size > 4 * pages * 4_096, "much more was written than that");
+    assert.ok(bytes < 4 * pages * 4_096, `${bytes} bytes`);
+  });
+});
+
+/** Whether the promise is still pending after the event loop has run everything that was waiting. */
+async function waits(promise: ReturnType<Store["waitForCapacity"]>): Promise<boolean> {
+  let open = true;
+  void promise.then(() => {
+    open = false;
+  });
+  await new Promise((resolve) => setImmediate(resolve));
+  return open;
+}

@@ -1,0 +1,95 @@
+/** Erases customers from the file, as the journal records it (market/changes/erased-rows.ts). */
+
+import type Database from "better-sqlite3";
+import { schema } from "../../app/schema.ts";
+import type { Hash128 } from "../../lib/hash128.ts";
+import type { JournalRow } from "../../market/changes/change.ts";
+import { erasuresIn, journalWithout, withoutCustomer } from "../../market/changes/erased-rows.ts";
+import { orderHash } from "../../market/tables/rows.ts";
+import { spellingRemover } from "./indexes/customer-spellings.ts";
+import {
+  type JournalColumns,
+  journalFromColumns,
+  type OrderColumns,
+  orderFromColumns,
+} from "./tables/columns.ts";
+
+/** Called for each changed row, with its hash before and after. */
+type Changed = (before: Hash128, after: Hash128) => void;
+
+/** SQL for a text of the same length in bytes. */
+const filler = (column: string): string =>
+  `replace(hex(zeroblob(length(CAST(${column} AS BLOB)))), '00', 'x')`;
+
+/**
+ * Call it in a transaction. Rows from which a customer was erased before stay as they are.
+ *
+ * When rows become shorter, SQLite moves others on the page, and leaves copies of their texts in its unused part. So all
+ * texts are first overwritten in place.
+ */
+export function eraser(
+  database: Database.Database,
+): (journal: readonly JournalRow[], changed?: Changed) => void {
+  const selectOrder = database.prepare("SELECT * FROM orders WHERE number = +?");
+  const overwriteOrder = database.prepare(
+    `UPDATE orders SET customer = ${filler("customer")}, reference = ${filler("reference")} WHERE number = +?`,
+  );
+  const eraseOrder = database.prepare(
+    "UPDATE orders SET customer = NULL, reference = NULL WHERE number = +?",
+  );
+  const selectRow = database.prepare("SELECT * FROM journal WHERE position = +?");
+  const overwriteRow = database.prepare(
+    `UPDATE journal SET entries = ${filler("entries")} WHERE position = +?`,
+  );
+  const eraseRow = database.prepare("UPDATE journal SET entries = ? WHERE position = +?");
+  const removeSpelling = spellingRemover(database);
+  return (journal, changed) => {
+    const erasures = [...erasuresIn(journal)];
+    if (erasures.length === 0) return;
+    database.pragma("secure_delete = ON");
+    const removeFromIndex = earlierIndexEraser(database);
+    for (const { orders, rows: erased, changes } of erasures) {
+      const shorten: (() => void)[] = [];
+      for (const number of orders) {
+        const columns = selectOrder.get(number) as OrderColumns | undefined;
+        if (columns === undefined || (columns.customer ?? columns.reference) === null) continue;
+        removeFromIndex(columns);
+        if (columns.customer !== null) removeSpelling(columns.customer, number);
+        overwriteOrder.run(number);
+        shorten.push(() => eraseOrder.run(number));
+        const order = orderFromColumns(columns);
+        changed?.(orderHash(order), orderHash(withoutCustomer(order)));
+      }
+      for (const position of changes) {
+        const columns = selectRow.get(position) as JournalColumns | undefined;
+        if (columns === undefined) continue;
+        const before = journalFromColumns(columns);
+        const after = journalWithout(schema, before, erased);
+        const entries = JSON.stringify(after.entries);
+        if (entries === columns.entries) continue;
+        overwriteRow.run(position);
+        shorten.push(() => eraseRow.run(entries, position));
+        changed?.(schema.journalHash(before), schema.journalHash(after));
+      }
+      for (const step of shorten) step();
+    }
+    database.pragma("secure_delete = FAST");
+  };
+}
+
+/** Orders from before an upgrade of the file are found through tables that contain the texts (newest-format.ts). */
+function earlierIndexEraser(database: Database.Database): (order: OrderColumns) => void {
+  const isTable = database.prepare(
+    "SELECT 1 FROM sqlite_schema WHERE type = 'table' AND name = 'customer_orders'",
+  );
+  if (isTable.get() === undefined) return () => {};
+  const removals = (["customer", "reference"] as const).map((column) => {
+    const remove = database.prepare(`DELETE FROM ${column}_orders WHERE ${column} = +? AND number = +?`);
+    return (order: OrderColumns): void => {
+      if (order[column] !== null) remove.run(order[column], order.number);
+    };
+  });
+  return (order) => {
+    for (const remove of removals) remove(order);
+  };
+}

@@ -1,0 +1,35 @@
+/** A snapshot of a replica's database for another process. It writes nothing, and needs neither the replica nor its log. */
+
+import { existsSync } from "node:fs";
+import { OperatingFailure } from "../../lib/failure.ts";
+import type { Snapshot } from "../store/port.ts";
+import { storeFile } from "./file/damage.ts";
+import { type Identity, openFromOutside } from "./file/database.ts";
+import { readFailure } from "./file/file-failure.ts";
+import { prepareQueries } from "./queries.ts";
+import { collectState } from "./snapshots.ts";
+
+/** Rejects with `OperatingFailure` if the file is missing, damaged or another replica's, or has no complete state. */
+export async function openFileSnapshot(dir: string, identity: Identity): Promise<Snapshot> {
+  const file = storeFile(dir);
+  if (!existsSync(file)) throw new OperatingFailure("unavailable", `${file} does not exist`);
+  const reading = <T>(read: () => T): T => {
+    try {
+      return read();
+    } catch (error) {
+      throw readFailure(file, error, true);
+    }
+  };
+  const database = reading(() => openFromOutside(file, identity));
+  try {
+    const queries = reading(() => prepareQueries(database));
+    return {
+      ...(await collectState(reading(queries.openSnapshot), queries.snapshotPart)),
+      rows: async (table, cursor, maxBytes) => reading(() => queries.snapshotRows(table, cursor, maxBytes)),
+      close: async () => void database.close(),
+    };
+  } catch (error) {
+    database.close();
+    throw error;
+  }
+}

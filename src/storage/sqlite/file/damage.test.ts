@@ -1,0 +1,293 @@
+import assert from "node:assert/strict";
+import {
+  closeSync,
+  existsSync,
+  openSync,
+  readFileSync,
+  rmSync,
+  truncateSync,
+  writeFileSync,
+  writeSync,
+} from "node:fs";
+import { afterEach, beforeEach, describe, it } from "node:test";
+import type { Worker } from "node:worker_threads";
+import Database from "better-sqlite3";
+import { orderNumber } from "../../../lib/units.ts";
+import { assertSameState } from "../../store/conformance.test-support.ts";
+import { openMemoryStore } from "../../store/doubles/memory-store.ts";
+import { appendRange, sampleRows } from "../../store/sample-entries.test-support.ts";
+import { setStoreAside } from "../open-sqlite-store.ts";
+import { prepareQueries } from "../queries.ts";
+import { failsWith, fill, identity, refused, Scratch } from "../scratch.test-support.ts";
+import { StoreDamage, storeFile } from "./damage.ts";
+import { openForReading, openForWriting } from "./database.ts";
+import { readFailure } from "./file-failure.ts";
+
+describe("a damaged SQLite store", () => {
+  const scratch = new Scratch();
+  beforeEach(() => scratch.begin());
+  afterEach(() => scratch.end());
+
+  const mark = (): string => `${scratch.file}.damaged`;
+
+  function alter(statement: string): void {
+    const database = new Database(scratch.file);
+    database.exec(statement);
+    database.close();
+  }
+
+  /** Overwrite a table's leaf pages except the last, which is read at startup, or all pages of an index. */
+  function overwrite(table: string): void {
+    const database = new Database(scratch.file);
+    const leaves = database
+      .prepare("SELECT pageno FROM dbstat WHERE name = ? AND pagetype = 'leaf' ORDER BY path")
+      .pluck()
+      .all(table) as number[];
+    const pages = table === "orders" ? leaves.slice(0, -1) : leaves;
+    database.close();
+    assert.ok(pages.length > 0, `${table} has several pages`);
+    const handle = openSync(scratch.file, "r+");
+    for (const page of pages) writeSync(handle, Buffer.alloc(4_096, 0xa5), 0, 4_096, (page - 1) * 4_096);
+    closeSync(handle);
+  }
+
+  async function assertSetAside(reason: RegExp): Promise<void> {
+    const bytes = readFileSync(scratch.file);
+    const { store, setAside } = await scratch.openAnyhow();
+    assert.ok(setAside !== undefined, "it was set aside");
+    assert.match(setAside.reason, reason);
+    assert.equal(setAside.file, `${scratch.file}.set-aside-1`);
+    assert.ok(readFileSync(setAside.file).equals(bytes), "it is kept as it was");
+    assert.deepEqual(await store.load(), { index: 0, term: 0, state: undefined, copying: false });
+  }
+
+  const cases: readonly [what: string, reason: RegExp, damage: () => void][] = [
+    ["is no database", /not an SQLite database/, () => writeFileSync(scratch.file, "not a database")],
+    ["has only the start of one", /not an SQLite database/, () => truncateSync(scratch.file, 50)],
+    ["is cut short", /is damaged/, () => truncateSync(scratch.file, 20_000)],
+    ["lacks a table", /a table or column is missing/, () => alter("DROP TABLE answers")],
+    ["does not say whose it is", /does not name its cluster/, () => alter("DELETE FROM market")],
+    ["lacks an item", /its rows cannot be read/, () => alter("DELETE FROM items WHERE id = 2")],
+    [
+      "lacks its last order",
+      /the next order number is/,
+      () => alter("DELETE FROM orders WHERE number = (SELECT max(number) FROM orders)"),
+    ],
+    [
+      "has an order too many",
+      /the next order number is/,
+      () => alter("UPDATE state SET next_order = next_order - 1"),
+    ],
+    [
+      "has an answer from beyond its state",
+      /the last row of answers has position/,
+      () => alter("UPDATE answers SET position = 99999 WHERE position = (SELECT max(position) FROM answers)"),
+    ],
+    [
+      "has no state but orders",
+      /there is a market definition, but no state/,
+      () => alter("DELETE FROM state"),
+    ],
+    ["has two items of one name", /name of item/, () => alter("UPDATE items SET name = 'TUX' WHERE id = 2")],
+    [
+      "has a session that cannot be read",
+      /its rows cannot be read/,
+      () => alter("UPDATE sessions SET open = '[1'"),
+    ],
+    ["has a hash that is none", /missing: a hash/, () => alter("UPDATE state SET hash = 'none'")],
+  ];
+  for (const [what, reason, damage] of cases) {
+    it(`is recognised if it ${what}`, async () => {
+      await fill(scratch, 200);
+      damage();
+      const { file } = scratch;
+      const open = (): void => {
+        let reading: Database.Database | undefined;
+        try {
+          openForWriting({ file, identity, create: false, checkpointPages: 100 }).close();
+          reading = openForReading(file);
+          prepareQueries(reading).load();
+        } catch (error) {
+          throw readFailure(file, error, true);
+        } finally {
+          reading?.close();
+        }
+      };
+      assert.throws(open, (error) => error instanceof StoreDamage && reason.test(error.message));
+    });
+  }
+
+  it("is set aside and replaced by an empty one if the writer finds the damage", async () => {
+    await fill(scratch, 200);
+    alter("DROP TABLE answers");
+    await assertSetAside(/a table or column is missing/);
+  });
+
+  it("is set aside and replaced by an empty one if a reader finds the damage", async () => {
+    await fill(scratch, 200);
+    alter("DELETE FROM items WHERE id = 2");
+    await assertSetAside(/its rows cannot be read/);
+  });
+
+  it("is not opened if the writer's thread ends while the reader checks the file", async (t) => {
+    const threads: Worker[] = [];
+    const started = (thread: Worker): void => {
+      if (threads.push(thread) !== 2) return;
+      // The writer's priority is low, so the reader might finish before the writer has ended.
+      const ended = Promise.resolve(threads[0]?.terminate());
+      const emit = thread.emit.bind(thread);
+      t.mock.method(thread, "emit", (event: string, ...values: unknown[]) => {
+        if (event !== "message") return emit(event, ...values);
+        void ended.then(() => emit(event, ...values));
+        return true;
+      });
+    };
+    process.on("worker", started);
+    t.after(() => process.off("worker", started));
+    await assert.rejects(scratch.open(), failsWith("storage", /exited unexpectedly/));
+  });
+
+  it("is set aside once; the next one gets the next free name", async () => {
+    for (const n of [1, 2]) {
+      writeFileSync(scratch.file, "not a database");
+      const { store, setAside } = await scratch.openAnyhow();
+      assert.equal(setAside?.file, `${scratch.file}.set-aside-${n}`);
+      await store.close();
+    }
+    assert.ok(!existsSync(`${scratch.file}.set-aside-3`));
+  });
+
+  it("is refused, and not moved, in a cluster that is being created", async () => {
+    writeFileSync(scratch.file, "not a database");
+    await assert.rejects(scratch.open({ create: true }), refused(/not an SQLite database/));
+    writeFileSync(mark(), "it was bad");
+    await assert.rejects(scratch.open({ create: true }), refused(/it was bad/));
+    assert.equal(readFileSync(scratch.file, "utf8"), "not a database");
+  });
+
+  it("is set aside if only its write-ahead log is left", async () => {
+    await fill(scratch, 5);
+    rmSync(scratch.file);
+    writeFileSync(`${scratch.file}-wal`, "frames");
+    const { setAside } = await scratch.openAnyhow();
+    assert.match(setAside?.reason ?? "", /missing or empty/);
+    assert.equal(readFileSync(`${scratch.file}.set-aside-1-wal`, "utf8"), "frames");
+  });
+
+  it("stops the replica when a read finds the damage, and is set aside at the next start", async () => {
+    await fill(scratch, 400);
+    overwrite("orders");
+    const store = await scratch.open();
+    await assert.rejects(store.order(orderNumber(3)), refused(/is damaged/));
+    assert.equal(scratch.failures.length, 1);
+    assert.ok(existsSync(mark()));
+    await store.close();
+    await assertSetAside(/is damaged/);
+    assert.ok(!existsSync(mark()));
+  });
+
+  it("stops the replica when a digest, a copy or the writer finds the damage", async () => {
+    const meetings = [
+      ["orders", (store) => store.digest()],
+      [
+        "orders",
+        async (store) => {
+          const snapshot = await store.openSnapshot();
+          await snapshot.rows("orders", 0, 1_000_000);
+        },
+      ],
+      [
+        "answers_by_key",
+        (store) => {
+          const entries = sampleRows();
+          for (let i = 0; i < 400; i++) entries.next();
+          appendRange(entries, 400, 500, [store]);
+          return store.flush();
+        },
+      ],
+    ] as const satisfies readonly [
+      string,
+      (store: Awaited<ReturnType<Scratch["open"]>>) => Promise<unknown>,
+    ][];
+    for (const [table, meet] of meetings) {
+      await fill(scratch, 400);
+      overwrite(table);
+      const store = await scratch.open();
+      await assert.rejects(meet(store), refused(/is damaged/), table);
+      assert.ok(existsSync(mark()), table);
+      assert.equal(scratch.failures.length, 1);
+      await store.close();
+      await scratch.end();
+      scratch.begin();
+    }
+  });
+
+  it("lists its keys for the filter, unless one has another length", async () => {
+    await fill(scratch, 200);
+    const database = openForReading(scratch.file);
+    try {
+      const { keysAfter } = prepareQueries(database);
+      const stored = database.prepare("SELECT key FROM answers").pluck().all() as Buffer[];
+      const found = keysAfter(0);
+      assert.deepEqual(found?.keys, Buffer.concat(stored));
+      assert.equal(keysAfter(found?.last ?? 0), undefined);
+      alter("UPDATE answers SET key = substr(key, 2) WHERE position = (SELECT min(position) FROM answers)");
+      assert.throws(() => keysAfter(0), /does not have 16 bytes/);
+    } finally {
+      database.close();
+    }
+  });
+
+  it("stops the replica when an order cannot be read", async () => {
+    await fill(scratch, 5);
+    alter("UPDATE orders SET lines = '[{' WHERE number = 0");
+    const store = await scratch.open();
+    await assert.rejects(store.order(orderNumber(0)), refused(/its rows cannot be read/));
+    assert.ok(existsSync(mark()));
+  });
+
+  it("stops the replica when an order of its state is missing", async () => {
+    await fill(scratch, 50);
+    alter("DELETE FROM orders WHERE number = 3");
+    const store = await scratch.open();
+    await assert.rejects(store.ordersNumbered([orderNumber(3)]), refused(/order 3 is missing/));
+    assert.ok(existsSync(mark()));
+  });
+
+  it("stops the replica when an order names an item that does not exist", async () => {
+    await fill(scratch, 50);
+    alter(
+      "UPDATE orders SET lines = json_set(lines, '$[0].id', (SELECT next_item FROM state)) WHERE number = 3",
+    );
+    const store = await scratch.open();
+    await assert.rejects(
+      store.ordersNumbered([orderNumber(3)]),
+      refused(/order 3 refers to item \d+, which/),
+    );
+    assert.ok(existsSync(mark()));
+  });
+
+  it("can be refilled like a new store", async () => {
+    await fill(scratch, 50);
+    truncateSync(scratch.file, 9_000);
+    const { store } = await scratch.openAnyhow();
+    const model = openMemoryStore();
+    appendRange(sampleRows(), 0, 60, [store, model]);
+    await assertSameState(store, model);
+    assert.deepEqual((await store.digest()).problems, []);
+  });
+
+  it("can be set aside by request, but not while a store is open", async () => {
+    assert.equal(setStoreAside(scratch.dir), undefined);
+    await fill(scratch, 5);
+    const store = await scratch.open();
+    assert.throws(() => setStoreAside(scratch.dir), refused(/in use/));
+    await store.close();
+    writeFileSync(mark(), "left");
+    assert.equal(setStoreAside(scratch.dir)?.file, `${storeFile(scratch.dir)}.set-aside-1`);
+    assert.ok(!existsSync(mark()));
+    const { store: anew, setAside } = await scratch.openAnyhow({ create: true, identity });
+    assert.match(setAside?.reason ?? "", /by request/);
+    assert.equal(anew.flushed, 0);
+  });
+});

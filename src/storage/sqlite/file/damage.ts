@@ -1,0 +1,155 @@
+/**
+ * Handles damaged database files. Damage must not stop a replica, because the log and the other replicas have all
+ * of the data. So the file is *set aside* under another name for inspection, and a new, empty file takes its place.
+ * The log or a copy refills it. A damaged file is never repaired and never deleted.
+ *
+ * If damage is found while the store is in use, the file cannot be set aside at once, because threads have it open.
+ * Instead the process leaves a *mark* beside the file and stops. The next process sets the file aside before it
+ * opens anything. The mark also allows an interrupted set-aside to be completed.
+ *
+ * A *note* says that a file was set aside and its replacement is being refilled. It is written before anything is
+ * renamed, and removed when the refill is complete. So every process started in between knows about it, even after a
+ * crash. If it cannot be read, its existence is reported.
+ */
+import { existsSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { basename, join } from "node:path";
+import { OperatingFailure } from "../../../lib/failure.ts";
+import { syncDirectory } from "../../../lib/files/sync-directory.ts";
+import { lockDirectory } from "./directory-lock.ts";
+
+/** The file is damaged: it is not a database, it has corrupt pages, or its tables contradict each other. */
+export class StoreDamage extends OperatingFailure {
+  constructor(message: string, cause?: unknown) {
+    super("wrong-data", message, { cause });
+  }
+}
+
+/** The damage found, and the file's new name if it is known. */
+export interface SetAside {
+  readonly reason: string;
+  readonly file: string | undefined;
+}
+
+/** The database file of the store in `dir`. */
+export const storeFile = (dir: string): string => join(dir, "orders.sqlite");
+
+const markFile = (dir: string): string => `${storeFile(dir)}.damaged`;
+const noteFile = (dir: string): string => `${storeFile(dir)}.refilling`;
+
+/** Suffixes of the database, its write-ahead log, and SQLite's index of that log. */
+const suffixes = ["", "-wal", "-shm"] as const;
+
+/** Why the store must be set aside before it is opened, if an earlier process found damage; `undefined` otherwise. */
+export function damageFoundEarlier(dir: string): string | undefined {
+  const marked = readMark(dir);
+  if (marked !== undefined) return marked || "it was found damaged";
+  const file = storeFile(dir);
+  if (sizeOf(file) === 0 && sizeOf(`${file}-wal`) > 0) {
+    return `${file} is missing or empty, but its write-ahead log is there`;
+  }
+  return undefined;
+}
+
+function readMark(dir: string): string | undefined {
+  const mark = markFile(dir);
+  return existsSync(mark) ? readFileSync(mark, "utf8") : undefined;
+}
+
+const sizeOf = (file: string): number => statSync(file, { throwIfNoEntry: false })?.size ?? 0;
+
+/** Leave a durable mark, so that the next start sets the file aside. */
+export function markDamaged(dir: string, { message }: StoreDamage): void {
+  // Without the mark, the damage will be found again when the file is next read.
+  changeIfPossible(dir, () => writeFileSync(markFile(dir), message, { flush: true }));
+}
+
+/** Change a file in `dir` durably. On a full disk nothing happens, and only information is lost. */
+function changeIfPossible(dir: string, change: () => void): void {
+  try {
+    change();
+    syncDirectory(dir);
+  } catch {
+    // See above.
+  }
+}
+
+/** The file that was set aside by this process or an earlier one, if the store is still being refilled. */
+export function readRefillNote(dir: string): SetAside | undefined {
+  const note = noteFile(dir);
+  if (!existsSync(note)) return undefined;
+  return parseNote(dir) ?? { reason: `${note} exists, but cannot be read`, file: undefined };
+}
+
+function parseNote(dir: string): SetAside | undefined {
+  try {
+    const { reason, name } = JSON.parse(readFileSync(noteFile(dir), "utf8")) as Record<string, unknown>;
+    const isValid = typeof reason === "string" && typeof name === "string";
+    if (!isValid || !/^orders\.sqlite\.set-aside-[1-9]\d{0,8}$/.test(name)) return undefined;
+    return { reason, file: join(dir, name) };
+  } catch {
+    return undefined;
+  }
+}
+
+/** Record that the store is durably refilled. If that fails, the next start reports the refill once more. */
+export function endRefilling(dir: string): void {
+  changeIfPossible(dir, () => rmSync(noteFile(dir), { force: true }));
+}
+
+/**
+ * Set the store in `dir` aside, even if it is not damaged. The next start creates an empty one. Returns `undefined`
+ * if there is no store. Throws `OperatingFailure("wrong-data")` if the directory is in use.
+ */
+export function setStoreAside(dir: string): SetAside | undefined {
+  const lock = lockDirectory(dir);
+  try {
+    return renameAside(dir, new StoreDamage("it was set aside by request"));
+  } finally {
+    lock.release();
+  }
+}
+
+/**
+ * Set the store aside; the caller must hold the directory's lock. The order of the steps matters if the process is
+ * killed between them. The mark and the note come first, because the next process needs them. The database is
+ * renamed before its write-ahead log: a log without a database is recognised as incomplete, but a database without
+ * its log would look valid. The mark is removed last.
+ */
+export function renameAside(dir: string, damage: StoreDamage): SetAside | undefined {
+  const file = storeFile(dir);
+  const existing = suffixes.filter((suffix) => existsSync(file + suffix));
+  const begun = interruptedSetAside(dir, damage, existing);
+  const aside = begun ?? unusedName(file);
+  const setAside = { reason: damage.message, file: aside };
+  if (existing.length > 0) {
+    // Do not rewrite an existing mark: on a full disk that would lose it.
+    if (readMark(dir) !== damage.message) markDamaged(dir, damage);
+    const note = JSON.stringify({ reason: damage.message, name: basename(aside) });
+    changeIfPossible(dir, () => writeFileSync(noteFile(dir), note, { flush: true }));
+    for (const suffix of existing) renameSync(file + suffix, aside + suffix);
+    syncDirectory(dir);
+  }
+  if (existsSync(markFile(dir))) {
+    rmSync(markFile(dir));
+    syncDirectory(dir);
+  }
+  return begun !== undefined || existing.length > 0 ? setAside : undefined;
+}
+
+/** The new name of an earlier set-aside for the same reason that was interrupted, if the remaining files belong to it. */
+function interruptedSetAside(
+  dir: string,
+  { message }: StoreDamage,
+  remaining: readonly string[],
+): string | undefined {
+  const { reason, file: aside } = readRefillNote(dir) ?? {};
+  if (reason !== message || aside === undefined) return undefined;
+  return remaining.some((suffix) => existsSync(aside + suffix)) ? undefined : aside;
+}
+
+function unusedName(file: string): string {
+  for (let n = 1; ; n++) {
+    const name = `${file}.set-aside-${n}`;
+    if (suffixes.every((suffix) => !existsSync(name + suffix))) return name;
+  }
+}

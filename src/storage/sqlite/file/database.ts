@@ -1,0 +1,201 @@
+/**
+ * Opens a replica's database file, and refuses a file of another format or another replica. The tables are in
+ * sql-schema.ts.
+ *
+ * Conditions and limits of statements are written `+?` instead of `?`. The driver's SQLite is built with STAT4, and
+ * compiles a statement again whenever a plain parameter that could change its plan is bound (see sqlite3_prepare_v2).
+ * That takes ten to twenty times as long as finding a row.
+ */
+
+import { closeSync, existsSync, fstatSync, openSync, readSync } from "node:fs";
+import Database from "better-sqlite3";
+import { knowsRules, latestRules } from "../../../app/schema.ts";
+import { OperatingFailure } from "../../../lib/failure.ts";
+import { indexEarlierSteps } from "../indexes/clock-steps.ts";
+import { indexEarlierSpellings } from "../indexes/customer-spellings.ts";
+import { allTables, applicationId, formats, laterTables } from "../tables/sql-schema.ts";
+import { readState } from "../tables/tables.ts";
+import { StoreDamage } from "./damage.ts";
+
+/** The cluster and the replica that own the file. */
+export interface Identity {
+  readonly cluster: string;
+  readonly replica: number;
+}
+
+export interface DatabaseOptions {
+  readonly file: string;
+  readonly identity: Identity;
+  /** The cluster is being created, so a file that already has a state is refused. */
+  readonly create: boolean;
+  readonly checkpointPages: number;
+}
+
+/** Page caches in KiB. They limit the process's memory; the operating system caches the file as well. */
+const cacheKiB = { writer: 16_384, reader: 4_096 } as const;
+
+const pageBytes = 4_096;
+
+/**
+ * Open the replica's file for its only writer, and create it if it is missing. Throws `StoreDamage` if the file is
+ * damaged, `OperatingFailure("wrong-data")` if it has another format or belongs to another replica, and SQLite's
+ * own errors.
+ */
+export function openForWriting(options: DatabaseOptions): Database.Database {
+  const { file, checkpointPages } = options;
+  refuseForeignBytes(file);
+  return setUp(new Database(file, { timeout: 5_000 }), (database) => {
+    // The header is checked before the first write, so that a file of another program is not changed.
+    const empty = checkHeader(database, file);
+    database.pragma("journal_mode = WAL");
+    // A committed transaction is durable. Each transaction contains everything that accumulated since the last one,
+    // so there are few of them.
+    database.pragma("synchronous = FULL");
+    // Needed on macOS, where a plain fsync reaches only the disk's cache. No effect elsewhere.
+    database.pragma("fullfsync = ON");
+    // SQLite ignores a failed checkpoint, for example on a full disk. The next transaction tries again.
+    database.pragma(`wal_autocheckpoint = ${checkpointPages}`);
+    // Truncate a write-ahead log that grew while it could not be checkpointed.
+    database.pragma(`journal_size_limit = ${2 * checkpointPages * pageBytes}`);
+    // Texts do not stay in unused parts of the file, so that customers can be erased (erase.ts).
+    database.pragma("secure_delete = FAST");
+    limitMemory(database, cacheKiB.writer);
+    if (empty) createTables(database, options.identity);
+    else {
+      checkIdentity(database, options);
+      database.exec(laterTables);
+      // A program without these indexes may have run at any time while the market had older rules.
+      if ((readState(database)?.rules?.version ?? 1) < indexedSinceRules) {
+        indexEarlierSpellings(database);
+        indexEarlierSteps(database);
+      }
+    }
+    return database;
+  });
+}
+
+/** Programs that know this version of the rules write `customer_spellings` and `clock_steps`. */
+const indexedSinceRules = 5;
+
+/** Open a second connection for reading. The writer must have opened the file before. */
+export function openForReading(file: string): Database.Database {
+  return setUp(new Database(file, { readonly: true, fileMustExist: true, timeout: 5_000 }), (database) => {
+    limitMemory(database, cacheKiB.reader);
+    return database;
+  });
+}
+
+/** Calls `use` with a connection that was just opened, and closes the connection if that throws. */
+export function setUp<T>(database: Database.Database, use: (database: Database.Database) => T): T {
+  try {
+    return use(database);
+  } catch (error) {
+    database.close();
+    throw error;
+  }
+}
+
+/**
+ * Open the file from another process than its replica's. An older program may have written it, so tables that it lacks
+ * are shown as empty. With `identity`, this checks the file and throws as `openForWriting` does.
+ */
+export function openFromOutside(file: string, identity?: Identity): Database.Database {
+  return setUp(openForReading(file), (database) => {
+    if (identity !== undefined) {
+      if (checkHeader(database, file)) throw wrongData(`${file} is empty.`);
+      checkIdentity(database, { file, identity, create: false });
+    }
+    const existing = new Set(database.prepare("SELECT name FROM sqlite_schema").pluck().all());
+    for (const [statement, name] of laterTables.matchAll(/(?:TABLE|VIEW) IF NOT EXISTS "?(\w+)[^;]*/g))
+      if (!existing.has(name)) database.exec(`CREATE TEMP ${statement}`);
+    return database;
+  });
+}
+
+function limitMemory(database: Database.Database, cache: number): void {
+  database.pragma(`cache_size = -${cache}`);
+  database.pragma("mmap_size = 0");
+  database.pragma("temp_store = MEMORY");
+}
+
+const wrongData = (message: string): OperatingFailure => new OperatingFailure("wrong-data", message);
+
+/**
+ * SQLite treats a file of fewer than 100 bytes as empty and would overwrite it. A database has at least 512 bytes.
+ */
+function refuseForeignBytes(file: string): void {
+  if (!existsSync(file)) return;
+  const start = Buffer.alloc(16);
+  const handle = openSync(file, "r");
+  try {
+    readSync(handle, start);
+    const { size } = fstatSync(handle);
+    if (size === 0 || (size >= 512 && start.toString("latin1") === "SQLite format 3\0")) return;
+  } finally {
+    closeSync(handle);
+  }
+  throw new StoreDamage(`${file} is damaged, or is not an SQLite database`);
+}
+
+/** Returns true if the database is new and has no tables. */
+function checkHeader(database: Database.Database, file: string): boolean {
+  const id = Number(database.pragma("application_id", { simple: true }));
+  const version = Number(database.pragma("user_version", { simple: true }));
+  const tables = Number(database.prepare("SELECT count(*) FROM sqlite_schema").pluck().get());
+  if (tables === 0 && id === 0 && version === 0) return true;
+  if (id !== applicationId) {
+    throw wrongData(`${file} is an SQLite database, but not a replica's. Use another data directory.`);
+  }
+  const { firstRules, newest } = formats;
+  if (version < firstRules || version > newest) {
+    throw wrongData(
+      `${file} has format ${version}, but this program reads and writes formats ${firstRules} to ${newest}. ` +
+        "Use the program that wrote it, or another data directory.",
+    );
+  }
+  if (version !== firstRules) checkRules(database, file);
+  return false;
+}
+
+/** Only a program that knows the market's current rules version can continue it. */
+function checkRules(database: Database.Database, file: string): void {
+  const rules = database.prepare("SELECT version FROM rules").pluck().get();
+  if (rules === undefined || knowsRules(Number(rules))) return;
+  throw wrongData(
+    `${file} uses rules version ${String(rules)}, but this program knows only versions 1 to ${latestRules}. ` +
+      "Use the program that wrote it, or a newer one.",
+  );
+}
+
+function createTables(database: Database.Database, identity: Identity): void {
+  database.transaction(() => {
+    database.exec(allTables);
+    database.pragma(`application_id = ${applicationId}`);
+    database.pragma(`user_version = ${formats.firstRules}`);
+    database
+      .prepare("INSERT INTO market (one, cluster, replica) VALUES (1, ?, ?)")
+      .run(identity.cluster, identity.replica);
+  })();
+}
+
+function checkIdentity(
+  database: Database.Database,
+  { file, identity, create }: Omit<DatabaseOptions, "checkpointPages">,
+): void {
+  const row = database.prepare("SELECT cluster, replica FROM market").get() as Identity | undefined;
+  if (row === undefined)
+    throw new StoreDamage(`${file} is damaged: it does not name its cluster and replica`);
+  if (row.cluster !== identity.cluster || row.replica !== identity.replica) {
+    throw wrongData(
+      `${file} belongs to replica ${row.replica} of cluster ${row.cluster}, not to replica ` +
+        `${identity.replica} of cluster ${identity.cluster}. Use this replica's own data directory.`,
+    );
+  }
+  const index = database.prepare("SELECT log_index FROM state").pluck().get();
+  if (create && index !== undefined) {
+    throw wrongData(
+      `${file} has a state already (log index ${String(index)}), but the cluster is only now being created. ` +
+        "Use an empty data directory.",
+    );
+  }
+}

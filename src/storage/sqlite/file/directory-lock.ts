@@ -1,0 +1,53 @@
+/**
+ * Ensures that only one process uses a data directory. The lock is SQLite's exclusive lock on a separate file, held
+ * by an open transaction. The kernel releases it whenever the process ends, so there are no stale locks. The data
+ * files remain readable for `sqlite3` and for backups while the system runs.
+ */
+import { join } from "node:path";
+import Database from "better-sqlite3";
+import { OperatingFailure } from "../../../lib/failure.ts";
+import { makeDirectory } from "../../../lib/files/sync-directory.ts";
+
+export interface DirectoryLock {
+  release(): void;
+}
+
+/** Keeps the lock's database from being garbage collected if the caller drops its reference. */
+const held = new Set<Database.Database>();
+
+/**
+ * Lock `dir`, which is created if missing. Throws `OperatingFailure("wrong-data")` at once if another owner, in
+ * this process or another, has the lock.
+ */
+export function lockDirectory(dir: string): DirectoryLock {
+  makeDirectory(dir);
+  const file = join(dir, "lock.sqlite");
+  const database = new Database(file, { timeout: 0 });
+  try {
+    database.pragma("locking_mode = EXCLUSIVE");
+    // Nothing is ever written, and on a full disk a journal file could not be created.
+    database.pragma("journal_mode = MEMORY");
+    database.exec("BEGIN EXCLUSIVE");
+  } catch (cause) {
+    database.close();
+    if (cause instanceof Database.SqliteError && cause.code.startsWith("SQLITE_BUSY")) {
+      throw new OperatingFailure(
+        "wrong-data",
+        `${dir} is in use by another process. Stop that one first, or use another data directory.`,
+        { cause },
+      );
+    }
+    throw new OperatingFailure(
+      "wrong-data",
+      `${file} cannot be locked: ${String(cause)}. It holds no data: if nothing else runs on ${dir}, delete it.`,
+      { cause },
+    );
+  }
+  held.add(database);
+  return {
+    release: () => {
+      held.delete(database);
+      database.close();
+    },
+  };
+}

@@ -1,0 +1,74 @@
+/**
+ * Finds the orders of a period. Times ascend with the numbers, so a binary search finds them, except where a leader's
+ * clock was set back. The table `clock_steps` lists the first order after each such step, and the stretches between
+ * them are searched one by one. A surplus row only splits a stretch.
+ */
+
+import type Database from "better-sqlite3";
+import { firstWhere } from "../../../lib/binary-search.ts";
+import type { OrderRow } from "../../../market/tables/rows.ts";
+import type { OrderFilter } from "../../store/port.ts";
+import type { RowWriter } from "../tables/bulk-insert.ts";
+
+/** Smaller steps back are not listed. */
+const stepMsMin = 10_000;
+/** A search looks this far beyond the ends of a period, for orders after several smaller steps. */
+const marginMs = 120_000;
+
+/** Call `end` at the end of each transaction. */
+export function stepWriter(database: Database.Database): RowWriter<OrderRow> {
+  const timeBefore = database
+    .prepare("SELECT at FROM orders WHERE number < +? ORDER BY number DESC LIMIT 1")
+    .pluck();
+  const insert = database.prepare("INSERT OR IGNORE INTO clock_steps VALUES (?)");
+  let before: number | undefined;
+  return {
+    add({ number, at }) {
+      before ??= (timeBefore.get(number) as number | undefined) ?? 0;
+      if (before - at >= stepMsMin) insert.run(number);
+      before = at;
+    },
+    end() {
+      before = undefined;
+    },
+  };
+}
+
+/** Lists the steps among orders that a program without this table has written. Reads all orders. */
+export function indexEarlierSteps(database: Database.Database): void {
+  database.exec(
+    `INSERT OR IGNORE INTO clock_steps SELECT later.number FROM orders
+     JOIN orders AS later ON later.number = orders.number + 1 WHERE orders.at - later.at >= ${stepMsMin}`,
+  );
+}
+
+/** Order numbers, both exclusive. */
+interface NumberRange {
+  readonly after: number;
+  readonly before: number;
+}
+
+/** Returns a function that yields, newest first, a range for each stretch. Together they have all orders of the period. */
+export function periodRanges(database: Database.Database): (filter: OrderFilter) => Iterable<NumberRange> {
+  // A skipped number has the time of the order before it, because the one after it may begin another stretch.
+  const timeOf = database
+    .prepare("SELECT at FROM orders WHERE number <= +? ORDER BY number DESC LIMIT 1")
+    .pluck();
+  const count = database.prepare("SELECT max(number) + 1 FROM orders").pluck();
+  const stepBelow = database.prepare("SELECT max(number) FROM clock_steps WHERE number < +?").pluck();
+  const firstAt = (time: number, from: number, to: number): number =>
+    firstWhere(
+      from,
+      to,
+      (number) => ((timeOf.get(number) as number | undefined) ?? Number.NEGATIVE_INFINITY) >= time,
+    );
+  return function* ({ since, until, after = -1, before = Number.MAX_SAFE_INTEGER }) {
+    if (since === undefined && until === undefined) return yield { after, before };
+    for (let to = Math.min(before, (count.get() as number | null) ?? 0); to > after + 1; ) {
+      const from = Math.max(after + 1, (stepBelow.get(to) as number | null) ?? 0);
+      const first = since === undefined ? from : firstAt(since - marginMs, from, to);
+      yield { after: first - 1, before: until === undefined ? to : firstAt(until + marginMs, first, to) };
+      to = from;
+    }
+  };
+}

@@ -1,0 +1,48 @@
+import assert from "node:assert/strict";
+import { afterEach, beforeEach, test } from "node:test";
+import Database from "better-sqlite3";
+import { goods, named, order, Shop, underKey } from "../../../app/fixture.test-support.ts";
+import { byDepth } from "../../../lib/depth.test-support.ts";
+import { logIndex, term } from "../../../lib/units.ts";
+import { findOrders } from "../../store/all-pages.test-support.ts";
+import type { Store } from "../../store/port.ts";
+import { Scratch } from "../scratch.test-support.ts";
+
+const scratch = new Scratch();
+beforeEach(() => scratch.begin());
+afterEach(() => scratch.end());
+
+const customers = [
+  "A@example.org",
+  "a@example.org",
+  "b@example.org",
+  " a@example.org",
+  "a@example.org",
+  "Ann",
+];
+
+async function assertFound(store: Store): Promise<void> {
+  const numbersOf = async (customer: string) =>
+    (await findOrders(store, { customer, limit: 99 })).map(({ order }) => order.number);
+  for (const spelling of ["a@example.org", "A@EXAMPLE.org "])
+    assert.deepEqual(await numbersOf(spelling), [4, 3, 1, 0]);
+  assert.deepEqual([await numbersOf("Ann"), await numbersOf("ann")], [[5], []]);
+}
+
+for (const rules of byDepth([4], [1, 4])) {
+  test(`orders are found in every spelling, also those that an older program wrote under rules ${rules}`, async () => {
+    const store = await scratch.open();
+    const orders = customers.map((customer, i) => ({
+      ...order(underKey(i), "buy", named("Rope", 1)),
+      customer,
+    }));
+    const { rows } = new Shop().run([{ kind: "found", rules, definition: goods }, ...orders]);
+    store.append(logIndex(1), term(1), rows);
+    await assertFound(store);
+    await store.flush();
+    await assertFound(store);
+    await store.close();
+    new Database(scratch.file).exec("DROP TABLE customer_spellings").close();
+    await assertFound(await scratch.open());
+  });
+}

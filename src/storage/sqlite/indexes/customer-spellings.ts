@@ -1,0 +1,38 @@
+/**
+ * Finds a customer's orders in every spelling. The index of orders has each customer as sent, which for most orders is
+ * the customer's key (market/values/customer-key.ts). The table `customer_spellings` lists the others under the hash of the key.
+ */
+import type Database from "better-sqlite3";
+import { customerKey } from "../../../market/values/customer-key.ts";
+import { hashOfText } from "./order-runs.ts";
+
+const insert = "INSERT OR IGNORE INTO customer_spellings";
+
+/** `null`: the customer is spelled like their key. */
+function hashIfMisspelled(customer: string): number | null {
+  const key = customerKey(customer);
+  return key === customer ? null : hashOfText("customer", key);
+}
+
+export function spellingWriter(database: Database.Database): (customer: string, order: number) => void {
+  const add = database.prepare(`${insert} VALUES (?, ?)`);
+  return (customer, order) => {
+    const hash = hashIfMisspelled(customer);
+    if (hash !== null) add.run(hash, order);
+  };
+}
+
+/** For the erasure of an order's customer. */
+export function spellingRemover(database: Database.Database): (customer: string, order: number) => void {
+  const remove = database.prepare("DELETE FROM customer_spellings WHERE hash = +? AND number = +?");
+  return (customer, order) => remove.run(hashIfMisspelled(customer), order);
+}
+
+/** Adds the orders that a program without this table has written. Reads all orders. */
+export function indexEarlierSpellings(database: Database.Database): void {
+  database.function("hash_if_misspelled", (customer) => hashIfMisspelled(String(customer)));
+  // IGNORE also skips the rows with NULL.
+  database.exec(
+    `${insert} SELECT hash_if_misspelled(customer), number FROM orders WHERE customer IS NOT NULL`,
+  );
+}

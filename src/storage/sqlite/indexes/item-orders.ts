@@ -1,0 +1,76 @@
+/**
+ * The older index from items to orders. Each row of `item_orders` has up to 400 ascending order numbers of one
+ * item. A transaction adds rows and never changes existing ones. The rows of one item do not overlap, so they can
+ * be read from the newest down without sorting.
+ */
+
+import type Database from "better-sqlite3";
+import type { ItemId, OrderNumber } from "../../../lib/units.ts";
+import type { OrderRow } from "../../../market/tables/rows.ts";
+import type { RowWriter } from "../tables/bulk-insert.ts";
+
+/** One to three rows serve a page of the API, and a row takes about one page of the file. */
+const runLength = 400;
+
+/** The numbers of the orders must ascend. */
+export function itemOrdersWriter(database: Database.Database): RowWriter<OrderRow> {
+  const insert = database.prepare("INSERT INTO item_orders VALUES (?, ?, ?)");
+  const runs = new Map<ItemId, OrderNumber[]>();
+  const write = (item: ItemId, run: readonly OrderNumber[]): void => {
+    insert.run(item, run[0], `[${run.join(",")}]`);
+  };
+  return {
+    add({ number, lines }) {
+      for (const { id } of lines) {
+        const run = runs.get(id) ?? [];
+        if (run.at(-1) === number) continue;
+        if (run.length === runLength) write(id, run.splice(0));
+        run.push(number);
+        runs.set(id, run);
+      }
+    },
+    end() {
+      for (const [item, run] of runs) write(item, run);
+      runs.clear();
+    },
+  };
+}
+
+/** The item's order numbers above `after` and below `before`, newest first. */
+export function itemOrdersReader(
+  database: Database.Database,
+): (item: number, after: number, before: number) => Iterable<OrderNumber> {
+  const runsBelow = database
+    .prepare("SELECT numbers FROM item_orders WHERE item = +? AND first < +? ORDER BY first DESC LIMIT 1")
+    .pluck();
+  return function* walk(item, after, before) {
+    let below = before;
+    for (;;) {
+      const text = runsBelow.get(item, below) as string | undefined;
+      if (text === undefined) return;
+      const run = JSON.parse(text) as OrderNumber[];
+      for (let i = run.length - 1; i >= 0; i--) {
+        const number = run[i] as OrderNumber;
+        if (number <= after) return;
+        if (number < below) yield number;
+      }
+      below = run[0] as number;
+    }
+  };
+}
+
+/** Remove all orders from `from` on. Reads the whole table, which is acceptable because it is rarely needed. */
+export function itemOrdersTrimmer(database: Database.Database): (from: number) => void {
+  const remove = database.prepare("DELETE FROM item_orders WHERE first >= +?");
+  // With `max()`, SQLite takes the other columns from the row that has the maximum.
+  const newest = database.prepare("SELECT item, max(first) AS first, numbers FROM item_orders GROUP BY item");
+  const shorten = database.prepare("UPDATE item_orders SET numbers = ? WHERE item = +? AND first = +?");
+  return (from) => {
+    remove.run(from);
+    for (const row of newest.all() as { item: number; first: number; numbers: string }[]) {
+      const run = JSON.parse(row.numbers) as number[];
+      const kept = run.filter((number) => number < from);
+      if (kept.length < run.length) shorten.run(`[${kept.join(",")}]`, row.item, row.first);
+    }
+  };
+}

@@ -1,0 +1,46 @@
+/**
+ * Tells that an idempotency key is new without asking the file. Almost every key is new, and a question to the reader's
+ * thread costs more than deciding the order.
+ *
+ * This is a Bloom filter with all bits of a key in one block of 64 (Putze et al., 2007). Keys are hashes already, so
+ * their words choose the block and the bits. When the filter is full, one of four times the size is added (Almeida et
+ * al., 2007). A key takes 4 bytes, and about one new key in a thousand is taken for a known one. The last size holds
+ * 17 million keys. Beyond them memory stays at 85 MiB, and more and more new keys are looked up.
+ */
+import type { Hash128 } from "../../../lib/hash128.ts";
+
+/** Sizes in words of 32 bits, each for as many keys. Powers of two. */
+const words = { first: 2 ** 18, most: 2 ** 24 } as const;
+
+/** Three of 32 bits. A shift uses only the lowest five bits of its count. */
+const bitsOf = (word: number): number => (1 << word) | (1 << (word >>> 5)) | (1 << (word >>> 10));
+
+export class KeyFilter {
+  readonly #filters: Int32Array[] = [];
+  /** How many more keys the last filter takes. */
+  #room = 0;
+
+  /** False only if the key was never added. */
+  mayHave(key: Hash128): boolean {
+    const [low, high] = [bitsOf(key[1]), bitsOf(key[2])];
+    for (const filter of this.#filters) {
+      const at = key[0] & (filter.length - 2);
+      if (((filter[at] as number) & low) === low && ((filter[at + 1] as number) & high) === high) return true;
+    }
+    return false;
+  }
+
+  add(key: Hash128): void {
+    if (this.mayHave(key)) return;
+    let filter = this.#filters.at(-1);
+    if (filter === undefined || (this.#room === 0 && filter.length < words.most)) {
+      filter = new Int32Array(filter === undefined ? words.first : 4 * filter.length);
+      this.#filters.push(filter);
+      this.#room = filter.length;
+    }
+    this.#room--;
+    const at = key[0] & (filter.length - 2);
+    filter[at] = (filter[at] as number) | bitsOf(key[1]);
+    filter[at + 1] = (filter[at + 1] as number) | bitsOf(key[2]);
+  }
+}

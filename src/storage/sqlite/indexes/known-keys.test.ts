@@ -1,0 +1,42 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { setImmediate } from "node:timers/promises";
+import { OperatingFailure } from "../../../lib/failure.ts";
+import { hash128 } from "../../../lib/hash128.ts";
+import { hashToBlob } from "../tables/columns.ts";
+import { KeyFilter } from "./key-filter.ts";
+import { KnownKeys } from "./known-keys.ts";
+
+const bytes = Uint8Array.from({ length: 16 }, (_, i) => i);
+const key = (n: number) => hash128(bytes, n);
+
+test("a filter that has grown misses no key, and mistakes few new ones", () => {
+  const filter = new KeyFilter();
+  const count = 300_000;
+  for (let n = 0; n < count; n++) filter.add(key(n));
+  let [known, mistaken] = [0, 0];
+  for (let n = 0; n < count; n++) {
+    known += Number(filter.mayHave(key(n)));
+    mistaken += Number(filter.mayHave(key(count + n)));
+  }
+  assert.equal(known, count);
+  assert.ok(mistaken < count / 500, `${mistaken}`);
+});
+
+test("any key may be known until the whole file is read, also after a failed read", async () => {
+  const asked: number[] = [];
+  const keys = new KnownKeys(async (after) => {
+    if (asked.push(after) === 2) throw new OperatingFailure("unavailable", "overloaded");
+    return after < 2 ? { keys: hashToBlob(key(after + 1)), last: after + 1 } : undefined;
+  });
+  keys.add(key(3));
+  for (let round = 0; round < 2; round++) {
+    assert.equal(keys.mayHave(key(4)), true);
+    await setImmediate();
+  }
+  assert.deepEqual(asked, [0, 1, 1, 2]);
+  assert.deepEqual(
+    [1, 2, 3, 4].map((n) => keys.mayHave(key(n))),
+    [true, true, true, false],
+  );
+});

@@ -1,0 +1,55 @@
+/**
+ * Which idempotency keys a store may have. The store adds each key that is appended. Those of the file are read in the
+ * background, from the first question on. Until that is done, any key may be known. Expired keys are read too,
+ * because the store returns their answers.
+ */
+import { OperatingFailure } from "../../../lib/failure.ts";
+import type { Hash128 } from "../../../lib/hash128.ts";
+import { hashFromBlob } from "../tables/columns.ts";
+import { KeyFilter } from "./key-filter.ts";
+
+/** Some keys of the file, 16 bytes each as in the table, and the position of the last one. */
+export interface StoredKeys {
+  readonly keys: Uint8Array;
+  readonly last: number;
+}
+
+/** The next keys after the position; `undefined` if there are none. */
+type ReadKeys = (after: number) => Promise<StoredKeys | undefined>;
+
+export class KnownKeys {
+  readonly #filter = new KeyFilter();
+  readonly #read: ReadKeys;
+  #file: "unread" | "reading" | "read" = "unread";
+  #readThrough = 0;
+
+  constructor(read: ReadKeys) {
+    this.#read = read;
+  }
+
+  add(key: Hash128): void {
+    this.#filter.add(key);
+  }
+
+  mayHave(key: Hash128): boolean {
+    if (this.#file === "read") return this.#filter.mayHave(key);
+    if (this.#file === "unread") void this.#readFile();
+    return true;
+  }
+
+  async #readFile(): Promise<void> {
+    this.#file = "reading";
+    try {
+      for (let part = await this.#read(this.#readThrough); part; part = await this.#read(part.last)) {
+        const keys = Buffer.from(part.keys.buffer, part.keys.byteOffset, part.keys.length);
+        for (let at = 0; at < keys.length; at += 16) this.add(hashFromBlob(keys, at));
+        this.#readThrough = part.last;
+      }
+      this.#file = "read";
+    } catch (error) {
+      // The reader is overloaded or closed. The next question continues.
+      if (!(error instanceof OperatingFailure)) throw error;
+      this.#file = "unread";
+    }
+  }
+}

@@ -1,0 +1,122 @@
+import assert from "node:assert/strict";
+import { describe, it } from "node:test";
+import Database from "better-sqlite3";
+import { itemId, orderNumber, position } from "../../../lib/units.ts";
+import type { OrderRow } from "../../../market/tables/rows.ts";
+import { upgradeToNewestFormat } from "../tables/newest-format.ts";
+import { allTables } from "../tables/sql-schema.ts";
+import { orderFinder } from "./order-finder.ts";
+import { trimRuns } from "./order-runs.ts";
+import { runWriter } from "./run-writer.ts";
+
+const customers = 5;
+
+const order = (number: number): OrderRow => ({
+  number: orderNumber(number),
+  position: position(number + 1),
+  side: "buy",
+  shape: "lines",
+  // Every order has two lines of item 1.
+  lines: [1, 2 + (number % 3), 1].map((id) => ({
+    id: itemId(id),
+    name: `${id}`,
+    quantity: 1,
+    priceMinor: 1,
+  })),
+  totalMinor: 3,
+  customer: `customer ${number % customers}`,
+  ...(number % 7 === 0 && { reference: `reference ${number}` }),
+  at: 0,
+});
+
+/** A merge takes several groups. */
+const slow = { fanIn: 3, movedPerEntry: 4, movedMin: 10 };
+
+class Runs {
+  readonly database = new Database(":memory:");
+  #writer: ReturnType<typeof runWriter>;
+  next = 0;
+
+  constructor() {
+    this.database.exec(allTables);
+    this.database.transaction(() => upgradeToNewestFormat(this.database))();
+    this.#writer = runWriter(this.database, slow);
+  }
+
+  /** As after a restart or a failed transaction. */
+  forget(): void {
+    this.#writer = runWriter(this.database, slow);
+  }
+
+  add(count: number): void {
+    this.database.transaction(() => {
+      for (let i = 0; i < count; i++) this.#writer.add(order(this.next++));
+      this.#writer.end();
+    })();
+  }
+
+  trim(from: number): void {
+    trimRuns(this.database, from);
+    this.next = from;
+  }
+
+  /** Every order is found exactly once by each of its values. */
+  check(): void {
+    const finder = orderFinder(this.database);
+    const below = (step: number, first: number): number[] => {
+      const numbers = Array.from({ length: this.next }, (_, number) => number);
+      return numbers.filter((number) => number % step === first).reverse();
+    };
+    assert.deepEqual([...finder.ofItem(1, -1, this.next)], below(1, 0));
+    assert.deepEqual([...finder.ofItem(3, -1, this.next)], below(3, 1));
+    assert.deepEqual([...finder.ofCustomer("customer 2", -1, this.next)], below(customers, 2));
+    const seventh = this.next - 1 - ((this.next - 1) % 7);
+    assert.deepEqual([...finder.ofReference(`reference ${seventh}`, -1, this.next)], [seventh]);
+  }
+
+  count(where: string): number {
+    return Number(this.database.prepare(`SELECT count(*) FROM order_runs WHERE ${where}`).pluck().get());
+  }
+}
+
+describe("merged runs", () => {
+  it("contain every order once at any time, and remain few", () => {
+    const runs = new Runs();
+    let underWay = 0;
+    for (let group = 0; group < 400; group++) {
+      runs.add(1 + ((group * 7) % 40));
+      underWay += runs.count("live = 0");
+      if (group % 9 === 0) runs.check();
+    }
+    runs.check();
+    assert.ok(underWay > 0, "some merges took several groups");
+    // Five levels with two runs each, and on each level the runs that were added during a merge.
+    assert.ok(runs.count("live = 1") <= 20, `${runs.count("live = 1")} runs`);
+    assert.ok(runs.count("level >= 4") > 0);
+  });
+
+  it("contain every order once when merges are interrupted, and their remains are deleted", () => {
+    const runs = new Runs();
+    for (let group = 0; group < 200; group++) {
+      runs.add(10);
+      if (group % 5 === 0) runs.forget();
+      if (group % 10 === 0) runs.check();
+    }
+    for (let group = 0; group < 100; group++) runs.add(1);
+    runs.check();
+    assert.ok(runs.count("live = 0") <= 4, `${runs.count("live = 0")} runs are left over`);
+    const orphans = "SELECT count(*) FROM order_blocks WHERE run NOT IN (SELECT id FROM order_runs)";
+    assert.equal(runs.database.prepare(orphans).pluck().get(), 0);
+  });
+
+  it("contain every order once after some were removed and added again", () => {
+    const runs = new Runs();
+    for (let round = 0; round < 12; round++) {
+      for (let group = 0; group < 15; group++) runs.add(11);
+      runs.trim(runs.next - 1 - round * 9);
+      runs.check();
+    }
+    for (let group = 0; group < 60; group++) runs.add(11);
+    runs.check();
+  });
+});

@@ -1,0 +1,205 @@
+/**
+ * Merges runs, so that their number stays small however many orders there are. When a level has eight runs, they
+ * are merged into one run of the next level. So there are rarely more than seven runs per level, and eight levels
+ * suffice for sixteen million groups.
+ *
+ * Each group of orders does a bounded share of the merging, within its own transaction. So there is no background
+ * work, and no transaction takes much longer than the others. During a merge, orders are still found in the input
+ * runs. One transaction then replaces them by the merged run, and their blocks are deleted gradually. The progress
+ * of a merge is kept only in memory. After a restart or a failed transaction, the unfinished run is not live and is
+ * deleted like the others.
+ *
+ * A search looks into each run: about twenty at five million orders, or fifty if the orders came one at a time.
+ */
+import type Database from "better-sqlite3";
+import { assert } from "../../../lib/assert.ts";
+import {
+  blockEntries,
+  blockWriter,
+  entryBytes,
+  hashAt,
+  liveRuns,
+  placeAt,
+  type Run,
+  viewOf,
+} from "./order-runs.ts";
+
+export interface MergeLimits {
+  /** The number of runs of one level that are merged into a run of the next. */
+  readonly fanIn: number;
+  /**
+   * How many entries a group moves for each entry that it adds. An entry is moved once per level, so merging keeps
+   * up with this many levels.
+   */
+  readonly movedPerEntry: number;
+  /** The minimum number of entries to move, so that small groups make progress too. */
+  readonly movedMin: number;
+}
+
+const mergeLimits: MergeLimits = { fanIn: 8, movedPerEntry: 8, movedMin: 4_000 };
+
+/**
+ * The minimum number of blocks that a group deletes. For large groups, more are deleted than merging leaves behind.
+ */
+const deletedMin = 40;
+
+/** Returns the entries of the first block that begins after the given entry. */
+type NextBlock = (after: readonly [hash: number, place: number]) => Uint8Array | undefined;
+
+/** A cursor over an input run, ascending. */
+class RunCursor {
+  readonly run: Run;
+  readonly #nextBlock: NextBlock;
+  /** The offset from places in this run to places in the merged run. */
+  readonly #shift: number;
+  #block = viewOf(new Uint8Array());
+  #at = 0;
+  /** The current entry, with its place in the merged run. The hash is infinite at the end. */
+  hash = -1;
+  place = -1;
+
+  constructor(run: Run, first: number, nextBlock: NextBlock) {
+    this.run = run;
+    this.#shift = run.first - first;
+    this.#nextBlock = nextBlock;
+    this.advance();
+  }
+
+  advance(): void {
+    do {
+      if (this.#at * entryBytes === this.#block.byteLength && !this.#readNextBlock()) return;
+      this.hash = hashAt(this.#block, this.#at);
+      this.place = placeAt(this.#block, this.#at) + this.#shift;
+      this.#at++;
+      // Skip entries of orders that a copy removed.
+    } while (this.place - this.#shift >= this.run.next - this.run.first);
+  }
+
+  #readNextBlock(): boolean {
+    const begun = this.#block.byteLength > 0;
+    const block = this.#nextBlock(begun ? [hashAt(this.#block, 0), placeAt(this.#block, 0)] : [-1, -1]);
+    if (block === undefined) {
+      this.hash = Number.POSITIVE_INFINITY;
+      return false;
+    }
+    this.#block = viewOf(block);
+    this.#at = 0;
+    return true;
+  }
+}
+
+interface Merge {
+  /** The merged run. */
+  readonly id: number;
+  readonly inputs: readonly RunCursor[];
+}
+
+/**
+ * Returns a function that continues the merging. Call it in a transaction, with the number of entries that the
+ * transaction added.
+ */
+export function runMerger(
+  database: Database.Database,
+  { fanIn, movedPerEntry, movedMin } = mergeLimits,
+): (brought: number) => void {
+  const live = liveRuns(database);
+  const begin = database.prepare("INSERT INTO order_runs (level, live, first, next) VALUES (?, 0, ?, ?)");
+  const setLive = database.prepare("UPDATE order_runs SET live = ? WHERE id = +?");
+  const blockAfter = database
+    .prepare(
+      "SELECT entries FROM order_blocks WHERE run = +? AND (hash, place) > (+?, +?) ORDER BY hash, place LIMIT 1",
+    )
+    .pluck();
+  const blocks = blockWriter(database);
+  const remove = blockRemover(database);
+  /** Merges in progress, keyed by the level of their inputs. */
+  const merges = new Map<number, Merge>();
+
+  const start = (level: number, runs: readonly Run[]): Merge => {
+    const [first, next] = [runs[0]?.first ?? 0, runs.at(-1)?.next ?? 0];
+    assert(next - first < 2 ** 32, "a place has 32 bits");
+    const id = Number(begin.run(level + 1, first, next).lastInsertRowid);
+    const inputs = runs.map(
+      (run) =>
+        new RunCursor(
+          run,
+          first,
+          ([hash, place]) => blockAfter.get(run.id, hash, place) as Uint8Array | undefined,
+        ),
+    );
+    return { id, inputs };
+  };
+
+  const finish = (level: number, { id, inputs }: Merge): void => {
+    for (const { run } of inputs) setLive.run(0, run.id);
+    setLive.run(1, id);
+    merges.delete(level);
+  };
+
+  return (addedEntries) => {
+    let left = Math.max(movedMin, addedEntries * movedPerEntry);
+    const byLevel = Map.groupBy(live(), ({ level }) => level);
+    for (const level of [...byLevel.keys()].sort((a, b) => a - b)) {
+      const runs = (byLevel.get(level) ?? []).slice(0, fanIn);
+      let merge = merges.get(level);
+      // A copy into the store may have removed orders since.
+      if (merge !== undefined && !hasInputs(merge, runs)) merges.delete(level);
+      merge = merges.get(level);
+      if (left <= 0 || runs.length < fanIn) continue;
+      if (merge === undefined) {
+        merge = start(level, runs);
+        merges.set(level, merge);
+      }
+      const moved = moveEntries(merge, left, blocks.put);
+      blocks.end();
+      if (moved < left) finish(level, merge);
+      left -= moved;
+    }
+    remove(
+      Math.max(deletedMin, Math.ceil((addedEntries * (movedPerEntry + 2)) / blockEntries)),
+      new Set(Array.from(merges.values(), ({ id }) => id)),
+    );
+  };
+}
+
+const hasInputs = ({ inputs }: Merge, runs: readonly Run[]): boolean =>
+  inputs.length === runs.length &&
+  inputs.every(({ run }, i) => run.id === runs[i]?.id && run.next === runs[i]?.next);
+
+/** Move up to `count` entries and return how many were moved. Fewer means that the merge is complete. */
+function moveEntries(
+  { id, inputs }: Merge,
+  count: number,
+  put: (run: number, hash: number, place: number) => void,
+): number {
+  for (let moved = 0; moved < count; ) {
+    let least: RunCursor | undefined;
+    // For equal hashes the oldest run comes first, so that places ascend.
+    for (const input of inputs) if (input.hash < (least?.hash ?? Number.POSITIVE_INFINITY)) least = input;
+    if (least === undefined) return moved;
+    const { hash } = least;
+    do {
+      put(id, hash, least.place);
+      least.advance();
+    } while (++moved < count && least.hash === hash);
+  }
+  return count;
+}
+
+/** Deletes blocks of runs that are neither live nor being written. */
+function blockRemover(database: Database.Database): (blocks: number, written: ReadonlySet<number>) => void {
+  const dead = database.prepare("SELECT id FROM order_runs WHERE live = 0 ORDER BY id").pluck();
+  const removeBlocks = database.prepare(
+    "DELETE FROM order_blocks WHERE id IN (SELECT id FROM order_blocks WHERE run = +? ORDER BY hash, place LIMIT +?)",
+  );
+  const removeRun = database.prepare("DELETE FROM order_runs WHERE id = +?");
+  return (blocks, written) => {
+    let left = blocks;
+    for (const run of dead.all() as number[]) {
+      if (written.has(run)) continue;
+      left -= removeBlocks.run(run, left).changes;
+      if (left <= 0) return;
+      removeRun.run(run);
+    }
+  };
+}

@@ -1,0 +1,140 @@
+import assert from "node:assert/strict";
+import { afterEach, beforeEach, describe, it } from "node:test";
+import Database from "better-sqlite3";
+import { longTest } from "../../../lib/depth.test-support.ts";
+import type { RowChanges } from "../../../market/state/state.ts";
+import type { OrderRow } from "../../../market/tables/rows.ts";
+import { isSameCustomer } from "../../../market/values/customer-key.ts";
+import { findOrders } from "../../store/all-pages.test-support.ts";
+import { copyAll } from "../../store/copying.test-support.ts";
+import { openMemoryStore } from "../../store/doubles/memory-store.ts";
+import type { Store } from "../../store/port.ts";
+import { appendRange, sampleRows } from "../../store/sample-entries.test-support.ts";
+import { openForReading } from "../file/database.ts";
+import { Scratch } from "../scratch.test-support.ts";
+import { orderFinder } from "./order-finder.ts";
+
+/** The sample market before it adopts newer rules. */
+function* underFirstRules(entries: Iterator<RowChanges, never>): Generator<RowChanges, never> {
+  for (;;) {
+    const { value } = entries.next();
+    yield { ...value, counters: { ...value.counters, rules: 1 } };
+  }
+}
+
+describe("the order finder", () => {
+  const scratch = new Scratch();
+  beforeEach(() => scratch.begin());
+  afterEach(() => scratch.end());
+
+  /** The file returns the same orders as the model, from any number on. */
+  async function findsAllOf(model: Store): Promise<void> {
+    const orders = (await findOrders(model, { limit: 100_000 })).map(({ order }) => order);
+    const database = openForReading(scratch.file);
+    try {
+      const finder = orderFinder(database);
+      const some = orders.findLast(({ customer, reference }) => customer && reference);
+      const { customer = "", reference = "" } = some ?? {};
+      const [newest = 0, middle = 0] = [orders[0]?.number, orders[Math.floor(orders.length / 2)]?.number];
+      for (const [after, before] of [
+        [-1, Number.MAX_SAFE_INTEGER],
+        [-1, middle],
+        [middle, newest],
+        [newest, newest + 1],
+      ] as const) {
+        const expected = (has: (order: OrderRow) => boolean) =>
+          orders
+            .filter((order) => has(order) && order.number > after && order.number < before)
+            .map(({ number }) => number);
+        const isOf3 = ({ lines }: OrderRow) => lines.some(({ id }) => id === 3);
+        assert.deepEqual([...finder.ofItem(3, after, before)], expected(isOf3));
+        const ofCustomer = expected((order) => isSameCustomer(order.customer, customer));
+        assert.deepEqual([...finder.ofCustomer(customer, after, before)], ofCustomer);
+        const ofReference = expected((order) => order.reference === reference);
+        assert.deepEqual([...finder.ofReference(reference, after, before)], ofReference);
+      }
+      assert.deepEqual([...finder.ofCustomer("nobody", -1, newest + 1)], []);
+      assert.equal(database.pragma("integrity_check", { simple: true }), "ok");
+    } finally {
+      database.close();
+    }
+  }
+
+  function formatOf(): unknown {
+    const database = new Database(scratch.file, { readonly: true });
+    const format = database.pragma("user_version", { simple: true });
+    database.close();
+    return format;
+  }
+
+  it("finds all orders of an item, a customer or a reference, newest first, from any number on", async () => {
+    const [store, model] = [await scratch.open(), openMemoryStore()];
+    appendRange(sampleRows(), 0, 300, [store, model]);
+    await store.flush();
+    await findsAllOf(model);
+  });
+
+  longTest(
+    "finds them in a file of the first format, also while the file is being upgraded to the newest",
+    async () => {
+      const [store, model] = [await scratch.open(), openMemoryStore()];
+      const entries = sampleRows();
+      appendRange(underFirstRules(entries), 0, 100, [store, model]);
+      await store.flush();
+      assert.equal(formatOf(), 3);
+      await findsAllOf(model);
+      const ofCustomer = { customer: "customer 1", limit: 1_000 };
+      assert.deepEqual(await findOrders(store, ofCustomer), await findOrders(model, ofCustomer));
+      for (let from = 100; from < 300; from += 50) {
+        appendRange(entries, from, from + 50, [store, model]);
+        await store.flush();
+        assert.equal(formatOf(), 5);
+        await findsAllOf(model);
+        for (const filter of [{ customer: "customer 1" }, { reference: "reference 2" }, { item: 2 }]) {
+          const limited = { ...filter, limit: 1_000 };
+          assert.deepEqual(await findOrders(store, limited), await findOrders(model, limited));
+        }
+      }
+    },
+  );
+
+  longTest("finds them in a file of the format before the newest", async () => {
+    const model = openMemoryStore();
+    const entries = sampleRows();
+    let store = await scratch.open();
+    appendRange(underFirstRules(entries), 0, 100, [store, model]);
+    await store.close();
+    const database = new Database(scratch.file);
+    database.exec(
+      "DROP TABLE order_runs; DROP TABLE order_blocks; DROP VIEW customer_orders; DROP VIEW reference_orders",
+    );
+    database.exec("INSERT INTO rules VALUES (1, 2, 0); PRAGMA user_version = 4");
+    database.close();
+    store = await scratch.open();
+    assert.equal(formatOf(), 4);
+    await findsAllOf(model);
+    appendRange(entries, 100, 200, [store, model]);
+    await store.flush();
+    assert.equal(formatOf(), 5);
+    await findsAllOf(model);
+    assert.deepEqual((await store.digest()).problems, []);
+  });
+
+  longTest("finds copied orders, whatever the file contained before", async () => {
+    for (const had of [0, 40]) {
+      await scratch.end();
+      scratch.begin();
+      const [store, source] = [await scratch.open(), openMemoryStore()];
+      const entries = sampleRows();
+      if (had > 0) appendRange(underFirstRules(entries), 0, had, [store, source]);
+      await store.flush();
+      appendRange(entries, had, 200, [source]);
+      await copyAll(await source.openSnapshot(), await store.beginCopy());
+      assert.equal(formatOf(), 5);
+      await findsAllOf(source);
+      appendRange(entries, 200, 300, [store, source]);
+      await store.flush();
+      await findsAllOf(source);
+    }
+  });
+});

@@ -1,0 +1,145 @@
+/**
+ * Finds the order numbers of an item, a customer or a reference, newest first. The result may contain other orders
+ * too (hash collisions), so the caller must check each order.
+ *
+ * No statement or transaction stays open between two numbers. So a caller may stop anywhere, and later resume below
+ * the last number at the cost of one look-up per run.
+ */
+import type Database from "better-sqlite3";
+import type { OrderNumber } from "../../../lib/units.ts";
+import { customerKey } from "../../../market/values/customer-key.ts";
+import { itemOrdersReader } from "./item-orders.ts";
+import {
+  hashAt,
+  hashOfItem,
+  hashOfText,
+  lastUpTo,
+  liveRuns,
+  placeAt,
+  type Run,
+  viewOf,
+} from "./order-runs.ts";
+
+/** The orders of `value` above `after` and below `before`. */
+export type FindOrders<Value> = (value: Value, after: number, before: number) => Iterable<OrderNumber>;
+
+export interface OrderFinder {
+  readonly ofItem: FindOrders<number>;
+  readonly ofCustomer: FindOrders<string>;
+  readonly ofReference: FindOrders<string>;
+}
+
+/** Numbers read at a time: about a page of the API. */
+const chunk = 100;
+
+type Chunk<Value> = (value: Value, after: number, before: number) => OrderNumber[];
+
+export function orderFinder(database: Database.Database): OrderFinder {
+  const inRuns = runsReader(database);
+  const finder = <Value>(hashOf: (value: Value) => number, earlier: FindOrders<Value>): FindOrders<Value> =>
+    function* (value, after, before) {
+      let next = before;
+      for (const number of inChunks(inRuns)(hashOf(value), after, before)) {
+        yield number;
+        next = number;
+      }
+      // All orders outside the runs are older than those in them.
+      yield* earlier(value, after, next);
+    };
+  const spelledAs = finder((text) => hashOfText("customer", text), earlierOrders(database, "customer"));
+  const spelledOtherwise = otherSpellings(database);
+  return {
+    ofItem: finder(hashOfItem, itemOrdersReader(database)),
+    ofCustomer: (customer, after, before) => {
+      const key = customerKey(customer);
+      return mergeDescending(spelledAs(key, after, before), spelledOtherwise(key, after, before));
+    },
+    ofReference: finder((text) => hashOfText("reference", text), earlierOrders(database, "reference")),
+  };
+}
+
+function inChunks<Value>(read: Chunk<Value>): FindOrders<Value> {
+  return function* (value, after, before) {
+    for (let next = before; ; ) {
+      const numbers = read(value, after, next);
+      yield* numbers;
+      const last = numbers.at(-1);
+      if (last === undefined || numbers.length < chunk) return;
+      next = last;
+    }
+  };
+}
+
+/** See `earlierOrders` in sql-schema.ts. */
+function earlierOrders(database: Database.Database, column: "customer" | "reference"): FindOrders<string> {
+  const select = database
+    .prepare(
+      `SELECT number FROM ${column}_orders WHERE ${column} = +? AND number > +? AND number < +? ` +
+        `ORDER BY number DESC LIMIT ${chunk}`,
+    )
+    .pluck();
+  return inChunks((value, after, before) => select.all(value, after, before) as OrderNumber[]);
+}
+
+/** See customer-spellings.ts. The join skips orders that an abandoned copy had added. */
+function otherSpellings(database: Database.Database): FindOrders<string> {
+  const select = database
+    .prepare(
+      "SELECT number FROM customer_spellings CROSS JOIN orders USING (number) " +
+        `WHERE hash = +? AND number > +? AND number < +? ORDER BY number DESC LIMIT ${chunk}`,
+    )
+    .pluck();
+  return inChunks(
+    (key, after, before) => select.all(hashOfText("customer", key), after, before) as OrderNumber[],
+  );
+}
+
+/** The numbers of two descending lists, each once. */
+function* mergeDescending(a: Iterable<OrderNumber>, b: Iterable<OrderNumber>): Iterable<OrderNumber> {
+  const others = b[Symbol.iterator]();
+  let other = others.next();
+  for (const number of a) {
+    for (; other.done !== true && other.value >= number; other = others.next())
+      if (other.value > number) yield other.value;
+    yield number;
+  }
+  for (; other.done !== true; other = others.next()) yield other.value;
+}
+
+/** Each chunk is read in one transaction, because runs may be merged between chunks. */
+function runsReader(database: Database.Database): Chunk<number> {
+  const live = liveRuns(database);
+  const walk = runWalker(database);
+  return database.transaction((hash: number, after: number, before: number) => {
+    const found: OrderNumber[] = [];
+    for (const run of live().toReversed()) {
+      if (run.first >= before) continue;
+      if (run.next <= after + 1 || found.length === chunk) break;
+      walk(run, hash, after, before, found);
+    }
+    return found;
+  });
+}
+
+type WalkRun = (run: Run, hash: number, after: number, before: number, found: OrderNumber[]) => void;
+
+function runWalker(database: Database.Database): WalkRun {
+  const blockUpTo = database
+    .prepare(
+      "SELECT entries FROM order_blocks WHERE run = +? AND (hash, place) <= (+?, +?) ORDER BY hash DESC, place DESC LIMIT 1",
+    )
+    .pluck();
+  return (run, hash, after, before, found) => {
+    for (let upTo = Math.min(before, run.next) - 1 - run.first; upTo >= 0; ) {
+      const bytes = blockUpTo.get(run.id, hash, upTo) as Uint8Array | undefined;
+      if (bytes === undefined) return;
+      const block = viewOf(bytes);
+      for (let at = lastUpTo(block, hash, upTo); at >= 0; at--) {
+        const number = run.first + placeAt(block, at);
+        if (hashAt(block, at) !== hash || number <= after || found.length === chunk) return;
+        found.push(number as OrderNumber);
+      }
+      upTo = placeAt(block, 0) - 1;
+    }
+  };
+}

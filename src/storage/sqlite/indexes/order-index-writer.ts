@@ -1,0 +1,40 @@
+/** Writes the index entries of new orders: runs in a file of the newest format, `item_orders` in an older one. */
+
+import type Database from "better-sqlite3";
+import type { OrderRow } from "../../../market/tables/rows.ts";
+import type { RowWriter } from "../tables/bulk-insert.ts";
+import { isNewestFormat, upgradeToNewestFormat } from "../tables/newest-format.ts";
+import { stepWriter } from "./clock-steps.ts";
+import { spellingWriter } from "./customer-spellings.ts";
+import { itemOrdersWriter } from "./item-orders.ts";
+import { runWriter } from "./run-writer.ts";
+
+/** Numbers must ascend. */
+export interface OrderIndexWriter extends RowWriter<OrderRow> {
+  /** Upgrade the file to the newest format. Call it in a transaction, between two groups. */
+  upgradeFile(): void;
+}
+
+export function orderIndexWriter(database: Database.Database): OrderIndexWriter {
+  let runs = isNewestFormat(database) ? runWriter(database) : undefined;
+  // In older formats SQLite maintains the indexes of customers and references.
+  const items = itemOrdersWriter(database);
+  const addSpelling = spellingWriter(database);
+  const steps = stepWriter(database);
+  return {
+    add(order) {
+      steps.add(order);
+      if (order.customer !== undefined) addSpelling(order.customer, order.number);
+      (runs ?? items).add(order);
+    },
+    end() {
+      steps.end();
+      (runs ?? items).end();
+    },
+    upgradeFile() {
+      if (runs !== undefined) return;
+      upgradeToNewestFormat(database);
+      runs = runWriter(database);
+    },
+  };
+}

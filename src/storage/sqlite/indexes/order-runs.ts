@@ -1,0 +1,118 @@
+/**
+ * The index from items, customers and references to orders. It consists of *entries*, each a hash of the value and
+ * an order number, in sorted *runs*. A run has the entries of consecutive orders, in blocks of up to 500. It is
+ * written sequentially, never changed, and later merged with others into a larger run (`merge-runs.ts`), as in a
+ * log-structured merge tree.
+ *
+ * An SQL index would write each entry to its final position at once. With five million orders, that changes one
+ * page of the file per order and column, and makes the store several times slower.
+ */
+
+import type Database from "better-sqlite3";
+import { firstWhere } from "../../../lib/binary-search.ts";
+import type { OrderRow } from "../../../market/tables/rows.ts";
+
+export interface Run {
+  readonly id: number;
+  /** How often the entries were merged. */
+  readonly level: number;
+  /**
+   * The run covers the orders from `first` up to, but not including, `next`. An entry stores its order's *place*,
+   * which is relative to `first`.
+   */
+  readonly first: number;
+  readonly next: number;
+}
+
+/** The runs that are searched, oldest first. Together they cover consecutive orders. */
+export function liveRuns(database: Database.Database): () => readonly Run[] {
+  const select = database.prepare(
+    "SELECT id, level, first, next FROM order_runs WHERE live = 1 ORDER BY first",
+  );
+  return () => select.all() as Run[];
+}
+
+/** Remove all orders from `from` on. Their entries stay in the file but are ignored. */
+export function trimRuns(database: Database.Database, from: number): void {
+  database.prepare("UPDATE order_runs SET live = 0 WHERE first >= ?").run(from);
+  database.prepare("UPDATE order_runs SET next = $from WHERE next > $from").run({ from });
+}
+
+/** A hash of 4 bytes and a place of 4 bytes, both little-endian. A full block fills a page of the file. */
+export const entryBytes = 8;
+export const blockEntries = 500;
+
+export const viewOf = (block: Uint8Array): DataView =>
+  new DataView(block.buffer, block.byteOffset, block.byteLength);
+
+export const hashAt = (block: DataView, index: number): number => block.getUint32(index * entryBytes, true);
+export const placeAt = (block: DataView, index: number): number =>
+  block.getUint32(index * entryBytes + 4, true);
+
+/** The index of the last entry that is not greater than (`hash`, `place`); -1 if all are greater. */
+export function lastUpTo(block: DataView, hash: number, place: number): number {
+  const isGreater = (index: number): boolean =>
+    (hashAt(block, index) - hash || placeAt(block, index) - place) > 0;
+  return firstWhere(0, block.byteLength / entryBytes, isGreater) - 1;
+}
+
+/** Writes the sorted entries of runs into blocks. */
+export interface BlockWriter {
+  /** Entries must ascend within a run. Call `end` before starting another run. */
+  put(run: number, hash: number, place: number): void;
+  end(): void;
+}
+
+export function blockWriter(database: Database.Database): BlockWriter {
+  const insert = database.prepare("INSERT INTO order_blocks (run, hash, place, entries) VALUES (?, ?, ?, ?)");
+  const block = Buffer.alloc(blockEntries * entryBytes);
+  const view = viewOf(block);
+  let of = 0;
+  let length = 0;
+  const end = (): void => {
+    if (length > 0) insert.run(of, hashAt(view, 0), placeAt(view, 0), block.subarray(0, length));
+    length = 0;
+  };
+  return {
+    put(run, hash, place) {
+      of = run;
+      view.setUint32(length, hash, true);
+      view.setUint32(length + 4, place, true);
+      length += entryBytes;
+      if (length === block.length) end();
+    },
+    end,
+  };
+}
+
+/**
+ * Seeds of the hashes, so that equal values of different kinds have different hashes. They are part of the file
+ * format.
+ */
+const kinds = { item: 0x9e3779b9, customer: 0x811c9dc5, reference: 0x5bd1e995 } as const;
+
+export const hashOfItem = (id: number): number =>
+  finalizeHash(kinds.item ^ id ^ Math.imul(Math.floor(id / 2 ** 32), 0x01000193));
+
+/** FNV-1a over the text's code units. */
+export function hashOfText(kind: "customer" | "reference", text: string): number {
+  let hash: number = kinds[kind];
+  for (let i = 0; i < text.length; i++) hash = Math.imul(hash ^ text.charCodeAt(i), 0x01000193);
+  return finalizeHash(hash);
+}
+
+/** The finalizer of MurmurHash3, which makes every bit of the result depend on all input bits. */
+function finalizeHash(hash: number): number {
+  let h = hash ^ (hash >>> 16);
+  h = Math.imul(h, 0x85ebca6b);
+  h ^= h >>> 13;
+  h = Math.imul(h, 0xc2b2ae35);
+  return (h ^ (h >>> 16)) >>> 0;
+}
+
+/** Call `add` with each hash under which the order is found. The same hash may occur twice. */
+export function forEachHash({ lines, customer, reference }: OrderRow, add: (hash: number) => void): void {
+  for (const line of lines) add(hashOfItem(line.id));
+  if (customer !== undefined) add(hashOfText("customer", customer));
+  if (reference !== undefined) add(hashOfText("reference", reference));
+}

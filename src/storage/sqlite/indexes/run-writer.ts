@@ -1,0 +1,61 @@
+/** Writes the index entries of new orders: each group of orders becomes a run. */
+
+import type Database from "better-sqlite3";
+import type { OrderRow } from "../../../market/tables/rows.ts";
+import type { RowWriter } from "../tables/bulk-insert.ts";
+import { type MergeLimits, runMerger } from "./merge-runs.ts";
+import { blockWriter, forEachHash } from "./order-runs.ts";
+
+/**
+ * While entries are sorted, hash and place are combined into one number that a double represents exactly. The place
+ * takes the lower 21 bits.
+ */
+const placesMax = 2 ** 21;
+
+/** Numbers must ascend. `end` also does the group's share of the merging. `limits` are for tests. */
+export function runWriter(database: Database.Database, limits?: MergeLimits): RowWriter<OrderRow> {
+  const insert = database.prepare("INSERT INTO order_runs (level, live, first, next) VALUES (0, 1, ?, ?)");
+  const blocks = blockWriter(database);
+  const merge = runMerger(database, limits);
+  let entries = new Float64Array(16_384);
+  let length = 0;
+  let first = 0;
+  let place = 0;
+  const put = (hash: number): void => {
+    if (length === entries.length) {
+      const larger = new Float64Array(2 * length);
+      larger.set(entries);
+      entries = larger;
+    }
+    entries[length++] = hash * placesMax + place;
+  };
+  const write = (): void => {
+    if (length === 0) return;
+    const run = Number(insert.run(first, first + place + 1).lastInsertRowid);
+    // Positive doubles have the order of their bits, and V8 sorts integers much faster.
+    new BigUint64Array(entries.buffer, 0, length).sort();
+    let last = -1;
+    for (let i = 0; i < length; i++) {
+      const entry = entries[i] as number;
+      if (entry === last) continue;
+      last = entry;
+      const hash = Math.floor(entry / placesMax);
+      blocks.put(run, hash, entry - hash * placesMax);
+    }
+    blocks.end();
+    length = 0;
+  };
+  return {
+    add(order) {
+      if (length > 0 && order.number - first >= placesMax) write();
+      if (length === 0) first = order.number;
+      place = order.number - first;
+      forEachHash(order, put);
+    },
+    end() {
+      const addedEntries = length;
+      write();
+      merge(addedEntries);
+    },
+  };
+}

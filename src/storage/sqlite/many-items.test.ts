@@ -1,0 +1,65 @@
+import assert from "node:assert/strict";
+import { afterEach, beforeEach, describe, it } from "node:test";
+import { changedItems, withItems } from "../../app/fixture.test-support.ts";
+import { HashSum } from "../../lib/hash128.ts";
+import { itemId, logIndex, position, term } from "../../lib/units.ts";
+import type { RowChanges } from "../../market/state/state.ts";
+import type { ItemRow } from "../../market/tables/rows.ts";
+import { itemsTable } from "../../market/tables/rows.ts";
+import { copyAll } from "../store/copying.test-support.ts";
+import { openMemoryStore } from "../store/doubles/memory-store.ts";
+import { sampleRows } from "../store/sample-entries.test-support.ts";
+import { Scratch } from "./scratch.test-support.ts";
+import { threadLimits } from "./store-thread.ts";
+
+/** With a million items and the threads' memory limits, this test would take a minute. */
+Object.assign(threadLimits, { maxOldGenerationSizeMb: 32 });
+const count = 60_000;
+const longText = "ä".repeat(120);
+
+/** The sample's first entry with many more items. */
+function bootstrapRows(): RowChanges {
+  const rows = sampleRows().next().value;
+  const hash = new HashSum(rows.counters.hash);
+  const items: ItemRow[] = [...changedItems(rows)];
+  for (let id = items.length + 1; id <= count; id++) {
+    const item = {
+      id: itemId(id),
+      name: `${longText}${id}`,
+      title: `${id}${longText}`,
+      priceMinor: 1,
+      quantity: 1,
+      volume: 0,
+      supplied: 1,
+      changed: position(1),
+    };
+    hash.add(itemsTable.hash(item));
+    items.push(item);
+  }
+  return {
+    ...withItems(rows, items),
+    counters: { ...rows.counters, nextItem: itemId(count + 1), hash: hash.value() },
+  };
+}
+
+describe("a store with very many items", () => {
+  const scratch = new Scratch();
+  beforeEach(() => scratch.begin());
+  afterEach(() => scratch.end());
+
+  it("is copied into, opened again, checked and copied from", async () => {
+    const source = openMemoryStore();
+    source.append(logIndex(1), term(1), bootstrapRows());
+    const copied = await scratch.open();
+    await copyAll(await source.openSnapshot(), await copied.beginCopy());
+    await copied.close();
+    const { store, market } = await scratch.openAnyhow();
+    assert.equal(market.items.length, count);
+    const digest = await store.digest();
+    assert.deepEqual([digest.computed, digest.problems], [digest.stored, []]);
+    const { state } = await store.openSnapshot();
+    assert.equal(state.items.length, count);
+    assert.deepEqual(state.items.at(-1), (await source.load()).state?.items.at(-1));
+    assert.deepEqual(scratch.failures, []);
+  });
+});

@@ -1,0 +1,138 @@
+/**
+ * Opens the SQLite store: locks the replica's directory, sets a damaged file aside, and opens and checks the file.
+ */
+
+import { emptyMarket, restoreMarket } from "../../app/schema.ts";
+import { OperatingFailure } from "../../lib/failure.ts";
+import type { Market } from "../../market/state/market.ts";
+import type { MarketState } from "../../market/state/state.ts";
+import { type ItemRow, itemsTable } from "../../market/tables/rows.ts";
+import type { LoadedState } from "../store/port.ts";
+import { decodeRange } from "../store/row-ranges.ts";
+import {
+  damageFoundEarlier,
+  readRefillNote,
+  renameAside,
+  type SetAside,
+  StoreDamage,
+  storeFile,
+} from "./file/damage.ts";
+import type { Identity } from "./file/database.ts";
+import { type DirectoryLock, lockDirectory } from "./file/directory-lock.ts";
+import { SqliteStore, type SqliteStoreOptions as StoreOptions } from "./sqlite-store.ts";
+import { type ReadThread, startReader, startWriter } from "./store-thread.ts";
+import type { WriterOptions } from "./writer-worker.ts";
+
+export { endRefilling, setStoreAside } from "./file/damage.ts";
+
+export interface SqliteStoreOptions extends StoreOptions, Pick<WriterOptions, "pagesMax"> {
+  readonly identity: Identity;
+  /** The cluster is being created: a file that already has a state, or is damaged, is refused. */
+  readonly create: boolean;
+  /**
+   * The size of the write-ahead log, in pages of 4 KiB, at which a transaction also checkpoints it into the
+   * database. The log file may grow to twice that, and further while a reader holds an old state. The default is
+   * 4,096 (16 MiB). A page that many transactions change is then copied only once, and a restart has little to
+   * recover.
+   */
+  readonly checkpointPages?: number;
+  /** The delay between retries on a full disk. The default is 250. */
+  readonly retryMs?: number;
+}
+
+export interface LoadedStore {
+  readonly store: SqliteStore;
+  readonly stored: Omit<LoadedState, "state">;
+  /** The state at the opening, which was restored to check the file. */
+  readonly market: Market;
+}
+
+export interface OpenedStore extends LoadedStore {
+  /**
+   * The damaged file that was set aside, by this process or an earlier one. The store is then being refilled. Set
+   * on every start until `endRefilling` is called.
+   */
+  readonly setAside: SetAside | undefined;
+}
+
+/**
+ * Open the file `orders.sqlite` in `dir`, which is created if missing. If the file is missing, or damaged and
+ * therefore set aside, an empty one is created, which the log or a copy refills. Waits while the disk is full. Throws
+ * `OperatingFailure("wrong-data")` if the directory is in use or the file belongs to another replica.
+ */
+export async function openSqliteStore(options: SqliteStoreOptions): Promise<OpenedStore> {
+  const { dir, create } = options;
+  const lock = lockDirectory(dir);
+  try {
+    const left = damageFoundEarlier(dir);
+    const opened = left === undefined ? await openUnlessDamaged(options, lock) : new StoreDamage(left);
+    if (!(opened instanceof StoreDamage)) return { ...opened, setAside: readRefillNote(dir) };
+    if (create) throw opened;
+    const setAside = renameAside(dir, opened);
+    return { ...(await openFile(options, lock)), setAside: setAside ?? readRefillNote(dir) };
+  } catch (error) {
+    lock.release();
+    throw error;
+  }
+}
+
+async function openUnlessDamaged(
+  options: SqliteStoreOptions,
+  lock: DirectoryLock,
+): Promise<LoadedStore | StoreDamage> {
+  try {
+    return await openFile(options, lock);
+  } catch (error) {
+    if (error instanceof StoreDamage) return error;
+    throw error;
+  }
+}
+
+async function openFile(options: SqliteStoreOptions, lock: DirectoryLock): Promise<LoadedStore> {
+  const { dir, identity, create, onFull, checkpointPages = 4_096, retryMs = 250, pagesMax } = options;
+  const file = storeFile(dir);
+  let store: SqliteStore | undefined;
+  let reader: ReadThread | undefined;
+  const failures: OperatingFailure[] = [];
+  const failed: SqliteStore["fail"] = (failure) => {
+    failures.push(failure);
+    store?.fail(failure);
+  };
+  const writer = startWriter(
+    { file, identity, create, checkpointPages, retryMs, pagesMax },
+    { failed, full: (full) => (store === undefined ? onFull?.(full) : store.setFull(full)) },
+  );
+  try {
+    const extent = await writer.call("open");
+    reader = startReader({ file }, { failed }, extent.size);
+    const { state, ...stored } = await reader.call("loadWithoutItems");
+    const market = state === undefined ? emptyMarket() : await readMarket(file, reader, state);
+    // The writer's thread may have failed meanwhile.
+    if (failures[0] !== undefined) throw failures[0];
+    store = new SqliteStore(options, { lock, writer, reader, extent });
+    return { store, stored, market };
+  } catch (error) {
+    await reader?.close();
+    await writer.close();
+    throw error;
+  }
+}
+
+/**
+ * Adds the items to `state`; nothing writes them meanwhile. Restoring asserts everything that a market relies on, so
+ * its errors mean that the file is damaged.
+ */
+async function readMarket(file: string, reader: ReadThread, state: MarketState): Promise<Market> {
+  const items: ItemRow[] = [];
+  try {
+    for (let before = -1; items.length > before; ) {
+      before = items.length;
+      const range = await reader.call("itemsAfter", items.at(-1)?.id ?? Number.NEGATIVE_INFINITY);
+      for (const row of decodeRange(range, itemsTable.row.read)) items.push(row);
+    }
+    return restoreMarket({ ...state, items });
+  } catch (error) {
+    if (error instanceof OperatingFailure) throw error;
+    throw new StoreDamage(`${file} is damaged: its rows cannot be read (${String(error)})`, error);
+  }
+}

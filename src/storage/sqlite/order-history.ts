@@ -1,0 +1,83 @@
+/**
+ * How many orders a market had at certain times, from the database of one of its replicas. Their times ascend with
+ * their numbers, apart from small differences between the clocks of leaders, so each count takes one binary search.
+ */
+
+import { readdirSync } from "node:fs";
+import { join } from "node:path";
+import { firstWhere } from "../../lib/binary-search.ts";
+import { OperatingFailure } from "../../lib/failure.ts";
+import { orderNumber } from "../../lib/units.ts";
+import { ordersBelow } from "../../market/tables/skipped-orders.ts";
+import { openReadOnlyView, type ReadOnlyView } from "./read-only-view.ts";
+
+/** How far the market was at some time. */
+export interface OrderCount {
+  /** Unix milliseconds. */
+  readonly at: number;
+  readonly orders: number;
+  /** The position of the last order. Positions count all commands, not only orders. */
+  readonly position: number;
+}
+
+/** `undefined`: it has no database, or a damaged one. */
+function viewOf(directory: string): ReadOnlyView | undefined {
+  try {
+    return openReadOnlyView(directory);
+  } catch (error) {
+    if (!(error instanceof OperatingFailure)) throw error;
+    return undefined;
+  }
+}
+
+/** The state of the most advanced replica that has files in this data directory. */
+function newestView(data: string): ReadOnlyView | undefined {
+  const replicas = readdirSync(data).filter((name) => /^order-\d+$/.test(name));
+  const views = replicas.map((name) => viewOf(join(data, name))).filter((view) => view !== undefined);
+  const [newest, ...others] = views.sort((a, b) => b.position - a.position);
+  for (const view of others) view.close();
+  return newest;
+}
+
+/** The orders placed before `at`, of which there are at least `from`. */
+function countAt(view: ReadOnlyView, at: number, from: number): OrderCount {
+  const isLater = (number: number): boolean => {
+    const order = number < view.nextOrder ? view.orderFrom(orderNumber(number)) : undefined;
+    return order === undefined || order.at >= at;
+  };
+  // Most times are near the one before, so the search begins there.
+  let low = from;
+  let step = 1;
+  while (!isLater(low + step - 1)) {
+    low += step;
+    step *= 2;
+  }
+  low = firstWhere(low, low + step - 1, isLater);
+  const last = low === 0 ? undefined : view.orderFrom(orderNumber(low - 1));
+  return { at, orders: ordersBelow(view.skippedOrders, low), position: last?.position ?? 0 };
+}
+
+/**
+ * The orders before each of the times, which ascend in each list. `undefined` if no replica has a database that can be
+ * read, as with the published protocol.
+ */
+export function countOrders(
+  data: string,
+  lists: readonly (readonly number[])[],
+): readonly (readonly OrderCount[])[] | undefined {
+  const view = newestView(data);
+  try {
+    return view && lists.map((times) => countsAt(view, times));
+  } catch (error) {
+    if (!(error instanceof Error && error.name === "SqliteError")) throw error;
+    return undefined;
+  } finally {
+    view?.close();
+  }
+}
+
+function countsAt(view: ReadOnlyView, times: readonly number[]): readonly OrderCount[] {
+  const counts: OrderCount[] = [];
+  for (const at of times) counts.push(countAt(view, at, counts.at(-1)?.orders ?? 0));
+  return counts;
+}

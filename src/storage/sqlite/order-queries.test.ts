@@ -1,0 +1,50 @@
+import assert from "node:assert/strict";
+import { afterEach, beforeEach, describe, it } from "node:test";
+import { findOrders } from "../store/all-pages.test-support.ts";
+import { openMemoryStore } from "../store/doubles/memory-store.ts";
+import { appendRange, sampleRows } from "../store/sample-entries.test-support.ts";
+import { openForReading } from "./file/database.ts";
+import { orderQueries } from "./order-queries.ts";
+import { Scratch } from "./scratch.test-support.ts";
+
+describe("a page of orders that takes too long", () => {
+  const scratch = new Scratch();
+  beforeEach(() => scratch.begin());
+  afterEach(() => scratch.end());
+
+  it("ends early, and a reader that continues from there finds each order exactly once", async () => {
+    const [store, model] = [await scratch.open(), openMemoryStore()];
+    appendRange(sampleRows(), 0, 300, [store, model]);
+    await store.flush();
+    const database = openForReading(scratch.file);
+    let nowMs = 0;
+    let pages = 0;
+    // The clock advances by a second at each reading.
+    const { byFilter } = orderQueries(database, () => {
+      nowMs += 1_000;
+      return nowMs;
+    });
+    const slow = {
+      orders: async (filter: Parameters<typeof byFilter>[0]) => {
+        pages++;
+        return byFilter(filter);
+      },
+    };
+    try {
+      for (const conditions of [
+        {},
+        { item: 3 },
+        { customer: "customer 1" },
+        { item: 3, customer: "customer 2" },
+        { item: 2, customer: "customer 1", reference: "reference 1" },
+      ]) {
+        const filter = { ...conditions, limit: 100_000 };
+        const expected = await findOrders(model, filter);
+        assert.deepEqual(await findOrders(slow, filter), expected, JSON.stringify(conditions));
+      }
+      assert.ok(pages > 20, `${pages} pages`);
+    } finally {
+      database.close();
+    }
+  });
+});

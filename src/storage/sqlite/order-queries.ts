@@ -1,0 +1,134 @@
+/**
+ * Finds orders by number or by filter. The time per page is bounded, however many orders there are. A page may end
+ * before anything is found, and says how far the search came.
+ */
+import type Database from "better-sqlite3";
+import { assert, present } from "../../lib/assert.ts";
+import type { OrderNumber } from "../../lib/units.ts";
+import type { OrderState } from "../../market/tables/rows.ts";
+import { matchesFilter, OrdersPageBuilder } from "../store/orders-page.ts";
+import type { OrderFilter, OrdersPage } from "../store/port.ts";
+import { periodRanges } from "./indexes/clock-steps.ts";
+import { intersectDescending, type NumbersBelow } from "./indexes/intersect-descending.ts";
+import { orderFinder } from "./indexes/order-finder.ts";
+import { type OrderStateColumns, stateFromColumns } from "./tables/columns.ts";
+import { returnsFinder } from "./tables/tables.ts";
+
+/**
+ * Reads the next item's id together with each order, so that both belong to the same state. Omitted during a copy,
+ * when orders may be newer than the items.
+ */
+const orderStates =
+  "SELECT *, (SELECT next_item FROM state WHERE NOT EXISTS (SELECT 1 FROM copying)) AS next_item FROM order_states";
+
+interface CheckedColumns extends OrderStateColumns {
+  readonly next_item: number | null;
+}
+
+/** An order that refers to a non-existent item is damage. Whoever cancels the order relies on its items. */
+function checkedState(row: CheckedColumns, withReturns: (state: OrderState) => OrderState): OrderState {
+  const state = withReturns(stateFromColumns(row));
+  const next = row.next_item ?? Number.POSITIVE_INFINITY;
+  for (const { id } of state.order.lines) {
+    assert(
+      Number.isSafeInteger(id) && id > 0 && id < next,
+      () => `order ${row.number} refers to item ${id}, which does not exist`,
+    );
+  }
+  return state;
+}
+
+export interface OrderQueries {
+  byNumber(number: number): OrderState | undefined;
+  byFilter(filter: OrderFilter): OrdersPage;
+}
+
+/** A page ends after this time, with the orders found so far. */
+const pageTimeMs = 50;
+/**
+ * The minimum number of steps between two checks of the time, so that a page makes progress even on a busy
+ * processor.
+ */
+const stepsMin = 64;
+
+export function orderQueries(
+  database: Database.Database,
+  now: () => number = () => performance.now(),
+): OrderQueries {
+  const one = database.prepare(`${orderStates} WHERE number = +?`);
+  const newest = database.prepare(`${orderStates} WHERE number > +? AND number < +? ORDER BY number DESC`);
+  // A single statement, so that it sees one state: the order may have been written since the first look-up.
+  const missingOrder = database.prepare(
+    "SELECT 1 FROM state WHERE next_order > +$number AND NOT EXISTS (SELECT 1 FROM orders WHERE number = +$number) " +
+      "AND NOT EXISTS (SELECT 1 FROM skipped_orders WHERE first <= +$number AND next > +$number)",
+  );
+  const finder = orderFinder(database);
+  const rangesOf = periodRanges(database);
+  const withReturns = returnsFinder(database);
+
+  /** Unless a restore has skipped its number, a missing order is damage, and must not be reported as "no such order". */
+  const byNumber = (number: number): OrderState | undefined => {
+    const row = one.get(number) as CheckedColumns | undefined;
+    if (row !== undefined) return checkedState(row, withReturns);
+    assert(missingOrder.get({ number }) === undefined, () => `order ${number} is missing`);
+    return undefined;
+  };
+
+  /** For each condition, the orders that may match it. */
+  const conditionLists = ({
+    item,
+    customer,
+    reference,
+    after = -1 as OrderNumber,
+  }: OrderFilter): NumbersBelow[] => {
+    const found: NumbersBelow[] = [];
+    if (reference !== undefined) found.push((before) => finder.ofReference(reference, after, before));
+    if (customer !== undefined) found.push((before) => finder.ofCustomer(customer, after, before));
+    if (item !== undefined) found.push((before) => finder.ofItem(item, after, before));
+    return found;
+  };
+
+  /** The order numbers examined, newest first, with the order itself if it may match. */
+  function* candidates(filter: OrderFilter): Iterable<{ number: number; state: OrderState | undefined }> {
+    for (const { after, before } of rangesOf(filter)) {
+      // Counts as a step, so that many empty ranges also end a page.
+      if (before < Number.MAX_SAFE_INTEGER && before > 0) yield { number: before - 1, state: undefined };
+      yield* candidatesBetween(filter, after, before);
+    }
+  }
+
+  function* candidatesBetween(
+    filter: OrderFilter,
+    after: number,
+    before: number,
+  ): ReturnType<typeof candidates> {
+    const conditions = conditionLists({ ...filter, after: after as OrderNumber });
+    if (conditions.length === 0) {
+      for (const row of newest.iterate(after, before)) {
+        const state = checkedState(row as CheckedColumns, withReturns);
+        yield { number: state.order.number, state };
+      }
+      return;
+    }
+    for (const { number, common } of intersectDescending(conditions, before)) {
+      const state = common ? present(byNumber(number), `order ${number}, which is in the index`) : undefined;
+      yield { number, state };
+    }
+  }
+
+  return {
+    byNumber,
+    // In one transaction, because runs may be merged while they are read.
+    byFilter: database.transaction((filter) => {
+      const page = new OrdersPageBuilder(filter);
+      const untilMs = now() + pageTimeMs;
+      let steps = 0;
+      for (const { number, state } of candidates(filter)) {
+        const isLate = ++steps % stepsMin === 0 && now() >= untilMs;
+        if (page.isFull || isLate) return page.partial(number + 1);
+        if (state !== undefined && matchesFilter(state.order, filter)) page.add(state.order, state);
+      }
+      return page.complete();
+    }),
+  };
+}

@@ -1,0 +1,44 @@
+/**
+ * Reads orders from two places: the *write buffer*, which holds rows that are not on disk yet, and the file. An
+ * order may be in the file while its cancellation is still in the buffer. Rows may also move from the buffer to the
+ * file during a read. So every read looks at the buffer first and keeps the cancellations it finds there.
+ */
+
+import type { OrderNumber } from "../../lib/units.ts";
+import type { OrderState } from "../../market/tables/rows.ts";
+import { joinPages, withBufferedChanges, withBufferedChangesOf } from "../store/orders-page.ts";
+import type { OrderFilter, OrdersPage } from "../store/port.ts";
+import type { WriteBuffer } from "./write-buffer.ts";
+
+/** Reads a page from the file. */
+type ReadPage = (filter: OrderFilter) => Promise<OrdersPage>;
+
+/** Reads the orders with these numbers from the file. */
+type ReadNumbered = (numbers: readonly OrderNumber[]) => Promise<readonly (OrderState | undefined)[]>;
+
+export async function readOrders(
+  buffer: WriteBuffer,
+  readPage: ReadPage,
+  filter: OrderFilter,
+): Promise<OrdersPage> {
+  const changesOf = buffer.changes();
+  const { page, remaining } = buffer.orders(filter);
+  if (remaining === undefined) return page;
+  return joinPages(page, withBufferedChanges(await readPage(remaining), changesOf, filter));
+}
+
+export async function readOrdersNumbered(
+  buffer: WriteBuffer,
+  readNumbered: ReadNumbered,
+  numbers: readonly OrderNumber[],
+): Promise<readonly (OrderState | undefined)[]> {
+  const changesOf = buffer.changes();
+  const recent = numbers.map((number) => buffer.order(number));
+  const older = numbers.filter((_, place) => recent[place] === undefined);
+  const stored = older.length === 0 ? [] : await readNumbered(older);
+  let next = 0;
+  return recent.map((order) => {
+    const state = order === undefined ? stored[next++] : { order, cancellation: undefined };
+    return state && withBufferedChangesOf(state, changesOf(state.order.number));
+  });
+}

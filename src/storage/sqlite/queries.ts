@@ -1,0 +1,174 @@
+/** The functions of a reader's thread, with their statements prepared once. */
+
+import type Database from "better-sqlite3";
+import { schema } from "../../app/schema.ts";
+import { assert, present } from "../../lib/assert.ts";
+import { OperatingFailure } from "../../lib/failure.ts";
+import type { StoredReply } from "../../market/state/reply.ts";
+import type { MarketState } from "../../market/state/state.ts";
+import { rowsIn } from "../../market/tables/table.ts";
+import type { Digest } from "../store/port.ts";
+import { recompute } from "../store/recompute.ts";
+import { type AppendOnlyTable, encodeRange, rowFormats } from "../store/row-ranges.ts";
+import { changeQueries } from "./change-queries.ts";
+import type { StoredKeys } from "./indexes/known-keys.ts";
+import { itemsAfter, loadState, loadWithoutItems } from "./load-state.ts";
+import { orderQueries } from "./order-queries.ts";
+import { revenueQuery } from "./revenue/revenue-query.ts";
+import {
+  type JournalColumns,
+  journalFromColumns,
+  type KeyAnswerColumns,
+  keyAnswerFromColumns,
+} from "./tables/columns.ts";
+import {
+  allOrderStates,
+  countersFromColumns,
+  readCopyMark,
+  readState,
+  readStateRows,
+  rowsFrom,
+  type StateBounds,
+} from "./tables/tables.ts";
+
+export type Queries = ReturnType<typeof prepareQueries>;
+
+/** Rows per message. Receiving them takes some milliseconds. */
+const rowsPerMessage = 2_000;
+
+/** Rows of a described table. */
+export type SnapshotPart = readonly [table: string, rows: readonly unknown[]];
+
+function* partsOf(state: MarketState): Generator<SnapshotPart, undefined> {
+  for (const table of schema.tables) {
+    const rows = rowsIn(state, table);
+    for (let from = 0; from < rows.length; from += rowsPerMessage)
+      yield [table.name, rows.slice(from, from + rowsPerMessage)];
+  }
+}
+
+export function prepareQueries(database: Database.Database) {
+  const orders = orderQueries(database);
+  const load = database.transaction(() => loadState(database));
+  let snapshot: StateBounds | undefined;
+  const journalRow = database.prepare("SELECT * FROM journal WHERE position = +?");
+  const countErasures = database.prepare("SELECT count(*) FROM erasures").pluck();
+  let erasures: unknown;
+  let unsent: Generator<SnapshotPart, undefined> | undefined;
+  return {
+    load,
+    loadWithoutItems: database.transaction(() => loadWithoutItems(database)),
+    itemsAfter: (after: number) => itemsAfter(database, after),
+    orders: orders.byFilter,
+    changes: changeQueries(database, orders.byNumber),
+    revenue: revenueQuery(database),
+    ordersNumbered: (numbers: readonly number[]) => numbers.map(orders.byNumber),
+    journalRows: (positions: readonly number[]) =>
+      positions.map((position) => {
+        const row = journalRow.get(position) as JournalColumns | undefined;
+        return row && journalFromColumns(row);
+      }),
+    answers: answersQuery(database),
+    keysAfter: keysQuery(database),
+    digest: () => digest(database),
+
+    /**
+     * Open a snapshot of the current state. It must be the first call to a thread of its own, which then executes only
+     * the functions below. The described tables are not returned: receiving a million items at once would block the event
+     * loop for seconds.
+     *
+     * Everything except the append-only tables is read at once. For those, the counters tell which rows belong to the
+     * state. They only change if a customer is erased, which ends the snapshot. Such rows are never deleted while the snapshot is open: a copy into this store removes only rows that it
+     * added itself, and if the file is set aside, this connection keeps the old one open.
+     */
+    openSnapshot() {
+      erasures = countErasures.get();
+      const { index, term, state, copying } = load();
+      if (copying || state === undefined) throw withoutState(copying);
+      const { definition, counters, sessionAnswers } = state;
+      snapshot = counters;
+      unsent = partsOf(state);
+      return { index, term, state: { definition, counters, sessionAnswers } };
+    },
+
+    /** The next rows of the snapshot's described tables; `undefined` if there are no more. */
+    snapshotPart: (): SnapshotPart | undefined => unsent?.next().value,
+
+    /** See `Snapshot` in port.ts. */
+    snapshotRows<Table extends AppendOnlyTable>(table: Table, cursor: number, maxBytes: number): Uint8Array {
+      const rows = rowsFrom(database, table, cursor, present(snapshot, "a snapshot"));
+      const range = encodeRange(rows, rowFormats[table].write, maxBytes);
+      if (countErasures.get() !== erasures) throw customerErased;
+      return range;
+    },
+  };
+}
+
+const customerErased = new OperatingFailure(
+  "unavailable",
+  "A customer was erased while the state was being read. Try again.",
+);
+
+function withoutState(copying: boolean): OperatingFailure {
+  const reason = copying ? "another replica's state is being copied into the store" : "the store is empty";
+  return new OperatingFailure("unavailable", reason);
+}
+
+/**
+ * `keys` has 16 bytes per key, as in the table. Returns only the keys that were found, with their index in `keys`. Most
+ * keys are new.
+ */
+function answersQuery(database: Database.Database) {
+  // The first condition uses the index. The second distinguishes keys with the same first bytes.
+  const select = database.prepare(
+    "SELECT * FROM answers LEFT JOIN batches USING (position) " +
+      "WHERE substr(key, 1, 4) = +? AND key = +? ORDER BY position DESC LIMIT 1",
+  );
+  return (keys: Uint8Array): readonly (readonly [place: number, answer: StoredReply])[] => {
+    const bytes = Buffer.from(keys.buffer, keys.byteOffset, keys.byteLength);
+    const found: [number, StoredReply][] = [];
+    for (let place = 0; place * 16 < bytes.length; place++) {
+      const key = bytes.subarray(place * 16, place * 16 + 16);
+      const row = select.get(key.subarray(0, 4), key) as KeyAnswerColumns | undefined;
+      if (row !== undefined) found.push([place, keyAnswerFromColumns(row)]);
+    }
+    return found;
+  };
+}
+
+/** The keys of the next answers after a position, as many as take some milliseconds. */
+function keysQuery(database: Database.Database) {
+  const select = database.prepare(
+    "SELECT unhex(group_concat(hex(key), '')) AS keys, max(position) AS last, max(length(key) <> 16) AS isDamaged " +
+      "FROM (SELECT key, position FROM answers WHERE position > +? ORDER BY position LIMIT 10000)",
+  );
+  return (after: number): StoredKeys | undefined => {
+    const found = select.get(after) as (StoredKeys | { readonly last: null }) & {
+      readonly isDamaged: unknown;
+    };
+    // It would shift the keys behind it, and these would be taken for new ones.
+    assert(found.isDamaged !== 1, "an idempotency key does not have 16 bytes");
+    return found.last === null ? undefined : found;
+  };
+}
+
+/** Reads in ranges, like a snapshot, so that no transaction stays open. It takes minutes for millions of orders. */
+function digest(database: Database.Database, attempts = 3): Digest {
+  const countErasures = database.prepare("SELECT count(*) FROM erasures").pluck();
+  const erasures = countErasures.get();
+  const state = database.transaction(() => {
+    const row = readState(database);
+    const copying = readCopyMark(database) !== undefined;
+    if (copying || row === undefined) throw withoutState(copying);
+    return { counters: countersFromColumns(row), ...readStateRows(database) };
+  })();
+  const computed = recompute({
+    state,
+    orders: allOrderStates(database, state.counters),
+    journal: rowsFrom(database, "journal", 0, state.counters),
+    answers: rowsFrom(database, "answers", 0, state.counters),
+  });
+  if (countErasures.get() === erasures) return computed;
+  if (attempts === 1) throw customerErased;
+  return digest(database, attempts - 1);
+}

@@ -1,0 +1,117 @@
+import assert from "node:assert/strict";
+import { statSync, writeFileSync } from "node:fs";
+import { afterEach, beforeEach, describe, it } from "node:test";
+import Database from "better-sqlite3";
+import { longTest } from "../../lib/depth.test-support.ts";
+import { position } from "../../lib/units.ts";
+import type { OrderState } from "../../market/tables/rows.ts";
+import { appendRange, sampleRows } from "../store/sample-entries.test-support.ts";
+import { openReadOnlyView } from "./read-only-view.ts";
+import { fill, refused, Scratch } from "./scratch.test-support.ts";
+
+describe("a read-only view of a replica's database", () => {
+  const scratch = new Scratch();
+  beforeEach(() => scratch.begin());
+  afterEach(() => scratch.end());
+
+  function numbers(through: number): readonly number[] {
+    const view = openReadOnlyView(scratch.dir);
+    assert.ok(view !== undefined);
+    const seen = [...view.orders(position(through))].map(({ order }) => order.number);
+    view.close();
+    return seen;
+  }
+
+  it("shows one state, whatever is written meanwhile", async () => {
+    const store = await scratch.open();
+    const entries = sampleRows();
+    appendRange(entries, 0, 20, [store]);
+    await store.flush();
+    const view = openReadOnlyView(scratch.dir);
+    assert.ok(view !== undefined);
+    assert.equal(view.index, 20);
+    appendRange(entries, 20, 40, [store]);
+    await store.flush();
+    const seen = [...view.orders(view.position)];
+    assert.equal(seen.length, view.nextOrder);
+    view.close();
+    assert.ok(numbers(Number.MAX_SAFE_INTEGER).length > seen.length);
+  });
+
+  longTest("may stay open for long without making the write-ahead log grow", async () => {
+    const store = await scratch.open({ checkpointPages: 20 });
+    const entries = sampleRows();
+    appendRange(entries, 0, 100, [store]);
+    await store.flush();
+    const view = openReadOnlyView(scratch.dir);
+    assert.ok(view !== undefined);
+    const seen: OrderState[] = [];
+    for (const state of view.orders(view.position)) {
+      seen.push(state);
+      if (seen.length !== 10) continue;
+      for (let at = 100; at < 400; at += 10) {
+        appendRange(entries, at, at + 10, [store]);
+        await store.flush();
+      }
+      const { size } = statSync(`${scratch.file}-wal`);
+      assert.ok(size < 100 * 4_096, `the write-ahead log has ${size} bytes`);
+    }
+    assert.deepEqual(
+      seen.map(({ order }) => order.number),
+      Array.from({ length: view.nextOrder }, (_, i) => i),
+    );
+    view.close();
+  });
+
+  it("shows the orders up to a position, in their order", async () => {
+    await fill(scratch, 30);
+    const all = numbers(Number.MAX_SAFE_INTEGER);
+    assert.deepEqual(
+      all,
+      Array.from(all, (_, i) => i),
+    );
+    const view = openReadOnlyView(scratch.dir);
+    const tenth = [...(view?.orders(position(1_000_000)) ?? [])][10]?.order;
+    view?.close();
+    assert.ok(tenth !== undefined);
+    assert.deepEqual(numbers(tenth.position), all.slice(0, 11));
+    assert.deepEqual(numbers(tenth.position - 1), all.slice(0, 10));
+  });
+
+  longTest("shows a cancelled order in its state at each position", async () => {
+    await fill(scratch, 60);
+    const view = openReadOnlyView(scratch.dir);
+    assert.ok(view !== undefined);
+    const cancelled = [...view.orders(view.position)].filter(
+      ({ cancellation }) => cancellation !== undefined,
+    );
+    assert.ok(cancelled.length > 3);
+    for (const { order, cancellation } of cancelled) {
+      assert.ok(cancellation !== undefined);
+      const before = position(cancellation.position - 1);
+      const stood: OrderState | undefined = [...view.orders(before)].find(
+        (state) => state.order.number === order.number,
+      );
+      assert.deepEqual(stood, { order, cancellation: undefined });
+    }
+    view.close();
+  });
+
+  it("is undefined if there is no state yet, and refuses a file that is not a database", async () => {
+    assert.equal(openReadOnlyView(scratch.dir), undefined);
+    await (await scratch.open()).close();
+    assert.equal(openReadOnlyView(scratch.dir), undefined);
+    writeFileSync(scratch.file, "x".repeat(10_000));
+    assert.throws(() => openReadOnlyView(scratch.dir), refused(/damaged/));
+  });
+
+  it("closes a database that it cannot read", async () => {
+    await fill(scratch, 5);
+    const database = new Database(scratch.file, { timeout: 0 });
+    database.exec("UPDATE state SET hashes = '['");
+    assert.throws(() => openReadOnlyView(scratch.dir), refused(/cannot be read/));
+    // Only the last open connection can change the journal mode.
+    assert.equal(database.pragma("journal_mode = DELETE", { simple: true }), "delete");
+    database.close();
+  });
+});

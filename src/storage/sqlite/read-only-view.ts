@@ -1,0 +1,94 @@
+/**
+ * A read-only view of a replica's database for another process, such as a command-line tool. The view shows the
+ * state at one position, whatever the replica writes meanwhile. If the replica is not running, it shows the last
+ * state. It writes nothing and holds no transaction open: orders are read in ranges, so a slow reader does no harm.
+ */
+
+import { existsSync } from "node:fs";
+import type Database from "better-sqlite3";
+import { type ItemId, type LogIndex, logIndex, type OrderNumber, type Position } from "../../lib/units.ts";
+import type { MarketDefinition } from "../../market/definition/definition.ts";
+import type { OrderState } from "../../market/tables/rows.ts";
+import { type SkippedRange, skippedOrdersTable } from "../../market/tables/skipped-orders.ts";
+import { storeFile } from "./file/damage.ts";
+import { openFromOutside, setUp } from "./file/database.ts";
+import { readFailure } from "./file/file-failure.ts";
+import { readTable } from "./tables/described-tables.ts";
+import { allOrderStates, countersFromColumns, readCopyMark, readState } from "./tables/tables.ts";
+
+export interface ReadOnlyView {
+  /** The last log entry that the state includes. It and all entries before it are committed. */
+  readonly index: LogIndex;
+  readonly position: Position;
+  readonly nextOrder: OrderNumber;
+  readonly skippedOrders: readonly SkippedRange[];
+  readonly definition: MarketDefinition;
+  /** Another replica's state is being copied, so there may be more orders than the state covers. */
+  readonly copying: boolean;
+  /** The current skus, keyed by item id. */
+  readonly skus: ReadonlyMap<ItemId, string>;
+  /** Whether units of any order were returned. */
+  readonly hasReturns: boolean;
+  /** Whether the market has others than `default`. */
+  readonly hasLocations: boolean;
+  /**
+   * The orders up to a position, in their state at that position, ascending by number. `through` must not exceed
+   * `position`.
+   */
+  orders(through: Position): Iterable<OrderState>;
+  /** The first order with this number or a higher one, without its content. `undefined`: there is none. */
+  orderFrom(number: OrderNumber): PlacedOrder | undefined;
+  close(): void;
+}
+
+export type PlacedOrder = Pick<OrderState["order"], "number" | "position" | "at">;
+
+/** Returns `undefined` if there is no state yet. Throws `OperatingFailure` if the file cannot be read. */
+export function openReadOnlyView(dir: string): ReadOnlyView | undefined {
+  const file = storeFile(dir);
+  if (!existsSync(file)) return undefined;
+  try {
+    return setUp(openFromOutside(file), (database) => {
+      const view = database.transaction(readView)(database);
+      if (view === undefined) database.close();
+      return view;
+    });
+  } catch (error) {
+    throw readFailure(file, error, true);
+  }
+}
+
+function readView(database: Database.Database): ReadOnlyView | undefined {
+  const state = readState(database);
+  const definition = database.prepare("SELECT definition FROM market").pluck().get();
+  if (state === undefined || typeof definition !== "string") return undefined;
+  const { position, nextOrder } = countersFromColumns(state);
+  const orderFrom = database.prepare(
+    "SELECT number, position, at FROM orders WHERE number BETWEEN +? AND +? ORDER BY number LIMIT 1",
+  );
+  return {
+    index: logIndex(state.log_index),
+    position,
+    nextOrder,
+    skippedOrders: [...readTable(database, skippedOrdersTable)],
+    definition: JSON.parse(definition) as MarketDefinition,
+    copying: readCopyMark(database) !== undefined,
+    skus: new Map(database.prepare<[], [ItemId, string]>("SELECT item, sku FROM skus").raw().all()),
+    hasReturns: database.prepare("SELECT 1 FROM returns LIMIT 1").get() !== undefined,
+    hasLocations: database.prepare("SELECT 1 FROM locations LIMIT 1").get() !== undefined,
+    orders: (through) => ordersThrough(database, nextOrder, through < position ? through : position),
+    orderFrom: (number) => orderFrom.get(number, nextOrder - 1) as PlacedOrder | undefined,
+    close: () => database.close(),
+  };
+}
+
+function* ordersThrough(
+  database: Database.Database,
+  nextOrder: OrderNumber,
+  through: Position,
+): Iterable<OrderState> {
+  for (const state of allOrderStates(database, { nextOrder, position: through })) {
+    if (state.order.position > through) return;
+    yield state;
+  }
+}

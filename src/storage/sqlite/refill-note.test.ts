@@ -1,0 +1,102 @@
+import assert from "node:assert/strict";
+import fs, { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { syncBuiltinESMExports } from "node:module";
+import { afterEach, beforeEach, describe, it, mock } from "node:test";
+import { longTest } from "../../lib/depth.test-support.ts";
+import { readRefillNote } from "./file/damage.ts";
+import { endRefilling, setStoreAside } from "./open-sqlite-store.ts";
+import { fill, Scratch } from "./scratch.test-support.ts";
+
+/**
+ * Call `run` like a process that is killed after `calls` file operations: later ones have no effect. Returns
+ * whether it was killed.
+ */
+function endsAfter(calls: number, run: () => void): boolean {
+  let left = calls;
+  const names = ["writeFileSync", "renameSync", "rmSync"] as const;
+  const mocks = names.map((name) => {
+    const original = fs[name] as (...words: readonly unknown[]) => void;
+    return mock.method(fs, name, (...words: readonly unknown[]) => {
+      if (left-- <= 0) throw new Error("ended");
+      original(...words);
+    });
+  });
+  syncBuiltinESMExports();
+  try {
+    run();
+  } catch (error) {
+    assert.ok(left < 0, String(error));
+  } finally {
+    for (const one of mocks) one.mock.restore();
+    syncBuiltinESMExports();
+  }
+  return left < 0;
+}
+
+describe("an SQLite store that was set aside and is not refilled yet", () => {
+  const scratch = new Scratch();
+  beforeEach(() => scratch.begin());
+  afterEach(() => scratch.end());
+
+  const mark = (): string => `${scratch.file}.damaged`;
+  const note = (): string => `${scratch.file}.refilling`;
+
+  it("is reported at every start until its replacement is refilled", async () => {
+    writeFileSync(scratch.file, "not a database");
+    const first = await scratch.openAnyhow();
+    await first.store.close();
+    const second = await scratch.openAnyhow();
+    assert.deepEqual(second.setAside, first.setAside);
+    await second.store.close();
+    endRefilling(scratch.dir);
+    assert.equal((await scratch.openAnyhow()).setAside, undefined);
+  });
+
+  longTest(
+    "is complete under one name, and reported, wherever the process is killed while setting it aside",
+    async () => {
+      const lying = { "": "not a database", "-wal": "frames", "-shm": "an index" };
+      for (let calls = 0; ; calls++) {
+        for (const [suffix, content] of Object.entries(lying)) writeFileSync(scratch.file + suffix, content);
+        const ended = endsAfter(calls, () => setStoreAside(scratch.dir));
+        const { store, setAside } = await scratch.openAnyhow();
+        const what = `${calls} calls`;
+        // If it is killed before the first operation, the request is lost; but the damage is found again.
+        assert.match(setAside?.reason ?? "", calls === 0 ? /not an SQLite database/ : /by request/, what);
+        assert.equal(setAside?.file, `${scratch.file}.set-aside-1`, what);
+        for (const [suffix, content] of Object.entries(lying)) {
+          assert.equal(readFileSync(`${setAside.file}${suffix}`, "utf8"), content, what);
+        }
+        assert.ok(!existsSync(mark()) && !existsSync(`${scratch.file}.set-aside-2`), what);
+        assert.equal(store.flushed, 0);
+        await scratch.end();
+        if (!ended) {
+          assert.ok(calls >= 6, "there were some steps to end between");
+          return;
+        }
+        scratch.begin();
+      }
+    },
+  );
+
+  longTest("is set aside even if the disk has no space for a note", async () => {
+    writeFileSync(scratch.file, "not a database");
+    mkdirSync(note());
+    assert.equal((await scratch.openAnyhow()).setAside?.file, `${scratch.file}.set-aside-1`);
+  });
+
+  longTest("may leave an unreadable note, which is reported but stops nothing", async () => {
+    await fill(scratch, 5);
+    const garbage = ["", "{", "null", "7", "[]", '{"reason":1}', '{"reason":"bad","name":"../../elsewhere"}'];
+    for (const content of [...garbage, Buffer.alloc(4_096, 0xff)]) {
+      writeFileSync(note(), content);
+      const { reason = "", file } = readRefillNote(scratch.dir) ?? {};
+      assert.match(reason, /orders\.sqlite\.refilling exists, but cannot be read/);
+      assert.equal(file, undefined);
+    }
+    const { store, setAside } = await scratch.openAnyhow();
+    assert.deepEqual([setAside, store.flushed], [readRefillNote(scratch.dir), 5]);
+    endRefilling(scratch.dir);
+    assert.ok(!existsSync(note()));
+  });
+});

@@ -1,0 +1,33 @@
+/** Reads a revenue report from the file: the stored sums, and the rows beyond their mark. */
+import type Database from "better-sqlite3";
+import { present } from "../../../lib/assert.ts";
+import { position } from "../../../lib/units.ts";
+import {
+  type PeriodBounds,
+  type RevenueReport,
+  RevenueReportBuilder,
+} from "../../../market/revenue/revenue-report.ts";
+import { storedRevenue } from "./revenue-tables.ts";
+import { revenueWork, unsummedFrom, unsummedReader } from "./unsummed-revenue.ts";
+
+/** The function returns `undefined` while the sums are too far behind the state. */
+export function revenueQuery(
+  database: Database.Database,
+): (bounds: PeriodBounds) => RevenueReport | undefined {
+  const stored = storedRevenue(database);
+  const read = unsummedReader(database);
+  const positionNow = database.prepare("SELECT position FROM state").pluck();
+  const nameOf = database.prepare("SELECT name FROM items WHERE id = +?").pluck();
+  return database.transaction((bounds: PeriodBounds) => {
+    const unsummed = unsummedFrom(stored.mark());
+    if (!read(unsummed, revenueWork.report)) return undefined;
+    const report = new RevenueReportBuilder(bounds);
+    report.add(unsummed.sums);
+    for (const [quarter, totals] of stored.totals(report.first, report.end))
+      report.addTotals(quarter, totals);
+    for (const piece of stored.items(report.first, report.end)) report.addItems(piece);
+    return report.finish(position((positionNow.get() as number | undefined) ?? 0), (id) =>
+      present(nameOf.get(id) as string | undefined, `item ${id}`),
+    );
+  });
+}

@@ -1,0 +1,134 @@
+/**
+ * The stored revenue sums (market/revenue/revenue-sums.ts). They are derived from orders, returns and cancellations, and are no
+ * part of the state, its hash or its copies. `sales_mark` says how far they reach in each of these tables. The rows up
+ * to a state never change in any summed column, so the sums stay right whichever program continues the file.
+ *
+ * `sales_totals` has a row for each quarter of an hour. `item_sales` has the sums by item, for quarters and for longer
+ * spans, so that a report of years reads few of them. A span's sums are in several pieces, which add up. So new sums are
+ * appended, and the sums of all items are rewritten only when a span has too many pieces.
+ */
+import type Database from "better-sqlite3";
+import { type ExactSum, toExactSum } from "../../../market/revenue/exact-sum.ts";
+import { ItemSums } from "../../../market/revenue/item-sums.ts";
+import { addTotals, type RevenueSums, type RevenueTotals } from "../../../market/revenue/revenue-sums.ts";
+
+/** The number of the first order that is not summed, and the positions of the last return and cancellation that are. */
+export interface RevenueMark {
+  readonly nextOrder: number;
+  readonly returns: number;
+  readonly cancellations: number;
+}
+
+/**
+ * A span of level 0 is a quarter, and one of the next level has this many spans: 4 hours, 64 hours, about 43 days. Both
+ * numbers are part of the file's format.
+ */
+const fanOut = 16;
+const topLevel = 3;
+
+const piecesMax = 16;
+
+/** A sum that is no safe integer is stored as text. */
+type SumColumn = number | string;
+type TotalsColumns = readonly [number, SumColumn, SumColumn, SumColumn, SumColumn, SumColumn];
+
+const toColumn = (sum: ExactSum): SumColumn => (typeof sum === "number" ? sum : `${sum}`);
+const fromColumn = (sum: SumColumn): ExactSum => (typeof sum === "number" ? sum : toExactSum(sum));
+
+function totalsFromColumns(row: TotalsColumns): RevenueTotals {
+  return {
+    revenueMinor: fromColumn(row[1]),
+    orders: fromColumn(row[2]),
+    units: fromColumn(row[3]),
+    returnedMinor: fromColumn(row[4]),
+    returnedUnits: fromColumn(row[5]),
+  };
+}
+
+/** Ranges of quarters include `first` and exclude `end`. */
+export interface StoredRevenue {
+  mark(): RevenueMark;
+  totals(first: number, end: number): Iterable<readonly [quarter: number, totals: RevenueTotals]>;
+  /** Pieces, as in market/revenue/item-sums.ts. */
+  items(first: number, end: number): Iterable<Uint8Array>;
+}
+
+export function storedRevenue(database: Database.Database): StoredRevenue {
+  const mark = database.prepare("SELECT next_order AS nextOrder, returns, cancellations FROM sales_mark");
+  const totals = database.prepare("SELECT * FROM sales_totals WHERE quarter >= +? AND quarter < +?").raw();
+  const pieces = database
+    .prepare("SELECT sums FROM item_sales WHERE level = +? AND span >= +? AND span < +?")
+    .pluck();
+
+  /** Takes spans of the next level where they fit, and those of this level at both ends. */
+  function* items(level: number, first: number, end: number): Iterable<Uint8Array> {
+    const own = (from: number, to: number) => pieces.iterate(level, from, to) as Iterable<Uint8Array>;
+    const [upperFirst, upperEnd] = [Math.ceil(first / fanOut), Math.floor(end / fanOut)];
+    if (level === topLevel || upperFirst >= upperEnd) return yield* own(first, end);
+    yield* own(first, upperFirst * fanOut);
+    yield* items(level + 1, upperFirst, upperEnd);
+    yield* own(upperEnd * fanOut, end);
+  }
+
+  return {
+    mark: () => (mark.get() as RevenueMark | undefined) ?? { nextOrder: 0, returns: 0, cancellations: 0 },
+    *totals(first, end) {
+      for (const row of totals.iterate(first, end) as Iterable<TotalsColumns>)
+        yield [row[0], totalsFromColumns(row)];
+    },
+    items: (first, end) => items(0, first, end),
+  };
+}
+
+/** Returns a function that adds the sums of the rows between the stored mark and `mark`. Call it in a transaction. */
+export function revenueAdder(database: Database.Database): (sums: RevenueSums, mark: RevenueMark) => void {
+  const setMark = database.prepare(
+    "REPLACE INTO sales_mark VALUES (1, $nextOrder, $returns, $cancellations)",
+  );
+  const getTotals = database.prepare("SELECT * FROM sales_totals WHERE quarter = +?").raw();
+  const setTotals = database.prepare("REPLACE INTO sales_totals VALUES (?, ?, ?, ?, ?, ?)");
+  const ofSpan = "FROM item_sales WHERE level = +? AND span = +?";
+  const countPieces = database.prepare(`SELECT count(*) ${ofSpan}`).pluck();
+  const getPieces = database.prepare(`SELECT sums ${ofSpan}`).pluck();
+  const removePieces = database.prepare(`DELETE ${ofSpan}`);
+  const insertPiece = database.prepare("INSERT INTO item_sales (level, span, sums) VALUES (?, ?, ?)");
+  const itemSums = new ItemSums();
+  const merge = (pieces: readonly Uint8Array[]): Uint8Array =>
+    pieces.length === 1 ? (pieces[0] as Uint8Array) : itemSums.merge(pieces);
+
+  function addToQuarter(quarter: number, more: RevenueTotals): void {
+    const row = getTotals.get(quarter) as TotalsColumns | undefined;
+    const totals = { ...more };
+    if (row !== undefined) addTotals(totals, totalsFromColumns(row));
+    const { revenueMinor, orders, units, returnedMinor, returnedUnits } = totals;
+    setTotals.run(quarter, ...[revenueMinor, orders, units, returnedMinor, returnedUnits].map(toColumn));
+  }
+
+  function addToSpan(level: number, span: number, piece: Uint8Array): void {
+    const pieces = [piece];
+    if ((countPieces.get(level, span) as number) >= piecesMax) {
+      pieces.push(...(getPieces.all(level, span) as Uint8Array[]));
+      removePieces.run(level, span);
+    }
+    insertPiece.run(level, span, merge(pieces));
+  }
+
+  return ({ quarters }, mark) => {
+    for (const [quarter, { totals }] of quarters) addToQuarter(quarter, totals);
+    let spans = Array.from(quarters, ([span, { items }]) => ({
+      span,
+      piece: itemSums.merge([items.peek()]),
+    }));
+    for (let level = 0; level <= topLevel; level++) {
+      if (level > 0) {
+        const upper = Map.groupBy(spans, ({ span }) => Math.floor(span / fanOut));
+        spans = Array.from(upper, ([span, parts]) => ({
+          span,
+          piece: merge(parts.map(({ piece }) => piece)),
+        }));
+      }
+      for (const { span, piece } of spans) addToSpan(level, span, piece);
+    }
+    setMark.run(mark);
+  };
+}

@@ -1,0 +1,225 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { setTimeout } from "node:timers/promises";
+import Database from "better-sqlite3";
+import fc from "fast-check";
+import { apply, type Command, emptyMarket, latestRules, schema } from "../../../app/schema.ts";
+import { present } from "../../../lib/assert.ts";
+import { integerBetween, seededRandom } from "../../../lib/random.ts";
+import { itemId, logIndex, orderNumber, position, term } from "../../../lib/units.ts";
+import { returnsIn } from "../../../market/changes/order-changes.ts";
+import { toExactSum } from "../../../market/revenue/exact-sum.ts";
+import type { PeriodBounds, RevenueReport } from "../../../market/revenue/revenue-report.ts";
+import { quarterMs } from "../../../market/revenue/revenue-sums.ts";
+import type { RowChanges } from "../../../market/state/state.ts";
+import { StoredRowCache } from "../../../market/state/stored-rows.ts";
+import { findChanges } from "../../store/all-pages.test-support.ts";
+import { copyAll } from "../../store/copying.test-support.ts";
+import { openMemoryStore } from "../../store/doubles/memory-store.ts";
+import { sampleKey } from "../../store/sample-entries.test-support.ts";
+import { orderIndexWriter } from "../indexes/order-index-writer.ts";
+import { failsWith, Scratch } from "../scratch.test-support.ts";
+import { EntryGroup } from "../tables/entry-group.ts";
+import { allTables } from "../tables/sql-schema.ts";
+import { appendOnlyWriters, groupWriter } from "../write-group.ts";
+import { revenueQuery } from "./revenue-query.ts";
+import { type RevenueWriter, revenueWriter } from "./revenue-writer.ts";
+
+const firstQuarter = 2_000_000;
+/** One item is free, and two orders of the last one exceed the safe integers. */
+const prices = [0, ...Array.from({ length: 13 }, (_, i) => 100 * (1 + (i % 5))), 999_999_999_999];
+
+interface History {
+  readonly entries: number;
+  /** How far the clock may jump between two entries, forwards or half as far back. */
+  readonly quartersPerJump: number;
+  readonly linesMax: number;
+}
+
+/** Random orders, returns and cancellations, applied by the market's own rules. */
+function randomEntries(seed: number, { entries, quartersPerJump, linesMax }: History): RowChanges[] {
+  const random = seededRandom(seed);
+  const between = (least: number, most: number): number => integerBetween(random, least, most);
+  const [market, stored] = [emptyMarket(), new StoredRowCache(schema)];
+  let [at, keys] = [firstQuarter * quarterMs, 0];
+  const applied = (commands: readonly Command[]): RowChanges => {
+    const { rows } = apply(market, { at, commands }, stored);
+    stored.remember(rows);
+    return rows;
+  };
+  const command = (): Command => {
+    const id = { kind: "client", key: sampleKey(keys++), earlier: [] } as const;
+    const order = orderNumber(between(0, market.nextOrder));
+    const chance = random();
+    if (chance < 0.15) return { kind: "cancel", id, order, by: { note: `note ${keys}` } };
+    if (chance < 0.45)
+      return {
+        kind: "return-units",
+        id,
+        order,
+        lines: [{ line: between(0, 1), quantity: 1 }],
+        restock: true,
+      };
+    const line = (item: number, quantity: number) => ({
+      item: { kind: "id", id: itemId(item) } as const,
+      quantity,
+    });
+    const lines =
+      chance < 0.5
+        ? [line(prices.length, 8_999)]
+        : Array.from({ length: between(1, linesMax) }, () =>
+            line(between(1, prices.length - 1), between(1, 3)),
+          );
+    return { kind: "place", id, side: random() < 0.85 ? "buy" : "sell", shape: "lines", lines };
+  };
+  const items = prices.map((priceMinor, i) => ({ name: `item ${i + 1}`, priceMinor, quantity: 10 ** 9 }));
+  const definition = {
+    name: "shop",
+    resource: "things",
+    currency: "EUR",
+    sides: ["buy", "sell"],
+    items,
+    maxQuantity: 10 ** 10,
+  } as const;
+  const all = [applied([{ kind: "found", rules: latestRules, definition }])];
+  while (all.length < entries) {
+    if (random() < 0.3) at += Math.round((1.5 * random() - 0.5) * quartersPerJump * quarterMs);
+    all.push(applied(Array.from({ length: between(1, 6) }, command)));
+  }
+  return all;
+}
+
+/** Looks at every order, and shares no arithmetic with the product. */
+function naiveReport(entries: readonly RowChanges[], bounds: PeriodBounds): RevenueReport {
+  const cancelled = new Set(entries.flatMap((rows) => rows.cancellations.map(({ order }) => order)));
+  const returns = Map.groupBy(returnsIn(entries.flatMap(({ journal }) => journal)), ({ order }) => order);
+  const periods = bounds
+    .slice(1)
+    .map(() => ({ revenueMinor: 0n, orders: 0n, units: 0n, returnedMinor: 0n, returnedUnits: 0n }));
+  const items = prices.map((_, i) => ({ id: i + 1, units: 0n, revenueMinor: 0n }));
+  for (const { number, side, at, lines } of entries.flatMap(({ orders }) => orders)) {
+    const period = periods[bounds.findLastIndex((bound) => bound * quarterMs <= at)];
+    if (period === undefined || side !== "buy") continue;
+    if (!cancelled.has(number)) period.orders++;
+    const returned = (returns.get(number) ?? []).flatMap((row) => row.lines);
+    for (const [i, { id, quantity, priceMinor }] of lines.entries()) {
+      const back = BigInt(
+        cancelled.has(number) ? quantity : returned.filter(({ line }) => line === i).length,
+      );
+      for (const sum of [period, present(items[id - 1], "an item")]) {
+        sum.units += BigInt(quantity) - back;
+        sum.revenueMinor += (BigInt(quantity) - back) * BigInt(priceMinor);
+      }
+      period.returnedUnits += back;
+      period.returnedMinor += back * BigInt(priceMinor);
+    }
+  }
+  const exact = <T>(row: object): T =>
+    Object.fromEntries(
+      Object.entries(row).map(([name, value]) => [
+        name,
+        typeof value === "bigint" ? toExactSum(value) : value,
+      ]),
+    ) as T;
+  return {
+    position: present(entries.at(-1), "an entry").counters.position,
+    periods: periods.map((period) => exact(period)),
+    bestSellers: items
+      .filter(({ units }) => units > 0n)
+      .sort((a, b) => Number(b.revenueMinor - a.revenueMinor) || Number(b.units - a.units))
+      .slice(0, 10)
+      .map((item) => exact({ ...item, name: `item ${item.id}` })),
+  };
+}
+
+const withoutSums: RevenueWriter = { add() {}, step() {}, isBehind: false };
+
+test("a report equals the naive sum, whatever the clock, restarts, older programs and copies do", () => {
+  const check = (seed: number, quartersPerJump: number, stored: number): void => {
+    const random = seededRandom(seed + 1);
+    const entries = randomEntries(seed, { entries: 70, quartersPerJump, linesMax: 3 });
+    const quarters = entries.flatMap(({ orders }) => orders.map(({ at }) => Math.floor(at / quarterMs)));
+    const nearOrder = (): number =>
+      present(quarters[integerBetween(random, 0, quarters.length - 1)], "an order") +
+      integerBetween(random, -1, 1);
+    const database = new Database(":memory:").exec(allTables);
+    const report = revenueQuery(database);
+    const checkThrough = (count: number): void => {
+      const some = [nearOrder(), nearOrder(), ...(random() < 0.3 ? [0, 2 * firstQuarter] : [])];
+      const bounds = [...new Set(some)].sort((a, b) => a - b);
+      assert.deepEqual(report(bounds), naiveReport(entries.slice(0, count), bounds));
+    };
+    const start = (revenue: RevenueWriter) => ({
+      revenue,
+      write: groupWriter(database, orderIndexWriter(database), revenue),
+    });
+    const restart = () =>
+      start(random() < 0.3 ? withoutSums : revenueWriter(database, { stored, step: 2 * stored }));
+    let program = restart();
+    const own = entries.length - 10;
+    for (const [i, rows] of entries.slice(0, own).entries()) {
+      const group = new EntryGroup();
+      group.add(logIndex(i + 1), term(1), rows);
+      program.write(group.seal());
+      if (random() < 0.5) program.revenue.step();
+      if (random() < 0.05) program = restart();
+      if (random() < 0.15) checkThrough(i + 1);
+    }
+    // The rest arrives as rows of a copy that is not installed.
+    const tables = appendOnlyWriters(database, orderIndexWriter(database));
+    for (const { orders, cancellations, journal } of entries.slice(own)) {
+      for (const row of orders) tables.orders.add(row);
+      for (const row of cancellations) tables.cancellations.add(row);
+      for (const row of journal) tables.journal.add(row);
+    }
+    for (const writer of Object.values(tables)) writer.end();
+    const last = revenueWriter(database, { stored: 0, step: 50 });
+    do last.step();
+    while (last.isBehind);
+    // Everything is summed now, so the reports need no order.
+    database.exec("UPDATE orders SET lines = 'unread'");
+    for (let i = 0; i < 5; i++) checkThrough(own);
+    database.close();
+  };
+  const jumps = fc.constantFrom(0, 3, 50, 3_000);
+  fc.assert(fc.property(fc.nat(2 ** 30), jumps, fc.constantFrom(1, 5, 40), check), {
+    numRuns: process.env.BAZAAR_TEST_DEPTH === "full" ? 1_000 : 10,
+  });
+});
+
+test("after a copy, the store sums the earlier orders in the background, and finds each order's changes", async (t) => {
+  const scratch = new Scratch();
+  scratch.begin();
+  t.after(() => scratch.end());
+  const entries = randomEntries(1, { entries: 400, quartersPerJump: 20, linesMax: 100 });
+  const model = openMemoryStore();
+  for (const [i, rows] of entries.slice(0, -1).entries()) model.append(logIndex(i + 1), term(1), rows);
+  const store = await scratch.open();
+  await copyAll(await model.openSnapshot(), await store.beginCopy(), 1 << 20);
+  const bounds = [0, firstQuarter + 100, firstQuarter + 333, 2 * firstQuarter];
+  await assert.rejects(store.revenue(bounds), failsWith("unavailable", /still being summed/));
+
+  for (const each of [store, model])
+    each.append(logIndex(entries.length), term(1), present(entries.at(-1), "an entry"));
+  await store.flush();
+  const file = new Database(scratch.file, { readonly: true });
+  // Cancellations are summed last.
+  const hasSteps = file.prepare("SELECT 1 FROM sales_mark WHERE cancellations > 0");
+  while (hasSteps.get() === undefined) await setTimeout(10);
+  file.close();
+  for (const each of [store, model])
+    assert.deepEqual(await each.revenue(bounds), naiveReport(entries, bounds));
+
+  const through = position(present(entries.at(-1), "an entry").counters.position - 100);
+  const feed = await findChanges(model, { through, limit: 1_000 });
+  for (let order = orderNumber(0); order < 10; order++) {
+    const expected = feed.filter(({ changes }) =>
+      changes.some(
+        (change) => "order" in change && [change.order, Object(change.order).number].includes(order),
+      ),
+    );
+    assert.notEqual(expected.length, 0);
+    for (const each of [store, model])
+      assert.deepEqual(await findChanges(each, { order, through, limit: 1 }), expected);
+  }
+});

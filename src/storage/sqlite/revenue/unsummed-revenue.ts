@@ -1,0 +1,101 @@
+/** Sums, in memory, the rows of the file that lie beyond the mark of the stored sums (revenue-tables.ts). */
+import type Database from "better-sqlite3";
+import { assert, present } from "../../../lib/assert.ts";
+import { RevenueSums, type SummedOrder } from "../../../market/revenue/revenue-sums.ts";
+import { countParts } from "../../../market/tables/order-line.ts";
+import type { OrderRow } from "../../../market/tables/rows.ts";
+import { type ReturnColumns, returnFromColumns } from "../tables/columns.ts";
+import type { StateBounds } from "../tables/tables.ts";
+import type { RevenueMark } from "./revenue-tables.ts";
+
+/** Work is counted in parts of orders, which take a few microseconds each. */
+export const revenueWork = {
+  /** The writer stores its sums once they have this much. Each report reads the rest from the orders. */
+  stored: 8_192,
+  /** The writer reads this much in one transaction. */
+  step: 16_384,
+  /** A report is refused if more than this is not summed yet. */
+  report: 32_768,
+  /** Added for a return or a cancellation, whose order must be looked up. */
+  lookUp: 3,
+} as const;
+
+/** The sums of the rows from the stored mark up to `mark`. */
+export interface UnsummedRevenue {
+  readonly sums: RevenueSums;
+  readonly mark: { -readonly [Name in keyof RevenueMark]: number };
+  work: number;
+}
+
+export const unsummedFrom = (mark: RevenueMark): UnsummedRevenue => ({
+  sums: new RevenueSums(),
+  mark: { ...mark },
+  work: 0,
+});
+
+/** The order must be the one that follows the mark. */
+export function addNextOrder(unsummed: UnsummedRevenue, number: number, order: SummedOrder): void {
+  unsummed.sums.addOrder(order);
+  unsummed.mark.nextOrder = number + 1;
+  unsummed.work += countParts(order.lines);
+}
+
+type OrderColumns = readonly [side: OrderRow["side"], at: number, lines: string, number: number];
+
+function orderFromColumns([side, at, lines]: OrderColumns): SummedOrder {
+  return { side, at, lines: JSON.parse(lines) as OrderRow["lines"] };
+}
+
+/**
+ * Returns a function that adds further rows of the state, about `workMax` at most, and says whether it has reached the
+ * end. Call it in a transaction. Rows of a copy in progress lie beyond the state, and are left out.
+ */
+export function unsummedReader(
+  database: Database.Database,
+): (unsummed: UnsummedRevenue, workMax: number) => boolean {
+  const state = database.prepare("SELECT next_order AS nextOrder, position FROM state");
+  const selectOrders = "SELECT side, at, lines, number FROM orders WHERE";
+  const orders = database.prepare(`${selectOrders} number >= +? AND number < +? ORDER BY number`).raw();
+  const oneOrder = database.prepare(`${selectOrders} number = +?`).raw();
+  const afterGap = database.prepare("SELECT next FROM skipped_orders WHERE first = +?").pluck();
+  const between = "WHERE position > +? AND position <= +? ORDER BY position";
+  const returns = database.prepare(`SELECT * FROM returns ${between}`);
+  const cancellations = database.prepare(`SELECT position, number FROM cancellations ${between}`).raw();
+  const returnsOf = database.prepare("SELECT * FROM returns WHERE number = +?");
+
+  return (unsummed, workMax) => {
+    const { nextOrder = 0, position = 0 } = (state.get() as StateBounds | undefined) ?? {};
+    const { sums, mark } = unsummed;
+    const workEnd = unsummed.work + workMax;
+    const lookUp = (number: number): SummedOrder => {
+      const order = orderFromColumns(present(oneOrder.get(number) as OrderColumns, `order ${number}`));
+      unsummed.work += revenueWork.lookUp + countParts(order.lines);
+      return order;
+    };
+    for (const row of orders.iterate(mark.nextOrder, nextOrder) as Iterable<OrderColumns>) {
+      if (unsummed.work >= workEnd) return false;
+      const [, , , number] = row;
+      const isNext = number === mark.nextOrder || number === afterGap.get(mark.nextOrder);
+      assert(isNext, () => `order ${mark.nextOrder} is missing`);
+      addNextOrder(unsummed, number, orderFromColumns(row));
+    }
+    assert(
+      mark.nextOrder === nextOrder,
+      () => `${mark.nextOrder} orders are summed, but there are ${nextOrder}`,
+    );
+    for (const row of returns.iterate(mark.returns, position) as Iterable<ReturnColumns>) {
+      if (unsummed.work >= workEnd) return false;
+      sums.addReturn(lookUp(row.number), returnFromColumns(row));
+      mark.returns = row.position;
+    }
+    for (const [at, number] of cancellations.iterate(mark.cancellations, position) as Iterable<
+      [number, number]
+    >) {
+      if (unsummed.work >= workEnd) return false;
+      const earlier = returnsOf.all(number) as ReturnColumns[];
+      sums.addCancellation(lookUp(number), { returns: earlier.map(returnFromColumns) });
+      mark.cancellations = at;
+    }
+    return true;
+  };
+}

@@ -1,0 +1,73 @@
+/** Directories and stores for a test, removed after it. */
+import assert from "node:assert/strict";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { type FailureCode, OperatingFailure } from "../../lib/failure.ts";
+import type { Store } from "../store/port.ts";
+import { appendRange, sampleRows } from "../store/sample-entries.test-support.ts";
+import { type OpenedStore, openSqliteStore, type SqliteStoreOptions } from "./open-sqlite-store.ts";
+import type { SqliteStore } from "./sqlite-store.ts";
+
+export const identity = { cluster: "sample", replica: 1 };
+
+export class Scratch {
+  dir = "";
+  readonly #stores: Store[] = [];
+  readonly failures: OperatingFailure[] = [];
+
+  begin(): void {
+    this.dir = mkdtempSync(join(tmpdir(), "bazaar-store-"));
+    this.failures.length = 0;
+  }
+
+  get file(): string {
+    return join(this.dir, "orders.sqlite");
+  }
+
+  async open(options: Partial<SqliteStoreOptions> = {}): Promise<SqliteStore> {
+    return (await this.openAnyhow(options)).store;
+  }
+
+  async openAnyhow(options: Partial<SqliteStoreOptions> = {}): Promise<OpenedStore> {
+    const opened = await openSqliteStore({
+      dir: this.dir,
+      identity,
+      create: false,
+      onFatal: (failure) => this.failures.push(failure),
+      ...options,
+    });
+    this.#stores.push(opened.store);
+    return opened;
+  }
+
+  async end(): Promise<void> {
+    for (const store of this.#stores.splice(0)) await store.close();
+    rmSync(this.dir, { recursive: true, force: true });
+  }
+}
+
+/** Files with this many sample entries. Each is made once, because starting the threads of a store takes long. */
+const filledFiles = new Map<number, Buffer>();
+
+/** Leave a closed store with this many sample entries. */
+export async function fill(scratch: Scratch, entryCount: number): Promise<void> {
+  const filled = filledFiles.get(entryCount);
+  if (filled !== undefined) {
+    writeFileSync(scratch.file, filled);
+    return;
+  }
+  const store = await scratch.open();
+  appendRange(sampleRows(), 0, entryCount, [store]);
+  await store.close();
+  filledFiles.set(entryCount, readFileSync(scratch.file));
+}
+
+export const failsWith = (code: FailureCode, message: RegExp) => (error: unknown) => {
+  assert.ok(error instanceof OperatingFailure, String(error));
+  assert.equal(error.code, code);
+  assert.match(error.message, message);
+  return true;
+};
+
+export const refused = (message: RegExp) => failsWith("wrong-data", message);

@@ -1,0 +1,109 @@
+import assert from "node:assert/strict";
+import { statSync } from "node:fs";
+import { afterEach, beforeEach, describe, it } from "node:test";
+import Database from "better-sqlite3";
+import { openMemoryStore } from "../store/doubles/memory-store.ts";
+import { appendRange, sampleRows } from "../store/sample-entries.test-support.ts";
+import { prepareQueries } from "./queries.ts";
+import { failsWith, fill, Scratch } from "./scratch.test-support.ts";
+
+describe("snapshots of the SQLite store", () => {
+  const scratch = new Scratch();
+  beforeEach(() => scratch.begin());
+  afterEach(() => scratch.end());
+
+  it("are two at most; a third is refused until one is closed", async () => {
+    const store = await scratch.open();
+    appendRange(sampleRows(), 0, 10, [store]);
+    const [first] = await Promise.all([store.openSnapshot(), store.openSnapshot()]);
+    await assert.rejects(store.openSnapshot(), failsWith("unavailable", /2 snapshots are open/));
+    await first.close();
+    await first.close();
+    await assert.rejects(first.rows("orders", 0, 100), failsWith("unavailable", /closed/));
+    const third = await store.openSnapshot();
+    assert.equal(third.index, 10);
+  });
+
+  it("do not count towards the limit if they could not be opened", async () => {
+    const store = await scratch.open();
+    for (let i = 0; i < 3; i++)
+      await assert.rejects(store.openSnapshot(), failsWith("unavailable", /is empty/));
+    appendRange(sampleRows(), 0, 10, [store]);
+    await store.openSnapshot();
+    assert.equal(scratch.failures.length, 0);
+  });
+
+  it("are closed in favour of others after they have been idle, and only then", async (t) => {
+    const store = await scratch.open({ snapshotIdleMs: 200 });
+    appendRange(sampleRows(), 0, 10, [store]);
+    await store.flush();
+    // With a fraction, a difference of 200 could be rounded to less.
+    let nowMs = Math.ceil(performance.now());
+    t.mock.method(performance, "now", () => nowMs);
+    const [asked, left] = [await store.openSnapshot(), await store.openSnapshot()];
+    nowMs += 199;
+    await asked.rows("answers", 0, 100);
+    await assert.rejects(store.openSnapshot(), failsWith("unavailable", /2 snapshots are open/));
+    nowMs += 1;
+    await left.rows("orders", 0, 100);
+    nowMs += 199;
+    await asked.rows("orders", 0, 100);
+    nowMs += 1;
+    const third = await store.openSnapshot();
+    await assert.rejects(left.rows("orders", 0, 100), failsWith("unavailable", /it had been idle/));
+    await asked.rows("orders", 0, 100);
+    await third.rows("orders", 0, 100);
+  });
+
+  it("keep no transaction open between reads, so the write-ahead log can be reset", async () => {
+    const store = await scratch.open({ checkpointPages: 20 });
+    const [entries, model] = [sampleRows(), openMemoryStore()];
+    appendRange(entries, 0, 100, [store, model]);
+    const [snapshot, expected] = [await store.openSnapshot(), await model.openSnapshot()];
+    const first = await snapshot.rows("orders", 0, 100);
+    let written = 0;
+    for (let at = 100; at < 400; at += 10) {
+      appendRange(entries, at, at + 10, [store]);
+      await store.flush();
+      written += 10;
+    }
+    const { size } = statSync(`${scratch.file}-wal`);
+    assert.ok(size < 100 * 4_096, `after ${written} entries the write-ahead log has ${size} bytes`);
+    assert.deepEqual(first, await expected.rows("orders", 0, 100));
+    const all = 10_000_000;
+    assert.deepEqual(await snapshot.rows("orders", 0, all), await expected.rows("orders", 0, all));
+    assert.deepEqual(await snapshot.rows("answers", 0, all), await expected.rows("answers", 0, all));
+  });
+
+  it("are received in parts if there are many items, so that the event loop is not blocked", async () => {
+    await fill(scratch, 20);
+    const count = 5_000;
+    const database = new Database(scratch.file);
+    const first = Number(database.prepare("SELECT next_item FROM state").pluck().get());
+    database.exec(
+      `WITH RECURSIVE ids(id) AS (VALUES(${first}) UNION ALL SELECT id + 1 FROM ids WHERE id < ${count})
+      INSERT INTO items SELECT id, 'Item ' || id, 'Title ' || id, NULL, 1, 1, 0, 1, 1 FROM ids;
+      UPDATE state SET next_item = ${count + 1}`,
+    );
+    const queries = prepareQueries(database);
+    assert.ok(!("items" in queries.openSnapshot().state));
+    const parts = Array.from({ length: 4 }, () => queries.snapshotPart()).map((part) =>
+      part?.[0] === "items" ? part[1].length : 0,
+    );
+    assert.deepEqual(parts, [2_000, 2_000, 1_000, 0]);
+    database.close();
+    const { state } = await (await scratch.open()).openSnapshot();
+    assert.deepEqual(
+      state.items.map(({ id }) => id),
+      Array.from({ length: count }, (_, i) => i + 1),
+    );
+  });
+
+  it("are closed with the store", async () => {
+    const store = await scratch.open();
+    appendRange(sampleRows(), 0, 10, [store]);
+    const snapshot = await store.openSnapshot();
+    await store.close();
+    await assert.rejects(snapshot.rows("orders", 0, 100), failsWith("unavailable", /closed/));
+  });
+});

@@ -1,0 +1,123 @@
+/**
+ * Snapshots for other replicas and for backups. Each is read in its own thread and over its own connection, so that
+ * it delays no other reads. Between two ranges no transaction is open: see `openSnapshot` in queries.ts.
+ *
+ * Only a few snapshots can be open. An idle one stays open until another needs its place, because its reader may be
+ * slow or gone.
+ */
+
+import { schema } from "../../app/schema.ts";
+import { OperatingFailure } from "../../lib/failure.ts";
+import type { MarketState } from "../../market/state/state.ts";
+import { tablesWith } from "../../market/tables/table.ts";
+import type { Snapshot } from "../store/port.ts";
+import type { Queries, SnapshotPart } from "./queries.ts";
+import type { ReadThread } from "./store-thread.ts";
+
+/**
+ * The maximum number of open snapshots; a further one is refused. In a cluster of five, four replicas may copy, but
+ * rarely more than one does.
+ */
+const snapshotsMax = 2;
+
+const refusal = (message: string): OperatingFailure => new OperatingFailure("unavailable", message);
+
+interface PooledSnapshot {
+  /** When the last read ended; infinite while one is in progress. */
+  usedMs: number;
+  close(reason: string): Promise<void>;
+}
+
+export class SnapshotPool {
+  readonly #startThread: () => ReadThread;
+  readonly #idleMs: number;
+  /** The number of threads, including those that are still opening. */
+  #count = 0;
+  readonly #snapshots = new Set<PooledSnapshot>();
+  #closed = false;
+
+  /** `idleMs`: a snapshot that has not been read for this long may be closed in favour of another. */
+  constructor(startThread: () => ReadThread, idleMs: number) {
+    this.#startThread = startThread;
+    this.#idleMs = idleMs;
+  }
+
+  /** Open a snapshot of the file's state once `flushed` has resolved. */
+  async open(flushed: () => Promise<void>): Promise<Snapshot> {
+    if (this.#count >= snapshotsMax) await this.#closeIdle();
+    if (this.#count >= snapshotsMax)
+      throw refusal(`${snapshotsMax} snapshots are open already; try again later`);
+    this.#count++;
+    let thread: ReadThread | undefined;
+    try {
+      await flushed();
+      if (this.#closed) throw refusal("the store is closed");
+      thread = this.#startThread();
+      const reader = thread;
+      const state = await collectState(await reader.call("openSnapshot"), () => reader.call("snapshotPart"));
+      if (this.#closed) throw refusal("the store is closed");
+      return this.#add(thread, state);
+    } catch (error) {
+      await thread?.close();
+      this.#count--;
+      throw error;
+    }
+  }
+
+  #add(thread: ReadThread, state: Pick<Snapshot, "index" | "term" | "state">): Snapshot {
+    let closeReason = "";
+    let closing: Promise<void> | undefined;
+    const snapshot: PooledSnapshot = {
+      usedMs: performance.now(),
+      close: (reason) => {
+        closeReason ||= reason;
+        closing ??= thread.close().then(() => {
+          this.#snapshots.delete(snapshot);
+          this.#count--;
+        });
+        return closing;
+      },
+    };
+    this.#snapshots.add(snapshot);
+    let reads = 0;
+    return {
+      ...state,
+      async rows(table, cursor, maxBytes) {
+        if (closing !== undefined) throw refusal(closeReason);
+        snapshot.usedMs = Number.POSITIVE_INFINITY;
+        reads++;
+        try {
+          return await thread.call("snapshotRows", table, cursor, maxBytes);
+        } finally {
+          if (--reads === 0) snapshot.usedMs = performance.now();
+        }
+      },
+      close: () => snapshot.close("the snapshot is closed"),
+    };
+  }
+
+  /** Close the snapshot that has been idle for longest, if it has been idle for long enough. */
+  async #closeIdle(): Promise<void> {
+    const [longest] = [...this.#snapshots].sort((a, b) => a.usedMs - b.usedMs);
+    if (longest === undefined || performance.now() - longest.usedMs < this.#idleMs) return;
+    await longest.close(
+      `the snapshot was closed: it had been idle for ${this.#idleMs} ms, and another one needed its place`,
+    );
+  }
+
+  async close(): Promise<void> {
+    this.#closed = true;
+    await Promise.all([...this.#snapshots].map((snapshot) => snapshot.close("the snapshot is closed")));
+  }
+}
+
+/** Joins the results of `openSnapshot` and `snapshotPart` (queries.ts). */
+export async function collectState(
+  { index, term, state }: ReturnType<Queries["openSnapshot"]>,
+  nextPart: () => SnapshotPart | undefined | Promise<SnapshotPart | undefined>,
+): Promise<Pick<Snapshot, "index" | "term" | "state">> {
+  const tables = tablesWith(schema.tables, () => []) as Readonly<Record<string, unknown[]>>;
+  for (let part = await nextPart(); part !== undefined; part = await nextPart())
+    tables[part[0]]?.push(...part[1]);
+  return { index, term, state: { ...tables, ...state } as MarketState };
+}

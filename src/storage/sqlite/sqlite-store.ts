@@ -1,0 +1,458 @@
+/**
+ * Stores a replica's rows in one SQLite file.
+ *
+ * A writer's thread writes groups of log entries, one transaction each. During a transaction, the next group
+ * collects entries. Nobody waits for the store, and the log has all data, so there is no hurry to write. Short
+ * pauses between transactions have two benefits: rows that are soon removed are never written, and the disk is free
+ * for the log. Until a group is durable, its rows are in the *write buffer*, where reads find them. A reader's
+ * thread has its own connection, so reads do not wait for transactions or fsyncs.
+ *
+ * A group leaves the buffer only when its transaction is durable. A read checks the buffer and then queries the
+ * reader in the same turn of the event loop. So it finds everything appended before the call, in one place or the
+ * other.
+ *
+ * On a full disk the buffer is kept, and `waitForCapacity` does not resolve once it is full. So replicas stop
+ * applying entries; see `writer-worker.ts`.
+ */
+
+import { setImmediate } from "node:timers/promises";
+import { schema } from "../../app/schema.ts";
+import { assert, present } from "../../lib/assert.ts";
+import type { ByteWriter } from "../../lib/bytes.ts";
+import { OperatingFailure } from "../../lib/failure.ts";
+import type { Hash128 } from "../../lib/hash128.ts";
+import type { LogIndex, OrderNumber, Position, Term } from "../../lib/units.ts";
+import type { JournalRow } from "../../market/changes/change.ts";
+import type { PeriodBounds, RevenueReport } from "../../market/revenue/revenue-report.ts";
+import type { ChangesFilter, ChangesPage } from "../../market/state/changes-page.ts";
+import type { StoredReply } from "../../market/state/reply.ts";
+import type { RowChanges } from "../../market/state/state.ts";
+import type { OrderState } from "../../market/tables/rows.ts";
+import { itemsTable } from "../../market/tables/rows.ts";
+import { rowsIn } from "../../market/tables/table.ts";
+import { takesEveryOrder } from "../store/orders-page.ts";
+import type {
+  Digest,
+  IncomingCopy,
+  LoadedState,
+  OrderFilter,
+  OrdersPage,
+  Snapshot,
+  Store,
+} from "../store/port.ts";
+import { encodeRange } from "../store/row-ranges.ts";
+import { markDamaged, StoreDamage, storeFile } from "./file/damage.ts";
+import type { DirectoryLock } from "./file/directory-lock.ts";
+import type { StateSize } from "./file/thread-messages.ts";
+import { KnownKeys } from "./indexes/known-keys.ts";
+import { ListReader } from "./list-reader.ts";
+import { readOrders, readOrdersNumbered } from "./order-reads.ts";
+import { SnapshotPool } from "./snapshots.ts";
+import { type ReadThread, startReader, type WriteThread } from "./store-thread.ts";
+import { putHash } from "./tables/columns.ts";
+import { Turns } from "./turns.ts";
+import { WriteBuffer } from "./write-buffer.ts";
+import type { CopyStep, WriterCalls } from "./writer-worker.ts";
+
+/** The pause between two transactions, unless a group is full or a caller waits for a flush. */
+const pauseMs = 400;
+/**
+ * The same after a transaction with this many bytes of orders. Under load most of the work is to write the same items and
+ * pages of indexes again, so fewer transactions save a quarter of it.
+ */
+const underLoad = { orderBytes: 32 * 1024, pauseMs: 2_000 } as const;
+
+/** The rest after a search of a large buffer, as a multiple of its duration. */
+const searchRest = 2;
+
+/** Rows encoded at once when a copied state is installed. It takes some milliseconds. */
+const rowsPerTurn = 2_000;
+
+export interface SqliteStoreOptions {
+  /** The replica's own directory. It is locked while the store is open. */
+  readonly dir: string;
+  /** The disk or a thread failed, and nothing more will become durable. The process must stop. Called once. */
+  readonly onFatal: (failure: OperatingFailure) => void;
+  /** Called whenever the disk becomes full or has space again. */
+  readonly onFull?: (full: boolean) => void;
+  /** A snapshot that has been idle for this long may be closed in favour of another. The default is 30,000. */
+  readonly snapshotIdleMs?: number;
+}
+
+/** Opened resources, which the store closes. */
+export interface OpenedFile {
+  readonly lock: DirectoryLock;
+  readonly writer: WriteThread;
+  readonly reader: ReadThread;
+  /** The extent of the file's state. */
+  readonly extent: ReturnType<WriterCalls["open"]>;
+}
+
+interface Waiting extends PromiseWithResolvers<void> {
+  readonly index: LogIndex;
+}
+
+const unavailable = (message: string): OperatingFailure => new OperatingFailure("unavailable", message);
+
+export class SqliteStore implements Store {
+  readonly #options: SqliteStoreOptions;
+  readonly #lock: DirectoryLock;
+  readonly #writer: WriteThread;
+  readonly #reader: ReadThread;
+  /** For reads that are needed to apply entries. It has its own thread, so that other queries do not delay it. */
+  #applyReader: ReadThread | undefined;
+  readonly #lists = this.#listReader();
+  /** A report may take much longer than a list, so it must not hold up the feed. */
+  readonly #reports = this.#listReader();
+  readonly #snapshots: SnapshotPool;
+  /** Of searches in a large buffer. */
+  readonly #searches = new Turns();
+
+  readonly #buffer = new WriteBuffer();
+  #keys = this.#knownKeys();
+  #writing = false;
+  #appended: LogIndex;
+  #flushed: LogIndex;
+  #size: StateSize;
+  #copying: boolean;
+  #full = false;
+
+  /** Ascending by index. */
+  #flushWaiters: Waiting[] = [];
+  #capacityWaiters: Waiting[] = [];
+  #pauseTimer: NodeJS.Timeout | undefined;
+  #pausedUntil = Number.NEGATIVE_INFINITY;
+  #failure: OperatingFailure | undefined;
+  #closing = false;
+
+  constructor(options: SqliteStoreOptions, { lock, writer, reader, extent }: OpenedFile) {
+    this.#options = options;
+    this.#lock = lock;
+    this.#writer = writer;
+    this.#reader = reader;
+    this.#appended = extent.index;
+    this.#flushed = extent.index;
+    this.#size = extent.size;
+    this.#copying = extent.copying;
+    this.#snapshots = new SnapshotPool(
+      () => this.#startReader((failure) => this.#failIfDamaged(failure), false, this.#size),
+      options.snapshotIdleMs ?? 30_000,
+    );
+  }
+
+  get flushed(): LogIndex {
+    return this.#flushed;
+  }
+
+  /** The disk is full. Appended rows wait in the buffer. */
+  get full(): boolean {
+    return this.#full;
+  }
+
+  async load(): Promise<LoadedState> {
+    await this.flush();
+    return this.#reader.call("load");
+  }
+
+  append(index: LogIndex, term: Term, rows: RowChanges): void {
+    assert(
+      index > this.#appended,
+      () => `cannot append entry ${index}: the store is at index ${this.#appended}`,
+    );
+    assert(!this.#copying, "nothing is appended while a copy is under way");
+    if (this.#failure !== undefined) throw this.#failure;
+    this.#appended = index;
+    this.#size = {
+      items: rows.counters.nextItem - 1,
+      otherRows: rows.tables.reduce(
+        (sum, each) => sum + (each.table === itemsTable.name ? 0 : each.rows.length),
+        this.#size.otherRows,
+      ),
+    };
+    this.#buffer.add(index, term, rows);
+    for (const { id } of rows.answers) if (id.kind === "key") this.#keys.add(id.key);
+    this.#startNextTransaction();
+  }
+
+  /** Write the oldest group, now or after the pause, if there is anything to write. */
+  #startNextTransaction(): void {
+    if (this.#writing || this.#failure !== undefined || this.#buffer.empty) return;
+    if (this.#closing && this.#full) return;
+    const urgent = this.#buffer.isGroupFull || this.#flushWaiters.length > 0;
+    if (!urgent && this.#pauseTimer !== undefined) return;
+    const pauseMsLeft = urgent ? 0 : this.#pausedUntil - performance.now();
+    if (pauseMsLeft > 0) {
+      this.#pauseTimer = setTimeout(() => {
+        this.#pauseTimer = undefined;
+        this.#pausedUntil = Number.NEGATIVE_INFINITY;
+        this.#startNextTransaction();
+      }, pauseMsLeft);
+      return;
+    }
+    clearTimeout(this.#pauseTimer);
+    this.#pauseTimer = undefined;
+    this.#writing = true;
+    const group = this.#buffer.sealOldest();
+    const nextPauseMs = group.orders.length < underLoad.orderBytes ? pauseMs : underLoad.pauseMs;
+    this.#writer.call("write", group).then(
+      () => this.#written(nextPauseMs),
+      (failure) => this.fail(failure),
+    );
+  }
+
+  #written(nextPauseMs: number): void {
+    this.#writing = false;
+    this.#flushed = this.#buffer.removeWritten();
+    this.#pausedUntil = performance.now() + nextPauseMs;
+    let done = 0;
+    for (const waiting of this.#flushWaiters) {
+      if (waiting.index > this.#flushed) break;
+      waiting.resolve();
+      done++;
+    }
+    if (done > 0) this.#flushWaiters = this.#flushWaiters.slice(done);
+    if (this.#buffer.hasCapacity) for (const waiting of this.#capacityWaiters.splice(0)) waiting.resolve();
+    this.#startNextTransaction();
+  }
+
+  setFull(full: boolean): void {
+    this.#full = full;
+    if (full && this.#closing) this.#giveUp();
+    this.#options.onFull?.(full);
+  }
+
+  /** A thread failed or found damage: the process must stop. */
+  fail(failure: OperatingFailure): void {
+    if (this.#failure !== undefined) return;
+    this.#failure = failure;
+    this.#stopWaiting(failure);
+    if (failure instanceof StoreDamage) markDamaged(this.#options.dir, failure);
+    this.#options.onFatal(failure);
+  }
+
+  /** Handle the failure of a thread that the store does not depend on. Only damage is fatal. */
+  #failIfDamaged(failure: OperatingFailure): void {
+    if (failure instanceof StoreDamage) this.fail(failure);
+  }
+
+  #stopWaiting(failure: OperatingFailure): void {
+    clearTimeout(this.#pauseTimer);
+    this.#pauseTimer = undefined;
+    for (const { reject } of [...this.#flushWaiters.splice(0), ...this.#capacityWaiters.splice(0)])
+      reject(failure);
+  }
+
+  waitForCapacity(): Promise<void> {
+    if (this.#failure !== undefined) return Promise.reject(this.#failure);
+    return this.#buffer.hasCapacity ? Promise.resolve() : this.#wait(this.#capacityWaiters);
+  }
+
+  flush(): Promise<void> {
+    if (this.#failure !== undefined) return Promise.reject(this.#failure);
+    if (this.#flushed === this.#appended) return Promise.resolve();
+    const flushed = this.#wait(this.#flushWaiters);
+    this.#startNextTransaction();
+    return flushed;
+  }
+
+  #wait(list: Waiting[]): Promise<void> {
+    const waiting = { index: this.#appended, ...Promise.withResolvers<void>() };
+    list.push(waiting);
+    return waiting.promise;
+  }
+
+  async order(number: OrderNumber): Promise<OrderState | undefined> {
+    const read = (numbers: readonly OrderNumber[]) => this.#reader.call("ordersNumbered", numbers);
+    return (await readOrdersNumbered(this.#buffer, read, [number]))[0];
+  }
+
+  /**
+   * A search with conditions decodes the orders in the buffer, in the thread that applies entries. If there are many,
+   * such searches take turns, with a rest after each, so that orders come first.
+   */
+  async orders(filter: OrderFilter, deadlineMs = Number.POSITIVE_INFINITY): Promise<OrdersPage> {
+    const search = (): Promise<OrdersPage> =>
+      readOrders(this.#buffer, (rest) => this.#lists.orders(rest, deadlineMs), filter);
+    if (takesEveryOrder(filter) || this.#buffer.isQuicklySearched) return search();
+    const endTurn = await this.#searches.next();
+    const beganMs = performance.now();
+    if (beganMs >= deadlineMs) {
+      endTurn();
+      throw unavailable("the deadline for this list has passed");
+    }
+    const page = search();
+    // The buffer is searched already; the rest of the page comes from the file.
+    setTimeout(endTurn, searchRest * (performance.now() - beganMs));
+    return page;
+  }
+
+  /** Reads only the file, so everything appended before the call is written first. */
+  async changes(filter: ChangesFilter, deadlineMs = Number.POSITIVE_INFINITY): Promise<ChangesPage> {
+    if (this.#full) throw unavailable("the disk is full");
+    await this.flush();
+    return this.#lists.changes(filter, deadlineMs);
+  }
+
+  /** Like `changes`, this reads only the file. */
+  async revenue(bounds: PeriodBounds, deadlineMs = Number.POSITIVE_INFINITY): Promise<RevenueReport> {
+    if (this.#full) throw unavailable("the disk is full");
+    await this.flush();
+    return this.#reports.revenue(bounds, deadlineMs);
+  }
+
+  ordersNumbered(numbers: readonly OrderNumber[]): Promise<readonly (OrderState | undefined)[]> {
+    const read = (older: readonly OrderNumber[]) => this.#applyingReader().call("ordersNumbered", older);
+    return readOrdersNumbered(this.#buffer, read, numbers);
+  }
+
+  /** Like `changes`, this reads only the file. */
+  async journalRows(positions: readonly Position[]): Promise<readonly (JournalRow | undefined)[]> {
+    await this.flush();
+    return this.#applyingReader().call("journalRows", positions);
+  }
+
+  async answers(keys: readonly Hash128[]): Promise<readonly (StoredReply | undefined)[]> {
+    /** Indexes of the keys that may be in the file. */
+    const missing: number[] = [];
+    const answers = keys.map((key, place) => {
+      if (!this.#copying && !this.#keys.mayHave(key)) return undefined;
+      const answer = this.#buffer.answer(key);
+      if (answer === undefined) missing.push(place);
+      return answer;
+    });
+    if (missing.length === 0) return answers;
+    const bytes = new Uint8Array(missing.length * 16);
+    for (const [at, place] of missing.entries()) putHash(bytes, at * 16, present(keys[place], "a key"));
+    const found = await this.#applyingReader().call("answers", bytes);
+    for (const [at, answer] of found) answers[present(missing[at], "the place of a key")] = answer;
+    return answers;
+  }
+
+  #knownKeys(): KnownKeys {
+    return new KnownKeys((after) => this.#reader.call("keysAfter", after));
+  }
+
+  #listReader(): ListReader {
+    return new ListReader((onFailure) =>
+      this.#startReader((failure) => {
+        onFailure();
+        this.#failIfDamaged(failure);
+      }, true),
+    );
+  }
+
+  #applyingReader(): ReadThread {
+    this.#applyReader ??= this.#startReader((failure) => this.fail(failure));
+    return this.#applyReader;
+  }
+
+  #startReader(
+    failed: (failure: OperatingFailure) => void,
+    inBackground = false,
+    size?: StateSize,
+  ): ReadThread {
+    return startReader({ file: storeFile(this.#options.dir), inBackground }, { failed }, size);
+  }
+
+  /**
+   * At most two snapshots are open. An idle one may be closed in favour of another: see `snapshots.ts`. Also
+   * refuses with `OperatingFailure("unavailable")` while the disk is full.
+   */
+  async openSnapshot(): Promise<Snapshot> {
+    if (this.#full) throw unavailable("the disk is full");
+    return this.#snapshots.open(() => this.flush());
+  }
+
+  /** Each step of the copy is a transaction in the writer's thread. */
+  async beginCopy(): Promise<IncomingCopy> {
+    this.#copying = true;
+    await this.flush();
+    let { progress } = await this.#writer.call("beginCopy");
+    const finish = async (step: Promise<CopyStep>): Promise<void> => {
+      const { refused, ...done } = await step;
+      progress = done.progress;
+      if (refused !== undefined) throw new OperatingFailure("wrong-data", `the copy is refused: ${refused}`);
+    };
+    return {
+      get progress() {
+        return progress;
+      },
+      add: (table, range) => finish(this.#writer.call("addRows", table, range)),
+      install: async (index, term, whole) => {
+        const tables: Record<string, readonly Uint8Array[]> = {};
+        for (const table of schema.tables)
+          tables[table.name] = await encodeRows(rowsIn(whole, table), table.row.write);
+        const { definition, counters, sessionAnswers, items } = whole;
+        await finish(
+          this.#writer.call("install", {
+            index,
+            term,
+            tables,
+            state: { definition, counters, sessionAnswers },
+          }),
+        );
+        const otherRows = schema.featureTables.reduce((sum, table) => sum + rowsIn(whole, table).length, 0);
+        this.#size = { items: items.length, otherRows };
+        this.#keys = this.#knownKeys();
+        this.#copying = false;
+        this.#appended = index;
+        this.#flushed = index;
+      },
+    };
+  }
+
+  /** Uses a separate thread, because it reads everything. Other reads and writes continue. */
+  async digest(): Promise<Digest> {
+    if (this.#failure !== undefined) throw this.#failure;
+    const thread = this.#startReader((failure) => this.#failIfDamaged(failure), true, this.#size);
+    try {
+      return await thread.call("digest");
+    } finally {
+      await thread.close();
+    }
+  }
+
+  /** On a full disk the remaining rows are tried once more and then dropped: the log has them. */
+  async close(): Promise<void> {
+    this.#closing = true;
+    try {
+      if (this.#full) this.#giveUp();
+      else if (this.#failure === undefined) await this.#flushUnlessFull();
+    } finally {
+      this.#failure ??= unavailable("the store is closed");
+      // Close the readers first, so that the writer's connection is the last. It then merges the write-ahead log
+      // into the database file.
+      const others = [this.#applyReader, this.#lists, this.#reports, this.#snapshots].map((reader) =>
+        reader?.close(),
+      );
+      await Promise.all([this.#reader.close(), ...others]);
+      await this.#writer.close();
+      this.#lock.release();
+    }
+  }
+
+  async #flushUnlessFull(): Promise<void> {
+    try {
+      await this.flush();
+    } catch (error) {
+      if (!this.#full) throw error;
+    }
+  }
+
+  #giveUp(): void {
+    this.#stopWaiting(unavailable("the store is closed, and the disk is full"));
+  }
+}
+
+/** Encodes the rows in several turns of the event loop. */
+async function encodeRows<Row>(
+  rows: readonly Row[],
+  write: (writer: ByteWriter, row: Row) => void,
+): Promise<readonly Uint8Array[]> {
+  const ranges: Uint8Array[] = [];
+  for (let from = 0; from < rows.length; from += rowsPerTurn) {
+    if (from > 0) await setImmediate();
+    ranges.push(encodeRange(rows.slice(from, from + rowsPerTurn), write, Number.POSITIVE_INFINITY));
+  }
+  return ranges;
+}

@@ -1,0 +1,335 @@
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { cpSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { createInterface } from "node:readline";
+import { afterEach, beforeEach, describe, it } from "node:test";
+import Database from "better-sqlite3";
+import { latestRules } from "../../app/schema.ts";
+import { byDepth, isQuick, longTest } from "../../lib/depth.test-support.ts";
+import { OperatingFailure as Failure } from "../../lib/failure.ts";
+import { formatHash } from "../../lib/hash128.ts";
+import { logIndex, term, ticks } from "../../lib/units.ts";
+import { findOrders } from "../store/all-pages.test-support.ts";
+import { describeStore, type StoreSubject, sorted } from "../store/conformance.test-support.ts";
+import { copyAll, describeCopying } from "../store/copying.test-support.ts";
+import { openMemoryStore } from "../store/doubles/memory-store.ts";
+import { describeErasing } from "../store/erasing.test-support.ts";
+import {
+  appendRange,
+  sampleDefinition,
+  sampleEntries,
+  sampleRows,
+} from "../store/sample-entries.test-support.ts";
+import { lockDirectory } from "./file/directory-lock.ts";
+import { prepareQueries } from "./queries.ts";
+import { fill, refused, Scratch } from "./scratch.test-support.ts";
+
+const conforming = new Scratch();
+const subject: StoreSubject = {
+  open: () => {
+    conforming.begin();
+    return conforming.open({ create: true });
+  },
+  reopen: () => conforming.open(),
+  close: () => conforming.end(),
+};
+describeStore("SQLite", subject);
+// Each of these starts several threads. The tests of erasing, and one below, copy too.
+if (!isQuick) describeCopying("SQLite", subject);
+describeErasing("SQLite", subject);
+
+describe("the SQLite store's file", () => {
+  const scratch = new Scratch();
+  beforeEach(() => scratch.begin());
+  afterEach(() => scratch.end());
+
+  longTest("is refused to another replica, another cluster and a cluster that is being created", async () => {
+    await fill(scratch, 5);
+    const other = scratch.open({ identity: { cluster: "sample", replica: 2 } });
+    await assert.rejects(other, refused(/belongs to replica 1 of cluster sample, not to replica 2/));
+    const foreign = scratch.open({ identity: { cluster: "else", replica: 1 } });
+    await assert.rejects(foreign, refused(/not to replica 1 of cluster else/));
+    await assert.rejects(scratch.open({ create: true }), refused(/has a state already/));
+    assert.equal((await scratch.open()).flushed, 5);
+  });
+
+  it("is refused if its format is unknown, and not changed", async () => {
+    await fill(scratch, 5);
+    const database = new Database(scratch.file);
+    database.pragma("user_version = 99");
+    database.close();
+    await assert.rejects(
+      scratch.open(),
+      refused(/has format 99, but this program reads and writes formats 3 to 5/),
+    );
+  });
+
+  longTest(
+    "has the first format until its market adopts newer rules, and older programs then refuse it",
+    async () => {
+      const formatOf = (): unknown => {
+        const database = new Database(scratch.file, { readonly: true });
+        const version = database.pragma("user_version", { simple: true });
+        database.close();
+        return version;
+      };
+      const store = await scratch.open();
+      const { value: rows } = sampleEntries({ seed: 1, ordersPerEntry: 2 }).next();
+      assert.ok(rows !== undefined);
+      const first = { ...rows, counters: { ...rows.counters, rules: 1 } };
+      store.append(logIndex(1), term(1), first);
+      await store.flush();
+      assert.equal(formatOf(), 3);
+      const { counters } = first;
+      const adopted = { ...counters, rules: 2, earlierKeysUntil: ticks(77) };
+      store.append(logIndex(2), term(1), {
+        ...first,
+        tables: [],
+        orders: [],
+        answers: [],
+        counters: adopted,
+      });
+      await store.flush();
+      assert.equal(formatOf(), 5);
+      await store.close();
+      const { state } = await (await scratch.open()).load();
+      assert.deepEqual([state?.counters.rules, state?.counters.earlierKeysUntil], [2, 77]);
+    },
+  );
+
+  longTest("is refused if its market uses a rules version that this program does not know", async () => {
+    await fill(scratch, 5);
+    const database = new Database(scratch.file);
+    const later = latestRules + 1;
+    database.exec(`INSERT OR REPLACE INTO rules VALUES (1, ${later}, 0)`);
+    database.pragma("user_version = 4");
+    database.close();
+    const words = `uses rules version ${later}, but this program knows only versions 1 to ${latestRules}`;
+    await assert.rejects(scratch.open(), refused(new RegExp(words)));
+  });
+
+  longTest("is completed if it lacks the tables of later rules versions", async () => {
+    await fill(scratch, 5);
+    const database = new Database(scratch.file);
+    database.exec("DROP TABLE rules; DROP TABLE skus; DROP TABLE batches");
+    database.pragma("user_version = 3");
+    database.close();
+    const { state } = await (await scratch.open()).load();
+    assert.equal(state?.counters.rules, 1);
+  });
+
+  it("is refused if it is another program's database", async () => {
+    const database = new Database(scratch.file);
+    database.exec("CREATE TABLE notes (text)");
+    database.close();
+    await assert.rejects(scratch.open(), refused(/not a replica's/));
+  });
+
+  longTest("can be opened by only one store at a time", async () => {
+    const first = await scratch.open();
+    await assert.rejects(scratch.open(), refused(/in use by another process/));
+    await first.close();
+    await scratch.open();
+  });
+
+  longTest("can be read with plain SQL while the store is open", async () => {
+    const store = await scratch.open();
+    const model = openMemoryStore();
+    const entries = sampleEntries({ seed: 2, ordersPerEntry: 8 });
+    for (let index = 1; index <= 100; index++) {
+      const rows = entries.next().value;
+      store.append(logIndex(index), term(1), rows);
+      model.append(logIndex(index), term(1), rows);
+    }
+    await store.flush();
+    const database = new Database(scratch.file, { readonly: true });
+    try {
+      const numbers = database
+        .prepare("SELECT number FROM order_items WHERE item = 3 ORDER BY number DESC")
+        .pluck()
+        .all();
+      const expected = await findOrders(model, { item: 3, limit: 100_000 });
+      assert.deepEqual(
+        numbers,
+        expected.map(({ order }) => order.number),
+      );
+      const name = database
+        .prepare("SELECT lines ->> '$[0].name' FROM orders WHERE number = 0")
+        .pluck()
+        .get();
+      assert.ok(sampleDefinition.items.some((item) => item.name === name));
+      assert.equal(database.pragma("integrity_check", { simple: true }), "ok");
+    } finally {
+      database.close();
+    }
+  });
+
+  longTest(
+    "is searched with what waits to be written, and searches of much of that leave time for other work",
+    async () => {
+      const store = await scratch.open();
+      const model = openMemoryStore();
+      appendRange(sampleRows(), 0, 1_000, [store, model]);
+      let turns = 0;
+      const counting = setInterval(() => turns++, 0);
+      const filter = { customer: "customer 1", limit: 1 };
+      const turnOf = async (): Promise<number> => {
+        await store.orders(filter);
+        return turns;
+      };
+      const answered = await Promise.all([turnOf(), turnOf(), turnOf()]);
+      clearInterval(counting);
+      assert.equal(new Set(answered).size, 3, `${answered}`);
+      const all = { ...filter, limit: 100_000 };
+      const found = await findOrders(store, all);
+      assert.ok(found.length > 100);
+      assert.deepEqual(found, await findOrders(model, all));
+    },
+  );
+
+  it("fails a digest if somebody alters a row", async () => {
+    await fill(scratch, 100);
+    const alterations = [
+      ["UPDATE orders SET customer = 'someone else' WHERE number = 7", /the hash of the rows is/],
+      ["UPDATE orders SET total_minor = total_minor + 1 WHERE number = 7", /order 7 has a total of/],
+      ["DELETE FROM orders WHERE number = 7", /found order 8 instead of order 7/],
+      ["UPDATE items SET quantity = quantity + 1 WHERE id = 2", /item 2 has \d+ units, but/],
+      ["DELETE FROM cancellations WHERE position = (SELECT min(position) FROM cancellations)", /units, but/],
+      [
+        "UPDATE cancellations SET at = at + 1 WHERE number = (SELECT min(number) FROM cancellations)",
+        /the hash of the rows is/,
+      ],
+      ["DELETE FROM answers WHERE position = (SELECT max(position) FROM answers)", /the hash of the rows is/],
+    ] as const;
+    const untouched = readFileSync(scratch.file);
+    for (const [statement, problem] of alterations) {
+      writeFileSync(scratch.file, untouched);
+      const altered = new Database(scratch.file);
+      assert.equal(altered.prepare(statement).run().changes, 1, statement);
+      const digest = prepareQueries(altered).digest();
+      altered.close();
+      assert.match(digest.problems.join("\n"), problem);
+      assert.notEqual(formatHash(digest.computed), formatHash(digest.stored), statement);
+    }
+  });
+
+  longTest("stops the replica and rejects everything pending when a transaction fails", async () => {
+    const store = await scratch.open();
+    const entries = sampleEntries({ seed: 2, ordersPerEntry: 8 });
+    store.append(logIndex(1), term(1), entries.next().value);
+    await store.flush();
+    const database = new Database(scratch.file);
+    database.exec("DROP TABLE items");
+    database.close();
+    store.append(logIndex(2), term(1), entries.next().value);
+    store.append(logIndex(3), term(1), entries.next().value);
+    await assert.rejects(store.flush(), (error) => error instanceof Failure);
+    await assert.rejects(store.waitForCapacity(), (error) => error instanceof Failure);
+    assert.equal(store.flushed, 1);
+    assert.equal(scratch.failures.length, 1);
+  });
+
+  it("has exactly the state after some entry, at least the last flushed one, after kill -9", async () => {
+    for (let round = 0; round < byDepth(1, 2); round++) {
+      const reported = await appendAndKill(scratch.dir, 2 + round);
+      const store = await scratch.open();
+      const { index, state } = await store.load();
+      assert.ok(index >= reported, `${index} is loaded, ${reported} had been flushed`);
+      const model = openMemoryStore();
+      const entries = sampleEntries({ seed: 3, ordersPerEntry: 3 });
+      for (let at = 1; at <= index; at++) model.append(logIndex(at), term(1), entries.next().value);
+      assert.deepEqual(sorted(state), sorted((await model.load()).state));
+      const digest = await store.digest();
+      assert.deepEqual(digest, await model.digest());
+      assert.deepEqual(digest.problems, []);
+      await store.close();
+    }
+  });
+});
+
+describe("a copy into the SQLite store", () => {
+  const [scratch, crashed] = [new Scratch(), new Scratch()];
+  beforeEach(() => [scratch, crashed].map((each) => each.begin()));
+  afterEach(() => Promise.all([scratch, crashed].map((each) => each.end())));
+
+  it("has every completed range after a crash, and no partial one", async () => {
+    const source = openMemoryStore();
+    appendRange(sampleRows(), 0, 400, [source]);
+    const snapshot = await source.openSnapshot();
+    const copy = await (await scratch.open()).beginCopy();
+    for (let range = 0; range < 5; range++) {
+      await copy.add("orders", await snapshot.rows("orders", copy.progress.orders, 5_000));
+    }
+    const resolved = copy.progress.orders;
+    // Another transaction is in progress while the files are copied as a crash would leave them.
+    const adding = copy.add("orders", await snapshot.rows("orders", copy.progress.orders, 5_000));
+    for (const suffix of ["", "-wal"]) cpSync(scratch.file + suffix, crashed.file + suffix);
+    await adding;
+
+    const store = await crashed.open();
+    assert.equal((await store.load()).copying, true);
+    const resumed = await store.beginCopy();
+    assert.ok(
+      [resolved, copy.progress.orders].includes(resumed.progress.orders),
+      `${resumed.progress.orders}`,
+    );
+    await copyAll(snapshot, resumed, 1_000_000);
+    assert.deepEqual(await store.digest(), await source.digest());
+  });
+});
+
+/**
+ * Run a process that appends entries, kill it after so many reports, and return the last index that it reported as
+ * flushed.
+ */
+async function appendAndKill(dir: string, reports: number): Promise<number> {
+  const program = join(import.meta.dirname, "crash-child.test-support.ts");
+  const child = spawn(process.execPath, [program, dir, "3"], { stdio: ["ignore", "pipe", "inherit"] });
+  const exited = once(child, "exit");
+  let last = -1;
+  try {
+    let seen = 0;
+    for await (const line of createInterface({ input: child.stdout })) {
+      last = Number(line);
+      if (++seen === reports) child.kill("SIGKILL");
+    }
+    assert.ok(seen >= reports, "the process reported until it was killed");
+  } finally {
+    child.kill("SIGKILL");
+    await exited;
+  }
+  return last;
+}
+
+describe("a directory lock", () => {
+  const scratch = new Scratch();
+  beforeEach(() => scratch.begin());
+  afterEach(() => scratch.end());
+
+  it("excludes others, in this process and in another, until it is released", () => {
+    const lock = lockDirectory(scratch.dir);
+    assert.throws(() => lockDirectory(scratch.dir), /in use by another process/);
+    lock.release();
+    lockDirectory(scratch.dir).release();
+  });
+
+  it("is released by the kernel when its holder is killed", async () => {
+    const module = new URL("./file/directory-lock.ts", import.meta.url).href;
+    const program = `import { lockDirectory } from ${JSON.stringify(module)};
+      lockDirectory(${JSON.stringify(scratch.dir)}); console.log("locked"); setInterval(() => {}, 1000);`;
+    const child = spawn(process.execPath, ["--input-type=module", "-e", program], {
+      stdio: ["ignore", "pipe", "inherit"],
+    });
+    const exited = once(child, "exit");
+    try {
+      await once(child.stdout, "data");
+      assert.throws(() => lockDirectory(scratch.dir), /in use by another process/);
+    } finally {
+      child.kill("SIGKILL");
+      await exited;
+    }
+    lockDirectory(scratch.dir).release();
+  });
+});

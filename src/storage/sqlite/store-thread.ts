@@ -1,0 +1,137 @@
+/**
+ * The store's handle for one of its worker threads. A call names a function of the thread, which executes the calls in
+ * order. Both sides run the same program, so messages are not validated.
+ */
+
+import type { Worker } from "node:worker_threads";
+import { unreachable } from "../../lib/assert.ts";
+import { OperatingFailure } from "../../lib/failure.ts";
+import { moduleUrl } from "../../lib/module-url.ts";
+import { startThread } from "../../lib/threads/start-thread.ts";
+import { requestLimits } from "../../market/values/request-limits.ts";
+import { StoreDamage } from "./file/damage.ts";
+import type { Call, StateSize, ThreadReport } from "./file/thread-messages.ts";
+import type { Queries } from "./queries.ts";
+import type { ReaderOptions } from "./reader-worker.ts";
+import type { WriterCalls, WriterOptions } from "./writer-worker.ts";
+
+/** Pending calls. Beyond this the store refuses new ones with a definite failure. */
+const callsMax = 10_000;
+
+/**
+ * Heap limits of a thread. They keep the process's memory flat: the threads produce much short-lived garbage, and
+ * V8 would grow the heap instead of collecting it.
+ */
+export const threadLimits = { maxYoungGenerationSizeMb: 16, maxOldGenerationSizeMb: 256 };
+
+/** Features bound their tables, and a damaged file may contain any number. */
+const otherRowsMax = 2_000_000;
+
+/** The additional heap of a thread that reads a whole state: 3 KiB for an item with the longest texts, 1 KiB for another row. */
+function heapMbFor({ items, otherRows }: StateSize): number {
+  return Math.ceil((3 * Math.min(items, requestLimits.itemsMax) + Math.min(otherRows, otherRowsMax)) / 1024);
+}
+
+export interface ThreadEvents {
+  /** Called at most once, and not after `close`. All pending and later calls are rejected with the same failure. */
+  readonly failed: (failure: OperatingFailure) => void;
+  readonly full?: (full: boolean) => void;
+}
+
+type Functions<Calls> = Readonly<Record<keyof Calls, (...args: never[]) => unknown>>;
+
+export class StoreThread<Calls extends Functions<Calls>> {
+  readonly #worker: Worker;
+  readonly #events: ThreadEvents;
+  readonly #pending = new Map<number, PromiseWithResolvers<never>>();
+  readonly #exited: Promise<void>;
+  #failure: OperatingFailure | undefined;
+  #nextId = 0;
+
+  /** `size`: of the state that the thread will hold at once. */
+  constructor(module: URL, options: unknown, events: ThreadEvents, size?: StateSize) {
+    const maxOldGenerationSizeMb = threadLimits.maxOldGenerationSizeMb + (size ? heapMbFor(size) : 0);
+    this.#events = events;
+    this.#worker = startThread(module, options, { ...threadLimits, maxOldGenerationSizeMb });
+    this.#worker.on("message", (report: ThreadReport) => this.#receive(report));
+    this.#worker.on("error", (cause) => {
+      this.#fail(
+        new OperatingFailure("storage", `a thread of the store failed: ${String(cause)}`, { cause }),
+      );
+    });
+    this.#exited = new Promise((resolve) => {
+      this.#worker.on("exit", () => {
+        this.#fail(new OperatingFailure("storage", "a thread of the store exited unexpectedly"));
+        resolve();
+      });
+    });
+  }
+
+  call<Name extends keyof Calls & string>(
+    name: Name,
+    ...args: Parameters<Calls[Name]>
+  ): Promise<ReturnType<Calls[Name]>> {
+    if (this.#failure !== undefined) return Promise.reject(this.#failure);
+    if (this.#pending.size >= callsMax)
+      return Promise.reject(new OperatingFailure("unavailable", "too many requests wait for the store"));
+    const call: Call = { id: this.#nextId++, name, args };
+    const result = Promise.withResolvers<never>();
+    this.#pending.set(call.id, result);
+    this.#worker.postMessage(call);
+    return result.promise;
+  }
+
+  #receive(report: ThreadReport): void {
+    switch (report.kind) {
+      case "result":
+        // The id links the result to its call, which determines its type.
+        this.#pending.get(report.id)?.resolve(report.result as never);
+        this.#pending.delete(report.id);
+        return;
+      case "full":
+        this.#events.full?.(report.full);
+        return;
+      case "failed": {
+        const { damage, code, message } = report;
+        this.#fail(damage ? new StoreDamage(message) : new OperatingFailure(code, message));
+        return;
+      }
+      default:
+        unreachable(report);
+    }
+  }
+
+  #fail(failure: OperatingFailure): void {
+    if (this.#failure !== undefined) return;
+    this.#failure = failure;
+    this.#rejectPending(failure);
+    this.#events.failed(failure);
+  }
+
+  #rejectPending(failure: OperatingFailure): void {
+    for (const { reject } of this.#pending.values()) reject(failure);
+    this.#pending.clear();
+  }
+
+  /** Pending calls are completed first. On a full disk the current one is tried once more. */
+  async close(): Promise<void> {
+    const closed = new OperatingFailure("unavailable", "the store is closed");
+    this.#failure ??= closed;
+    this.#worker.postMessage("close");
+    await this.#exited;
+    this.#rejectPending(closed);
+  }
+}
+
+export type ReadThread = StoreThread<Queries>;
+
+/** `size`: set it if the thread will read a whole state. */
+export function startReader(options: ReaderOptions, events: ThreadEvents, size?: StateSize): ReadThread {
+  return new StoreThread(moduleUrl("./reader-worker.ts", import.meta.url), options, events, size);
+}
+
+export type WriteThread = StoreThread<WriterCalls>;
+
+export function startWriter(options: WriterOptions, events: ThreadEvents): WriteThread {
+  return new StoreThread(moduleUrl("./writer-worker.ts", import.meta.url), options, events);
+}

@@ -1,0 +1,165 @@
+/** Converts the market's values to SQL columns and back. Hashes are blobs; order lines and outcomes are JSON. */
+
+import { assert } from "../../../lib/assert.ts";
+import type { Hash128 } from "../../../lib/hash128.ts";
+import { orderNumber, position, ticks } from "../../../lib/units.ts";
+import type { JournalRow } from "../../../market/changes/change.ts";
+import type { Outcome, StoredReply } from "../../../market/state/reply.ts";
+import type { OrderLine } from "../../../market/tables/order-line.ts";
+import type { CancellationRow, OrderRow, OrderState, ReturnRow } from "../../../market/tables/rows.ts";
+import type { AnswerId } from "../../../market/values/request-id.ts";
+
+/** Most significant byte first, so that SQLite's `hex()` returns the same text as `formatHash`. */
+export function putHash(bytes: Uint8Array, offset: number, hash: Hash128): void {
+  let at = offset;
+  for (let word = 3; word >= 0; word--) {
+    const value = hash[word] as number;
+    bytes[at++] = value >>> 24;
+    bytes[at++] = value >>> 16;
+    bytes[at++] = value >>> 8;
+    bytes[at++] = value;
+  }
+}
+
+export function hashToBlob(hash: Hash128): Buffer {
+  const blob = Buffer.allocUnsafe(16);
+  putHash(blob, 0, hash);
+  return blob;
+}
+
+export function hashFromBlob(blob: Buffer, at = 0): Hash128 {
+  return [
+    blob.readUInt32BE(at + 12),
+    blob.readUInt32BE(at + 8),
+    blob.readUInt32BE(at + 4),
+    blob.readUInt32BE(at),
+  ];
+}
+
+/** Check a number that no constructor of the market's types checks. */
+export function wholeNumber(value: number): number {
+  assert(Number.isSafeInteger(value), () => `a column contains ${String(value)}, which is not an integer`);
+  return value;
+}
+
+export interface OrderColumns {
+  readonly number: number;
+  readonly position: number;
+  readonly side: OrderRow["side"];
+  readonly shape: OrderRow["shape"];
+  readonly lines: string;
+  readonly total_minor: number;
+  readonly reference: string | null;
+  readonly customer: string | null;
+  readonly at: number;
+}
+
+export function orderFromColumns(row: OrderColumns): OrderRow {
+  return {
+    number: orderNumber(row.number),
+    position: position(row.position),
+    side: row.side,
+    shape: row.shape,
+    lines: JSON.parse(row.lines) as OrderLine[],
+    totalMinor: row.total_minor,
+    ...(row.reference !== null && { reference: row.reference }),
+    ...(row.customer !== null && { customer: row.customer }),
+    at: row.at,
+  };
+}
+
+/** A row of `order_states`. */
+export interface OrderStateColumns extends OrderColumns {
+  readonly cancelled_position: number | null;
+  readonly cancelled_at: number | null;
+}
+
+export function stateFromColumns(row: OrderStateColumns): OrderState {
+  const order = orderFromColumns(row);
+  const { cancelled_position, cancelled_at } = row;
+  if (cancelled_position === null || cancelled_at === null) return { order, cancellation: undefined };
+  const cancellation = { order: order.number, position: position(cancelled_position), at: cancelled_at };
+  return { order, cancellation };
+}
+
+export interface CancellationColumns {
+  readonly position: number;
+  readonly number: number;
+  readonly at: number;
+}
+
+export function cancellationFromColumns(row: CancellationColumns): CancellationRow {
+  return { order: orderNumber(row.number), position: position(row.position), at: wholeNumber(row.at) };
+}
+
+export interface ReturnColumns {
+  readonly position: number;
+  readonly number: number;
+  readonly at: number;
+  readonly lines: string;
+  readonly restocked: number;
+}
+
+export function returnFromColumns(row: ReturnColumns): ReturnRow {
+  return {
+    order: orderNumber(row.number),
+    position: position(row.position),
+    at: wholeNumber(row.at),
+    lines: JSON.parse(row.lines) as ReturnRow["lines"],
+    restocked: row.restocked === 1,
+  };
+}
+
+export interface JournalColumns {
+  readonly position: number;
+  readonly at: number;
+  readonly entries: string;
+}
+
+export function journalFromColumns(row: JournalColumns): JournalRow {
+  return {
+    position: position(row.position),
+    at: wholeNumber(row.at),
+    entries: JSON.parse(row.entries) as JournalRow["entries"],
+  };
+}
+
+export interface AnswerColumns {
+  readonly body: Buffer;
+  readonly tick: number;
+  readonly position: number;
+  readonly order_number: number | null;
+  readonly cancelled_number: number | null;
+  readonly reply: string | null;
+}
+
+export function answerFromColumns(id: AnswerId, row: AnswerColumns): StoredReply {
+  return {
+    id,
+    body: hashFromBlob(row.body),
+    tick: ticks(row.tick),
+    position: position(row.position),
+    outcome: outcomeFromColumns(row),
+  };
+}
+
+/** An answer, with its place in the batch if it is stored under a batch's key. */
+export interface KeyAnswerColumns extends AnswerColumns {
+  readonly key: Buffer;
+  readonly place: number | null;
+}
+
+export function keyAnswerFromColumns(row: KeyAnswerColumns): StoredReply {
+  const key = hashFromBlob(row.key);
+  const { place } = row;
+  return answerFromColumns(place === null ? { kind: "key", key } : { kind: "key", key, place }, row);
+}
+
+function outcomeFromColumns(row: AnswerColumns): Outcome {
+  if (row.order_number !== null) return { kind: "order", number: orderNumber(row.order_number) };
+  if (row.cancelled_number !== null) {
+    return { kind: "cancellation", number: orderNumber(row.cancelled_number) };
+  }
+  assert(row.reply !== null, "an answer is an order's number or a reply");
+  return { kind: "reply", reply: JSON.parse(row.reply) as Extract<Outcome, { kind: "reply" }>["reply"] };
+}

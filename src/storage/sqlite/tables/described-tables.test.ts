@@ -1,0 +1,195 @@
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import Database from "better-sqlite3";
+import fc from "fast-check";
+import { bytes, flag, list, optional, record, signed, string, varint } from "../../../lib/codec.ts";
+import {
+  cell,
+  cells,
+  edits,
+  expectedRows,
+  sampleTables,
+} from "../../../market/tables/sample-tables.test-support.ts";
+import { type Table, type TableDescription, table } from "../../../market/tables/table.ts";
+import { hash } from "../../../market/values/field-codecs.ts";
+import { createSql, readTable, tableWriter } from "./described-tables.ts";
+
+function open(t: TestContext, described: Table): Database.Database {
+  const database = new Database(":memory:");
+  t.after(() => database.close());
+  return database.exec(createSql(described));
+}
+
+const stored = (database: Database.Database, described: Table): unknown[] => [
+  ...readTable(database, described),
+];
+
+const columnsIn = (database: Database.Database, name: string): unknown[] =>
+  database
+    .prepare(
+      `SELECT concat_ws(' ', name, type, iif("notnull" OR pk, 'required', NULL)) FROM pragma_table_info(?)`,
+    )
+    .pluck()
+    .all(name);
+
+const notesWith = (row: TableDescription<unknown, undefined>["row"], more: Partial<Table> = {}): Table => ({
+  ...table({ name: "notes", since: 1, code: 200, key: ["id"], row }),
+  ...more,
+});
+
+const everything = notesWith(
+  record("a note", {
+    id: string,
+    deltaMinor: signed(1),
+    isOpen: flag(2),
+    secret: hash,
+    data: bytes,
+    tags: list(string),
+    order: optional(4, varint()),
+    end: optional(8, record("an end", { at: varint(), by: optional(1, string) })),
+  }),
+);
+const plain = {
+  id: "",
+  deltaMinor: 0,
+  isOpen: false,
+  secret: [0, 0, 0, 0],
+  data: new Uint8Array(),
+  tags: [],
+};
+
+test("each field is a column in snake case, which may be null only if the field may be absent", (t) => {
+  assert.deepEqual(columnsIn(open(t, everything), "notes"), [
+    ...[
+      "id TEXT required",
+      "delta_minor INTEGER required",
+      "is_open INTEGER required",
+      "secret BLOB required",
+    ],
+    ...["data BLOB required", "tags TEXT required", "order INTEGER", "end_at INTEGER", "end_by TEXT"],
+  ]);
+});
+
+test("values of every type are read as they were written, and absent fields stay absent", (t) => {
+  const database = open(t, everything);
+  const rows = [
+    plain,
+    { ...plain, id: "0", order: 0, end: { at: 0 } },
+    {
+      ...{ id: "é'😀", deltaMinor: Number.MIN_SAFE_INTEGER, isOpen: true, secret: [1, 2, 3, 0xffff_ffff] },
+      ...{ data: Uint8Array.of(0, 255), tags: ['"'], order: Number.MAX_SAFE_INTEGER, end: { at: 1, by: "" } },
+    },
+  ];
+  tableWriter(database, everything).put(rows.toReversed());
+  assert.deepEqual(stored(database, everything), rows);
+});
+
+test("a nested record survives even if all its fields are absent", (t) => {
+  const limits = record("limits", { low: optional(1, varint()) });
+  const notes = notesWith(record("a note", { id: varint(), limits, earlier: optional(1, limits) }));
+  const rows = [
+    { id: 1, limits: {} },
+    { id: 2, limits: { low: 0 }, earlier: {} },
+  ];
+  const database = open(t, notes);
+  tableWriter(database, notes).put(rows);
+  assert.deepEqual(stored(database, notes), rows);
+});
+
+test("a number that is no safe integer is refused when it is read", (t) => {
+  const database = open(t, cells).exec(`INSERT INTO cells VALUES (1, 'a', ${2n ** 60n})`);
+  assert.throws(() => stored(database, cells), /not an integer/);
+});
+
+for (const sample of sampleTables) {
+  test(`${sample.name}: the rows are right after any edits, ascending by key`, (t) => {
+    const database = open(t, sample);
+    const writer = tableWriter(database, sample);
+    fc.assert(
+      fc.property(edits(sample), (made) => {
+        writer.clear();
+        for (const edit of made) "put" in edit ? writer.put([edit.put]) : writer.remove(edit.remove);
+        assert.deepEqual(stored(database, sample), expectedRows(sample, made));
+      }),
+    );
+  });
+}
+
+test("`columns` gives the columns their names and their order", (t) => {
+  const named = { ...cells, columns: { amount: "value", y: "line", x: "column" } };
+  const database = open(t, named);
+  tableWriter(database, named).put([cell(1, "a", 2)]);
+  assert.deepEqual(database.prepare("SELECT * FROM cells").raw().all(), [[2, 1, "a"]]);
+  assert.deepEqual(database.prepare("SELECT amount, y, x FROM cells").raw().all(), [[2, 1, "a"]]);
+  assert.deepEqual(stored(database, named), [cell(1, "a", 2)]);
+});
+
+const released = notesWith(record("a note", { id: varint(), text: string }));
+const extended = notesWith(
+  record("a note", {
+    id: varint(),
+    text: string,
+    author: optional(1, string),
+    place: optional(2, record("a place", { page: varint() })),
+  }),
+  { later: { author: ["note_authors", "note", "author"], place: ["note_places", "note", "place"] } },
+);
+
+test("a released database gains a later field without a change of its table or its rows", (t) => {
+  const database = open(t, released);
+  const before = columnsIn(database, "notes");
+  const [old, signedNote] = [
+    { id: 1, text: "old" },
+    { id: 2, text: "new", author: "Ann", place: { page: 0 } },
+  ];
+  tableWriter(database, released).put([old]);
+  database.exec(createSql(extended));
+  tableWriter(database, extended).put([signedNote]);
+  assert.deepEqual(stored(database, extended), [old, signedNote]);
+  assert.deepEqual(columnsIn(database, "notes"), before);
+  assert.deepEqual(columnsIn(open(t, extended), "notes"), before);
+  assert.deepEqual(columnsIn(database, "note_authors"), ["note INTEGER required", "author TEXT required"]);
+});
+
+test("a later field is deleted when its row loses it, is removed or is cleared", (t) => {
+  const database = open(t, extended);
+  const writer = tableWriter(database, extended);
+  const authored = (): unknown[] => database.prepare("SELECT note FROM note_authors").pluck().all();
+  writer.put([1, 2, 3].map((id) => ({ id, text: "", author: "Ann" })));
+  writer.put([{ id: 1, text: "" }]);
+  assert.deepEqual(authored(), [2, 3]);
+  writer.remove([2]);
+  assert.deepEqual(authored(), [3]);
+  writer.clear();
+  assert.deepEqual([authored(), stored(database, extended)], [[], []]);
+});
+
+test("later fields are right when more rows are written than one statement takes", (t) => {
+  const database = open(t, extended);
+  const writer = tableWriter(database, extended);
+  for (const every of [2, 3]) {
+    const rows = Array.from({ length: 170 }, (_, id) => {
+      return { id, text: "", ...(id % every === 0 && { author: `${every}` }) };
+    });
+    writer.put(rows);
+    assert.deepEqual(stored(database, extended), rows);
+  }
+});
+
+const side = ["others", "id", "other"] as const;
+const mistakes: readonly (readonly [what: string, described: Table, message: RegExp])[] = [
+  ["a row that is no record", notesWith(string), /a record as the row of notes/],
+  ["a key that is no field", { ...cells, key: ["id"] }, /the key of cells/],
+  ["a column without a field", { ...released, columns: { id: "id", text: "txet" } }, /field txet of notes/],
+  ["a field without a column", { ...released, columns: { id: "id" } }, /has no column/],
+  ["one field in place of another", { ...released, columns: { id: "id", text: "id" } }, /has no column/],
+  ["a later field that the row lacks", { ...extended, later: { auhtor: side } }, /auhtor .* optional/],
+  ["a later field that old rows would need", { ...released, later: { text: side } }, /text .* optional/],
+  ["a later field and a key of two parts", { ...extended, key: ["id", "text"] }, /key must have one part/],
+];
+
+for (const [what, described, message] of mistakes) {
+  test(`a table with ${what} is refused`, () => {
+    assert.throws(() => createSql(described), message);
+  });
+}

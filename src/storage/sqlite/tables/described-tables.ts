@@ -1,0 +1,249 @@
+/** The SQL of the described tables (market/tables/table.ts): how they are created, written and read. */
+
+import type Database from "better-sqlite3";
+import { assert, present } from "../../../lib/assert.ts";
+import type { AnyFields, Codec } from "../../../lib/codec.ts";
+import type { KeyPrefix } from "../../../market/tables/keyed-rows.ts";
+import type { KeyPart, Table } from "../../../market/tables/table.ts";
+import { keyOf } from "../../../market/tables/table.ts";
+import type { RowWriter, SqlValue } from "./bulk-insert.ts";
+import { bulkInsert } from "./bulk-insert.ts";
+import { hashFromBlob, hashToBlob, wholeNumber } from "./columns.ts";
+
+interface Column {
+  readonly name: string;
+  /** The field, below those of the records that contain it. */
+  readonly path: readonly string[];
+  readonly format: Format;
+  readonly isRequired: boolean;
+}
+
+interface Format {
+  readonly sql: "INTEGER" | "TEXT" | "BLOB";
+  write(value: never): SqlValue;
+  read(value: never): unknown;
+}
+
+const same = <T>(value: T): T => value;
+
+const formats: Readonly<Record<NonNullable<Codec<unknown>["type"]> | "json", Format>> = {
+  integer: { sql: "INTEGER", write: same, read: wholeNumber },
+  text: { sql: "TEXT", write: same, read: same },
+  boolean: { sql: "INTEGER", write: Number, read: (value: number) => value === 1 },
+  bytes: { sql: "BLOB", write: same, read: (value: Buffer) => new Uint8Array(value) },
+  hash: { sql: "BLOB", write: hashToBlob, read: hashFromBlob },
+  json: { sql: "TEXT", write: JSON.stringify, read: JSON.parse },
+};
+
+/** A field that is stored beside the row's key in a table of its own. */
+interface LaterColumn extends Column {
+  readonly table: string;
+  readonly key: string;
+}
+
+interface Layout {
+  readonly columns: readonly Column[];
+  readonly later: readonly LaterColumn[];
+  /** The names of the key's columns. */
+  readonly key: readonly string[];
+}
+
+function columnsOf(fields: AnyFields, parent: readonly string[]): Column[] {
+  return Object.entries(fields).flatMap(([field, codec]) => {
+    const [path, isRequired] = [[...parent, field], codec.isOptional !== true];
+    const nested = columnsOf(codec.fields ?? {}, path);
+    // A record without a required column is JSON: columns that are all null could not show that it is present.
+    if (nested.some((column) => column.isRequired))
+      return nested.map((column) => ({ ...column, isRequired: isRequired && column.isRequired }));
+    const name = path.join("_").replace(/[A-Z]/g, (capital) => `_${capital.toLowerCase()}`);
+    return [{ name, path, format: formats[codec.type ?? "json"], isRequired }];
+  });
+}
+
+function layoutOf({ name: table, row, key, columns: named, later = {} }: Table): Layout {
+  const fields = present(row.fields, `a record as the row of ${table}`);
+  const derived = columnsOf(fields, []).filter(({ path: [field = ""] }) => !(field in later));
+  const ofField = (field: string): Column =>
+    present(
+      derived.find(({ path }) => path.join(".") === field),
+      `the field ${field} of ${table}`,
+    );
+  const columns =
+    named === undefined
+      ? derived
+      : Object.entries(named).map(([name, field]) => ({ ...ofField(field), name }));
+  const hasAll = derived.every(({ path }) => columns.some((column) => column.path === path));
+  assert(hasAll, `a field of ${table} has no column: list it in \`later\``);
+  return {
+    columns,
+    later: Object.entries(later).map(([field, [own, keyColumn, name]]) => {
+      const codec = fields[field];
+      assert(
+        codec?.isOptional === true,
+        `the later field ${field} of ${table} must be an optional field of its row`,
+      );
+      const format = formats[codec.type ?? "json"];
+      return { table: own, key: keyColumn, name, path: [field], format, isRequired: true };
+    }),
+    key: key.map(
+      (field) =>
+        present(
+          columns.find(({ path }) => path.join() === field),
+          `the key of ${table}`,
+        ).name,
+    ),
+  };
+}
+
+const quoted = (name: string): string => `"${name}"`;
+
+/** Creates the tables that are missing. */
+export function createSql(table: Table): string {
+  const { columns, later, key } = layoutOf(table);
+  const create = (name: string, all: readonly Column[], keys: readonly string[]): string => {
+    const rowid = all.find((column) => column.name === keys.join() && column.format.sql === "INTEGER");
+    const parts = all.map((column) => {
+      const constraint = column === rowid ? " PRIMARY KEY" : column.isRequired ? " NOT NULL" : "";
+      return `${quoted(column.name)} ${column.format.sql}${constraint}`;
+    });
+    if (rowid === undefined) parts.push(`PRIMARY KEY (${keys.map(quoted).join(", ")})`);
+    return `CREATE TABLE IF NOT EXISTS ${quoted(name)} (\n  ${parts.join(",\n  ")}\n) STRICT${rowid ? "" : ", WITHOUT ROWID"};\n`;
+  };
+  assert(
+    later.length === 0 || key.length === 1,
+    `${table.name} has later fields, so its key must have one part`,
+  );
+  const keyColumn = columns.find(({ name }) => name === key[0]) as Column;
+  const others = later.map((column) =>
+    create(column.table, [{ ...keyColumn, name: column.key }, column], [column.key]),
+  );
+  return create(table.name, columns, key) + others.join("");
+}
+
+function columnValue({ path, format }: Column, row: unknown): SqlValue {
+  let value = row;
+  for (const field of path) value = (value as Readonly<Record<string, unknown>> | undefined)?.[field];
+  return value === undefined ? null : format.write(value as never);
+}
+
+export interface TableWriter {
+  /** A row may occur only once. */
+  put(rows: Iterable<unknown>): void;
+  remove(key: KeyPrefix): void;
+  clear(): void;
+}
+
+export function tableWriter(database: Database.Database, table: Table): TableWriter {
+  const { columns, later, key } = layoutOf(table);
+  const replace = (name: string, names: readonly string[]): RowWriter<readonly SqlValue[]> =>
+    bulkInsert(
+      database,
+      `${quoted(name)} (${names.map(quoted).join()})`,
+      names.map(() => "?"),
+      "REPLACE",
+    );
+  const main = replace(
+    table.name,
+    columns.map(({ name }) => name),
+  );
+  const others = later.map((column) => ({
+    column,
+    values: replace(column.table, [column.key, column.name]),
+    anyRow: database.prepare(`SELECT 1 FROM ${quoted(column.table)} LIMIT 1`),
+    remove: database.prepare(
+      `DELETE FROM ${quoted(column.table)} WHERE ${quoted(column.key)} IN (SELECT value FROM json_each(?))`,
+    ),
+    /** The keys of the rows without a value. */
+    absent: [] as KeyPart[],
+  }));
+  const removals = key.map((_, last) =>
+    database.prepare(
+      `DELETE FROM ${quoted(table.name)} WHERE ${key
+        .slice(0, last + 1)
+        .map((name) => `${quoted(name)} = +?`)
+        .join(" AND ")}`,
+    ),
+  );
+  return {
+    put(rows) {
+      for (const row of rows) {
+        main.add(columns.map((column) => columnValue(column, row)));
+        for (const { column, values, absent } of others) {
+          const [[id], value] = [keyOf(table, row), columnValue(column, row)];
+          if (value === null) absent.push(id);
+          else values.add([id, value]);
+        }
+      }
+      main.end();
+      for (const { values, anyRow, remove, absent } of others) {
+        if (absent.length > 0 && anyRow.get() !== undefined) remove.run(JSON.stringify(absent));
+        absent.length = 0;
+        values.end();
+      }
+    },
+    remove(prefix) {
+      present(removals[prefix.length - 1], "a key's removal").run(...prefix);
+      for (const { remove } of others) remove.run(JSON.stringify(prefix));
+    },
+    clear() {
+      for (const name of [table.name, ...later.map((column) => column.table)])
+        database.exec(`DELETE FROM ${quoted(name)}`);
+    },
+  };
+}
+
+/** For a table whose key is one number: the first `limit` rows with a key above `after`. */
+interface RowsAfter {
+  readonly after: number;
+  readonly limit: number;
+}
+
+/** All rows or a part of them, ascending by key. An invalid one throws some error. */
+export function* readTable<Row>(
+  database: Database.Database,
+  table: Table<Row>,
+  part?: RowsAfter,
+): Iterable<Row> {
+  const { columns, later: described, key } = layoutOf(table);
+  // Most markets use few of the later fields, and joining their empty tables takes a third of the time.
+  const later = described.filter(
+    (each) =>
+      database
+        .prepare(`SELECT ${quoted(each.key)}, ${quoted(each.name)} FROM ${quoted(each.table)} LIMIT 1`)
+        .get() !== undefined,
+  );
+  const own = (name: string): string => `own.${quoted(name)}`;
+  const selected = [
+    ...columns.map(({ name }) => own(name)),
+    ...later.map((each) => `${quoted(each.table)}.${quoted(each.name)}`),
+  ];
+  const joins = later.map(
+    (each) =>
+      `LEFT JOIN ${quoted(each.table)} ON ${quoted(each.table)}.${quoted(each.key)} = ${own(key[0] ?? "")}`,
+  );
+  const select = `SELECT ${selected.join()} FROM ${quoted(table.name)} AS own ${joins.join(" ")}`;
+  const keys = key.map(own).join();
+  const found =
+    part === undefined
+      ? database.prepare(`${select} ORDER BY ${keys}`).raw().iterate()
+      : database
+          .prepare(`${select} WHERE ${keys} > +? ORDER BY ${keys} LIMIT +?`)
+          .raw()
+          .all(part.after, part.limit);
+  const all = [...columns, ...later];
+  for (const values of found as Iterable<readonly SqlValue[]>) {
+    const row: Record<string, unknown> = {};
+    for (let i = 0; i < all.length; i++) {
+      if (values[i] === null) continue;
+      const { path, format } = all[i] as Column;
+      let parent = row;
+      for (let depth = 0; depth < path.length - 1; depth++) {
+        const field = path[depth] as string;
+        parent[field] ??= {};
+        parent = parent[field] as Record<string, unknown>;
+      }
+      parent[path.at(-1) as string] = format.read(values[i] as never);
+    }
+    yield row as Row;
+  }
+}

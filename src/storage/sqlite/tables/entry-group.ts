@@ -1,0 +1,192 @@
+/**
+ * A group collects the net effect of consecutive log entries, to be written in one transaction. Until then it also
+ * answers reads. A row that is both created and removed within a group is never written, for example a session's
+ * answer that is acknowledged quickly. A row of a described table is written once, in its latest state.
+ *
+ * Orders and answers to idempotency keys are encoded when they are added, so that sealing a group does not block
+ * the event loop. They are kept only in encoded form. Many thousands of objects that live for some tens of
+ * milliseconds would grow the heap and keep the garbage collector busy, and few of them are read again so soon.
+ */
+
+import { schema } from "../../../app/schema.ts";
+import { present } from "../../../lib/assert.ts";
+import { firstWhere } from "../../../lib/binary-search.ts";
+import { ByteReader, ByteWriter } from "../../../lib/bytes.ts";
+import type { Hash128 } from "../../../lib/hash128.ts";
+import type { LogIndex, OrderNumber, SessionId, Term } from "../../../lib/units.ts";
+import type { JournalRow } from "../../../market/changes/change.ts";
+import { erasuresIn } from "../../../market/changes/erased-rows.ts";
+import { returnsIn } from "../../../market/changes/order-changes.ts";
+import type { MarketDefinition } from "../../../market/definition/definition.ts";
+import { firstWord, hasKey } from "../../../market/state/key-answers.ts";
+import type { StoredReply } from "../../../market/state/reply.ts";
+import type { RowChanges } from "../../../market/state/state.ts";
+import type { TableChanges } from "../../../market/tables/keyed-rows.ts";
+import { ChangeSet } from "../../../market/tables/keyed-rows.ts";
+import { countParts } from "../../../market/tables/order-line.ts";
+import type { CancellationRow, OrderRow, ReturnRow } from "../../../market/tables/rows.ts";
+import { orderRow } from "../../../market/tables/rows.ts";
+import type { Counters } from "../../../market/values/counters.ts";
+
+/** The state after a log entry, apart from the tables. */
+export interface NewState {
+  readonly index: LogIndex;
+  readonly term: Term;
+  readonly counters: Counters;
+  /** Set if the market was bootstrapped since the last state. */
+  readonly definition: MarketDefinition | undefined;
+}
+
+/** The sequences of a session from `first` to `last`, both included. */
+interface SequenceRange {
+  readonly session: SessionId;
+  readonly first: number;
+  last: number;
+}
+
+/** The changes from the previous group's state to `state`. The writer's thread writes them in one transaction. */
+export interface SealedGroup {
+  readonly state: NewState;
+  /** Encoded as `orderRow`, one after another. */
+  readonly orders: Uint8Array;
+  readonly cancellations: readonly CancellationRow[];
+  readonly journal: readonly JournalRow[];
+  /** Encoded as the schema's `answer`. */
+  readonly answers: Uint8Array;
+  readonly tables: readonly TableChanges[];
+  /** Answers that an earlier group has written. */
+  readonly forgotten: readonly Readonly<SequenceRange>[];
+}
+
+export class EntryGroup {
+  /** The state after the last entry; undefined while the group is empty. */
+  state: NewState | undefined;
+  /** The approximate number of rows to write. The parts of orders count too, because they take memory and time. */
+  weight = 0;
+  /** Ascending. */
+  readonly orderNumbers: OrderNumber[] = [];
+  readonly cancellations = new Map<OrderNumber, CancellationRow>();
+  readonly returns = new Map<OrderNumber, ReturnRow[]>();
+  /** Orders from which a customer was erased. */
+  readonly erased = new Set<OrderNumber>();
+  /** The offset of each order in the encoded bytes. */
+  readonly #orderOffsets: number[] = [];
+  readonly #orderBytes = new ByteWriter(4_096);
+  /** The offsets of the answers in the encoded bytes, by the first word of their idempotency keys. */
+  readonly #keyAnswers = new Map<number, number[] | number>();
+  readonly #answerBytes = new ByteWriter(1_024);
+  readonly #tables = new ChangeSet();
+  readonly #sessionAnswers = new Map<SessionId, Map<number, StoredReply>>();
+  readonly #forgotten: SequenceRange[] = [];
+  readonly #journal: JournalRow[] = [];
+
+  /** How many of the group's orders have a lower number. */
+  ordersBelow(number: number): number {
+    const numbers = this.orderNumbers;
+    return firstWhere(0, numbers.length, (place) => (numbers[place] as number) >= number);
+  }
+
+  /** Merge the entry at `index` into the group. */
+  add(index: LogIndex, term: Term, rows: RowChanges): void {
+    const { counters, definition = this.state?.definition } = rows;
+    this.state = { index, term, counters, definition };
+    for (const changes of rows.tables) {
+      const table = schema.tableNamed(changes.table);
+      for (const key of changes.removed) this.#tables.remove(table, key);
+      this.weight += changes.removed.length;
+      for (const row of changes.rows)
+        if (this.#tables.put(table, row)) this.weight += table.weight?.(row) ?? 1;
+    }
+    for (const order of rows.orders) {
+      this.orderNumbers.push(order.number);
+      this.#orderOffsets.push(this.#orderBytes.length);
+      orderRow.write(this.#orderBytes, order);
+      this.weight += 1 + countParts(order.lines);
+    }
+    for (const cancellation of rows.cancellations) {
+      this.cancellations.set(cancellation.order, cancellation);
+      this.weight++;
+    }
+    for (const row of rows.journal) {
+      this.#journal.push(row);
+      this.weight += 1 + row.entries.length;
+    }
+    for (const row of returnsIn(rows.journal)) {
+      for (const { moved } of row.lines) this.weight += moved?.length ?? 0;
+      const returns = this.returns.get(row.order);
+      if (returns === undefined) this.returns.set(row.order, [row]);
+      else returns.push(row);
+    }
+    for (const { orders } of erasuresIn(rows.journal)) for (const number of orders) this.erased.add(number);
+    for (const answer of rows.answers) this.#addAnswer(answer);
+    for (const { session, sequence } of rows.forgotten) {
+      if (this.#sessionAnswers.get(session)?.delete(sequence)) this.weight--;
+      else this.#forgetWritten(session, sequence);
+    }
+    // Even an entry with only a tick has a weight, so that the buffer is always bounded.
+    this.weight++;
+  }
+
+  #forgetWritten(session: SessionId, sequence: number): void {
+    const range = this.#forgotten.at(-1);
+    if (range?.session === session && range.last + 1 === sequence) range.last = sequence;
+    else this.#forgotten.push({ session, first: sequence, last: sequence });
+  }
+
+  #addAnswer(answer: StoredReply): void {
+    this.weight++;
+    const { id } = answer;
+    if (id.kind === "session") {
+      let answers = this.#sessionAnswers.get(id.session);
+      if (answers === undefined) {
+        answers = new Map();
+        this.#sessionAnswers.set(id.session, answers);
+      }
+      answers.set(id.sequence, answer);
+      return;
+    }
+    const [word, offset] = [firstWord(id.key), this.#answerBytes.length];
+    schema.answer.write(this.#answerBytes, answer);
+    const others = this.#keyAnswers.get(word);
+    if (others === undefined) this.#keyAnswers.set(word, offset);
+    else if (Array.isArray(others)) others.push(offset);
+    else this.#keyAnswers.set(word, [others, offset]);
+  }
+
+  /** The newest answer for the key. */
+  answer(key: Hash128): StoredReply | undefined {
+    const offsets = this.#keyAnswers.get(firstWord(key));
+    if (offsets === undefined) return undefined;
+    return [offsets]
+      .flat()
+      .map((offset) => schema.answer.read(new ByteReader(this.#answerBytes.peek(), offset)))
+      .findLast((answer) => hasKey(answer, key));
+  }
+
+  order(number: OrderNumber): OrderRow | undefined {
+    const place = this.ordersBelow(number);
+    return this.orderNumbers[place] === number
+      ? orderRow.read(new ByteReader(this.encodedOrder(place)))
+      : undefined;
+  }
+
+  /** The order at this place of `orderNumbers`, encoded as `orderRow`. Valid until the group changes. */
+  encodedOrder(place: number): Uint8Array {
+    return this.#orderBytes.peek().subarray(this.#orderOffsets[place], this.#orderOffsets[place + 1]);
+  }
+
+  /** The message for the writer's thread. Nothing may be added afterwards. */
+  seal(): SealedGroup {
+    for (const answers of this.#sessionAnswers.values())
+      for (const answer of answers.values()) schema.answer.write(this.#answerBytes, answer);
+    return {
+      state: present(this.state, "the state after a group"),
+      orders: this.#orderBytes.peek(),
+      cancellations: [...this.cancellations.values()],
+      journal: this.#journal,
+      answers: this.#answerBytes.peek(),
+      tables: this.#tables.list(),
+      forgotten: this.#forgotten,
+    };
+  }
+}

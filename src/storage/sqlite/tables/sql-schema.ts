@@ -1,0 +1,233 @@
+/**
+ * The tables of a replica's database. People read them too, so whatever they may search for is a plain column.
+ * Lists are JSON. Hashes and keys are hexadecimal text, or 16-byte blobs for which `hex()` returns the same text.
+ * The described tables are in described-tables.ts. Four choices are for speed:
+ *
+ * - The index from items, customers and references to orders consists of sorted runs, which are written
+ *   sequentially (`order-runs.ts`). For queries by hand there is the view `order_items`; customers can be found by
+ *   a scan of the orders.
+ * - Idempotency keys are random, so each insert changes a random page of their index. A smaller index has fewer
+ *   pages, so it contains only the first four bytes of each key. A key may be answered again after its lifetime;
+ *   the newest answer counts.
+ * - A cancellation is a separate row, so that orders are never rewritten. The view `order_states` combines both and
+ *   shows the status.
+ * - `market` is separate from `state`, because every transaction rewrites `state`, and a definition may be long.
+ *
+ * Data that came with later rules versions is in tables of its own, which are added to older files. An older
+ * program writes complete rows to the original tables, so these must not get new columns.
+ *
+ * A row in `copying` marks that another replica's state is being copied. Until it is installed, `orders`,
+ * `cancellations` and `answers` may have more rows than `state` covers. The row's hash is the sum over the rows of
+ * these tables.
+ */
+
+import { schema } from "../../../app/schema.ts";
+import { createSql } from "./described-tables.ts";
+
+/** "BAZA" in ASCII. It lets `file` and SQLite identify the database. */
+export const applicationId = 0x42415a41;
+
+/**
+ * The file's format. While the market uses rules version 1, the file has the first format, which older programs can
+ * read. So an upgrade can be reverted until the market adopts newer rules. Then the file gets the newest format,
+ * which older programs refuse. A file that starts as a copy of another replica gets it at once. Files of the
+ * intermediate format are upgraded by the next transaction (`newest-format.ts`).
+ */
+export const formats = { firstRules: 3, indexed: 4, newest: 5 } as const;
+
+/**
+ * The indexes that find orders outside the runs: all orders in the first format, and in the newest format those
+ * from before the upgrade. In upgraded files these views are tables.
+ */
+const earlierOrders = `
+CREATE VIEW IF NOT EXISTS customer_orders AS
+  SELECT customer, number FROM orders WHERE customer IS NOT NULL;
+CREATE VIEW IF NOT EXISTS reference_orders AS
+  SELECT reference, number FROM orders WHERE reference IS NOT NULL;
+`;
+
+const runs = `
+CREATE TABLE IF NOT EXISTS order_runs (
+  id INTEGER PRIMARY KEY,
+  level INTEGER NOT NULL,
+  live INTEGER NOT NULL,
+  first INTEGER NOT NULL,
+  next INTEGER NOT NULL
+) STRICT;
+CREATE TABLE IF NOT EXISTS order_blocks (
+  id INTEGER PRIMARY KEY,
+  run INTEGER NOT NULL,
+  hash INTEGER NOT NULL,
+  place INTEGER NOT NULL,
+  entries BLOB NOT NULL
+) STRICT;
+CREATE UNIQUE INDEX IF NOT EXISTS order_blocks_by_place ON order_blocks (run, hash, place);
+`;
+
+/**
+ * What came with rules version 4. `clock` has the time that decides sale dates. `returns` repeats what the journal has about
+ * returned units, so that they are found by order, and `erasures` has the rows of the journal that erase customers.
+ */
+const sales = `
+CREATE TABLE IF NOT EXISTS clock (
+  one INTEGER PRIMARY KEY CHECK (one = 1),
+  at INTEGER NOT NULL
+) STRICT;
+CREATE TABLE IF NOT EXISTS journal (
+  position INTEGER PRIMARY KEY,
+  at INTEGER NOT NULL,
+  entries TEXT NOT NULL
+) STRICT;
+CREATE TABLE IF NOT EXISTS returns (
+  position INTEGER PRIMARY KEY,
+  number INTEGER NOT NULL,
+  at INTEGER NOT NULL,
+  lines TEXT NOT NULL,
+  restocked INTEGER NOT NULL
+) STRICT;
+CREATE INDEX IF NOT EXISTS returns_by_order ON returns (number);
+CREATE TABLE IF NOT EXISTS erasures (
+  position INTEGER PRIMARY KEY
+) STRICT;
+`;
+
+/** Finds the rows of the journal whose changes have a `key`, by the key's first word. Rows from before rules 8 may be missing. */
+const journalKeys = `
+CREATE TABLE IF NOT EXISTS journal_keys (
+  word INTEGER NOT NULL,
+  position INTEGER NOT NULL,
+  PRIMARY KEY (word, position)
+) STRICT, WITHOUT ROWID;
+`;
+
+/** See customer-spellings.ts and clock-steps.ts. */
+const orderIndexes = `
+CREATE TABLE IF NOT EXISTS clock_steps (
+  number INTEGER PRIMARY KEY
+) STRICT;
+CREATE TABLE IF NOT EXISTS customer_spellings (
+  hash INTEGER NOT NULL,
+  number INTEGER NOT NULL,
+  PRIMARY KEY (hash, number)
+) STRICT, WITHOUT ROWID;
+`;
+
+/** See revenue-tables.ts. */
+const revenueSums = `
+CREATE TABLE IF NOT EXISTS sales_mark (
+  one INTEGER PRIMARY KEY CHECK (one = 1),
+  next_order INTEGER NOT NULL,
+  returns INTEGER NOT NULL,
+  cancellations INTEGER NOT NULL
+) STRICT;
+CREATE TABLE IF NOT EXISTS sales_totals (
+  quarter INTEGER PRIMARY KEY,
+  revenue_minor ANY NOT NULL,
+  orders ANY NOT NULL,
+  units ANY NOT NULL,
+  returned_minor ANY NOT NULL,
+  returned_units ANY NOT NULL
+) STRICT;
+CREATE TABLE IF NOT EXISTS item_sales (
+  id INTEGER PRIMARY KEY,
+  level INTEGER NOT NULL,
+  span INTEGER NOT NULL,
+  sums BLOB NOT NULL
+) STRICT;
+CREATE INDEX IF NOT EXISTS item_sales_by_span ON item_sales (level, span);
+`;
+
+/** `batches` has the order's place in its batch, for answers stored under a batch's key. */
+export const laterTables = `
+CREATE TABLE IF NOT EXISTS rules (
+  one INTEGER PRIMARY KEY CHECK (one = 1),
+  version INTEGER NOT NULL,
+  earlier_keys_until INTEGER NOT NULL
+) STRICT;
+CREATE TABLE IF NOT EXISTS skus (
+  sku TEXT PRIMARY KEY,
+  item INTEGER NOT NULL UNIQUE
+) STRICT, WITHOUT ROWID;
+CREATE TABLE IF NOT EXISTS batches (
+  position INTEGER PRIMARY KEY,
+  place INTEGER NOT NULL
+) STRICT;
+${runs}${earlierOrders}${sales}${journalKeys}${orderIndexes}${revenueSums}${schema.tables.map(createSql).join("")}`;
+
+/** Missing during a copy into an empty file. */
+export const answersByKey = "CREATE INDEX IF NOT EXISTS answers_by_key ON answers (substr(key, 1, 4))";
+
+export const allTables = `
+CREATE TABLE market (
+  one INTEGER PRIMARY KEY CHECK (one = 1),
+  cluster TEXT NOT NULL,
+  replica INTEGER NOT NULL,
+  definition TEXT
+) STRICT;
+CREATE TABLE state (
+  one INTEGER PRIMARY KEY CHECK (one = 1),
+  log_index INTEGER NOT NULL,
+  log_term INTEGER NOT NULL,
+  position INTEGER NOT NULL,
+  ticks INTEGER NOT NULL,
+  next_order INTEGER NOT NULL,
+  next_item INTEGER NOT NULL,
+  hash TEXT NOT NULL,
+  hashes TEXT NOT NULL
+) STRICT;
+CREATE TABLE copying (
+  one INTEGER PRIMARY KEY CHECK (one = 1),
+  hash TEXT NOT NULL
+) STRICT;
+CREATE TABLE orders (
+  number INTEGER PRIMARY KEY,
+  position INTEGER NOT NULL,
+  side TEXT NOT NULL,
+  shape TEXT NOT NULL,
+  lines TEXT NOT NULL,
+  total_minor INTEGER NOT NULL,
+  reference TEXT,
+  customer TEXT,
+  at INTEGER NOT NULL
+) STRICT;
+CREATE INDEX orders_by_reference ON orders (reference) WHERE reference IS NOT NULL;
+CREATE INDEX orders_by_customer ON orders (customer) WHERE customer IS NOT NULL;
+CREATE TABLE cancellations (
+  position INTEGER PRIMARY KEY,
+  number INTEGER NOT NULL UNIQUE,
+  at INTEGER NOT NULL
+) STRICT;
+CREATE VIEW order_states AS
+  SELECT orders.*, iif(cancellations.number IS NULL, 'filled', 'cancelled') AS status,
+    cancellations.position AS cancelled_position, cancellations.at AS cancelled_at
+  FROM orders LEFT JOIN cancellations ON cancellations.number = orders.number;
+CREATE TABLE item_orders (
+  item INTEGER NOT NULL,
+  first INTEGER NOT NULL,
+  numbers TEXT NOT NULL,
+  PRIMARY KEY (item, first)
+) STRICT, WITHOUT ROWID;
+CREATE VIEW order_items AS
+  SELECT item, value AS number FROM item_orders, json_each(item_orders.numbers);
+CREATE TABLE answers (
+  position INTEGER PRIMARY KEY,
+  key BLOB NOT NULL,
+  body BLOB NOT NULL,
+  tick INTEGER NOT NULL,
+  order_number INTEGER,
+  cancelled_number INTEGER,
+  reply TEXT
+) STRICT;
+${answersByKey};
+CREATE TABLE session_answers (
+  session INTEGER NOT NULL,
+  sequence INTEGER NOT NULL,
+  position INTEGER NOT NULL,
+  body BLOB NOT NULL,
+  tick INTEGER NOT NULL,
+  order_number INTEGER,
+  cancelled_number INTEGER,
+  reply TEXT,
+  PRIMARY KEY (session, sequence)
+) STRICT, WITHOUT ROWID;
+${laterTables}`;

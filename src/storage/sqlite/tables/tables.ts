@@ -1,0 +1,228 @@
+/**
+ * Reads the tables as the market's types. An invalid row throws some error, which the caller reports as damage (see
+ * `reader-worker.ts`).
+ */
+
+import type Database from "better-sqlite3";
+import { schema } from "../../../app/schema.ts";
+import { present } from "../../../lib/assert.ts";
+import { type Hash128, parseHash } from "../../../lib/hash128.ts";
+import {
+  itemId,
+  type OrderNumber,
+  orderNumber,
+  type Position,
+  position,
+  sessionId,
+  ticks,
+} from "../../../lib/units.ts";
+import type { JournalRow } from "../../../market/changes/change.ts";
+import { changesAsOf } from "../../../market/changes/order-changes.ts";
+import type { StoredReply } from "../../../market/state/reply.ts";
+import type { MarketState } from "../../../market/state/state.ts";
+import { allTablesWith } from "../../../market/state/state.ts";
+import type { OrderState } from "../../../market/tables/rows.ts";
+import type { Table } from "../../../market/tables/table.ts";
+import type { Counters } from "../../../market/values/counters.ts";
+import type { AppendOnlyRows, AppendOnlyTable } from "../../store/row-ranges.ts";
+import {
+  type AnswerColumns,
+  answerFromColumns,
+  type CancellationColumns,
+  cancellationFromColumns,
+  type JournalColumns,
+  journalFromColumns,
+  type KeyAnswerColumns,
+  keyAnswerFromColumns,
+  type OrderColumns,
+  type OrderStateColumns,
+  orderFromColumns,
+  type ReturnColumns,
+  returnFromColumns,
+  stateFromColumns,
+  wholeNumber,
+} from "./columns.ts";
+import { readTable } from "./described-tables.ts";
+
+export interface StateColumns {
+  readonly log_index: number;
+  readonly log_term: number;
+  readonly position: number;
+  readonly ticks: number;
+  readonly next_order: number;
+  readonly next_item: number;
+  readonly hash: string;
+  readonly hashes: string;
+  readonly rules: RulesColumns | undefined;
+  /** When the market's clock was last set. */
+  readonly time: number;
+}
+
+interface RulesColumns {
+  readonly version: number;
+  readonly earlier_keys_until: number;
+}
+
+export function readState(database: Database.Database): StateColumns | undefined {
+  type Row = Omit<StateColumns, "rules" | "time">;
+  const state = database.prepare("SELECT * FROM state").get() as Row | undefined;
+  const rules = database.prepare("SELECT version, earlier_keys_until FROM rules").get() as
+    | RulesColumns
+    | undefined;
+  const time = database.prepare("SELECT at FROM clock").pluck().get() as number | undefined;
+  return state && { ...state, rules, time: time ?? 0 };
+}
+
+/**
+ * The sum of the hashes of all orders, cancellations and answers to idempotency keys; `undefined` unless a copy is
+ * in progress.
+ */
+export function readCopyMark(database: Database.Database): Hash128 | undefined {
+  const text = database.prepare("SELECT hash FROM copying").pluck().get() as string | undefined;
+  return text === undefined ? undefined : hash(text);
+}
+
+/** One more than the last order's number. */
+export function nextOrder(database: Database.Database): OrderNumber {
+  const last = database.prepare("SELECT max(number) FROM orders").pluck().get() as number | null;
+  return orderNumber(last === null ? 0 : last + 1);
+}
+
+/** The position of the last row; 0 if the table is empty. */
+export function lastPosition(
+  database: Database.Database,
+  table: Exclude<AppendOnlyTable, "orders">,
+): Position {
+  const last = database.prepare(`SELECT max(position) FROM ${table}`).pluck().get() as number | null;
+  return position(last ?? 0);
+}
+
+const hash = (text: string): Hash128 => present(parseHash(text), "a hash");
+
+export function countersFromColumns(row: StateColumns): Counters {
+  const published = JSON.parse(row.hashes) as { position: number; hash: string }[];
+  return {
+    position: position(row.position),
+    ticks: ticks(row.ticks),
+    nextOrder: orderNumber(row.next_order),
+    nextItem: itemId(row.next_item),
+    hash: hash(row.hash),
+    hashes: published.map((entry) => ({ position: position(entry.position), hash: hash(entry.hash) })),
+    rules: row.rules?.version ?? 1,
+    earlierKeysUntil: ticks(row.rules?.earlier_keys_until ?? 0),
+    time: wholeNumber(row.time),
+  };
+}
+
+/** The rows of a state that are neither append-only nor counters. */
+export function readStateRows(
+  database: Database.Database,
+  leftEmpty?: Table,
+): Omit<MarketState, "definition" | "counters"> {
+  const tables = allTablesWith(schema, (table) => (table === leftEmpty ? [] : readTable(database, table)));
+  return { ...tables, sessionAnswers: [...sessionAnswers(database)] };
+}
+
+export function* sessionAnswers(database: Database.Database): Iterable<StoredReply> {
+  const statement = database.prepare("SELECT * FROM session_answers ORDER BY session, sequence");
+  for (const value of statement.iterate()) {
+    const row = value as AnswerColumns & { session: number; sequence: number };
+    yield answerFromColumns(
+      { kind: "session", session: sessionId(row.session), sequence: wholeNumber(row.sequence) },
+      row,
+    );
+  }
+}
+
+/**
+ * The part of the append-only tables that belongs to a state: orders below `nextOrder`, other rows up to
+ * `position`.
+ */
+export interface StateBounds {
+  readonly nextOrder: number;
+  readonly position: number;
+}
+
+/** All rows, including those of a copy in progress. */
+const allRows: StateBounds = { nextOrder: Number.MAX_SAFE_INTEGER, position: Number.MAX_SAFE_INTEGER };
+
+const rangeRows = 250;
+/** A row of the journal may have a change of every item. */
+const journalRangeRows = 8;
+
+/**
+ * Yields the rows whose key is between two exclusive bounds, in its order. It reads them in ranges, and each statement
+ * ends before its first row is yielded. So a slow consumer does not keep a transaction open. The result is still
+ * consistent, because these tables are append-only.
+ */
+function* inRanges<Key extends string>(
+  database: Database.Database,
+  from: string,
+  key: Key,
+  [above, below]: readonly [above: number, below: number],
+  limit = rangeRows,
+): Iterable<Readonly<Record<Key, number>>> {
+  const statement = database.prepare(
+    `SELECT * FROM ${from} WHERE ${key} > +? AND ${key} < +? ORDER BY ${key} LIMIT ${limit}`,
+  );
+  for (let last = above; ; ) {
+    const rows = statement.all(last, below) as Readonly<Record<Key, number>>[];
+    yield* rows;
+    const newest = rows.at(-1);
+    if (newest === undefined || rows.length < limit) return;
+    last = newest[key];
+  }
+}
+
+const convert: { readonly [Table in AppendOnlyTable]: (columns: unknown) => AppendOnlyRows[Table] } = {
+  orders: (columns) => orderFromColumns(columns as OrderColumns),
+  cancellations: (columns) => cancellationFromColumns(columns as CancellationColumns),
+  journal: (columns) => journalFromColumns(columns as JournalColumns),
+  answers: (columns) => keyAnswerFromColumns(columns as KeyAnswerColumns),
+};
+
+/** The rows of an append-only table from a cursor on (row-ranges.ts). */
+export function* rowsFrom<Table extends AppendOnlyTable>(
+  database: Database.Database,
+  table: Table,
+  cursor: number,
+  { nextOrder, position: through } = allRows,
+): Iterable<AppendOnlyRows[Table]> {
+  const rows =
+    table === "orders"
+      ? inRanges(database, table, "number", [cursor - 1, nextOrder])
+      : inRanges(
+          database,
+          table === "answers" ? answersWithPlaces : table,
+          "position",
+          [cursor, through + 1],
+          table === "journal" ? journalRangeRows : rangeRows,
+        );
+  for (const columns of rows) yield convert[table](columns);
+}
+
+/** The rows of the journal after a position that erase customers. */
+export function* erasuresAfter(database: Database.Database, position: number): Iterable<JournalRow> {
+  const select = database.prepare("SELECT * FROM erasures JOIN journal USING (position) WHERE position > +?");
+  for (const row of select.all(position)) yield journalFromColumns(row as JournalColumns);
+}
+
+const answersWithPlaces = "answers LEFT JOIN batches USING (position)";
+
+/** Returns a function that adds an order's returns to its state. */
+export function returnsFinder(database: Database.Database): (state: OrderState) => OrderState {
+  const select = database.prepare("SELECT * FROM returns WHERE number = +? ORDER BY position");
+  return (state) => {
+    const rows = select.all(state.order.number) as ReturnColumns[];
+    return rows.length === 0 ? state : { ...state, returns: rows.map(returnFromColumns) };
+  };
+}
+
+/** All orders with their state at the position of `extent`. */
+export function* allOrderStates(database: Database.Database, extent: StateBounds): Iterable<OrderState> {
+  const withReturns = returnsFinder(database);
+  for (const columns of inRanges(database, "order_states", "number", [-1, extent.nextOrder])) {
+    const state = withReturns(stateFromColumns(columns as unknown as OrderStateColumns));
+    yield { order: state.order, ...changesAsOf(state, position(extent.position)) };
+  }
+}

@@ -1,0 +1,38 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { changedItems, withItems } from "../../app/fixture.test-support.ts";
+import { itemId, logIndex, term } from "../../lib/units.ts";
+import type { RowChanges } from "../../market/state/state.ts";
+import type { ItemRow } from "../../market/tables/rows.ts";
+import { sampleRows } from "../store/sample-entries.test-support.ts";
+import { WriteBuffer } from "./write-buffer.ts";
+
+const entries = 50;
+const itemsPerEntry = 1_000;
+
+/** An entry that only adds or changes this many items. */
+function entry(firstId: number): RowChanges {
+  const rows = sampleRows().next().value;
+  const item = changedItems(rows)[0] as ItemRow;
+  const items = Array.from({ length: itemsPerEntry }, (_, i) => ({ ...item, id: itemId(firstId + i) }));
+  const none = { orders: [], cancellations: [], journal: [], answers: [], forgotten: [], tables: [] };
+  return withItems({ ...none, counters: rows.counters }, items);
+}
+
+/** The items written by the first transaction. `firstIdOf` returns the first item id of each entry. */
+function itemsWritten(firstIdOf: (index: number) => number): number {
+  const tail = new WriteBuffer();
+  for (let index = 1; index <= entries; index++) tail.add(logIndex(index), term(1), entry(firstIdOf(index)));
+  return changedItems(tail.sealOldest()).length;
+}
+
+test("many items are written in several transactions, and a few that change repeatedly in one", () => {
+  assert.equal(
+    itemsWritten((index) => 1 + (index - 1) * itemsPerEntry),
+    40_000,
+  );
+  assert.equal(
+    itemsWritten(() => 1),
+    itemsPerEntry,
+  );
+});

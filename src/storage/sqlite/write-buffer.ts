@@ -1,0 +1,175 @@
+/**
+ * Rows that were appended but are not durable yet, in groups, oldest first. The first group may be in the process
+ * of being written, and the last one collects new entries. Reads check this buffer before they query the file.
+ */
+
+import { present } from "../../lib/assert.ts";
+import { ByteReader } from "../../lib/bytes.ts";
+import type { Hash128 } from "../../lib/hash128.ts";
+import type { LogIndex, OrderNumber, Term } from "../../lib/units.ts";
+import type { StoredReply } from "../../market/state/reply.ts";
+import type { RowChanges } from "../../market/state/state.ts";
+import type { OrderChanges, OrderRow } from "../../market/tables/rows.ts";
+import { orderRow } from "../../market/tables/rows.ts";
+import {
+  type FindChanges,
+  matchesFilter,
+  OrdersPageBuilder,
+  takesEveryOrder,
+  withBufferedChangesOf,
+} from "../store/orders-page.ts";
+import type { OrderFilter, OrdersPage } from "../store/port.ts";
+import { EntryGroup, type SealedGroup } from "./tables/entry-group.ts";
+
+/** In units of `EntryGroup.weight`. An order of one line weighs about two. */
+const limits = {
+  /** A group is closed at this size, so that a transaction takes about a tenth of a second at most. */
+  group: 40_000,
+  /** The total of all groups. Above it, the buffer has no capacity left. */
+  tail: 100_000,
+  /** A search with conditions decodes the orders of the buffer. Up to this, it takes a millisecond or two at most. */
+  filtered: 4_000,
+} as const;
+
+/** Encoded orders searched for one page: some milliseconds' work. */
+const searchedBytes = 256 * 1024;
+
+const unchanged: OrderChanges = { cancellation: undefined };
+
+export class WriteBuffer {
+  readonly #groups: EntryGroup[] = [new EntryGroup()];
+  #weight = 0;
+
+  get hasCapacity(): boolean {
+    return this.#weight < limits.tail;
+  }
+
+  /** Whether so few rows wait that a search for certain orders does not block the event loop. */
+  get isQuicklySearched(): boolean {
+    return this.#weight <= limits.filtered;
+  }
+
+  get empty(): boolean {
+    return this.#oldest().state === undefined;
+  }
+
+  /** Whether the oldest group has reached the size of a transaction. */
+  get isGroupFull(): boolean {
+    return this.#groups.length > 1 || this.#oldest().weight >= limits.group;
+  }
+
+  #oldest(): EntryGroup {
+    return present(this.#groups[0], "the oldest group");
+  }
+
+  add(index: LogIndex, term: Term, rows: RowChanges): void {
+    let group = present(this.#groups.at(-1), "the group that collects entries");
+    if (group.weight >= limits.group) {
+      group = new EntryGroup();
+      this.#groups.push(group);
+    }
+    const before = group.weight;
+    group.add(index, term, rows);
+    this.#weight += group.weight - before;
+  }
+
+  /**
+   * Close the oldest group and return it for the writer. It answers reads until `removeWritten`. Later entries go
+   * to other groups.
+   */
+  sealOldest(): SealedGroup {
+    const group = this.#oldest();
+    if (this.#groups.length === 1) this.#groups.push(new EntryGroup());
+    return group.seal();
+  }
+
+  /** Remove the group that was written, and return its last index. */
+  removeWritten(): LogIndex {
+    const group = present(this.#groups.shift(), "the group that was written");
+    this.#weight -= group.weight;
+    return present(group.state, "the state that was written").index;
+  }
+
+  order(number: OrderNumber): OrderRow | undefined {
+    for (const group of this.#groups) {
+      const order = group.order(number);
+      if (order !== undefined) return order;
+    }
+    return undefined;
+  }
+
+  /** Returns a function that finds the changes of orders now in the buffer, even after they have left it. */
+  changes(): FindChanges {
+    const groups = this.#groups.filter(
+      ({ cancellations, returns, erased }) => cancellations.size + returns.size + erased.size > 0,
+    );
+    return (number) => {
+      const found = groups.filter(
+        ({ cancellations, returns, erased }) =>
+          cancellations.has(number) || returns.has(number) || erased.has(number),
+      );
+      if (found.length === 0) return undefined;
+      const returned = found.flatMap(({ returns }) => returns.get(number) ?? []);
+      return {
+        cancellation: found.find(({ cancellations }) => cancellations.has(number))?.cancellations.get(number),
+        ...(returned.length > 0 && { returns: returned }),
+        isErased: found.some(({ erased }) => erased.has(number)),
+      };
+    };
+  }
+
+  /**
+   * The part of a page that is in the buffer, and the filter for the rest; `undefined` if the file need not be read.
+   * Searches a bounded part of the buffer, so that the event loop is not blocked. A large buffer takes several pages.
+   */
+  orders(filter: OrderFilter): { page: OrdersPage; remaining: OrderFilter | undefined } {
+    const { after = -1, before = Number.MAX_SAFE_INTEGER } = filter;
+    const isAnything = takesEveryOrder(filter);
+    const page = new OrdersPageBuilder(filter);
+    const changesOf = this.changes();
+    let bytes = 0;
+    let below = before;
+    for (const group of this.#groups.toReversed()) {
+      const [firstOrder] = group.orderNumbers;
+      if (firstOrder === undefined || firstOrder >= below) continue;
+      for (let place = group.ordersBelow(below) - 1; place >= 0; place--) {
+        const number = group.orderNumbers[place] as OrderNumber;
+        if (number <= after) return { page: page.complete(), remaining: undefined };
+        if (page.isFull || bytes > searchedBytes)
+          return { page: page.partial(number + 1), remaining: undefined };
+        const encoded = group.encodedOrder(place);
+        bytes += encoded.length;
+        const changes = changesOf(number);
+        if (isAnything && changes?.isErased !== true) {
+          page.addWritten(number, encoded, changes ?? unchanged);
+          continue;
+        }
+        const written = { order: orderRow.read(new ByteReader(encoded)), cancellation: undefined };
+        const state = withBufferedChangesOf(written, changes);
+        if (matchesFilter(state.order, filter)) page.add(state.order, state);
+      }
+      below = firstOrder;
+    }
+    if (page.isFull) return { page: page.partial(below), remaining: undefined };
+    const remaining = {
+      ...filter,
+      before: below as OrderNumber,
+      limit: filter.limit - page.count,
+      ...(filter.status === "cancelled" && { alsoCancelled: this.#cancelled() }),
+    };
+    return { page: page.complete(), remaining };
+  }
+
+  #cancelled(): ReadonlySet<OrderNumber> {
+    return new Set(this.#groups.flatMap(({ cancellations }) => [...cancellations.keys()]));
+  }
+
+  /** The newest answer for the key. */
+  answer(key: Hash128): StoredReply | undefined {
+    for (const group of this.#groups.toReversed()) {
+      const answer = group.answer(key);
+      if (answer !== undefined) return answer;
+    }
+    return undefined;
+  }
+}

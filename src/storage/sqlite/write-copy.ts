@@ -1,0 +1,265 @@
+/**
+ * Writes a copy of another replica's state, one transaction per step.
+ *
+ * Orders, cancellations, the journal and answers to idempotency keys are append-only. So existing rows are kept and each range
+ * is appended, and the tables themselves show the copy's progress. The row in `copying` has the sum of the hashes
+ * of all these rows. A state is installed only if they and its own rows add up to its state hash.
+ *
+ * A copy may continue from another replica whose state is older than the one it began with. The surplus rows are
+ * removed when that state is installed.
+ */
+
+import Database from "better-sqlite3";
+import { schema } from "../../app/schema.ts";
+import { present } from "../../lib/assert.ts";
+import { DecodeError } from "../../lib/bytes.ts";
+import { equalHash, formatHash, type Hash128, HashSum } from "../../lib/hash128.ts";
+import type { LogIndex, Term } from "../../lib/units.ts";
+import type { MarketState } from "../../market/state/state.ts";
+import type { Table } from "../../market/tables/table.ts";
+import type { CopyProgress } from "../store/port.ts";
+import { type AppendOnlyTable, decodeRange, readRange, rowFormats } from "../store/row-ranges.ts";
+import { eraser } from "./erase.ts";
+import { itemOrdersTrimmer } from "./indexes/item-orders.ts";
+import type { OrderIndexWriter } from "./indexes/order-index-writer.ts";
+import { trimRuns } from "./indexes/order-runs.ts";
+import { readTable, tableWriter } from "./tables/described-tables.ts";
+import { isNewestFormat } from "./tables/newest-format.ts";
+import { answersByKey } from "./tables/sql-schema.ts";
+import {
+  countersFromColumns,
+  erasuresAfter,
+  lastPosition,
+  nextOrder,
+  readCopyMark,
+  readState,
+  rowsFrom,
+  type StateBounds,
+  sessionAnswers,
+} from "./tables/tables.ts";
+import { appendOnlyWriters, sessionAnswersWriter, stateWriter } from "./write-group.ts";
+
+/** The state at a log index, to be installed. */
+export interface InstalledState {
+  readonly index: LogIndex;
+  readonly term: Term;
+  /** For each described table, ranges of encoded rows. A million decoded items would exceed the thread's heap. */
+  readonly tables: Readonly<Record<string, readonly Uint8Array[]>>;
+  readonly state: Pick<MarketState, "definition" | "counters" | "sessionAnswers">;
+}
+
+/** The copied rows do not match the state hash. They have been removed. */
+export class CopyMismatch extends Error {
+  override readonly name = "CopyMismatch";
+}
+
+/**
+ * Each step is durable when it returns, or throws without any effect: `DecodeError` if the data is malformed or does
+ * not follow the existing rows, or `CopyMismatch`.
+ */
+export interface CopyWriter {
+  /** Begin a copy, or continue the one that was interrupted. */
+  begin(): void;
+  add(table: AppendOnlyTable, range: Uint8Array): void;
+  install(installed: InstalledState): void;
+  progress(): CopyProgress;
+}
+
+/** Prepares all statements once. */
+export function copyWriter(database: Database.Database, orderIndex: OrderIndexWriter): CopyWriter {
+  const tables = appendOnlyWriters(database, orderIndex);
+  const inTransaction = <Args extends unknown[]>(step: (...args: Args) => void) =>
+    database.transaction(step).immediate;
+  const installState = inTransaction(stateInstaller(database, orderIndex));
+  const discardCopied = inTransaction(() => {
+    removeBeyond(database, ownBounds(database));
+    dropAnswersIndex(database);
+  });
+  return {
+    begin: inTransaction(() => {
+      if (readCopyMark(database) !== undefined) return;
+      writeMark(database, ownSum(database));
+      // Upgrade first, so that all orders of the store's own state are in the earlier index. They are never removed.
+      const state = readState(database);
+      if (state === undefined || state.rules !== undefined) orderIndex.upgradeFile();
+      dropAnswersIndex(database);
+    }),
+    add: inTransaction(<Table extends AppendOnlyTable>(table: Table, range: Uint8Array) => {
+      const { hash } = rowFormats[table];
+      const sum = markedSum(database);
+      const writer = tables[table];
+      readRange(table, range, progress(database)[table], (row) => {
+        writer.add(row);
+        sum.add(hash(row));
+      });
+      writer.end();
+      writeMark(database, sum.value());
+    }),
+    install(installed) {
+      buildAnswersIndex(database);
+      try {
+        installState(installed);
+      } catch (error) {
+        // It is unknown which rows are wrong, so the copy starts again from the store's own state.
+        if (error instanceof CopyMismatch) discardCopied();
+        throw error;
+      }
+    },
+    progress: () => progress(database),
+  };
+}
+
+/**
+ * Keys are random, so inserts write to random pages of their index, and become slower as it grows. If the copy will
+ * bring all answers, the index is dropped first and built once at the end.
+ */
+function dropAnswersIndex(database: Database.Database): void {
+  if (isNewestFormat(database) && lastPosition(database, "answers") === 0)
+    database.exec("DROP INDEX IF EXISTS answers_by_key");
+}
+
+/** Needs a transaction of its own, because the sort uses a temporary file: fifty megabytes for a million answers. */
+export function buildAnswersIndex(database: Database.Database): void {
+  database.pragma("temp_store = FILE");
+  try {
+    database.exec(answersByKey);
+  } catch (error) {
+    if (!(error instanceof Database.SqliteError) || error.code !== "SQLITE_IOERR_GETTEMPPATH") throw error;
+    // There is no writable directory for temporary files, for example in a container that may write only its data.
+    database.pragma("temp_store = MEMORY");
+    database.exec(answersByKey);
+  } finally {
+    database.pragma("temp_store = MEMORY");
+  }
+}
+
+function progress(database: Database.Database): CopyProgress {
+  // Nothing is missing up to the state's own position, even if the last row is older.
+  const { position } = ownBounds(database);
+  const after = (table: Exclude<AppendOnlyTable, "orders">): number =>
+    Math.max(position, lastPosition(database, table));
+  return {
+    orders: nextOrder(database),
+    cancellations: after("cancellations"),
+    journal: after("journal"),
+    answers: after("answers"),
+  };
+}
+
+/** The extent of the store's own state. */
+function ownBounds(database: Database.Database): StateBounds {
+  const state = readState(database);
+  return state === undefined ? { nextOrder: 0, position: 0 } : countersFromColumns(state);
+}
+
+/**
+ * The hash sum of the append-only tables in the store's own state: the state hash minus the hashes of all other
+ * rows.
+ */
+function ownSum(database: Database.Database): Hash128 {
+  const state = readState(database);
+  if (state === undefined) return new HashSum().value();
+  const sum = new HashSum(countersFromColumns(state).hash);
+  for (const table of schema.tables)
+    for (const row of readTable(database, table)) sum.subtract(table.hash(row));
+  for (const answer of sessionAnswers(database)) sum.subtract(schema.answerHash(answer));
+  return sum.value();
+}
+
+function writeMark(database: Database.Database, sum: Hash128): void {
+  database.prepare("INSERT OR REPLACE INTO copying VALUES (1, ?)").run(formatHash(sum));
+}
+
+const markedSum = (database: Database.Database): HashSum =>
+  new HashSum(present(readCopyMark(database), "the row in `copying`"));
+
+function stateInstaller(
+  database: Database.Database,
+  orderIndex: OrderIndexWriter,
+): (installed: InstalledState) => void {
+  const writeState = stateWriter(database, orderIndex);
+  const described = schema.tables.map((table) => [table, tableWriter(database, table)] as const);
+  const sessionAnswers = sessionAnswersWriter(database);
+  const erase = eraser(database);
+  /**
+   * Some rows may be from before a customer was erased: the store's own, and those that were copied from an older state.
+   * They change only if the whole copy is right, because the store's own state includes their texts.
+   */
+  const eraseNewly = (): void => {
+    const sum = markedSum(database);
+    erase([...erasuresAfter(database, ownBounds(database).position)], (before, after) => {
+      sum.subtract(before);
+      sum.add(after);
+    });
+    writeMark(database, sum.value());
+  };
+  return (installed) => {
+    const { index, term, state } = installed;
+    const { counters, definition } = state;
+    refuseOlder(database, installed);
+    removeBeyond(database, counters);
+    eraseNewly();
+    const orders = nextOrder(database);
+    if (orders !== counters.nextOrder) {
+      throw new DecodeError(`the copy has ${orders} orders, but the state has ${counters.nextOrder}`);
+    }
+    verifyHash(markedSum(database), installed);
+    for (const [table, writer] of described) {
+      writer.clear();
+      writer.put(installedRows(installed, table));
+    }
+    database.exec("DELETE FROM session_answers; DELETE FROM copying");
+    for (const answer of state.sessionAnswers) sessionAnswers.add(answer);
+    sessionAnswers.end();
+    writeState({ index, term, counters, definition });
+  };
+}
+
+/** A store never goes back behind a durable state. */
+function refuseOlder(database: Database.Database, { index, state: { counters } }: InstalledState): void {
+  const own = readState(database);
+  if (own === undefined) return;
+  if (index < own.log_index || counters.nextOrder < own.next_order || counters.position < own.position) {
+    throw new DecodeError(
+      `the copied state is at log index ${index}, but the store is at ${own.log_index} already`,
+    );
+  }
+}
+
+/** Decodes the rows one at a time. */
+function* installedRows({ tables }: InstalledState, { name, row }: Table): Iterable<unknown> {
+  for (const range of tables[name] ?? []) yield* decodeRange(range, row.read);
+}
+
+function verifyHash(sum: HashSum, installed: InstalledState): void {
+  const { counters } = installed.state;
+  for (const table of schema.tables)
+    for (const row of installedRows(installed, table)) sum.add(table.hash(row));
+  for (const answer of installed.state.sessionAnswers) sum.add(schema.answerHash(answer));
+  const computed = sum.value();
+  if (equalHash(computed, counters.hash)) return;
+  throw new CopyMismatch(
+    `the hash of the copied rows is ${formatHash(computed)}, but the state records ${formatHash(counters.hash)}`,
+  );
+}
+
+const byPosition = ["cancellations", "journal", "answers"] as const;
+
+/** Remove all rows beyond a state with these bounds. */
+function removeBeyond(database: Database.Database, { nextOrder: orders, position }: StateBounds): void {
+  const through = Math.max(...byPosition.map((table) => lastPosition(database, table)));
+  if (nextOrder(database) <= orders && through <= position) return;
+  const sum = markedSum(database);
+  const subtract = <Table extends AppendOnlyTable>(table: Table, cursor: number): void => {
+    for (const row of rowsFrom(database, table, cursor)) sum.subtract(rowFormats[table].hash(row));
+  };
+  subtract("orders", orders);
+  for (const table of byPosition) subtract(table, position);
+  database.prepare("DELETE FROM orders WHERE number >= +?").run(orders);
+  for (const table of [...byPosition, "batches", "returns", "erasures", "journal_keys"]) {
+    database.prepare(`DELETE FROM ${table} WHERE position > +?`).run(position);
+  }
+  if (isNewestFormat(database)) trimRuns(database, orders);
+  else itemOrdersTrimmer(database)(orders);
+  writeMark(database, sum.value());
+}

@@ -1,0 +1,171 @@
+/** Writes one group of rows to the tables, in one transaction. */
+
+import type Database from "better-sqlite3";
+import { schema } from "../../app/schema.ts";
+import { present } from "../../lib/assert.ts";
+import { ByteReader, DecodeError } from "../../lib/bytes.ts";
+import { formatHash } from "../../lib/hash128.ts";
+import type { JournalRow } from "../../market/changes/change.ts";
+import { customerErased } from "../../market/changes/erased-rows.ts";
+import { returnsIn } from "../../market/changes/order-changes.ts";
+import type { StoredReply } from "../../market/state/reply.ts";
+import { orderRow } from "../../market/tables/rows.ts";
+import type { AppendOnlyRows, AppendOnlyTable } from "../store/row-ranges.ts";
+import { eraser } from "./erase.ts";
+import type { OrderIndexWriter } from "./indexes/order-index-writer.ts";
+import type { RevenueWriter } from "./revenue/revenue-writer.ts";
+import { bulkInsert, type RowWriter } from "./tables/bulk-insert.ts";
+import { hashToBlob } from "./tables/columns.ts";
+import { tableWriter } from "./tables/described-tables.ts";
+import type { NewState, SealedGroup } from "./tables/entry-group.ts";
+import { linesToJson } from "./tables/order-lines-json.ts";
+
+/** Prepares all statements once. The returned function writes a group durably, or throws without any effect. */
+export function groupWriter(
+  database: Database.Database,
+  orderIndex: OrderIndexWriter,
+  revenue: RevenueWriter,
+): (group: SealedGroup) => void {
+  const tables = appendOnlyWriters(database, orderIndex);
+  const sessionAnswers = sessionAnswersWriter(database);
+  const described = new Map(schema.tables.map((table) => [table.name, tableWriter(database, table)]));
+  const writeState = stateWriter(database, orderIndex);
+  const forget = database.prepare(
+    "DELETE FROM session_answers WHERE session = +? AND sequence BETWEEN +? AND +?",
+  );
+  const erase = eraser(database);
+  return database.transaction((group: SealedGroup) => {
+    for (let orders = new ByteReader(group.orders); orders.remaining > 0; ) {
+      const order = orderRow.read(orders);
+      tables.orders.add(order);
+      revenue.add(order);
+    }
+    tables.orders.end();
+    for (const row of group.cancellations) tables.cancellations.add(row);
+    for (const row of group.journal) tables.journal.add(row);
+    tables.journal.end();
+    erase(group.journal);
+    for (const { table, removed, rows } of group.tables) {
+      const writer = present(described.get(table), table);
+      for (const key of removed) writer.remove(key);
+      writer.put(rows);
+    }
+    for (const { session, first, last } of group.forgotten) forget.run(session, first, last);
+    for (let answers = new ByteReader(group.answers); answers.remaining > 0; ) {
+      const answer = schema.answer.read(answers);
+      (answer.id.kind === "key" ? tables.answers : sessionAnswers).add(answer);
+    }
+    tables.answers.end();
+    sessionAnswers.end();
+    writeState(group.state);
+    if (!revenue.isBehind) revenue.step();
+  }).immediate;
+}
+
+/** Orders must ascend by number. A second cancellation of an order throws `DecodeError`. */
+export function appendOnlyWriters(
+  database: Database.Database,
+  orderIndex: OrderIndexWriter,
+): { readonly [Table in AppendOnlyTable]: RowWriter<AppendOnlyRows[Table]> } {
+  // A small number is cheaper to bind than a string, and the more frequent values are not bound at all.
+  const [side, shape] = ["iif(?, 'sell', 'buy')", "iif(?, 'lines', 'single')"];
+  const orders = bulkInsert(database, "orders", ["?", "?", side, shape, "?", "?", "?", "?", "?"]);
+  const cancel = database.prepare("INSERT INTO cancellations VALUES (?, ?, ?) ON CONFLICT DO NOTHING");
+  const answers = bulkInsert(database, "answers", Array(7).fill("?"));
+  const batch = database.prepare("INSERT INTO batches VALUES (?, ?)");
+  const record = bulkInsert(database, "journal", ["?", "?", "?"]);
+  /** The orders that one key places in a row share their entries. */
+  let last = { entries: [] as JournalRow["entries"], text: "[]" };
+  const addErasure = database.prepare("INSERT INTO erasures VALUES (?)");
+  const addKey = database.prepare("INSERT OR IGNORE INTO journal_keys VALUES (?, ?)");
+  const addReturn = database.prepare("INSERT INTO returns VALUES (?, ?, ?, ?, ?)");
+  return {
+    orders: {
+      add(order) {
+        const { number, position, totalMinor, reference = null, customer = null, at } = order;
+        const isSale = order.side === "sell" ? 1 : null;
+        const hasLines = order.shape === "lines" ? 1 : null;
+        const lines = linesToJson(order.lines);
+        orders.add([number, position, isSale, hasLines, lines, totalMinor, reference, customer, at]);
+        orderIndex.add(order);
+      },
+      end() {
+        orders.end();
+        orderIndex.end();
+      },
+    },
+    cancellations: {
+      add({ position, order, at }) {
+        if (cancel.run(position, order, at).changes === 0)
+          throw new DecodeError(`order ${order} is cancelled twice`);
+      },
+      end() {},
+    },
+    journal: {
+      add(row) {
+        if (row.entries !== last.entries) last = { entries: row.entries, text: JSON.stringify(row.entries) };
+        record.add([row.position, row.at, last.text]);
+        if (row.entries.some(({ kind }) => kind === customerErased.name)) addErasure.run(row.position);
+        for (const change of row.entries) {
+          const key = schema.kindOfChange(change).key?.(change);
+          if (key !== undefined) addKey.run(key[0] | 0, row.position);
+        }
+        for (const { position, order, at, lines, restocked } of returnsIn([row]))
+          addReturn.run(position, order, at, JSON.stringify(lines), restocked ? 1 : 0);
+      },
+      end: record.end,
+    },
+    answers: {
+      add(answer) {
+        const { id, position } = answer;
+        if (id.kind !== "key") return;
+        answers.add([position, hashToBlob(id.key), ...answerColumns(answer)]);
+        if (id.place !== undefined) batch.run(position, id.place);
+      },
+      end: answers.end,
+    },
+  };
+}
+
+/** The last columns of both answer tables. */
+function answerColumns({ body, tick, outcome }: StoredReply) {
+  return [
+    hashToBlob(body),
+    tick,
+    outcome.kind === "order" ? outcome.number : null,
+    outcome.kind === "cancellation" ? outcome.number : null,
+    outcome.kind === "reply" ? JSON.stringify(outcome.reply) : null,
+  ] as const;
+}
+
+export function sessionAnswersWriter(database: Database.Database): RowWriter<StoredReply> {
+  const { add, end } = bulkInsert(database, "session_answers", Array(8).fill("?"));
+  return {
+    add(answer) {
+      const { id, position } = answer;
+      if (id.kind === "session") add([id.session, id.sequence, position, ...answerColumns(answer)]);
+    },
+    end,
+  };
+}
+
+/** When the market adopts newer rules, the file is upgraded to the newest format in the same transaction. */
+export function stateWriter(
+  database: Database.Database,
+  orderIndex: OrderIndexWriter,
+): (state: NewState) => void {
+  const define = database.prepare("UPDATE market SET definition = ?");
+  const upsert = database.prepare("INSERT OR REPLACE INTO state VALUES (1, ?, ?, ?, ?, ?, ?, ?, ?)");
+  const setClock = database.prepare("INSERT OR REPLACE INTO clock VALUES (1, ?)");
+  const upsertRules = database.prepare("INSERT OR REPLACE INTO rules VALUES (1, ?, ?)");
+  return ({ index, term, counters, definition }) => {
+    const { position, ticks, nextOrder, nextItem, hash, rules, earlierKeysUntil } = counters;
+    if (definition !== undefined) define.run(JSON.stringify(definition));
+    const hashes = counters.hashes.map((at) => ({ position: at.position, hash: formatHash(at.hash) }));
+    upsert.run(index, term, position, ticks, nextOrder, nextItem, formatHash(hash), JSON.stringify(hashes));
+    if (counters.time > 0) setClock.run(counters.time);
+    if (rules === 1) return;
+    upsertRules.run(rules, earlierKeysUntil);
+    orderIndex.upgradeFile();
+  };
+}

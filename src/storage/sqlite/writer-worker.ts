@@ -1,0 +1,198 @@
+/**
+ * The writer's thread, the only one that writes to the file. It executes its calls in order, one transaction each.
+ *
+ * A full disk is not a failure, because the log has all of the data. The transaction is retried every `retryMs`
+ * until it succeeds, and later calls wait.
+ */
+
+import { parentPort, workerData } from "node:worker_threads";
+import type Database from "better-sqlite3";
+import { schema } from "../../app/schema.ts";
+import { present } from "../../lib/assert.ts";
+import { DecodeError } from "../../lib/bytes.ts";
+import { OperatingFailure } from "../../lib/failure.ts";
+import type { ThreadData } from "../../lib/threads/start-thread.ts";
+import { lowerThreadPriority } from "../../lib/threads/thread-priority.ts";
+import { type LogIndex, logIndex } from "../../lib/units.ts";
+import { erasuresIn } from "../../market/changes/erased-rows.ts";
+import type { CopyProgress } from "../store/port.ts";
+import type { AppendOnlyTable } from "../store/row-ranges.ts";
+import { type DatabaseOptions, openForWriting } from "./file/database.ts";
+import { failedReport, fileFailure, isDiskFull } from "./file/file-failure.ts";
+import type { Call, StateSize, ThreadReport } from "./file/thread-messages.ts";
+import { orderIndexWriter } from "./indexes/order-index-writer.ts";
+import { type RevenueWriter, revenueWriter } from "./revenue/revenue-writer.ts";
+import type { SealedGroup } from "./tables/entry-group.ts";
+import { readCopyMark, readState } from "./tables/tables.ts";
+import { CopyMismatch, type CopyWriter, copyWriter, type InstalledState } from "./write-copy.ts";
+import { groupWriter } from "./write-group.ts";
+
+export interface WriterOptions extends DatabaseOptions {
+  /** The delay before a transaction is retried on a full disk. */
+  readonly retryMs: number;
+  /**
+   * For tests: the maximum number of pages in the file, or 0 for no limit. It is read before every transaction. A
+   * transaction that needs more pages fails as on a full disk.
+   */
+  readonly pagesMax?: Int32Array<SharedArrayBuffer> | undefined;
+}
+
+/** The result of a copy's step. */
+export interface CopyStep {
+  readonly progress: CopyProgress;
+  /** Why the data from the other replica was refused. Nothing of it was kept; the progress may be back at the start. */
+  readonly refused: string | undefined;
+}
+
+export type WriterCalls = typeof calls;
+
+const port = present(parentPort, "the thread that started the writer");
+const { data: options } = workerData as ThreadData<WriterOptions>;
+const report = (message: ThreadReport): void => port.postMessage(message);
+
+/** The pause between two steps while the revenue sums are behind, so that groups and other threads come first. */
+const revenuePauseMs = 50;
+
+const waiting: Call[] = [];
+let database: Database.Database | undefined;
+let writeGroup: (group: SealedGroup) => void;
+let copy: CopyWriter;
+let revenue: RevenueWriter;
+let revenueTimer: NodeJS.Timeout | undefined;
+let isFull = false;
+let retry: NodeJS.Timeout | undefined;
+
+const calls = {
+  /** Open the file and return the extent of its state. This is the first call. */
+  open(): { readonly index: LogIndex; readonly size: StateSize; readonly copying: boolean } {
+    database ??= openForWriting(options);
+    prepare(database);
+    // From here on no order waits for this thread, unless the write buffer is full.
+    lowerThreadPriority();
+    const state = readState(database);
+    const index = logIndex(state?.log_index ?? 0);
+    let otherRows = 0;
+    for (const { name } of schema.featureTables)
+      otherRows += Number(database.prepare(`SELECT count(*) FROM "${name}"`).pluck().get());
+    const size = { items: (state?.next_item ?? 1) - 1, otherRows };
+    return { index, size, copying: readCopyMark(database) !== undefined };
+  },
+  write(group: SealedGroup): void {
+    writeGroup(group);
+    // The write-ahead log still has the pages with an erased customer's texts.
+    const [erasure] = erasuresIn(group.journal);
+    if (erasure !== undefined && database !== undefined) checkpoint(database, "TRUNCATE");
+    planRevenueStep();
+  },
+  beginCopy: () => copyStep(() => copy.begin()),
+  addRows: (table: AppendOnlyTable, range: Uint8Array) => copyStep(() => copy.add(table, range)),
+  install: (state: InstalledState) => copyStep(() => copy.install(state)),
+};
+
+/** With those that only this thread makes. */
+const allCalls = {
+  ...calls,
+  sumRevenue(): void {
+    present(database, "an open file").transaction(revenue.step).immediate();
+    planRevenueStep();
+  },
+};
+
+/** The step is queued as a call that nobody waits for, so that it is retried on a full disk like any other. */
+function planRevenueStep(): void {
+  if (!revenue.isBehind) return;
+  revenueTimer ??= setTimeout(() => {
+    revenueTimer = undefined;
+    waiting.push({ id: -1, name: "sumRevenue", args: [] });
+    if (retry === undefined) executeCalls();
+  }, revenuePauseMs);
+}
+
+function copyStep(step: () => void): CopyStep {
+  try {
+    step();
+    return { progress: copy.progress(), refused: undefined };
+  } catch (error) {
+    if (!(error instanceof DecodeError || error instanceof CopyMismatch)) throw error;
+    prepare(present(database, "an open file"));
+    return { progress: copy.progress(), refused: error.message };
+  }
+}
+
+/** Needed again after each failed transaction, because the prepared statements may hold its rows. */
+function prepare(opened: Database.Database): void {
+  // Shared by both writers, because it keeps the progress of merges in memory.
+  const orderIndex = orderIndexWriter(opened);
+  revenue = revenueWriter(opened);
+  writeGroup = groupWriter(opened, orderIndex, revenue);
+  copy = copyWriter(opened, orderIndex);
+}
+
+port.on("message", (message: Call | "close") => {
+  if (message !== "close") waiting.push(message);
+  if (message === "close" || retry === undefined) executeCalls();
+  if (message === "close") close();
+});
+
+/** Execute the waiting calls until none is left or the disk is full. */
+function executeCalls(): void {
+  clearTimeout(retry);
+  retry = undefined;
+  for (let call = waiting[0]; call !== undefined; call = waiting[0]) {
+    try {
+      if (options.pagesMax !== undefined)
+        database?.pragma(`max_page_count = ${Atomics.load(options.pagesMax, 0) || 0xffff_fffe}`);
+      const run = allCalls[call.name as keyof typeof allCalls] as (...args: readonly unknown[]) => unknown;
+      const result = run(...call.args);
+      setFull(false);
+      report({ kind: "result", id: call.id, result });
+      waiting.shift();
+    } catch (error) {
+      if (!isDiskFull(options.file, error)) {
+        fail(fileFailure(options.file, error, call.name === "open"));
+        return;
+      }
+      setFull(true);
+      if (database !== undefined) {
+        prepare(database);
+        checkpoint(database);
+      }
+      retry = setTimeout(executeCalls, options.retryMs);
+      return;
+    }
+  }
+}
+
+function setFull(full: boolean): void {
+  if (full !== isFull) report({ kind: "full", full });
+  isFull = full;
+}
+
+/**
+ * Move the write-ahead log's contents into free pages of the database. The log can then be reused from its start
+ * without new space.
+ */
+function checkpoint(opened: Database.Database, mode: "PASSIVE" | "TRUNCATE" = "PASSIVE"): void {
+  try {
+    opened.pragma(`wal_checkpoint(${mode})`);
+  } catch {
+    // That needed space too. Any other error will show in the next transaction.
+  }
+}
+
+function close(): void {
+  clearTimeout(revenueTimer);
+  clearTimeout(retry);
+  // Merges the write-ahead log into the database file, if there is space.
+  database?.close();
+  port.close();
+}
+
+function fail(error: unknown): void {
+  waiting.length = 0;
+  clearTimeout(revenueTimer);
+  // Any other error is a broken invariant. Rethrowing it ends the thread with an error, which stops the replica.
+  if (!(error instanceof OperatingFailure)) throw error;
+  report(failedReport(error));
+  port.close();
+}

@@ -1,0 +1,119 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { DecodeError } from "../../lib/bytes.ts";
+import { itemId, position, ticks } from "../../lib/units.ts";
+import type { StoredReply } from "../../market/state/reply.ts";
+import type { OrderRow } from "../../market/tables/rows.ts";
+import {
+  type AppendOnlyRows,
+  type AppendOnlyTable,
+  decodeRange,
+  encodeRange,
+  rowFormats,
+} from "../store/row-ranges.ts";
+import { checkRange } from "./copied-row-checks.ts";
+import { storeOf } from "./copy.test-support.ts";
+
+const frozen = await storeOf(40).openSnapshot();
+const { state } = frozen;
+const { counters } = state;
+
+async function rowsOf<Table extends AppendOnlyTable>(table: Table): Promise<AppendOnlyRows[Table][]> {
+  return [...decodeRange(await frozen.rows(table, 0, 1e9), rowFormats[table].read)];
+}
+
+const orders = await rowsOf("orders");
+const answers = await rowsOf("answers");
+const cancellations = await rowsOf("cancellations");
+const journal = await rowsOf("journal");
+assert.ok(orders.length > 100 && answers.length > 20 && cancellations.length > 5);
+
+function check<Table extends AppendOnlyTable>(
+  table: Table,
+  rows: readonly AppendOnlyRows[Table][],
+  cursor = 0,
+): number {
+  return checkRange(table, encodeRange(rows, rowFormats[table].write, 1e9), cursor, counters);
+}
+
+/** Checks the table in ranges of seven rows. Returns the last cursor. */
+function checkAll<Table extends AppendOnlyTable>(
+  table: Table,
+  rows: readonly AppendOnlyRows[Table][],
+): number {
+  let cursor = 0;
+  for (let at = 0; at < rows.length; at += 7) cursor = check(table, rows.slice(at, at + 7), cursor);
+  return cursor;
+}
+
+test("each range of rows returns where the next one begins, and an empty range its own start", () => {
+  assert.equal(checkAll("orders", orders), counters.nextOrder);
+  assert.equal(checkAll("answers", answers), answers.at(-1)?.position);
+  assert.equal(checkAll("cancellations", cancellations), cancellations.at(-1)?.position);
+  for (const table of ["orders", "answers", "cancellations"] as const) assert.equal(check(table, [], 5), 5);
+});
+
+function changed<T>(rows: readonly T[], at: number, change: (row: T) => Partial<T>): T[] {
+  return rows.map((row, i) => (i === at ? { ...row, ...change(row) } : row));
+}
+
+const tooLate = { position: position(counters.position + 1) };
+
+const damages: { readonly [Table in AppendOnlyTable]: Readonly<Record<string, AppendOnlyRows[Table][]>> } = {
+  orders: {
+    "a gap": orders.toSpliced(3, 1),
+    "an order twice": orders.toSpliced(3, 0, ...orders.slice(2, 3)),
+    "another beginning": orders.slice(1),
+    "an order too many": [
+      ...orders,
+      { ...(orders.at(-1) as OrderRow), number: counters.nextOrder, position: counters.position },
+    ],
+    "an order from after the state": changed(orders, orders.length - 1, () => tooLate),
+    "positions that do not ascend": changed(orders, 3, () => ({ position: position(1) })),
+    "a total that is wrong": changed(orders, 3, ({ totalMinor }) => ({ totalMinor: totalMinor + 1 })),
+    "an item that is not there": changed(orders, 3, ({ lines }) => ({
+      lines: lines.map((line) => ({ ...line, id: itemId(counters.nextItem) })),
+    })),
+  },
+  answers: {
+    "one twice": answers.toSpliced(3, 0, ...answers.slice(2, 3)),
+    "one of a session": changed(answers, 3, () => ({ id: state.sessionAnswers[0]?.id as StoredReply["id"] })),
+    "one from after the state": changed(answers, answers.length - 1, () => tooLate),
+    "a tick from after the state": changed(answers, 3, () => ({ tick: ticks(counters.ticks + 1) })),
+    "an order that is not there": changed(answers, 3, () => ({
+      outcome: { kind: "order", number: counters.nextOrder },
+    })),
+  },
+  cancellations: {
+    "one twice": cancellations.toSpliced(3, 0, ...cancellations.slice(2, 3)),
+    "one from after the state": changed(cancellations, cancellations.length - 1, () => tooLate),
+    "one of an order that is not there": changed(cancellations, 3, () => ({ order: counters.nextOrder })),
+  },
+  journal: {
+    "one twice": journal.toSpliced(3, 0, ...journal.slice(2, 3)),
+    "one from after the state": changed(journal, journal.length - 1, () => tooLate),
+  },
+};
+
+test("damaged rows are refused", () => {
+  const refused = <Table extends AppendOnlyTable>(table: Table): void => {
+    for (const [what, rows] of Object.entries<AppendOnlyRows[Table][]>(damages[table]))
+      assert.throws(() => check(table, rows), DecodeError, `${table} with ${what}`);
+  };
+  refused("orders");
+  refused("answers");
+  refused("cancellations");
+  refused("journal");
+});
+
+test("answers from before the start of the range are refused", () => {
+  assert.throws(() => check("answers", answers, answers[0]?.position), DecodeError);
+});
+
+test("a range with extra or missing bytes is refused", async () => {
+  for (const table of ["orders", "answers"] as const) {
+    const bytes = await frozen.rows(table, 0, 1e9);
+    for (const bad of [Uint8Array.of(...bytes, 0), bytes.subarray(0, -1)])
+      assert.throws(() => checkRange(table, bad, 0, counters), DecodeError);
+  }
+});

@@ -1,0 +1,58 @@
+/**
+ * Checks a range of copied rows against the counters of the copied state. This finds most damage before it is stored,
+ * and identifies the source that sent it. Whether all rows together match the state's hash is checked by the store
+ * when it installs the copy.
+ */
+import { DecodeError } from "../../lib/bytes.ts";
+import { numberAt, type SkippedRange } from "../../market/tables/skipped-orders.ts";
+import type { Counters } from "../../market/values/counters.ts";
+import { type AppendOnlyRows, type AppendOnlyTable, readRange } from "../store/row-ranges.ts";
+
+const checks: {
+  readonly [Table in AppendOnlyTable]: (row: AppendOnlyRows[Table], counters: Counters) => void;
+} = {
+  orders({ number, lines, totalMinor }, { nextOrder, nextItem }) {
+    if (number >= nextOrder) throw new DecodeError(`found order ${number} of ${nextOrder}`);
+    let total = 0;
+    for (const { id, quantity, priceMinor } of lines) {
+      if (id >= nextItem) throw new DecodeError(`order ${number} contains item ${id}, which does not exist`);
+      total += quantity * priceMinor;
+    }
+    if (total === totalMinor) return;
+    throw new DecodeError(`order ${number} has a total of ${totalMinor}, but its lines add up to ${total}`);
+  },
+  cancellations({ order, position }, { nextOrder }) {
+    if (order < nextOrder) return;
+    throw new DecodeError(`the cancellation at position ${position} is of an order that does not exist`);
+  },
+  journal() {},
+  answers({ position, tick, outcome }, { ticks, nextOrder }) {
+    if (tick > ticks) throw new DecodeError(`the answer at position ${position} is from tick ${tick}`);
+    if (outcome.kind === "reply" || outcome.number < nextOrder) return;
+    throw new DecodeError(`the answer at position ${position} names an order that does not exist`);
+  },
+};
+
+/** Returns the cursor (storage/store/row-ranges.ts) after the range. Throws `DecodeError` with a description of the problem. */
+export function checkRange<Table extends AppendOnlyTable>(
+  table: Table,
+  range: Uint8Array,
+  cursor: number,
+  counters: Counters,
+  skipped: readonly SkippedRange[] = [],
+): number {
+  let nextOrder = cursor;
+  let before = 0;
+  return readRange(table, range, cursor, (row) => {
+    const { position } = row;
+    if (position <= before || position > counters.position)
+      throw new DecodeError(`among the ${table}, the row at position ${position} is out of order`);
+    before = position;
+    checks[table](row, counters);
+    if (!("number" in row)) return;
+    const expected = numberAt(skipped, nextOrder);
+    if (row.number !== expected)
+      throw new DecodeError(`found order ${row.number} instead of order ${expected}`);
+    nextOrder = expected + 1;
+  });
+}

@@ -1,0 +1,129 @@
+/** The client side of a state copy: a connection to one source, with one request at a time. */
+import { assert } from "../../lib/assert.ts";
+import { type ByteReader, DecodeError } from "../../lib/bytes.ts";
+import type { ServiceAddress } from "../../lib/net/address.ts";
+import { Connection } from "../../lib/net/connection.ts";
+import { readMessage } from "../../lib/net/frame.ts";
+import { connectTo } from "../../lib/net/secure-link.ts";
+import { type CopyReply, type CopyRequest, copyReplies, copyRequests } from "../../protocol/copy.ts";
+import { type Hello, helloFrame } from "../../protocol/hello.ts";
+
+/** A source that has not answered within this time, connecting included, is abandoned for the next one. */
+const answerTimeoutMs = 5_000;
+/** A follower that waits longer for its leader could not write the archive in time. */
+const archivedTimeoutMs = 300;
+
+/**
+ * The source cannot continue the copy. `damaged`: it sent invalid data, which an operator must hear of. Otherwise it
+ * is unreachable, silent or refuses, and may serve a later attempt.
+ */
+export class SourceFailed extends Error {
+  override readonly name = "SourceFailed";
+  readonly damaged: boolean;
+
+  constructor(message: string, damaged: boolean) {
+    super(message);
+    this.damaged = damaged;
+  }
+}
+
+type Answer<Kind extends CopyReply["kind"]> = Extract<CopyReply, { kind: Kind }>;
+
+export class CopyClient {
+  readonly #connection: Connection;
+  readonly #signal: AbortSignal;
+  readonly #abort = (): void => this.close();
+  #pending: PromiseWithResolvers<CopyReply> | undefined;
+
+  /** Connects and sends the hello. Aborting `signal` closes the connection. */
+  constructor(source: ServiceAddress, hello: Hello, signal: AbortSignal) {
+    const frame = (kind: number, body: ByteReader): void => this.#received(kind, body);
+    const closed = (error: Error | undefined): void => this.#lost(error);
+    const socket = connectTo(source, () => {});
+    this.#connection = new Connection(socket, { frame, closed }, source.name);
+    this.#connection.send(helloFrame, hello);
+    this.#signal = signal;
+    signal.addEventListener("abort", this.#abort);
+  }
+
+  /** Rejects with `SourceFailed` unless an answer of this kind arrives in time. */
+  async ask<Kind extends "state" | "rows" | "rules" | "archived">(
+    request: CopyRequest,
+    kind: Kind,
+  ): Promise<Answer<Kind>> {
+    assert(this.#pending === undefined, "a copy client sends one request at a time");
+    if (!this.#connection.send(copyRequests[request.kind], request))
+      throw new SourceFailed("closed the connection", false);
+    const pending = Promise.withResolvers<CopyReply>();
+    this.#pending = pending;
+    const timer = setTimeout(
+      () => pending.reject(new SourceFailed("does not answer", false)),
+      answerTimeoutMs,
+    );
+    try {
+      const answer = await pending.promise;
+      if (answer.kind === "refused") throw new SourceFailed(`refuses: ${answer.code}`, false);
+      if (answer.kind !== kind) throw new SourceFailed(`sent ${answer.kind}, not ${kind}`, true);
+      return answer as Answer<Kind>;
+    } finally {
+      clearTimeout(timer);
+      this.#pending = undefined;
+    }
+  }
+
+  close(): void {
+    this.#signal.removeEventListener("abort", this.#abort);
+    this.#connection.close();
+  }
+
+  #received(kind: number, body: ByteReader): void {
+    if (this.#pending === undefined) throw new DecodeError("received an answer without a request");
+    this.#pending.resolve(readMessage(copyReplies, kind, body));
+  }
+
+  #lost(error: Error | undefined): void {
+    const damaged = error instanceof DecodeError;
+    this.#pending?.reject(
+      new SourceFailed(error === undefined ? "closed the connection" : error.message, damaged),
+    );
+  }
+}
+
+/**
+ * Returns the lowest of their answers. A replica that does not answer counts as 1: programs that support only version
+ * 1 do not know this request.
+ */
+export async function rulesKnownBy(peers: readonly ServiceAddress[], hello: Hello): Promise<number> {
+  const signal = new AbortController().signal;
+  const answers = await Promise.all(peers.map((peer) => rulesOfOne(new CopyClient(peer, hello, signal))));
+  return Math.min(...answers);
+}
+
+async function rulesOfOne(link: CopyClient): Promise<number> {
+  try {
+    return (await link.ask({ kind: "rules" }, "rules")).version;
+  } catch (error) {
+    if (error instanceof SourceFailed) return 1;
+    throw error;
+  } finally {
+    link.close();
+  }
+}
+
+/** The keys of the segments that a replica has recently archived. Empty if it is unknown, slow, or of an older version. */
+export async function archivedBy(peer: ServiceAddress | undefined, hello: Hello): Promise<readonly string[]> {
+  if (peer === undefined) return [];
+  const late = new AbortController();
+  const timer = setTimeout(() => late.abort(), archivedTimeoutMs);
+  const link = new CopyClient(peer, hello, late.signal);
+  try {
+    const { keys } = await link.ask({ kind: "archived" }, "archived");
+    return Buffer.from(keys).toString().split("\n");
+  } catch (error) {
+    if (error instanceof SourceFailed) return [];
+    throw error;
+  } finally {
+    clearTimeout(timer);
+    link.close();
+  }
+}

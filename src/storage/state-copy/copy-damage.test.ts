@@ -1,0 +1,78 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { OperatingFailure } from "../../lib/failure.ts";
+import type { OrderRow } from "../../market/tables/rows.ts";
+import { orderRow } from "../../market/tables/rows.ts";
+import { openMemoryStore } from "../store/doubles/memory-store.ts";
+import type { Snapshot } from "../store/port.ts";
+import { encodeRange } from "../store/row-ranges.ts";
+import { assertSame, copyOptions, freezingAs, openSource, ordersOf, storeOf } from "./copy.test-support.ts";
+import { copyState } from "./copy-state.ts";
+
+/** A copy of `frozen` that changes its orders when they are read. */
+function changingOrders(frozen: Snapshot, change: (orders: OrderRow[]) => OrderRow[]): Snapshot {
+  return {
+    ...frozen,
+    rows: async (table, cursor, maxBytes) => {
+      const range = await frozen.rows(table, cursor, maxBytes);
+      if (table !== "orders") return range;
+      return encodeRange(change(ordersOf(range)), orderRow.write, Number.POSITIVE_INFINITY);
+    },
+  };
+}
+
+const damages: Readonly<Record<string, (orders: OrderRow[]) => OrderRow[]>> = {
+  "an order is missing": (orders) => orders.toSpliced(1, 1),
+  "an order comes twice": (orders) => orders.toSpliced(1, 0, ...orders.slice(0, 1)),
+  "a total is wrong": (orders) => orders.map((order) => ({ ...order, totalMinor: order.totalMinor + 1 })),
+  "the orders end early": () => [],
+};
+for (const [what, change] of Object.entries(damages)) {
+  test(`a source where ${what} is reported by name and skipped`, async (t) => {
+    const model = storeOf(50);
+    const damaged = await openSource(
+      t,
+      2,
+      freezingAs(model, (frozen) => changingOrders(frozen, change)),
+    );
+    const good = await openSource(t, 3, model);
+    const store = openMemoryStore();
+    const options = copyOptions(store, [damaged, good]);
+    await copyState(options);
+    await assertSame(store, model);
+    const warnings = options.events.filter((event) => event.kind === "warning");
+    assert.equal(warnings.length, 1);
+    assert.match(warnings[0]?.message ?? "", /^the state of order-2 cannot be copied: .*order/);
+  });
+}
+
+const otherTimes = (orders: OrderRow[]): OrderRow[] =>
+  orders.map((order) => ({ ...order, at: order.at + 1 }));
+
+test("rows that do not match the state's hash are not installed, and are copied again from another source", async (t) => {
+  const model = storeOf(50);
+  const damaged = await openSource(
+    t,
+    2,
+    freezingAs(model, (frozen) => changingOrders(frozen, otherTimes)),
+  );
+  const good = await openSource(t, 3, model);
+  const store = openMemoryStore();
+  const options = copyOptions(store, [damaged, good]);
+  await copyState(options);
+  await assertSame(store, model);
+  const [warning] = options.events.filter((event) => event.kind === "warning");
+  assert.match(warning?.message ?? "", /order-2 cannot be copied: the copy is refused/);
+});
+
+test("if the rows match no source's hash, the copy fails with wrong data", async (t) => {
+  const model = storeOf(50);
+  const damaged = freezingAs(model, (frozen) => changingOrders(frozen, otherTimes));
+  const sources = [await openSource(t, 2, damaged), await openSource(t, 3, damaged)];
+  const store = openMemoryStore();
+  await assert.rejects(
+    copyState(copyOptions(store, sources)),
+    (error) => error instanceof OperatingFailure && error.code === "wrong-data",
+  );
+  assert.equal((await store.load()).copying, true);
+});

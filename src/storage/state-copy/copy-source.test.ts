@@ -1,0 +1,200 @@
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { connect, Socket } from "node:net";
+import { type TestContext, test } from "node:test";
+import { schema } from "../../app/schema.ts";
+import { ByteReader } from "../../lib/bytes.ts";
+import { OperatingFailure } from "../../lib/failure.ts";
+import { Connection } from "../../lib/net/connection.ts";
+import { logIndex } from "../../lib/units.ts";
+import { readState } from "../../market/state/state-codec.ts";
+import { type CopyRequest, copyRequests } from "../../protocol/copy.ts";
+import { helloFrame } from "../../protocol/hello.ts";
+import { findOrders } from "../store/all-pages.test-support.ts";
+import { openMemoryStore } from "../store/doubles/memory-store.ts";
+import {
+  copierHello,
+  freezingAs,
+  openSource,
+  ordersOf,
+  storeOf,
+  type TestSource,
+} from "./copy.test-support.ts";
+import { archivedBy, CopyClient, SourceFailed } from "./copy-client.ts";
+import { CopySource, copySourceLimits } from "./copy-source.ts";
+
+const begin: CopyRequest = { kind: "begin", atLeast: logIndex(1) };
+
+function linkTo(t: TestContext, source: TestSource): CopyClient {
+  const link = new CopyClient(source.address, copierHello, new AbortController().signal);
+  t.after(() => link.close());
+  return link;
+}
+
+function refused(error: unknown): boolean {
+  return error instanceof SourceFailed && !error.damaged && error.message === "refuses: unavailable";
+}
+
+/**
+ * Connects as a copier, sends these requests at once, and `afterwards` on the first answer. Resolves when
+ * disconnected.
+ */
+async function sayAll(
+  t: TestContext,
+  source: TestSource,
+  requests: readonly CopyRequest[],
+  afterwards: readonly CopyRequest[] = [],
+): Promise<void> {
+  const socket = connect({ host: source.address.host, port: source.address.port });
+  t.after(() => socket.destroy());
+  let answers = 0;
+  const connection = new Connection(socket, {
+    frame: () => {
+      if (answers++ > 0) return;
+      for (const request of afterwards) connection.send(copyRequests[request.kind], request);
+    },
+    closed: () => {},
+  });
+  const closed = once(socket, "close");
+  connection.send(helloFrame, copierHello);
+  for (const request of requests) connection.send(copyRequests[request.kind], request);
+  await closed;
+}
+
+test("a replica tells what it has archived, and one that is gone has archived nothing", async (t) => {
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  const source = await openSource(t, 2, storeOf(1), { archived: () => ["a", "b"] });
+  assert.deepEqual(await archivedBy(source.address, copierHello), ["a", "b"]);
+  await source.close();
+  assert.deepEqual(await archivedBy(source.address, copierHello), []);
+});
+
+test("a state is sent in parts, and its rows in ranges up to the last one", async (t) => {
+  const store = storeOf(100);
+  const link = linkTo(t, await openSource(t, 2, store));
+  let part = await link.ask(begin, "state");
+  const parts = [part.bytes];
+  while (part.more) {
+    part = await link.ask({ kind: "more" }, "state");
+    parts.push(part.bytes);
+  }
+  assert.ok(parts.length > 2, `${parts.length} parts`);
+  const state = readState(schema, new ByteReader(Buffer.concat(parts)));
+  assert.deepEqual(state, (await store.load()).state);
+  const last = state.counters.nextOrder - 1;
+  const { rows } = await link.ask({ kind: "orders", cursor: last }, "rows");
+  assert.deepEqual(
+    ordersOf(rows),
+    (await findOrders(store, { limit: 1 })).map(({ order }) => order),
+  );
+  const none = await link.ask({ kind: "orders", cursor: state.counters.nextOrder }, "rows");
+  assert.deepEqual(ordersOf(none.rows), []);
+  for (const kind of ["cancellations", "answers"] as const) {
+    const some = await link.ask({ kind, cursor: 0 }, "rows");
+    assert.ok(new ByteReader(some.rows).varint() > 0);
+    const noMore = await link.ask({ kind, cursor: state.counters.position }, "rows");
+    assert.equal(new ByteReader(noMore.rows).varint(), 0);
+  }
+});
+
+test("a third concurrent copier is refused until another one is gone and its snapshot released", async (t) => {
+  const model = storeOf(10);
+  const closed = Promise.withResolvers<void>();
+  const store = freezingAs(model, (frozen) => ({
+    ...frozen,
+    close: async () => {
+      await frozen.close();
+      closed.resolve();
+    },
+  }));
+  const source = await openSource(t, 2, store);
+  const [first, second] = [linkTo(t, source), linkTo(t, source)];
+  await first.ask(begin, "state");
+  await second.ask(begin, "state");
+  await assert.rejects(linkTo(t, source).ask(begin, "state"), refused);
+  first.close();
+  await closed.promise;
+  await linkTo(t, source).ask(begin, "state");
+});
+
+test("a copy is refused by a store that is empty, behind, or being copied into", async (t) => {
+  const asked = { kind: "begin", atLeast: logIndex(11) } as const;
+  const behind = await openSource(t, 2, storeOf(10));
+  await assert.rejects(linkTo(t, behind).ask(asked, "state"), refused);
+  const empty = await openSource(t, 3, openMemoryStore());
+  await assert.rejects(linkTo(t, empty).ask({ kind: "begin", atLeast: logIndex(0) }, "state"), refused);
+  const store = storeOf(10);
+  await store.beginCopy();
+  const copying = await openSource(t, 4, store);
+  await assert.rejects(linkTo(t, copying).ask(begin, "state"), refused);
+});
+
+test("a failure of the store is reported with its code", async (t) => {
+  const store = freezingAs(storeOf(10), (frozen) => ({
+    ...frozen,
+    rows: () => Promise.reject(new OperatingFailure("storage", "The view is over.")),
+  }));
+  const link = linkTo(t, await openSource(t, 2, store, { partBytes: 1_000_000 }));
+  await link.ask(begin, "state");
+  await assert.rejects(link.ask({ kind: "orders", cursor: 0 }, "rows"), /refuses: storage/);
+});
+
+for (const [what, requests] of [
+  ["begins twice", [begin, begin]],
+  ["asks for rows before it began", [{ kind: "orders", cursor: 0 }]],
+  ["asks for answers before it began", [{ kind: "answers", cursor: 0 }]],
+  ["asks for more of a state before it began", [{ kind: "more" }]],
+] as const) {
+  test(`a copier that ${what} is disconnected`, async (t) => {
+    await sayAll(t, await openSource(t, 2, storeOf(10)), requests);
+  });
+}
+
+test("a copier that sends a request before the last one is answered is disconnected", async (t) => {
+  const source = await openSource(t, 2, storeOf(10), { partBytes: 1_000_000 });
+  const first: CopyRequest = { kind: "orders", cursor: 0 };
+  await sayAll(t, source, [begin], [first, first]);
+});
+
+test("a copier that sends no requests is disconnected", async (t) => {
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  const socket = new Socket();
+  t.after(() => socket.destroy());
+  const connection = new Connection(socket, { frame: () => {}, closed: () => {} });
+  const source = new CopySource({ store: storeOf(10), knownRules: () => 1 });
+  source.accept(connection);
+  t.mock.timers.tick(copySourceLimits.idleMs - 1);
+  assert.equal(socket.destroyed, false);
+  t.mock.timers.tick(1);
+  assert.equal(socket.destroyed, true);
+});
+
+test("closing a source waits for running reads and releases its snapshot", async (t) => {
+  const reading = Promise.withResolvers<void>();
+  const gate = Promise.withResolvers<void>();
+  const done: string[] = [];
+  const store = freezingAs(storeOf(10), (frozen) => ({
+    ...frozen,
+    rows: async (table, cursor, maxBytes) => {
+      reading.resolve();
+      await gate.promise;
+      done.push("read");
+      return frozen.rows(table, cursor, maxBytes);
+    },
+    close: async () => {
+      done.push("let go");
+      await frozen.close();
+    },
+  }));
+  const source = await openSource(t, 2, store, { partBytes: 1_000_000 });
+  const link = linkTo(t, source);
+  await link.ask(begin, "state");
+  const lost = assert.rejects(link.ask({ kind: "orders", cursor: 0 }, "rows"), SourceFailed);
+  await reading.promise;
+  const closing = source.close();
+  await lost;
+  assert.deepEqual(done, []);
+  gate.resolve();
+  await closing;
+  assert.deepEqual(done, ["read", "let go"]);
+});

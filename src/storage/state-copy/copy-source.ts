@@ -1,0 +1,209 @@
+/**
+ * The server side of a state copy: sends the state of this replica's store at one log index, while the replica keeps
+ * working. The store reads and encodes the rows without delaying answers to clients; only items and sessions are
+ * encoded here. Each part is made on request, so a slow copier costs nothing but the snapshot that the store holds
+ * for it.
+ */
+
+import { schema } from "../../app/schema.ts";
+import { present, unreachable } from "../../lib/assert.ts";
+import { type ByteReader, DecodeError } from "../../lib/bytes.ts";
+import { OperatingFailure } from "../../lib/failure.ts";
+import type { Connection } from "../../lib/net/connection.ts";
+import { readMessage } from "../../lib/net/frame.ts";
+import type { Acceptor } from "../../lib/net/listener.ts";
+import type { LogIndex } from "../../lib/units.ts";
+import { encodeState } from "../../market/state/state-codec.ts";
+import { type CopyReply, type CopyRequest, copyReplies, copyRequests } from "../../protocol/copy.ts";
+import type { Snapshot, Store } from "../store/port.ts";
+import type { AppendOnlyTable } from "../store/row-ranges.ts";
+
+export const copySourceLimits = {
+  /** Concurrent copies from one replica. Further ones are refused. */
+  copies: 2,
+  /** Approximate size of one part of the state. The market's definition is never split. */
+  partBytes: 1024 * 1024,
+  /** Approximate size of one range of rows, which has at least one row. */
+  rangeBytes: 512 * 1024,
+  /** A copier that sends no request for this long is disconnected, so that the store can release its snapshot. */
+  idleMs: 30_000,
+} as const;
+
+export interface CopySourceOptions {
+  readonly store: Pick<Store, "flush" | "flushed" | "openSnapshot">;
+  /** The newest version of the rules that this replica and every process connected to it support. */
+  readonly knownRules: () => number;
+  /** The keys of the segments that this replica has recently written into its archive. */
+  readonly archived?: () => readonly string[];
+  /** For tests: smaller than in `copySourceLimits`. */
+  readonly partBytes?: number;
+  readonly rangeBytes?: number;
+}
+
+/** Serves copies of one replica's state. */
+export class CopySource {
+  readonly #options: Required<CopySourceOptions>;
+  readonly #links = new Set<CopierLink>();
+  #copies = 0;
+
+  constructor(options: CopySourceOptions) {
+    const { partBytes, rangeBytes } = copySourceLimits;
+    this.#options = { partBytes, rangeBytes, archived: () => [], ...options };
+  }
+
+  /** Takes over a connection after a copier's hello. */
+  accept(connection: Connection): Acceptor {
+    const link = new CopierLink(connection, this.#options, () => this.#admit(link));
+    this.#links.add(link);
+    void link.released.then(() => this.#links.delete(link));
+    return link;
+  }
+
+  /** Whether this copier may begin a copy now. */
+  #admit(link: CopierLink): boolean {
+    if (this.#copies >= copySourceLimits.copies) return false;
+    this.#copies++;
+    void link.released.then(() => this.#copies--);
+    return true;
+  }
+
+  /** Ends all copies. Resolves when they no longer use the store. */
+  async close(): Promise<void> {
+    await Promise.all(Array.from(this.#links, (link) => link.close()));
+  }
+}
+
+/** The connection to one copier, and the store's snapshot that it copies. */
+class CopierLink implements Acceptor {
+  readonly #connection: Connection;
+  readonly #options: Required<CopySourceOptions>;
+  readonly #admit: () => boolean;
+  readonly #released = Promise.withResolvers<void>();
+  readonly #idleTimer: NodeJS.Timeout;
+  #phase: "new" | "copying" | "over" = "new";
+  #answering = false;
+  #closed = false;
+  #frozen: Snapshot | undefined;
+  #parts: Generator<Uint8Array, void> | undefined;
+  /** The next part of the state to send; `undefined` once all are sent. */
+  #nextPart: Uint8Array | undefined;
+
+  constructor(connection: Connection, options: Required<CopySourceOptions>, admit: () => boolean) {
+    this.#connection = connection;
+    this.#options = options;
+    this.#admit = admit;
+    const expire = (): void => connection.close(new Error("the copier sent no request for too long"));
+    this.#idleTimer = setTimeout(expire, copySourceLimits.idleMs).unref();
+  }
+
+  /** Resolves when the connection is closed and the store's snapshot is released. */
+  get released(): Promise<void> {
+    return this.#released.promise;
+  }
+
+  close(): Promise<void> {
+    this.#connection.close();
+    return this.released;
+  }
+
+  frame(kind: number, body: ByteReader): void {
+    const request = readMessage(copyRequests, kind, body);
+    if (this.#answering) throw new DecodeError("a copier sent a request before the last one was answered");
+    if (!this.#isExpected(request))
+      throw new DecodeError(`a copier sent an unexpected request: ${request.kind}`);
+    this.#answering = true;
+    this.#answer(request).then(
+      (answer) => this.#answered(answer),
+      (error) => {
+        if (!(error instanceof OperatingFailure)) throw error;
+        this.#answered({ kind: "refused", code: error.code });
+      },
+    );
+  }
+
+  closed(): void {
+    this.#closed = true;
+    clearTimeout(this.#idleTimer);
+    // While the store reads the snapshot it cannot be released; `#answered` does it then.
+    if (!this.#answering) this.#release();
+  }
+
+  #isExpected(request: CopyRequest): boolean {
+    if (request.kind === "rules" || request.kind === "archived") return true;
+    if (request.kind === "begin") return this.#phase === "new";
+    if (request.kind === "more") return this.#nextPart !== undefined;
+    return this.#phase === "copying" && this.#nextPart === undefined;
+  }
+
+  async #answer(request: CopyRequest): Promise<CopyReply> {
+    switch (request.kind) {
+      case "begin":
+        return this.#begin(request.atLeast);
+      case "more":
+        return this.#statePart();
+      case "orders":
+      case "cancellations":
+      case "journal":
+      case "answers":
+        return this.#rows(request.kind, request.cursor);
+      case "rules":
+        return { kind: "rules", version: this.#options.knownRules() };
+      case "archived":
+        return { kind: "archived", keys: Buffer.from(this.#options.archived().join("\n")) };
+      default:
+        return unreachable(request);
+    }
+  }
+
+  async #begin(atLeast: LogIndex): Promise<CopyReply> {
+    const { store } = this.#options;
+    const refused = { kind: "refused", code: "unavailable" } as const;
+    if (!this.#admit()) return refused;
+    // Copiers repeat this request until the index is reached, so check the index before making a snapshot.
+    await store.flush();
+    if (store.flushed < atLeast) return refused;
+    // Rejects if the store is empty or is itself being copied into.
+    this.#frozen = await store.openSnapshot();
+    this.#parts = encodeState(schema, this.#frozen.state, this.#options.partBytes);
+    this.#nextPart = this.#parts.next().value ?? undefined;
+    this.#phase = "copying";
+    return this.#statePart();
+  }
+
+  async #rows(table: AppendOnlyTable, cursor: number): Promise<CopyReply> {
+    return { kind: "rows", rows: await this.#snapshot().rows(table, cursor, this.#options.rangeBytes) };
+  }
+
+  #statePart(): CopyReply {
+    const { index, term } = this.#snapshot();
+    const bytes = present(this.#nextPart, "a part of the state");
+    this.#nextPart = this.#parts?.next().value ?? undefined;
+    return { kind: "state", index, term, more: this.#nextPart !== undefined, bytes };
+  }
+
+  #snapshot(): Snapshot {
+    return present(this.#frozen, "the snapshot of a running copy");
+  }
+
+  #answered(answer: CopyReply): void {
+    this.#answering = false;
+    if (answer.kind === "refused") this.#phase = "over";
+    if (this.#closed) {
+      this.#release();
+      return;
+    }
+    this.#idleTimer.refresh();
+    // One answer at a time stays far below the limit of the connection's queue, so a failed send means a lost
+    // connection.
+    if (!this.#connection.send<unknown>(copyReplies[answer.kind], answer)) this.#connection.close();
+  }
+
+  #release(): void {
+    this.#phase = "over";
+    const closing = this.#frozen === undefined ? Promise.resolve() : this.#frozen.close();
+    this.#frozen = undefined;
+    this.#parts = undefined;
+    this.#nextPart = undefined;
+    void closing.then(this.#released.resolve);
+  }
+}

@@ -1,0 +1,248 @@
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import { OperatingFailure } from "../../lib/failure.ts";
+import { Listener } from "../../lib/net/listener.ts";
+import { logIndex } from "../../lib/units.ts";
+import { openMemoryStore } from "../store/doubles/memory-store.ts";
+import type { Store } from "../store/port.ts";
+import {
+  assertSame,
+  copyOptions,
+  counting,
+  freezingAs,
+  openSource,
+  SampleEntries,
+  sorted,
+  storeOf,
+  type TestSource,
+} from "./copy.test-support.ts";
+import { copySourceLimits } from "./copy-source.ts";
+import { type CopyStateOptions, copyState } from "./copy-state.ts";
+
+const entries = 300;
+
+async function orderCount(store: Store): Promise<number> {
+  return (await store.load()).state?.counters.nextOrder ?? 0;
+}
+
+/** A source of `store` that calls `act` before it reads each range of orders, with the number of earlier ranges. */
+function watchedSource(
+  t: TestContext,
+  id: number,
+  store: Store,
+  act: (ranges: number) => Promise<void> | void,
+): Promise<TestSource> {
+  let ranges = 0;
+  const watched = freezingAs(store, (frozen) => ({
+    ...frozen,
+    rows: async (table, cursor, maxBytes) => {
+      if (table === "orders") await act(ranges++);
+      return frozen.rows(table, cursor, maxBytes);
+    },
+  }));
+  return openSource(t, id, watched);
+}
+
+test("a copy in many small ranges equals the source's state", async (t) => {
+  const model = storeOf(entries);
+  const source = await openSource(t, 2, model);
+  const store = openMemoryStore();
+  const counted = counting(store);
+  const options = copyOptions(counted, [source], { atLeast: logIndex(entries) });
+  const copied = await copyState(options);
+  await assertSame(store, model);
+  const { index, term, state } = await model.load();
+  assert.deepEqual({ ...copied, state: sorted(copied.state) }, { index, term, state: sorted(state) });
+  assert.ok(counted.orders > 2_000, `${counted.orders} orders`);
+  assert.ok(counted.ranges > 30, `${counted.ranges} ranges`);
+  const at = state?.counters.position;
+  assert.deepEqual(options.events, [
+    { kind: "snapshot-started", from: "order-2", position: at },
+    { kind: "snapshot-installed", from: "order-2", position: at },
+  ]);
+});
+
+test("a replica that fell behind keeps its rows and copies only the missing ones", async (t) => {
+  const feed = new SampleEntries();
+  const model = openMemoryStore();
+  const store = openMemoryStore();
+  feed.append(100, model, store);
+  const before = await orderCount(store);
+  feed.append(100, model);
+  const source = await openSource(t, 2, model);
+  const counted = counting(store);
+  await copyState(copyOptions(counted, [source], { atLeast: logIndex(150) }));
+  await assertSame(store, model);
+  assert.equal(counted.orders, (await orderCount(model)) - before);
+});
+
+test("when a source fails midway, another one continues and no row is copied twice", async (t) => {
+  const feed = new SampleEntries();
+  const first = openMemoryStore();
+  const second = openMemoryStore();
+  feed.append(entries, first, second);
+  feed.append(5, second);
+  const dying: TestSource = await watchedSource(t, 2, first, (ranges) => {
+    if (ranges === 10) void dying.close();
+  });
+  const other = await openSource(t, 3, second);
+  const store = openMemoryStore();
+  const counted = counting(store);
+  const options = copyOptions(counted, [dying, other]);
+  await copyState(options);
+  await assertSame(store, second);
+  assert.equal(counted.orders, await orderCount(second));
+  assert.deepEqual(
+    options.events.map((event) => "from" in event && `${event.kind} ${event.from}`),
+    ["snapshot-started order-2", "snapshot-started order-3", "snapshot-installed order-3"],
+  );
+});
+
+test("an aborted copy rejects with the signal's reason, and a later one resumes it", async (t) => {
+  const model = storeOf(entries);
+  const store = openMemoryStore();
+  const counted = counting(store);
+  const abort = new AbortController();
+  const reason = new Error("the replica stops");
+  const held = Promise.withResolvers<void>();
+  const source = await watchedSource(t, 2, model, (ranges) => {
+    if (ranges !== 10) return;
+    abort.abort(reason);
+    return held.promise;
+  });
+  await assert.rejects(copyState(copyOptions(counted, [source], { signal: abort.signal })), reason);
+  held.resolve();
+  assert.equal((await store.load()).copying, true);
+  assert.ok(counted.orders > 0, "some orders were stored");
+  await copyState(copyOptions(counted, [source]));
+  await assertSame(store, model);
+  assert.equal(counted.orders, await orderCount(model));
+});
+
+test("a copy can be aborted during the pause between two rounds", async () => {
+  const listener = await Listener.open({ host: "127.0.0.1", port: 0 }, () => ({ frame() {}, closed() {} }));
+  const { port } = listener;
+  await listener.close();
+  const abort = new AbortController();
+  const gone = { address: { id: 2, name: "order-2", host: "127.0.0.1", port }, close: async () => {} };
+  const copying = copyState(copyOptions(openMemoryStore(), [gone], { signal: abort.signal }));
+  setImmediate(() => abort.abort(new Error("enough")));
+  await assert.rejects(copying, /enough/);
+});
+
+test("a source that is behind refuses, and is copied once it has caught up", async (t) => {
+  const feed = new SampleEntries();
+  const model = openMemoryStore();
+  feed.append(10, model);
+  let asked = 0;
+  const store = freezingAs(model, (frozen) => frozen);
+  const slow = {
+    openSnapshot: () => store.openSnapshot(),
+    get flushed() {
+      return store.flushed;
+    },
+    flush: async () => {
+      if (++asked === 3) feed.append(10, model);
+    },
+  };
+  const source = await openSource(t, 2, slow);
+  const copy = openMemoryStore();
+  const options = copyOptions(copy, [source], { atLeast: logIndex(20) });
+  const { index } = await copyState(options);
+  assert.equal(index, 20);
+  assert.equal(asked, 3);
+  await assertSame(copy, model);
+});
+
+test("if a source's state is older than the rows copied so far, the newer rows are removed", async (t) => {
+  const feed = new SampleEntries();
+  const [old, model] = [openMemoryStore(), openMemoryStore()];
+  feed.append(100, old, model);
+  feed.append(100, model);
+  const store = openMemoryStore();
+  const counted = counting(store);
+  const few = await orderCount(old);
+  const dying: TestSource = await watchedSource(t, 2, model, () => {
+    if (counted.orders > few) void dying.close();
+  });
+  const other = await openSource(t, 3, old);
+  await copyState(copyOptions(counted, [dying, other]));
+  assert.ok(counted.orders > few);
+  await assertSame(store, old);
+});
+
+test("the copy is the state at its index, regardless of later orders at the source", async (t) => {
+  const feed = new SampleEntries();
+  const [model, busy] = [openMemoryStore(), openMemoryStore()];
+  feed.append(100, model, busy);
+  const source = await watchedSource(t, 2, busy, () => feed.append(5, busy));
+  const store = openMemoryStore();
+  const { index } = await copyState(copyOptions(store, [source]));
+  assert.equal(index, 100);
+  assert.ok(busy.flushed > 150, `the source went on to ${busy.flushed}`);
+  await assertSame(store, model);
+});
+
+test("a failure of the store ends the copy", async (t) => {
+  const source = await openSource(t, 2, storeOf(50));
+  const store = openMemoryStore();
+  const full: CopyStateOptions["store"] = {
+    flush: () => store.flush(),
+    flushed: store.flushed,
+    beginCopy: async () => ({
+      progress: { orders: 0, cancellations: 0, journal: 0, answers: 0 },
+      add: () => Promise.reject(new OperatingFailure("storage", "The disk is full.")),
+      install: async () => {},
+    }),
+  };
+  await assert.rejects(copyState(copyOptions(full, [source])), /The disk is full/);
+});
+
+test("of three replicas that copy from one source, two copy at once and the third afterwards", async (t) => {
+  const model = storeOf(entries);
+  const twoAtIt = Promise.withResolvers<void>();
+  let views = 0;
+  let most = 0;
+  const watched = freezingAs(model, (frozen) => {
+    most = Math.max(most, ++views);
+    if (views === copySourceLimits.copies) twoAtIt.resolve();
+    return {
+      ...frozen,
+      rows: async (table, cursor, maxBytes) => {
+        await twoAtIt.promise;
+        return frozen.rows(table, cursor, maxBytes);
+      },
+      close: async () => {
+        views--;
+        await frozen.close();
+      },
+    };
+  });
+  const source = await openSource(t, 2, watched);
+  const stores = [openMemoryStore(), openMemoryStore(), openMemoryStore()];
+  await Promise.all(stores.map((store) => copyState(copyOptions(store, [source]))));
+  assert.equal(most, copySourceLimits.copies);
+  for (const store of stores) await assertSame(store, model);
+});
+
+test("a source that does not answer is abandoned for the next one", async (t) => {
+  const heard = Promise.withResolvers<void>();
+  const silent = await Listener.open({ host: "127.0.0.1", port: 0 }, () => ({
+    frame: () => heard.resolve(),
+    closed: () => {},
+  }));
+  t.after(() => silent.close());
+  const model = storeOf(20);
+  const good = await openSource(t, 3, model);
+  const mute = {
+    address: { id: 2, name: "order-2", host: "127.0.0.1", port: silent.port },
+    close: async () => {},
+  };
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  const store = openMemoryStore();
+  const copying = copyState(copyOptions(store, [mute, good]));
+  await heard.promise;
+  t.mock.timers.tick(5_000);
+  await copying;
+  await assertSame(store, model);
+});

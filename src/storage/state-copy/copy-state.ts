@@ -1,0 +1,243 @@
+/**
+ * Copies another replica's state into this replica's store. This is needed when no log holds the entries that this
+ * replica lacks, or when its store was lost. Sources are tried in turn until a copy is complete. Orders,
+ * cancellations, the journal and answers to client keys never change, so the rows already stored are kept, whichever source they
+ * came from, and the next source is asked only for the rest.
+ */
+
+import { setTimeout } from "node:timers/promises";
+import { rulesOf, schema } from "../../app/schema.ts";
+import { ByteReader, DecodeError } from "../../lib/bytes.ts";
+import { OperatingFailure } from "../../lib/failure.ts";
+import type { ServiceAddress } from "../../lib/net/address.ts";
+import { integerBetween, type Random } from "../../lib/random.ts";
+import { type LogIndex, logIndex, type Term } from "../../lib/units.ts";
+import type { MarketState } from "../../market/state/state.ts";
+import { readState } from "../../market/state/state-codec.ts";
+import { skippedOrdersTable } from "../../market/tables/skipped-orders.ts";
+import { rowsIn } from "../../market/tables/table.ts";
+import type { Hello } from "../../protocol/hello.ts";
+import type { ProcessEvent } from "../../protocol/process.ts";
+import type { IncomingCopy, Store } from "../store/port.ts";
+import type { AppendOnlyTable } from "../store/row-ranges.ts";
+import { checkRange } from "./copied-row-checks.ts";
+import { CopyClient, SourceFailed } from "./copy-client.ts";
+
+const copyLimits = {
+  /** Pause after every source was tried. */
+  pauseMs: 200,
+  /** A source that sent invalid data is skipped for this long. */
+  damagedPauseMs: 60_000,
+  /** A larger state is rejected. The market's own limits keep real states far smaller. */
+  stateBytes: 512 * 1024 * 1024,
+} as const;
+
+export type CopyEvent = Extract<
+  ProcessEvent,
+  { kind: "snapshot-started" | "snapshot-installed" | "warning" }
+>;
+
+export interface CopyStateOptions {
+  /** The other replicas as they are known now. */
+  readonly peers: () => readonly ServiceAddress[];
+  /** With the role `copier`. */
+  readonly hello: Hello;
+  readonly store: Pick<Store, "flush" | "flushed" | "beginCopy">;
+  /** The lowest log index that the copied state must include. */
+  readonly atLeast: LogIndex;
+  readonly onEvent: (event: CopyEvent) => void;
+  readonly signal: AbortSignal;
+  readonly random: Random;
+}
+
+/** The state that the store now holds durably. */
+export interface CopiedState {
+  readonly index: LogIndex;
+  readonly term: Term;
+  readonly state: MarketState;
+}
+
+/**
+ * Resolves once the store holds another replica's state, and retries without limit until then. From the call on,
+ * nothing else may append to the store. After a rejection nothing is running any more, and a later call resumes the
+ * copy.
+ *
+ * Rejects with the signal's reason when aborted, and with the store's own failure. Rejects with `wrong-data` if the
+ * stored rows do not match the state of any source: then the rows from before the copy are wrong, and the store must
+ * be set aside.
+ */
+export async function copyState(options: CopyStateOptions): Promise<CopiedState> {
+  const { signal, random } = options;
+  await options.store.flush();
+  const copying = new StateCopy(options);
+  const first = integerBetween(random, 0, Math.max(0, options.peers().length - 1));
+  for (let attempt = 0; ; attempt++) {
+    const peers = options.peers();
+    if (peers.length === 0 || (attempt > 0 && attempt % peers.length === 0)) await pause(signal);
+    const source = peers[(first + attempt) % peers.length];
+    const copied = source && (await copying.tryFrom(source));
+    if (copied !== undefined) return copied;
+  }
+}
+
+async function pause(signal: AbortSignal): Promise<void> {
+  try {
+    await setTimeout(copyLimits.pauseMs, undefined, { signal });
+  } catch {
+    signal.throwIfAborted();
+  }
+}
+
+class StateCopy {
+  readonly #options: CopyStateOptions;
+  /** The names of sources that sent invalid data, and when to try them again (monotonic milliseconds). */
+  readonly #damagedUntil = new Map<string, number>();
+  /** The names of sources whose state does not match the stored rows. */
+  readonly #mismatched = new Set<string>();
+
+  constructor(options: CopyStateOptions) {
+    this.#options = options;
+  }
+
+  /** Copies from one source. Returns `undefined` if this source cannot complete the copy. */
+  async tryFrom(source: ServiceAddress): Promise<CopiedState | undefined> {
+    const { hello, signal, onEvent } = this.#options;
+    signal.throwIfAborted();
+    if (performance.now() < (this.#damagedUntil.get(source.name) ?? 0)) return undefined;
+    const link = new CopyClient(source, hello, signal);
+    try {
+      return await this.#from(source, link);
+    } catch (error) {
+      signal.throwIfAborted();
+      if (!(error instanceof SourceFailed)) throw error;
+      if (error.damaged) {
+        this.#damagedUntil.set(source.name, performance.now() + copyLimits.damagedPauseMs);
+        onEvent({
+          kind: "warning",
+          message: `the state of ${source.name} cannot be copied: ${error.message}`,
+        });
+      }
+      return undefined;
+    } finally {
+      link.close();
+    }
+  }
+
+  async #from(source: ServiceAddress, link: CopyClient): Promise<CopiedState> {
+    const { store, signal, onEvent } = this.#options;
+    const atLeast = logIndex(Math.max(this.#options.atLeast, store.flushed));
+    const copied = await fetchState(link, atLeast);
+    if (copied.index < atLeast) throw new SourceFailed("is behind", false);
+    const { counters } = copied.state;
+    // A new copy for each source, because after a mismatch the store discards rows.
+    const copy = await store.beginCopy();
+    const event = { from: source.name, position: counters.position } as const;
+    onEvent({ kind: "snapshot-started", ...event });
+    const orders = await fetchRows(link, copy, "orders", copied.state);
+    if (orders < counters.nextOrder) {
+      throw new SourceFailed(`its orders end at ${orders}, not at ${counters.nextOrder}`, true);
+    }
+    await fetchRows(link, copy, "cancellations", copied.state);
+    if (rulesOf(counters.rules).keepsJournal) await fetchRows(link, copy, "journal", copied.state);
+    await fetchRows(link, copy, "answers", copied.state);
+    signal.throwIfAborted();
+    await this.#install(source, copy, copied);
+    onEvent({ kind: "snapshot-installed", ...event });
+    return copied;
+  }
+
+  async #install(
+    source: ServiceAddress,
+    copy: IncomingCopy,
+    { index, term, state }: CopiedState,
+  ): Promise<void> {
+    try {
+      await copy.install(index, term, state);
+    } catch (error) {
+      // The wrong rows may come from any of the sources, or from before the copy.
+      if (!isWrongData(error)) throw error;
+      this.#mismatched.add(source.name);
+      if (this.#options.peers().every(({ name }) => this.#mismatched.has(name))) throw error;
+      throw new SourceFailed(error.message, true);
+    }
+  }
+}
+
+async function fetchState(link: CopyClient, atLeast: LogIndex): Promise<CopiedState> {
+  const first = await link.ask({ kind: "begin", atLeast }, "state");
+  const parts = [first.bytes];
+  let bytes = first.bytes.length;
+  for (let { more } = first; more; ) {
+    const part = await link.ask({ kind: "more" }, "state");
+    parts.push(part.bytes);
+    bytes += part.bytes.length;
+    if (part.index !== first.index || part.term !== first.term) {
+      throw new SourceFailed("sent parts of two states", true);
+    }
+    if (bytes > copyLimits.stateBytes) throw new SourceFailed(`sent a state of over ${bytes} bytes`, true);
+    more = part.more;
+  }
+  const state = decoded(() => {
+    const reader = new ByteReader(Buffer.concat(parts, bytes));
+    const read = readState(schema, reader);
+    reader.end();
+    return read;
+  });
+  return { index: first.index, term: first.term, state };
+}
+
+/**
+ * Copies the missing rows of a table, and returns the cursor after the last one (storage/store/row-ranges.ts). The next range
+ * is requested while the store writes the previous one, so at most two ranges are in memory.
+ */
+async function fetchRows(
+  link: CopyClient,
+  copy: IncomingCopy,
+  table: AppendOnlyTable,
+  state: MarketState,
+): Promise<number> {
+  const { counters } = state;
+  const skipped = rowsIn(state, skippedOrdersTable);
+  const end = table === "orders" ? counters.nextOrder : counters.position;
+  let cursor = copy.progress[table];
+  let writing = Promise.resolve();
+  try {
+    while (cursor < end) {
+      const { rows } = await link.ask({ kind: table, cursor }, "rows");
+      const next = decoded(() => checkRange(table, rows, cursor, counters, skipped));
+      await writing;
+      // An empty range: there are no more rows.
+      if (next === cursor) break;
+      writing = checkedWrite(copy.add(table, rows));
+      // A failure is handled where `writing` is awaited; without this, Node would report an unhandled rejection.
+      writing.catch(() => undefined);
+      cursor = next;
+    }
+  } finally {
+    await writing;
+  }
+  return cursor;
+}
+
+/** Decodes a source's bytes. Invalid bytes make the source fail as damaged. */
+function decoded<T>(read: () => T): T {
+  try {
+    return read();
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error;
+    throw new SourceFailed(error.message, true);
+  }
+}
+
+/** Waits until the store has written a source's rows. Rows that the store rejects make the source fail as damaged. */
+async function checkedWrite(writing: Promise<void>): Promise<void> {
+  try {
+    await writing;
+  } catch (error) {
+    throw isWrongData(error) ? new SourceFailed(error.message, true) : error;
+  }
+}
+
+function isWrongData(error: unknown): error is OperatingFailure {
+  return error instanceof OperatingFailure && error.code === "wrong-data";
+}

@@ -1,0 +1,180 @@
+/** Copy sources on real sockets, and stores that record what copies do with them. */
+
+import assert from "node:assert/strict";
+import type { TestContext } from "node:test";
+import { ByteReader } from "../../lib/bytes.ts";
+import { equalHash } from "../../lib/hash128.ts";
+import type { ServiceAddress } from "../../lib/net/address.ts";
+import { type Acceptor, Listener } from "../../lib/net/listener.ts";
+import { type LogIndex, logIndex, term } from "../../lib/units.ts";
+import type { MarketState, RowChanges } from "../../market/state/state.ts";
+import type { OrderRow } from "../../market/tables/rows.ts";
+import { orderRow } from "../../market/tables/rows.ts";
+import { type Hello, readHello } from "../../protocol/hello.ts";
+import { openMemoryStore } from "../store/doubles/memory-store.ts";
+import type { Snapshot, Store } from "../store/port.ts";
+import type { AppendOnlyTable } from "../store/row-ranges.ts";
+import { sampleEntries } from "../store/sample-entries.test-support.ts";
+import { CopySource, type CopySourceOptions } from "./copy-source.ts";
+import type { CopyEvent, CopyStateOptions } from "./copy-state.ts";
+
+const host = "127.0.0.1";
+const cluster = "c";
+export const copierHello: Hello = { cluster, role: "copier", name: "order-1", id: 1, incarnation: 1 };
+
+/** Appends the entries of a sample market, the same for every instance. */
+export class SampleEntries {
+  readonly #entries: Iterator<RowChanges> = sampleEntries({ seed: 1, ordersPerEntry: 20 });
+  #index = 0;
+
+  get index(): LogIndex {
+    return logIndex(this.#index);
+  }
+
+  append(count: number, ...stores: readonly Store[]): void {
+    for (let i = 0; i < count; i++) {
+      this.#index++;
+      const rows = this.#entries.next().value as RowChanges;
+      for (const store of stores) store.append(logIndex(this.#index), term(1 + (this.#index >> 6)), rows);
+    }
+  }
+}
+
+/** A store with this many entries. */
+export function storeOf(entries: number): Store {
+  const store = openMemoryStore();
+  new SampleEntries().append(entries, store);
+  return store;
+}
+
+type SourceStore = CopySourceOptions["store"];
+
+/** The same store, with `change` applied to its snapshots. */
+export function freezingAs(store: SourceStore, change: (frozen: Snapshot) => Snapshot): SourceStore {
+  return {
+    flush: () => store.flush(),
+    get flushed() {
+      return store.flushed;
+    },
+    openSnapshot: async () => change(await store.openSnapshot()),
+  };
+}
+
+export interface TestSource {
+  readonly address: ServiceAddress;
+  /** Simulates a crash: closes the port and all connections. */
+  close(): Promise<void>;
+}
+
+/** Serves copies of `store` in small ranges until the test ends. */
+export async function openSource(
+  t: TestContext,
+  id: number,
+  store: SourceStore,
+  options: Partial<CopySourceOptions> = {},
+): Promise<TestSource> {
+  const source = new CopySource({
+    store,
+    knownRules: () => 1,
+    partBytes: 100,
+    rangeBytes: 2_000,
+    ...options,
+  });
+  const listener = await Listener.open({ host, port: 0 }, (connection) => {
+    let acceptAfterHello: Acceptor | undefined;
+    return {
+      frame: (kind, body) => {
+        if (acceptAfterHello !== undefined) return acceptAfterHello.frame(kind, body);
+        readHello(body, cluster);
+        acceptAfterHello = source.accept(connection);
+      },
+      closed: () => acceptAfterHello?.closed(),
+    };
+  });
+  let closing: Promise<void> | undefined;
+  const close = (): Promise<void> => {
+    closing ??= listener.close().then(() => source.close());
+    return closing;
+  };
+  t.after(close);
+  return { address: { id, name: `order-${id}`, host, port: listener.port }, close };
+}
+
+type CopierStore = CopyStateOptions["store"];
+
+/** A store that counts the orders and ranges that copies add to it. */
+export function counting(store: Store): CopierStore & { orders: number; ranges: number } {
+  const counts = {
+    orders: 0,
+    ranges: 0,
+    flush: () => store.flush(),
+    get flushed() {
+      return store.flushed;
+    },
+    beginCopy: async () => {
+      const copy = await store.beginCopy();
+      return {
+        progress: copy.progress,
+        add: (table: AppendOnlyTable, rows: Uint8Array) => {
+          if (table === "orders") {
+            counts.orders += new ByteReader(rows).varint();
+            counts.ranges++;
+          }
+          return copy.add(table, rows);
+        },
+        install: (...all: Parameters<typeof copy.install>) => copy.install(...all),
+      };
+    },
+  };
+  return counts;
+}
+
+/** Options for a copy into `store` from these sources, in this order. */
+export function copyOptions(
+  store: CopierStore,
+  sources: readonly TestSource[],
+  options: Partial<CopyStateOptions> = {},
+): CopyStateOptions & { readonly events: CopyEvent[] } {
+  const events: CopyEvent[] = [];
+  return {
+    peers: () => sources.map(({ address }) => address),
+    hello: copierHello,
+    store,
+    atLeast: logIndex(1),
+    onEvent: (event) => events.push(event),
+    signal: new AbortController().signal,
+    // Makes the first source always the first one.
+    random: () => 0,
+    events,
+    ...options,
+  };
+}
+
+export function ordersOf(rows: Uint8Array): OrderRow[] {
+  const reader = new ByteReader(rows);
+  return Array.from({ length: reader.varint() }, () => orderRow.read(reader));
+}
+
+/** Sorts the rows, because tables have no order of their own. */
+export function sorted(state: MarketState | undefined): unknown {
+  return {
+    ...state,
+    items: state?.items.toSorted((a, b) => a.id - b.id),
+    sessions: state?.sessions.toSorted((a, b) => a.session - b.session),
+    sessionAnswers: state?.sessionAnswers.toSorted((a, b) => a.position - b.position),
+  };
+}
+
+/** Checks that `copy` has the same content as `model` and passes its checks. */
+export async function assertSame(copy: Store, model: Store): Promise<void> {
+  const [held, expected] = [await copy.load(), await model.load()];
+  assert.equal(held.index, expected.index);
+  assert.equal(held.term, expected.term);
+  assert.equal(held.copying, false);
+  assert.deepEqual(sorted(held.state), sorted(expected.state));
+  const all = { limit: 1_000_000 };
+  assert.deepEqual(await copy.orders(all), await model.orders(all));
+  const digest = await copy.digest();
+  assert.deepEqual(digest.problems, []);
+  assert.ok(equalHash(digest.computed, digest.stored));
+}

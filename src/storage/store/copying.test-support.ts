@@ -1,0 +1,287 @@
+/** The contract for snapshots and for copying them, as tests that every adapter runs. */
+
+import assert from "node:assert/strict";
+import { afterEach, beforeEach, describe, it } from "node:test";
+import { OperatingFailure } from "../../lib/failure.ts";
+import { logIndex, position, term } from "../../lib/units.ts";
+import type { RowChanges } from "../../market/state/state.ts";
+import { cancellationRow } from "../../market/tables/rows.ts";
+import {
+  appendSample,
+  assertSameOrders,
+  assertSameState,
+  type StoreSubject,
+  sorted,
+} from "./conformance.test-support.ts";
+import { openMemoryStore } from "./doubles/memory-store.ts";
+import type { IncomingCopy, Snapshot, Store } from "./port.ts";
+import {
+  type AppendOnlyRows,
+  type AppendOnlyTable,
+  decodeRange,
+  encodeRange,
+  readRange,
+} from "./row-ranges.ts";
+import { sampleEntries, sampleKey } from "./sample-entries.test-support.ts";
+
+/** Small, so that a state takes many ranges. */
+const rangeBytes = 2_000;
+
+const tables = ["orders", "cancellations", "journal", "answers"] as const;
+
+/** All rows of a table, and the number of ranges that they took. */
+async function allRows<Table extends AppendOnlyTable>(
+  snapshot: Snapshot,
+  table: Table,
+): Promise<AppendOnlyRows[Table][]> {
+  const rows: AppendOnlyRows[Table][] = [];
+  for (let cursor = 0; ; ) {
+    const range = await snapshot.rows(table, cursor, rangeBytes);
+    if (range[0] === 0) return rows;
+    cursor = readRange(table, range, cursor, (row) => rows.push(row));
+  }
+}
+
+/** Copy one more range of missing rows. Returns false if none are missing. */
+export async function copyRange(
+  snapshot: Snapshot,
+  copy: IncomingCopy,
+  bytes = rangeBytes,
+): Promise<boolean> {
+  for (const table of tables) {
+    const range = await snapshot.rows(table, copy.progress[table], bytes);
+    if (range[0] === 0) continue;
+    await copy.add(table, range);
+    return true;
+  }
+  return false;
+}
+
+/** Returns the number of ranges copied. */
+export async function copyAll(snapshot: Snapshot, copy: IncomingCopy, bytes = rangeBytes): Promise<number> {
+  let ranges = 0;
+  while (await copyRange(snapshot, copy, bytes)) ranges++;
+  await copy.install(snapshot.index, snapshot.term, snapshot.state);
+  return ranges;
+}
+
+/** The first of these cancellations, as if it occurred again at a much later position. */
+function cancelledAgain(cancellations: Uint8Array): Uint8Array {
+  const [first] = decodeRange(cancellations, cancellationRow.read);
+  assert.ok(first !== undefined);
+  return encodeRange([{ ...first, position: position(1_000_000) }], cancellationRow.write, rangeBytes);
+}
+
+const failsWith = (code: string, message: RegExp) => (error: unknown) => {
+  assert.ok(error instanceof OperatingFailure, String(error));
+  assert.equal(error.code, code);
+  assert.match(error.message, message);
+  return true;
+};
+
+export function describeCopying(name: string, subject: StoreSubject): void {
+  describe(`a ${name} store that is being copied from`, () => {
+    let store: Store;
+    let model: Store;
+    let entries: Iterator<RowChanges>;
+
+    beforeEach(async () => {
+      store = await subject.open();
+      model = openMemoryStore();
+      entries = sampleEntries({ seed: 4, ordersPerEntry: 8 });
+    });
+    afterEach(() => subject.close());
+
+    it("shows one consistent state in ranges, while new entries are appended", async () => {
+      appendSample(entries, logIndex(0), 120, [store, model]);
+      const [snapshot, expected] = [await store.openSnapshot(), await model.openSnapshot()];
+      appendSample(entries, logIndex(120), 100, [store]);
+      await store.flush();
+      assert.deepEqual([snapshot.index, snapshot.term], [120, 4]);
+      assert.deepEqual(sorted(snapshot.state), sorted(expected.state));
+      for (const [table, least] of [
+        ["orders", 300],
+        ["cancellations", 30],
+        ["answers", 100],
+      ] as const) {
+        const rows = await allRows(snapshot, table);
+        assert.ok(rows.length > least, `${rows.length} ${table}`);
+        assert.deepEqual(rows, await allRows(expected, table));
+      }
+      await snapshot.close();
+    });
+
+    it("returns at least one row per range, and none after the last", async () => {
+      appendSample(entries, logIndex(0), 50, [store]);
+      const snapshot = await store.openSnapshot();
+      const { nextOrder, position: last } = snapshot.state.counters;
+      for (const table of tables) {
+        assert.equal((await snapshot.rows(table, 3, 1))[0], 1);
+        const end = table === "orders" ? nextOrder : last;
+        assert.deepEqual([...(await snapshot.rows(table, end, rangeBytes))], [0]);
+      }
+      await snapshot.close();
+    });
+
+    it("has no snapshot and no digest while it is empty or receives a copy", async () => {
+      await assert.rejects(store.openSnapshot(), failsWith("unavailable", /empty/));
+      await assert.rejects(store.digest(), failsWith("unavailable", /empty/));
+      appendSample(entries, logIndex(0), 5, [store]);
+      await store.beginCopy();
+      await assert.rejects(store.openSnapshot(), failsWith("unavailable", /being copied/));
+      await assert.rejects(store.digest(), failsWith("unavailable", /being copied/));
+    });
+  });
+
+  describe(`a ${name} store that receives a copy`, () => {
+    let store: Store;
+    /** The store whose state is copied. */
+    let source: Store;
+    let entries: Iterator<RowChanges>;
+
+    beforeEach(async () => {
+      store = await subject.open();
+      source = openMemoryStore();
+      entries = sampleEntries({ seed: 5, ordersPerEntry: 8 });
+    });
+    afterEach(() => subject.close());
+
+    async function assertSame(): Promise<void> {
+      await assertSameState(store, source);
+      await assertSameOrders(store, source);
+      const keys = Array.from({ length: 400 }, (_, n) => sampleKey(n));
+      assert.deepEqual(await store.answers(keys), await source.answers(keys));
+      const digest = await store.digest();
+      assert.deepEqual(digest.problems, []);
+      assert.deepEqual(digest, await source.digest());
+    }
+
+    for (const own of [0, 70]) {
+      const which = own === 0 ? "empty" : "behind";
+      it(`equals the source after a copy if it was ${which} before, and both continue alike`, async () => {
+        appendSample(entries, logIndex(0), own, [store, source]);
+        appendSample(entries, logIndex(own), 200 - own, [source]);
+        const before = (await store.load()).state?.counters.nextOrder ?? 0;
+        const copy = await store.beginCopy();
+        assert.equal(copy.progress.orders, before);
+        assert.ok((await copyAll(await source.openSnapshot(), copy)) > 10, "the copy took many ranges");
+        assert.equal(store.flushed, 200);
+        await assertSame();
+        appendSample(entries, logIndex(200), 60, [store, source]);
+        await assertSame();
+        await store.flush();
+        await assertSame();
+      });
+    }
+
+    it("is copying from the first call until the installation, and accepts no entries meanwhile", async () => {
+      appendSample(entries, logIndex(0), 20, [store, source]);
+      const own = await store.load();
+      appendSample(entries, logIndex(20), 30, [source]);
+      const copy = await store.beginCopy();
+      const snapshot = await source.openSnapshot();
+      await copyRange(snapshot, copy);
+      const loaded = await store.load();
+      assert.equal(loaded.copying, true);
+      assert.deepEqual([loaded.index, sorted(loaded.state)], [20, sorted(own.state)]);
+      const rows = entries.next().value as RowChanges;
+      assert.throws(() => store.append(logIndex(51), term(2), rows), /a copy is under way/);
+      await copyAll(snapshot, copy);
+      assert.equal((await store.load()).copying, false);
+    });
+
+    it("refuses ranges that are repeated or malformed, and continues with correct ones", async () => {
+      appendSample(entries, logIndex(0), 100, [source]);
+      const snapshot = await source.openSnapshot();
+      const copy = await store.beginCopy();
+      const wrong = failsWith("wrong-data", /the copy is refused/);
+      for (const table of tables) {
+        const range = await snapshot.rows(table, 0, rangeBytes);
+        await assert.rejects(copy.add(table, range.subarray(0, -1)), wrong);
+        // A count of 2^32, but no rows.
+        await assert.rejects(copy.add(table, Uint8Array.from([0x80, 0x80, 0x80, 0x80, 0x10])), wrong);
+        await copy.add(table, range);
+        await assert.rejects(copy.add(table, range), wrong);
+        if (table === "cancellations") await assert.rejects(copy.add(table, cancelledAgain(range)), wrong);
+      }
+      await assert.rejects(copy.install(snapshot.index, snapshot.term, snapshot.state), wrong);
+      await copyAll(snapshot, copy);
+      await assertSame();
+    });
+
+    it("discards copied rows that do not match the state hash, and keeps its own", async () => {
+      appendSample(entries, logIndex(0), 40, [store, source]);
+      appendSample(entries, logIndex(40), 60, [source]);
+      const snapshot = await source.openSnapshot();
+      const copy = await store.beginCopy();
+      const before = copy.progress;
+      while (await copyRange(snapshot, copy));
+      const { state } = snapshot;
+      const items = state.items.map((item, i) => (i === 0 ? { ...item, title: "another" } : item));
+      await assert.rejects(
+        copy.install(snapshot.index, snapshot.term, { ...state, items }),
+        failsWith("wrong-data", /match the state hash|the state records/),
+      );
+      assert.deepEqual(copy.progress, before);
+      await copyAll(snapshot, copy);
+      await assertSame();
+    });
+
+    it("accepts an older state than the one being copied, but none older than its own", async () => {
+      const early = appendSample(entries, logIndex(0), 30, [store, source]);
+      const older = await source.openSnapshot();
+      appendSample(entries, early, 20, [store, source]);
+      appendSample(entries, logIndex(50), 50, [source]);
+      const wanted = await source.openSnapshot();
+      const expected = await source.load();
+      appendSample(entries, logIndex(100), 30, [source]);
+      const newer = await source.openSnapshot();
+      const copy = await store.beginCopy();
+      while (await copyRange(newer, copy));
+      await assert.rejects(
+        copy.install(older.index, older.term, older.state),
+        failsWith("wrong-data", /the copy is refused/),
+      );
+      await copyAll(wanted, copy);
+      assert.deepEqual(sorted((await store.load()).state), sorted(expected.state));
+      assert.deepEqual((await store.digest()).problems, []);
+      // Nothing is left of the newer state, so the same entries can be appended.
+      const again = sampleEntries({ seed: 5, ordersPerEntry: 8 });
+      for (let i = 0; i < 100; i++) again.next();
+      appendSample(again, logIndex(100), 30, [store]);
+      await assertSame();
+    });
+
+    const { reopen } = subject;
+    if (reopen === undefined) return;
+
+    it("resumes an interrupted copy at any point, also from a newer state", async () => {
+      appendSample(entries, logIndex(0), 25, [store, source]);
+      let at = appendSample(entries, logIndex(25), 150, [source]);
+      for (let round = 0; ; round++) {
+        const copy = await store.beginCopy();
+        const snapshot = await source.openSnapshot();
+        let more = true;
+        for (let range = 0; range <= round && more; range++) more = await copyRange(snapshot, copy);
+        if (!more) {
+          await copy.install(snapshot.index, snapshot.term, snapshot.state);
+          assert.ok(round > 3, "the copy broke off several times");
+          break;
+        }
+        const progress = copy.progress;
+        await store.close();
+        store = await reopen();
+        assert.equal((await store.load()).copying, true);
+        const resumed = await store.beginCopy();
+        assert.deepEqual(resumed.progress, progress);
+        at = appendSample(entries, at, 5, [source]);
+      }
+      await store.close();
+      store = await reopen();
+      assert.equal(store.flushed, at);
+      await assertSame();
+      appendSample(entries, at, 20, [store, source]);
+      await assertSame();
+    });
+  });
+}

@@ -1,0 +1,71 @@
+/** The contract for erasing customers, as tests that every adapter runs. */
+import assert from "node:assert/strict";
+import { describe, it } from "node:test";
+import { equalHash } from "../../lib/hash128.ts";
+import { logIndex, position } from "../../lib/units.ts";
+import { findChanges } from "./all-pages.test-support.ts";
+import {
+  appendSample,
+  assertSameOrders,
+  assertSameState,
+  type StoreSubject,
+} from "./conformance.test-support.ts";
+import { copyAll, copyRange } from "./copying.test-support.ts";
+import { openMemoryStore } from "./doubles/memory-store.ts";
+import type { Store } from "./port.ts";
+import { sampleEntries } from "./sample-entries.test-support.ts";
+
+const sample = () => sampleEntries({ seed: 5, ordersPerEntry: 8, erases: true });
+
+/** Every customer that orders, holds and the journal name. */
+async function customersIn(store: Store): Promise<readonly string[]> {
+  const { state } = await store.load();
+  const through = state?.counters.position ?? position(0);
+  const changes = await findChanges(store, { through, limit: 500 });
+  return [...new Set(JSON.stringify(changes).match(/customer \d/g))].sort();
+}
+
+async function assertConsistent(store: Store): Promise<void> {
+  const { stored, computed, problems } = await store.digest();
+  assert.ok(equalHash(stored, computed));
+  assert.deepEqual(problems, []);
+}
+
+export function describeErasing(name: string, subject: StoreSubject): void {
+  describe(`a ${name} store from which customers are erased`, () => {
+    it("has none of their texts any more, at once and after it was written to disk", async () => {
+      const [store, model] = [await subject.open(), openMemoryStore()];
+      const entries = sample();
+      let last = appendSample(entries, logIndex(0), 150, [store, model]);
+      await store.flush();
+      last = appendSample(entries, last, 60, [store, model]);
+      await assertSameOrders(store, model);
+      assert.deepEqual(await customersIn(store), await customersIn(model));
+      await store.flush();
+      await assertSameOrders(store, model);
+      await assertSameState(store, model);
+      await assertConsistent(store);
+      await subject.close();
+    });
+
+    it("is copied to a store that still has them, also from several states", async () => {
+      const [target, source] = [await subject.open(), openMemoryStore()];
+      const entries = sample();
+      const both = appendSample(entries, logIndex(0), 60, [target, source]);
+      let last = appendSample(entries, both, 80, [source]);
+      await target.flush();
+      const copy = await target.beginCopy();
+      const first = await source.openSnapshot();
+      for (let ranges = 0; ranges < 5; ranges++) assert.ok(await copyRange(first, copy));
+      last = appendSample(entries, last, 80, [source]);
+      await copyAll(await source.openSnapshot(), copy);
+      await assertSameOrders(target, source);
+      assert.deepEqual(await customersIn(target), await customersIn(source));
+      appendSample(entries, last, 40, [target, source]);
+      await target.flush();
+      await assertSameState(target, source);
+      await assertConsistent(target);
+      await subject.close();
+    });
+  });
+}

@@ -1,0 +1,151 @@
+/**
+ * Builds pages of orders. Orders are encoded where they are found, so that no component on the way to the client
+ * needs to decode them. The size of a page is bounded, so that no component is blocked for long.
+ */
+
+import { ByteReader, ByteWriter } from "../../lib/bytes.ts";
+import type { OrderNumber, Position } from "../../lib/units.ts";
+import { withoutCustomer } from "../../market/changes/erased-rows.ts";
+import { changesAsOf, withLaterChanges } from "../../market/changes/order-changes.ts";
+import type { OrderChanges, OrderRow, OrderState } from "../../market/tables/rows.ts";
+import { orderChanges, orderRow, orderStateRow } from "../../market/tables/rows.ts";
+import { isSameCustomer } from "../../market/values/customer-key.ts";
+import type { OrderFilter, OrdersPage } from "./port.ts";
+
+/**
+ * The size of encoded orders at which a page ends: some thousand short orders, or two hundred orders of 100 lines.
+ */
+const pageBytes = 256 * 1024;
+
+/** Whether an order matches a filter. Only immutable fields count, not whether the order is cancelled. */
+export function matchesFilter(order: OrderRow, filter: OrderFilter): boolean {
+  const { item, customer, reference, after, before, since, until } = filter;
+  return (
+    (before === undefined || order.number < before) &&
+    (after === undefined || order.number > after) &&
+    (since === undefined || order.at >= since) &&
+    (until === undefined || order.at < until) &&
+    (customer === undefined || isSameCustomer(order.customer, customer)) &&
+    (reference === undefined || order.reference === reference) &&
+    (item === undefined || order.lines.some((line) => line.id === item))
+  );
+}
+
+/** Whether the filter selects by numbers only. Then no order has to be decoded. */
+export function takesEveryOrder({ item, customer, reference, since, until }: OrderFilter): boolean {
+  return [item, customer, reference, since, until].every((value) => value === undefined);
+}
+
+export class OrdersPageBuilder {
+  readonly #limit: number;
+  readonly #asOf: Position | undefined;
+  readonly #status: OrderFilter["status"];
+  readonly #alsoCancelled: OrderFilter["alsoCancelled"];
+  readonly #numbers: OrderNumber[] = [];
+  readonly #rows = new ByteWriter(4_096);
+
+  constructor({
+    limit,
+    asOf,
+    status,
+    alsoCancelled,
+  }: Pick<OrderFilter, "limit" | "asOf" | "status" | "alsoCancelled">) {
+    this.#limit = limit;
+    this.#asOf = asOf;
+    this.#status = status;
+    this.#alsoCancelled = alsoCancelled;
+  }
+
+  get count(): number {
+    return this.#numbers.length;
+  }
+
+  get isFull(): boolean {
+    return this.count >= this.#limit || this.#rows.length >= pageBytes;
+  }
+
+  /** Leaves the order out if it has another status than the filter demands. */
+  add(order: OrderRow, changes: OrderChanges): void {
+    const visible = changesAsOf(changes, this.#asOf);
+    if (!this.#hasStatus(order.number, visible)) return;
+    orderRow.write(this.#rows, order);
+    this.#end(order.number, visible);
+  }
+
+  /** `order` is the output of `orderRow.write`. */
+  addWritten(number: OrderNumber, order: Uint8Array, changes: OrderChanges): void {
+    const visible = changesAsOf(changes, this.#asOf);
+    if (!this.#hasStatus(number, visible)) return;
+    this.#rows.raw(order);
+    this.#end(number, visible);
+  }
+
+  #hasStatus(number: OrderNumber, { cancellation }: OrderChanges): boolean {
+    const status = cancellation === undefined ? "filled" : "cancelled";
+    return this.#status === undefined || this.#status === status || this.#alsoCancelled?.has(number) === true;
+  }
+
+  #end(number: OrderNumber, changes: OrderChanges): void {
+    orderChanges.write(this.#rows, changes);
+    this.#numbers.push(number);
+  }
+
+  /** The page contains all remaining matches. */
+  complete(): OrdersPage {
+    return { numbers: this.#numbers, rows: this.#rows.finish(), next: undefined };
+  }
+
+  /** The page ends early: orders below `next` were not examined. */
+  partial(next: number): OrdersPage {
+    const page = this.complete();
+    return this.count >= this.#limit ? page : { ...page, next: next as OrderNumber };
+  }
+}
+
+/** The changes of an order that are in the write buffer. */
+export interface BufferedChanges extends OrderChanges {
+  /** Whether its customer was erased. */
+  readonly isErased: boolean;
+}
+
+export type FindChanges = (number: OrderNumber) => BufferedChanges | undefined;
+
+export function withBufferedChangesOf(state: OrderState, changes: BufferedChanges | undefined): OrderState {
+  if (changes === undefined) return state;
+  const order = changes.isErased ? withoutCustomer(state.order) : state.order;
+  return withLaterChanges({ ...state, order }, changes);
+}
+
+/**
+ * Add changes that were not yet known where the page was read. Few pages have any; only those are encoded again.
+ */
+export function withBufferedChanges(
+  page: OrdersPage,
+  changesOf: FindChanges,
+  filter: OrderFilter,
+): OrdersPage {
+  const { asOf, status } = filter;
+  if (!page.numbers.some((number) => changesOf(number) !== undefined)) return page;
+  const builder = new OrdersPageBuilder({
+    limit: page.numbers.length,
+    ...(asOf !== undefined && { asOf }),
+    ...(status !== undefined && { status }),
+  });
+  const reader = new ByteReader(page.rows);
+  for (const number of page.numbers) {
+    const state = withBufferedChangesOf(orderStateRow.read(reader), changesOf(number));
+    if (matchesFilter(state.order, filter)) builder.add(state.order, state);
+  }
+  // If an order is left out, the caller must know that there may be more than it got.
+  const isComplete = builder.count === page.numbers.length;
+  return { ...builder.complete(), next: page.next ?? (isComplete ? undefined : page.numbers.at(-1)) };
+}
+
+/** `older` continues where `newer` ends. */
+export function joinPages(newer: OrdersPage, older: OrdersPage): OrdersPage {
+  if (newer.numbers.length === 0) return older;
+  const rows = new Uint8Array(newer.rows.length + older.rows.length);
+  rows.set(newer.rows);
+  rows.set(older.rows, newer.rows.length);
+  return { numbers: [...newer.numbers, ...older.numbers], rows, next: older.next };
+}

@@ -1,0 +1,123 @@
+/**
+ * Recomputes the running totals from the rows: the state hash (P5), and for every item the sums which show that
+ * nothing was oversold (P3). All adapters implement `digest` with this function, so they apply the same checks.
+ *
+ * It reads iterables and keeps one small record per item. So its memory does not depend on the number of orders.
+ */
+
+import { schema } from "../../app/schema.ts";
+import { formatHash, HashSum } from "../../lib/hash128.ts";
+import type { JournalRow } from "../../market/changes/change.ts";
+import { remainingLines } from "../../market/changes/order-changes.ts";
+import { stockAt } from "../../market/items/item-stock.ts";
+import type { StoredReply } from "../../market/state/reply.ts";
+import type { MarketState } from "../../market/state/state.ts";
+import { hashOfRows, reservedUnits } from "../../market/state/state-checks.ts";
+import { partsOf } from "../../market/tables/order-line.ts";
+import type { ItemRow, OrderState } from "../../market/tables/rows.ts";
+import { cancellationHash, orderHash } from "../../market/tables/rows.ts";
+import { numberAt, skippedOrdersTable } from "../../market/tables/skipped-orders.ts";
+import { rowsIn } from "../../market/tables/table.ts";
+import { UnitSums } from "../../market/tables/unit-sums.ts";
+import type { Digest } from "./port.ts";
+
+/** One consistent view of a store's rows. */
+export interface RowSource {
+  readonly state: Omit<MarketState, "definition">;
+  /** Ascending by number, each with its cancellation. */
+  readonly orders: Iterable<OrderState>;
+  readonly journal: Iterable<JournalRow>;
+  /** Those to idempotency keys. */
+  readonly answers: Iterable<StoredReply>;
+}
+
+/** Further problems usually repeat the first ones. */
+const problemsMax = 20;
+
+/** A cancelled order's units were returned, so they count only as volume. */
+type Totals = Readonly<Record<"bought" | "sold" | "volume" | "held", UnitSums>>;
+
+export function recompute(rows: RowSource): Digest {
+  const problems: string[] = [];
+  const report = (problem: string): void => {
+    if (problems.length < problemsMax) problems.push(problem);
+  };
+  const { counters, items } = rows.state;
+  const hash = new HashSum(hashOfRows(schema, rows.state));
+  const held = reservedUnits(schema, rows.state);
+  const traded: Totals = { bought: new UnitSums(), sold: new UnitSums(), volume: new UnitSums(), held };
+
+  const skipped = rowsIn(rows.state, skippedOrdersTable);
+  let orders = 0;
+  let nextOrder = 0;
+  for (const state of rows.orders) {
+    const { order, cancellation } = state;
+    hash.add(orderHash(order));
+    if (cancellation !== undefined) hash.add(cancellationHash(cancellation));
+    const expected = numberAt(skipped, nextOrder);
+    if (order.number !== expected) report(`found order ${order.number} instead of order ${expected}`);
+    nextOrder = order.number + 1;
+    orders++;
+    addOrder(state, traded, report);
+  }
+  if (nextOrder !== counters.nextOrder) {
+    report(`the next order number is ${counters.nextOrder}, but the last row is order ${nextOrder - 1}`);
+  }
+
+  const unknown = new Set([...traded.volume.ids, ...traded.bought.ids, ...held.ids]);
+  for (const item of items) {
+    checkItem(item, traded, report);
+    unknown.delete(item.id);
+    if (item.id >= counters.nextItem) {
+      report(`item ${item.id} exists, but the next item's id is ${counters.nextItem}`);
+    }
+  }
+  for (const id of unknown) report(`item ${id} was traded, but does not exist`);
+
+  for (const row of rows.journal) hash.add(schema.journalHash(row));
+  for (const answer of rows.answers) hash.add(schema.answerHash(answer));
+
+  const computed = hash.value();
+  const { position, hash: stored } = counters;
+  if (formatHash(computed) !== formatHash(stored)) {
+    report(`the hash of the rows is ${formatHash(computed)}, but the state records ${formatHash(stored)}`);
+  }
+  return { position, stored, computed, orders, problems };
+}
+
+function addOrder(state: OrderState, traded: Totals, report: (problem: string) => void): void {
+  const { order, cancellation } = state;
+  traded.volume.add(order.lines);
+  if (cancellation === undefined)
+    (order.side === "buy" ? traded.bought : traded.sold).add(partsOf(remainingLines(order, state)));
+  const total = order.lines.reduce((sum, line) => sum + line.quantity * line.priceMinor, 0);
+  if (total !== order.totalMinor) {
+    report(`order ${order.number} has a total of ${order.totalMinor}, but its lines add up to ${total}`);
+  }
+}
+
+function checkItem(item: ItemRow, traded: Totals, report: (problem: string) => void): void {
+  const { id } = item;
+  const check = (stock: Pick<ItemRow, "quantity" | "held" | "supplied">, location?: string): void => {
+    const sumOf = (sums: UnitSums): number =>
+      location === undefined ? sums.total(id) : sums.at(id, location);
+    const [bought, sold, held] = [sumOf(traded.bought), sumOf(traded.sold), sumOf(traded.held)];
+    const what = location === undefined ? `item ${id}` : `item ${id} at ${location}`;
+    if (stock.quantity < 0) report(`${what} is oversold: ${stock.quantity} units are left`);
+    if ((stock.held ?? 0) !== held)
+      report(`${what} has ${stock.held ?? 0} held units, but ${held} are reserved`);
+    const expected = stock.supplied - bought + sold - held;
+    if (stock.quantity !== expected) {
+      report(
+        `${what} has ${stock.quantity} units, but supplied ${stock.supplied} − bought ${bought} ` +
+          `+ sold ${sold} − held ${held} = ${expected}`,
+      );
+    }
+  };
+  check(item);
+  if (item.places !== undefined)
+    for (const place of [stockAt(item), ...item.places]) check(place, place.location);
+  const volume = traded.volume.total(id);
+  if (item.volume !== volume)
+    report(`item ${id} has a volume of ${item.volume}, but its orders add up to ${volume}`);
+}

@@ -1,0 +1,112 @@
+/**
+ * Ranges of rows, for snapshots and copies: a count, followed by that many encoded rows. Only the append-only tables are
+ * read and copied in ranges.
+ *
+ * A *cursor* says where a range begins. For orders it is one more than the number of the last order
+ * before the range. For the other tables it is the position of the last row before the range.
+ */
+
+import { schema } from "../../app/schema.ts";
+import { ByteReader, ByteWriter, DecodeError } from "../../lib/bytes.ts";
+import type { Codec } from "../../lib/codec.ts";
+import type { Hash128 } from "../../lib/hash128.ts";
+import type { JournalRow } from "../../market/changes/change.ts";
+import type { StoredReply } from "../../market/state/reply.ts";
+import type { CancellationRow, OrderRow } from "../../market/tables/rows.ts";
+import { cancellationHash, cancellationRow, orderHash, orderRow } from "../../market/tables/rows.ts";
+
+/** The rows of each append-only table. The answers of sessions are not among them. */
+export interface AppendOnlyRows {
+  readonly orders: OrderRow;
+  readonly cancellations: CancellationRow;
+  readonly journal: JournalRow;
+  readonly answers: StoredReply;
+}
+
+export type AppendOnlyTable = keyof AppendOnlyRows;
+
+interface RowFormat<Row> extends Codec<Row> {
+  readonly hash: (row: Row) => Hash128;
+  /** The cursor after the row. Throws `DecodeError` if the row cannot follow `cursor`. */
+  readonly advance: (cursor: number, row: Row) => number;
+}
+
+export const rowFormats: { readonly [Table in AppendOnlyTable]: RowFormat<AppendOnlyRows[Table]> } = {
+  orders: {
+    ...orderRow,
+    hash: orderHash,
+    advance(cursor, { number }) {
+      if (number < cursor) throw new DecodeError(`found order ${number} instead of order ${cursor}`);
+      return number + 1;
+    },
+  },
+  cancellations: {
+    ...cancellationRow,
+    hash: cancellationHash,
+    advance: (cursor, { position }) => nextPosition("cancellation", cursor, position),
+  },
+  journal: {
+    ...schema.journalRow,
+    hash: schema.journalHash,
+    advance: (cursor, { position }) => nextPosition("row of the journal", cursor, position),
+  },
+  answers: {
+    ...schema.answer,
+    hash: schema.answerHash,
+    advance(cursor, { id, position }) {
+      if (id.kind !== "key")
+        throw new DecodeError("a session's answer among the answers to idempotency keys");
+      return nextPosition("answer", cursor, position);
+    },
+  },
+};
+
+function nextPosition(what: string, cursor: number, position: number): number {
+  if (position > cursor) return position;
+  throw new DecodeError(`the ${what} at position ${position} does not follow position ${cursor}`);
+}
+
+/** Encode rows until they take about `maxBytes`, but at least one if there is any. */
+export function encodeRange<Row>(
+  rows: Iterable<Row>,
+  write: (writer: ByteWriter, row: Row) => void,
+  maxBytes: number,
+): Uint8Array {
+  const body = new ByteWriter(Math.min(maxBytes, 64 * 1024) + 1_024);
+  let count = 0;
+  for (const row of rows) {
+    write(body, row);
+    count++;
+    if (body.length >= maxBytes) break;
+  }
+  const range = new ByteWriter(8 + body.length);
+  range.varint(count);
+  range.raw(body.peek());
+  return range.copy();
+}
+
+/** Decodes the rows one at a time. Throws `DecodeError` if the range is malformed. */
+export function* decodeRange<Row>(range: Uint8Array, read: (reader: ByteReader) => Row): Iterable<Row> {
+  const reader = new ByteReader(range);
+  for (let left = reader.varint(); left > 0; left--) yield read(reader);
+  reader.end();
+}
+
+/**
+ * Calls `each` with every row of a range that begins at `cursor`, and returns the cursor after it. Throws `DecodeError`
+ * if the range is malformed, or if its rows do not ascend from there.
+ */
+export function readRange<Table extends AppendOnlyTable>(
+  table: Table,
+  range: Uint8Array,
+  cursor: number,
+  each: (row: AppendOnlyRows[Table]) => void,
+): number {
+  const { read, advance } = rowFormats[table];
+  let next = cursor;
+  for (const row of decodeRange(range, read)) {
+    next = advance(next, row);
+    each(row);
+  }
+  return next;
+}

@@ -1,0 +1,136 @@
+/** Long random histories in a market that has products, uses and locations. Most of their commands succeed. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import fc from "fast-check";
+import { generators } from "../../../lab/features/commands.test-support.ts";
+import { goods, inSession, openShop, Shop } from "../../app/fixture.test-support.ts";
+import { type Command, decodeReply, encodeReply, restoreMarket, schema } from "../../app/schema.ts";
+import { ByteReader, ByteWriter } from "../../lib/bytes.ts";
+import { byDepth } from "../../lib/depth.test-support.ts";
+import { orderCancelled, orderPlaced, returnsIn } from "../../market/changes/order-changes.ts";
+import type { MarketDefinition } from "../../market/definition/definition.ts";
+import type { StockMovement } from "../../market/items/item-stock.ts";
+import { marketState } from "../../market/state/market.ts";
+import { findOrder } from "../../market/state/order-numbers.ts";
+import { encodeState, readState } from "../../market/state/state-codec.ts";
+import type { OrderState } from "../../market/tables/rows.ts";
+import { recompute } from "./recompute.ts";
+
+const stocks = [
+  { location: "north", quantity: 25 },
+  { location: "south", quantity: 40 },
+];
+const rope = { item: { kind: "name", name: "Rope" }, units: 2 } as const;
+
+const definition: MarketDefinition = {
+  ...goods,
+  maxQuantity: 10_000,
+  locations: ["north", "south", "damaged"].map((name) => ({ name, sells: name !== "damaged" })),
+  items: [
+    { name: "Lamp", sku: "7", priceMinor: 5, quantity: 3, stocks, product: { name: "Air" } },
+    { name: "Rope", sku: "0042", priceMinor: 1, quantity: 4, stocks },
+    { name: "Äpfel", priceMinor: 3, quantity: 0, hasNoStock: true, uses: [rope], product: { name: "Air" } },
+    { name: "Unknown", priceMinor: 9, quantity: 2, stocks, uses: [rope] },
+  ],
+};
+
+const kinds = Object.entries(generators).filter(
+  ([kind]) => !/webhook|key|access|session|acknowledge/.test(kind),
+);
+
+/** With a new request id, small quantities and no price limits. */
+function likely(command: Command, sequence: number): Command {
+  const lines = "lines" in command && {
+    lines: command.lines.map(({ limitMinor: _, ...line }: { quantity: number; limitMinor?: number }) => ({
+      ...line,
+      quantity: 1 + (line.quantity % 5),
+    })),
+  };
+  return { ...command, ...lines, ...("id" in command && { id: inSession(sequence) }) } as Command;
+}
+
+function stateOf({ orders, cancellations, journal }: Shop, number: number): OrderState {
+  const returns = returnsIn(journal).filter(({ order }) => order === number);
+  const cancellation = cancellations.find(({ order }) => order === number);
+  return {
+    order: findOrder(orders, number) ?? assert.fail(),
+    cancellation,
+    ...(returns.length > 0 && { returns }),
+  };
+}
+
+function net(movements: readonly StockMovement[]): readonly string[] {
+  const sums = Array.from(
+    Map.groupBy(movements, ({ id, location }) => `${id} ${location}`),
+    ([key, own]) => {
+      const fields = ["quantity", "held", "aside"] as const;
+      return `${key}: ${fields.map((field) => own.reduce((sum, each) => sum + (each[field] ?? 0), 0))}`;
+    },
+  );
+  return sums.filter((line) => !line.endsWith(": 0,0,0")).sort();
+}
+
+function throughBytes(shop: Shop): Shop {
+  const writer = new ByteWriter();
+  for (const part of encodeState(schema, marketState(shop.market), 1_000)) writer.raw(part);
+  return new Shop(restoreMarket(readState(schema, new ByteReader(writer.finish()))), shop);
+}
+
+test("units add up at every location, the feed shows each movement, and a restored market decides the same", () => {
+  const done = new Set<string>();
+  const commands = fc.array(fc.oneof(...kinds.map(([, arbitrary]) => arbitrary)), {
+    minLength: 120,
+    maxLength: 120,
+  });
+  fc.assert(
+    fc.property(commands, (drawn) => {
+      const shop = openShop(definition);
+      let copy = throughBytes(shop);
+      for (const [sequence, command] of drawn.map(likely).entries()) {
+        const {
+          replies: [reply],
+          rows,
+          movements,
+          items,
+        } = shop.run([command]);
+        assert.ok(reply !== undefined);
+        assert.deepEqual(decodeReply(encodeReply(reply)), copy.runOne(command));
+        if (reply.kind === "refused") assert.deepEqual(items, []);
+        else if (movements.some(({ location }) => location !== undefined)) done.add(command.kind);
+        const shown = [
+          ...rows.journal.flatMap(({ entries }) => entries.flatMap(schema.movements)),
+          ...rows.orders.flatMap((order) => orderPlaced.movements({ kind: "order-placed", order })),
+          ...rows.cancellations.flatMap(({ order }) =>
+            orderCancelled.movements({ kind: "order-cancelled", ...stateOf(shop, order) }),
+          ),
+        ];
+        assert.deepEqual(net(shown), net(movements), command.kind);
+        if (sequence % 20 === 0) copy = throughBytes(shop);
+      }
+      const orders = shop.orders.map(({ number }) => stateOf(shop, number));
+      const { problems } = recompute({
+        state: marketState(shop.market),
+        orders,
+        journal: shop.journal,
+        answers: shop.keyAnswers,
+      });
+      assert.deepEqual(problems, []);
+    }),
+    { numRuns: byDepth(20, 60, 2_000) },
+  );
+  const expected = [
+    "place",
+    "cancel",
+    "return-units",
+    "hold",
+    "change-hold",
+    "confirm-hold",
+    "transfer",
+    "edit-item",
+    "tick",
+  ];
+  assert.deepEqual(
+    expected.filter((kind) => !done.has(kind)),
+    [],
+  );
+});

@@ -1,0 +1,50 @@
+/** What all pages for browsers share: the style, the bar at the top, and the layout. */
+import { hash } from "node:crypto";
+import { readFileSync } from "node:fs";
+import { escapeHtml } from "../../lib/escape-html.ts";
+
+const style = readFileSync(new URL("./manual.css", import.meta.url), "utf8");
+
+/**
+ * The pages' `Content-Security-Policy`. No scripts and no loaded resources: a second defence besides escaping.
+ */
+export const pagePolicy = `default-src 'none'; style-src 'sha256-${hash("sha256", style, "base64")}'; img-src data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'`;
+
+export function link(target: string, text: string, isCurrent = false): string {
+  return `<a href="${escapeHtml(target)}"${isCurrent ? ' aria-current="page"' : ""}>${escapeHtml(text)}</a>`;
+}
+
+const areas = { "Back office": "office/", Manual: "docs/README.md", API: "openapi.html" } as const;
+
+interface Framed {
+  readonly title: string;
+  /** The way to the start page, such as `../`. Links are relative, so that they work behind a proxy with a prefix. */
+  readonly root: string;
+  readonly area?: keyof typeof areas;
+  /** HTML: a `main` element, and perhaps a `nav` before it. */
+  readonly body: string;
+}
+
+export function frame({ title, root, area, body }: Framed): string {
+  const tabs = Object.entries(areas).map(([name, path]) => link(root + path, name, name === area));
+  return `<!doctype html>
+<html lang="en">
+<head>
+<meta charset="utf-8">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+<title>${escapeHtml(title)}</title>
+<link rel="icon" href="data:,">
+<style>${style}</style>
+</head>
+<body>
+<header>
+<a class="skip" href="#_main">Skip to the text</a>
+<a class="brand" href="${root || "./"}">Bazaar</a>
+<nav aria-label="Areas">${tabs.join("")}</nav>
+</header>
+<div class="layout">
+${body}
+</div>
+</body>
+</html>`;
+}

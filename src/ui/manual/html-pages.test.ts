@@ -1,0 +1,159 @@
+/**
+ * What people see who open a market's address in a browser, and that other clients get the same answers as
+ * ever.
+ */
+import assert from "node:assert/strict";
+import { hash } from "node:crypto";
+import { readFileSync } from "node:fs";
+import { test } from "node:test";
+import { shareWorld, worldFor } from "../../processes/frontend/testing/fake-world.test-support.ts";
+import { createHtmlPages } from "./html-pages.ts";
+
+/** As Firefox and Chrome begin their `Accept`. */
+const accept = "text/html,application/xhtml+xml,application/xml;q=0.9,*/*;q=0.8";
+
+const world = shareWorld();
+
+const { pageAt } = createHtmlPages(async () => ({ sections: [], pages: new Map() }));
+
+const open = (path: string, method = "GET") =>
+  fetch(new URL(path, world.url), { method, headers: { accept } });
+
+test("a browser gets a page that shows what runs, and all links from it work", async () => {
+  const first = await open("/");
+  assert.match(await first.text(), /The market “stocks” runs here/);
+  const seen = new Set(["/"]);
+  const broken: string[] = [];
+  const sections = new Set<string>();
+  const linked = new Set<string>();
+  for (const path of seen) {
+    const reply = await open(path);
+    if (reply.status !== 200) broken.push(path);
+    // The API's reference is made by a script.
+    if (!reply.headers.get("content-type")?.startsWith("text/html") || path === "/openapi.html") continue;
+    const page = await reply.text();
+    for (const [, id = ""] of page.matchAll(/ id="([^"]+)"/g)) sections.add(`${path}#${id}`);
+    for (const [, target = ""] of page.matchAll(/ href="([^"]+)"/g)) {
+      const { origin, pathname, hash: anchor } = new URL(target, new URL(path, world.url));
+      // The back office has tests of its own.
+      if (origin !== world.url || pathname === "/office/") continue;
+      seen.add(pathname);
+      if (anchor !== "") linked.add(pathname + anchor);
+    }
+  }
+  assert.deepEqual(broken, []);
+  assert.ok(linked.size > 0);
+  assert.deepEqual(
+    [...linked].filter((link) => !sections.has(link)),
+    [],
+  );
+  for (const path of ["/api/stocks", "/openapi.html", "/README.md", "/docs/client.md"])
+    assert.ok(seen.has(path), path);
+});
+
+test("the page's links also work from /api/, and no other files of the program's folder are shown", async () => {
+  const page = await (await open("/api/")).text();
+  const [, target = ""] = / href="([^"]*\/stocks)"/.exec(page) ?? [];
+  assert.equal((await open(new URL(target, new URL("/api/", world.url)).pathname)).status, 200);
+  for (const path of [
+    "/biome.json",
+    "/package.json",
+    "/compose.yml",
+    "/docs/../package.json",
+    "/src/cli/main.ts",
+  ])
+    assert.equal((await open(path)).status, 404, path);
+});
+
+test("pages load nothing and run nothing", async () => {
+  for (const path of ["/", "/api/", "/docs/client.md", "/README.md"]) {
+    const reply = await open(path);
+    const page = await reply.text();
+    const policy = reply.headers.get("content-security-policy") ?? "";
+    const style = /<style>(.*?)<\/style>/s.exec(page)?.[1] ?? "";
+    assert.ok(
+      policy.startsWith(`default-src 'none'; style-src 'sha256-${hash("sha256", style, "base64")}';`),
+    );
+    assert.doesNotMatch(page, /<(?:script|iframe)|<[^>]* (?:style|on\w+)=|<(?:img|link)(?![^>]*="data:)/);
+  }
+});
+
+test("names are shown as text, never as markup", async () => {
+  const name = `<script>alert("1")</script>&'`;
+  const shown = { resource: "stocks", engine: "embedded", leader: null, term: 1, processes: [] };
+  const supervisor = { cluster: async () => ({ market: name, ...shown }) };
+  const page = await pageAt("/", { supervisor, resource: "stocks" });
+  assert.match(String(page?.html), /“&lt;script&gt;alert\(&quot;1&quot;\)&lt;\/script&gt;&amp;&#39;”/);
+  assert.doesNotMatch(String(page?.html), /<script/);
+});
+
+test("the page is shown even if the supervisor does not answer", async () => {
+  const silent = { cluster: () => Promise.reject(new Error("silent")) };
+  const page = await pageAt("/", { supervisor: silent, resource: "toys" });
+  assert.match(String(page?.html), /href="api\/toys".*The supervisor does not answer/s);
+});
+
+test("programs get 404 for the pages, and so does everybody for paths without a page", async () => {
+  for (const path of ["/", "/api", "/README.md", "/docs/client.md"]) {
+    const reply = await fetch(world.url + path, { headers: { accept: "*/*" } });
+    assert.equal(reply.status, 404, path);
+    assert.match(await reply.text(), /"reason":"not-found"/);
+  }
+  for (const path of [
+    "/package.json",
+    "/docs",
+    "/docs/",
+    "/docs/nix.md",
+    "/docs/..%2fREADME.md",
+    "/src/main.ts",
+  ]) {
+    assert.equal((await open(path)).status, 404, path);
+  }
+  assert.equal((await open("/", "POST")).status, 404);
+  assert.equal((await open("/", "HEAD")).status, 200);
+});
+
+test("a page of the manual has its picture, and the contents by reader", async () => {
+  const page = await (await open("/docs/run-a-sale.md")).text();
+  assert.match(page, /<h1 id="run-a-sale">Run a sale<\/h1>.*<img src="data:image\/png;base64,iVBOR/s);
+  const [, side = ""] = /<div class="wide">(.*?)<\/div>/s.exec(page) ?? [];
+  assert.deepEqual(
+    Array.from(side.matchAll(/<details( open)?><summary>(\w+)/g), ([, open = "", title]) => title + open),
+    ["Sell open", "Operate", "Learn", "Reference", "Design"],
+  );
+  assert.match(side, /href="..\/docs\/run-a-sale.md" aria-current="page"/);
+});
+
+test("the manual is rendered once for all requests, and again only after a failure", async () => {
+  let renderings = 0;
+  const pages = createHtmlPages(async () => {
+    if (++renderings === 1) throw new Error("the files are being replaced");
+    return { sections: [], pages: new Map([["README.md", new Uint8Array(1)]]) };
+  });
+  const ask = (path: string) => pages.pageAt(path, { supervisor: undefined, resource: "stocks" });
+  await assert.rejects(ask("/README.md"), /replaced/);
+  assert.ok((await Promise.all(["/README.md", "/", "/README.md"].map(ask))).every(Boolean));
+  assert.equal(await ask("/other.md"), undefined);
+  assert.equal(renderings, 2);
+});
+
+test("the pages have the console's colours", () => {
+  const variables = (path: string): readonly string[] =>
+    readFileSync(new URL(path, import.meta.url), "utf8").match(/--[\w-]+: .*;/g) ?? assert.fail(path);
+  const ofConsole = variables("../console/page.css");
+  assert.deepEqual(
+    variables("./manual.css").filter((variable) => !ofConsole.includes(variable)),
+    [],
+  );
+});
+
+test("strangers see the manual of a shop but not its processes, and nothing of a private market", async (t) => {
+  const closed = (access: "shop" | "private") => worldFor(t, { config: { access, run: 1 } });
+  const [shop, hidden] = await Promise.all([closed("shop"), closed("private")]);
+  const start = await (await open(shop.url)).text();
+  assert.match(start, /A market runs here.*href="office\/"/s);
+  assert.doesNotMatch(start, /Processes|“stocks”/);
+  assert.equal((await open(`${shop.url}/docs/client.md`)).status, 200);
+  for (const path of ["/", "/docs/client.md"])
+    assert.equal((await open(hidden.url + path)).status, 401, path);
+});

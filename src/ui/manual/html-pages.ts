@@ -1,0 +1,117 @@
+/**
+ * HTML pages for browsers: a start page that shows what runs, the manual, and the API's reference. Only the last is part
+ * of the API: other clients get 404 for the paths of the others.
+ */
+import { once } from "node:events";
+import { readFile } from "node:fs/promises";
+import { escapeHtml } from "../../lib/escape-html.ts";
+import { moduleUrl } from "../../lib/module-url.ts";
+import { startThread } from "../../lib/threads/start-thread.ts";
+import type { ClusterStatus, ProcessHost } from "../../protocol/process.ts";
+import type { Section } from "./contents.ts";
+import { frame, link, pagePolicy } from "./frame.ts";
+import type { Manual } from "./render-manual.ts";
+
+export interface Page {
+  readonly html: string | Uint8Array;
+  /** Its `Content-Security-Policy`. */
+  readonly policy: string;
+}
+
+/** The market that the start page shows. */
+export interface ShownMarket {
+  readonly resource: string;
+  /** Undefined if the caller may not see the processes. */
+  readonly supervisor: Pick<ProcessHost, "cluster"> | undefined;
+}
+
+const threadLimits = { maxYoungGenerationSizeMb: 16, maxOldGenerationSizeMb: 128 } as const;
+
+/** In the thread that serves orders, rendering would delay them by tenths of a second. */
+async function renderInThread(): Promise<Manual> {
+  const thread = startThread(moduleUrl("./manual-thread.ts", import.meta.url), undefined, threadLimits);
+  const [manual] = (await once(thread, "message")) as [Manual];
+  return manual;
+}
+
+export interface HtmlPages {
+  /** The page at this path, if there is one. Rejects if the manual cannot be rendered. */
+  pageAt(path: string, market: ShownMarket): Promise<Page | undefined>;
+  /** `GET /openapi.html`. `root`: the way from it to the start page. */
+  referencePage(root: string): Promise<Page>;
+}
+
+/** The manual is rendered when it is first needed, and then kept. */
+export function createHtmlPages(render = renderInThread): HtmlPages {
+  let rendered: Promise<Manual> | undefined;
+  const manual = (): Promise<Manual> => {
+    rendered ??= render().catch((error: unknown) => {
+      rendered = undefined;
+      throw error;
+    });
+    return rendered;
+  };
+  return {
+    async pageAt(path, market) {
+      if (path === "/" || path === "/api") {
+        const sections = await manual().then(
+          ({ sections }) => sections,
+          () => [],
+        );
+        // The server treats `/api/` as `/api`, but a browser resolves relative links differently for the two.
+        return { html: await startPage(market, sections, path === "/" ? "" : "/"), policy: pagePolicy };
+      }
+      const html = /\.\w+$/.test(path) ? (await manual()).pages.get(path.slice(1)) : undefined;
+      return html && { html, policy: pagePolicy };
+    },
+    referencePage,
+  };
+}
+
+function describeProcesses(cluster: ClusterStatus | undefined): string {
+  if (cluster === undefined)
+    return "<p>The supervisor does not answer, so the other processes are not known.</p>";
+  const rows = cluster.processes.map(({ name, role, life }) => {
+    const state = escapeHtml(name === cluster.leader ? `${life}, leads` : life);
+    return `<tr><td>${escapeHtml(name)}</td><td>${escapeHtml(role)}</td><td class="${life === "ready" ? "good" : "odd"}">${state}</td></tr>\n`;
+  });
+  return `<table>\n<tr><th>Process</th><th>Role</th><th>State</th></tr>\n${rows.join("")}</table>`;
+}
+
+async function startPage(
+  { supervisor, resource }: ShownMarket,
+  sections: readonly Section[],
+  root: string,
+): Promise<string> {
+  const cluster = await supervisor?.cluster().catch(() => undefined);
+  const market = cluster === undefined ? "A market" : `The market “${escapeHtml(cluster.market)}”`;
+  const to = (path: string, text: string): string => link(root + path, text);
+  const lists = sections.map(({ title, entries }) => {
+    const items = entries.map(({ path, title }) => `<li>${to(path, title)}</li>\n`);
+    return `<section><h3>${escapeHtml(title)}</h3><ul>\n${items.join("")}</ul></section>\n`;
+  });
+  const processes = `<section class="card"><h2>Processes</h2>
+${describeProcesses(cluster)}
+<p>${to("metrics", "Metrics")} of all processes</p></section>`;
+  const body = `<main id="_main" class="start">
+<h1>Bazaar</h1>
+<p>${market} runs here: ${to(`api/${resource}`, `its ${resource}`)}.</p>
+<div class="columns">
+<section class="card"><h2>${to("office/", "Back office")}</h2><p>Today's sales, orders, items and stock.</p></section>
+<section class="card"><h2>${to("docs/README.md", "Manual")}</h2><p>How to sell with Bazaar, how to operate it, and how it works.</p></section>
+<section class="card"><h2>${to("openapi.html", "API")}</h2><p>Every request, to read and to try. For programs: ${to("openapi.json", "openapi.json")}.</p></section>
+</div>
+${supervisor === undefined ? "" : processes}
+${lists.length === 0 ? "" : `<section class="card"><h2>In the manual</h2><div class="columns lists">\n${lists.join("")}</div></section>`}
+</main>`;
+  return frame({ title: "Bazaar", root, body });
+}
+
+/** A browser builds this page from `openapi.json`. It may load data only from this server, whatever a description contains. */
+async function referencePage(root: string): Promise<Page> {
+  const body = await readFile(new URL("./reference.html", import.meta.url), "utf8");
+  return {
+    html: frame({ title: "API · Bazaar", root, area: "API", body }),
+    policy: `${pagePolicy}; script-src 'unsafe-inline'; connect-src 'self'`,
+  };
+}

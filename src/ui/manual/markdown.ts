@@ -1,0 +1,93 @@
+/** Turns a page of the manual into HTML, with the same anchors as GitHub gives it. */
+import { Marked, type Parser, type RendererObject, type Tokens } from "marked";
+import { escapeHtml } from "../../lib/escape-html.ts";
+
+export interface Heading {
+  readonly depth: number;
+  readonly anchor: string;
+  /** Without markup. */
+  readonly text: string;
+}
+
+export interface Article {
+  readonly html: string;
+  readonly headings: readonly Heading[];
+}
+
+/** What the relative addresses in a page lead to. */
+export interface Surroundings {
+  /** Links to other files, such as sources, are shown as text, because those are not served. */
+  isPage(target: string): boolean;
+  /** As a `data:` URL. Without one, the picture's description is shown. */
+  picture(target: string): string | undefined;
+}
+
+function anchorOf(heading: string): string {
+  return heading
+    .toLowerCase()
+    .replace(/[^\p{L}\p{N}\s_-]/gu, "")
+    .replaceAll(" ", "-");
+}
+
+/** The lessons fold their answers away. All other HTML is shown as text, and comments not at all. */
+function renderHtml(source: string): string {
+  if (/^<!--(?:(?!-->).)*-->\s*$/s.test(source)) return "";
+  return escapeHtml(source).replace(/&lt;(\/?(?:details|summary))&gt;/g, "<$1>");
+}
+
+/** A table with a longer cell is text rather than figures. A phone shows its cells one below the other. */
+const figureCharactersMax = 80;
+
+function renderTable({ header, rows }: Tokens.Table, parser: Parser): string {
+  const cell = (tag: string, { tokens, align }: Tokens.TableCell, more = ""): string =>
+    `<${tag}${align === null ? "" : ` align="${align}"`}${more}>${parser.parseInline(tokens)}</${tag}>`;
+  const isText = rows.flat().some(({ text }) => text.length > figureCharactersMax);
+  const labels = header.map(({ tokens }, column) => {
+    const label = parser.parseInline(tokens, parser.textRenderer);
+    return isText && header.length > 2 && column > 0 && label ? ` data-label="${escapeHtml(label)}"` : "";
+  });
+  // A screen reader would announce an empty heading with every cell below it.
+  const head = header.map((each) => cell(each.text === "" ? "td" : "th", each)).join("");
+  const body = rows.map(
+    (row) => `<tr>${row.map((each, column) => cell("td", each, labels[column])).join("")}</tr>\n`,
+  );
+  return `<div class="table${isText ? " text" : ""}" tabindex="0"><table>
+<thead><tr>${head}</tr></thead>
+<tbody>${body.join("")}</tbody></table></div>\n`;
+}
+
+export function renderMarkdown(markdown: string, { isPage, picture }: Surroundings): Article {
+  const headings: Heading[] = [];
+  const uses = new Map<string, number>();
+  // A method that returns `false` leaves the token to Marked's own renderer.
+  const renderer: RendererObject = {
+    heading({ tokens, depth }) {
+      const text = this.parser.parseInline(tokens, this.parser.textRenderer);
+      const plain = anchorOf(text);
+      const earlier = uses.get(plain) ?? 0;
+      uses.set(plain, earlier + 1);
+      const anchor = earlier === 0 ? plain : `${plain}-${earlier}`;
+      headings.push({ depth, anchor, text });
+      return `<h${depth} id="${anchor}">${this.parser.parseInline(tokens)}</h${depth}>\n`;
+    },
+    link({ href, tokens }) {
+      const [target = ""] = href.split("#");
+      return target === "" || /^https?:\/\//.test(target) || isPage(target)
+        ? false
+        : this.parser.parseInline(tokens);
+    },
+    image({ href, text }) {
+      const source = picture(href);
+      return source === undefined ? escapeHtml(text) : `<img src="${source}" alt="${escapeHtml(text)}">`;
+    },
+    html: ({ text }) => renderHtml(text),
+    // After a tag such as `<code>`, Marked takes the text for HTML.
+    text: (token) => "escaped" in token && token.escaped === true && escapeHtml(token.text),
+    // What may scroll sideways must be reachable by keyboard.
+    code: ({ text }) => `<pre tabindex="0"><code>${escapeHtml(text)}</code></pre>\n`,
+    table(token) {
+      return renderTable(token, this.parser);
+    },
+  };
+  return { html: new Marked({ renderer }).parse(markdown, { async: false }), headings };
+}

@@ -1,0 +1,88 @@
+/**
+ * Renders the manual that is installed with the program. Only files that its contents list are read, because operators
+ * may keep files of their own in the program's folder, with secrets in them.
+ */
+import { existsSync, readFileSync } from "node:fs";
+import { escapeHtml } from "../../lib/escape-html.ts";
+import { contentsPath, type Entry, linkedPath, parseContents, type Section } from "./contents.ts";
+import { frame, link } from "./frame.ts";
+import { type Heading, renderMarkdown } from "./markdown.ts";
+
+export interface Manual {
+  readonly sections: readonly Section[];
+  /** Whole pages in UTF-8, by their paths. */
+  readonly pages: ReadonlyMap<string, Uint8Array<ArrayBuffer>>;
+}
+
+const pictureTypes: Readonly<Record<string, string>> = { png: "image/png", svg: "image/svg+xml" };
+
+function readPicture(folder: URL, path: string): string | undefined {
+  const type = pictureTypes[/^docs\/[\w/-]+\.(png|svg)$/.exec(path)?.[1] ?? ""];
+  const file = new URL(path, folder);
+  return type && existsSync(file) ? `data:${type};base64,${readFileSync(file, "base64")}` : undefined;
+}
+
+/** A file that is not Markdown is shown as code. */
+function readMarkdown(folder: URL, { path, title }: Entry): string {
+  const text = readFileSync(new URL(path, folder), "utf8");
+  return path.endsWith(".md") ? text : `# ${title}\n\n\`${path}\`\n\n${text.replace(/^/gm, "    ")}`;
+}
+
+/** All pages by section, and below the current page its own headings. */
+function navigation(
+  sections: readonly Section[],
+  current: string,
+  root: string,
+  headings: readonly Heading[],
+): string {
+  const own = headings.flatMap(({ depth, anchor, text }) =>
+    depth === 2 ? `<li>${link(`#${anchor}`, text)}</li>` : [],
+  );
+  const item = ({ path, title }: Entry): string => {
+    const inner = path === current && own.length > 0 ? `<ul>${own.join("")}</ul>` : "";
+    return `<li>${link(root + path, title, path === current)}${inner}</li>\n`;
+  };
+  const groups = sections.map(({ title, entries }) => {
+    const open = entries.some(({ path }) => path === current) ? " open" : "";
+    return `<details${open}><summary>${escapeHtml(title)}</summary><ul>\n${entries.map(item).join("")}</ul></details>\n`;
+  });
+  // Without a script, a `details` cannot be open on wide screens and closed on narrow ones. So each has its own copy.
+  const list = groups.join("");
+  return `<nav class="side" aria-label="Contents"><div class="wide">${list}</div>
+<details class="narrow"><summary>Contents</summary>${list}</details></nav>`;
+}
+
+/** Links to the pages before and after this one in its section. */
+function neighbours(sections: readonly Section[], current: string, root: string): string {
+  const { entries = [] } = sections.find(({ entries }) => entries.some(({ path }) => path === current)) ?? {};
+  const place = entries.findIndex(({ path }) => path === current);
+  const to = (label: string, entry: Entry | undefined): string =>
+    `<span>${entry === undefined ? "" : `${label}: ${link(root + entry.path, entry.title)}`}</span>`;
+  return place === -1
+    ? ""
+    : `<footer>${to("Previous", entries[place - 1])}${to("Next", entries[place + 1])}</footer>`;
+}
+
+/** `folder`: the program's. Files that are not installed there are left out. */
+export function renderManual(folder: URL): Manual {
+  const isInstalled = ({ path }: Entry): boolean => existsSync(new URL(path, folder));
+  const contents = { path: contentsPath, title: "Manual" };
+  if (!isInstalled(contents)) return { sections: [], pages: new Map() };
+  const sections = parseContents(readMarkdown(folder, contents)).map(({ title, entries }) => {
+    return { title, entries: entries.filter(isInstalled) };
+  });
+  const all = [contents, ...sections.flatMap(({ entries }) => entries)];
+  const render = (entry: Entry): string => {
+    const { path, title } = entry;
+    const root = "../".repeat(path.split("/").length - 1);
+    const { html, headings } = renderMarkdown(readMarkdown(folder, entry), {
+      isPage: (target) => all.some((other) => other.path === linkedPath(path, target)),
+      picture: (target) => readPicture(folder, linkedPath(path, target)),
+    });
+    const main = `<main id="_main" class="card">\n${html}${neighbours(sections, path, root)}</main>`;
+    const body = `${navigation(sections, path, root, headings)}\n${main}`;
+    return frame({ title: `${title} · Bazaar`, root, area: "Manual", body });
+  };
+  const encoder = new TextEncoder();
+  return { sections, pages: new Map(all.map((entry) => [entry.path, encoder.encode(render(entry))])) };
+}

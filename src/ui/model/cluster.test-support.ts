@@ -1,0 +1,32 @@
+/** Statuses of clusters for tests. */
+import type { ClusterStatus } from "../../protocol/process.ts";
+import type { ProcessRow } from "./majority.ts";
+
+type Changes = Readonly<Record<string, Partial<ProcessRow>>>;
+
+function row(role: ProcessRow["role"], id: number, changes: Changes): ProcessRow {
+  const name = `${role}-${id}`;
+  const state = role === "order" ? { position: 100, state: id === 3 ? "leader" : "follower" } : {};
+  const own = {
+    name,
+    role,
+    id,
+    pid: id,
+    address: "127.0.0.1",
+    port: id,
+    up: true,
+    life: "ready",
+    restarts: 0,
+  };
+  return { ...own, ...state, ...changes[name] } as ProcessRow;
+}
+
+/** Three replicas, of which order-3 leads, a catalog and a front-end. `changes`: by the name of a process. */
+export function clusterOf(changes: Changes = {}, others: Partial<ClusterStatus> = {}): ClusterStatus {
+  const replicas = [1, 2, 3].map((id) => row("order", id, changes));
+  return {
+    ...{ market: "stocks", resource: "stocks", engine: "embedded", leader: "order-3", term: 4 },
+    processes: [...replicas, row("catalog", 1, changes), row("frontend", 1, changes)],
+    ...others,
+  };
+}

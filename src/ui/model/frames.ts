@@ -1,0 +1,110 @@
+/**
+ * What the console's page shows, as data: a sequence of frames. They come from a running market, or from a recording.
+ * The page does not know which, so whoever can produce frames can use its screens.
+ */
+import type { ClusterStatus } from "../../protocol/process.ts";
+
+/** An event as `watch` tells it. */
+export interface ShownEvent {
+  /** Unix milliseconds, with a fraction. */
+  readonly at: number;
+  readonly process: string;
+  /** The kind of the event on the timeline (protocol/timeline.ts), such as `process-killed`. */
+  readonly kind: string;
+  readonly topic: string;
+  readonly tone: "good" | "bad" | "notable" | "quiet";
+  readonly text: string;
+}
+
+/** Measurements of one period. `null`: not known, for example because no process answered. */
+export interface Sample {
+  /** The end of the period, in Unix milliseconds. */
+  readonly at: number;
+  readonly ordersPerSecond: number | null;
+  /** How long clients waited for the answers to their orders. */
+  readonly p50Ms: number | null;
+  readonly p99Ms: number | null;
+  /** The longest time between two commits with orders; known only while orders arrive steadily. */
+  readonly gapMs: number | null;
+}
+
+/** What the console may change. The server enforces it; the page only shows it. */
+export interface Rights {
+  /** Orders, and changes of items. */
+  readonly control: boolean;
+  /** Faults and shoppers. */
+  readonly lab: boolean;
+}
+
+export const promiseNames = [
+  "durable",
+  "exactly-once",
+  "never-oversold",
+  "linearizable",
+  "identical",
+  "available",
+  "honest",
+] as const;
+export type PromiseName = (typeof promiseNames)[number];
+
+export interface PromiseVerdict {
+  readonly name: PromiseName;
+  readonly verdict: "holds" | "not-judged" | "broken";
+  /** What was examined, such as `412 operations`. */
+  readonly evidence: string;
+  /** When it was last judged, in Unix milliseconds. */
+  readonly judgedAt: number | null;
+  /** Of a broken promise: the smallest history that shows it, as text. */
+  readonly history?: string;
+}
+
+export interface ShopperState {
+  readonly running: boolean;
+  /** Rounds a second, all clients together. */
+  readonly rate: number;
+  readonly placed: number;
+  /** Of these, how many the checkers have examined. */
+  readonly judged: number;
+  /** Requests that failed although a majority of the replicas worked. */
+  readonly errors: number;
+}
+
+/** An order whose client the console knows: how long it waited. */
+export interface TimedOrder {
+  readonly number: number;
+  readonly item: string;
+  readonly quantity: number;
+  /** Unix milliseconds. */
+  readonly sentAt: number;
+  readonly tookMs: number;
+  readonly by: string;
+}
+
+/** What does not change while the console runs. */
+export interface MarketFacts {
+  /** The path of its items in the API, such as `stocks`. */
+  readonly resource: string;
+  readonly rights: Rights;
+  /** All topics of events. */
+  readonly topics: readonly string[];
+  /** How to type a command of Bazaar, with `VERB` for the subcommand and its operands. */
+  readonly command: string;
+  /** The path of the data directory, as for a shell. */
+  readonly data: string;
+  /** Of the market's currency: a price of 9.50 is 950 minor units with two decimals. */
+  readonly decimals: number;
+}
+
+export type Frame =
+  /** `market`: its name. */
+  | ({ readonly kind: "market"; readonly at: number; readonly market: string } & MarketFacts)
+  | { readonly kind: "status"; readonly at: number; readonly cluster: ClusterStatus }
+  | { readonly kind: "events"; readonly at: number; readonly events: readonly ShownEvent[] }
+  | { readonly kind: "sample"; readonly at: number; readonly sample: Sample }
+  | { readonly kind: "promises"; readonly at: number; readonly promises: readonly PromiseVerdict[] }
+  | { readonly kind: "shoppers"; readonly at: number; readonly shoppers: ShopperState }
+  | { readonly kind: "orders"; readonly at: number; readonly orders: readonly TimedOrder[] }
+  /** Something to tell the user until the next notice. Empty: nothing any more. */
+  | { readonly kind: "notice"; readonly at: number; readonly message: string }
+  /** The market has stopped. */
+  | { readonly kind: "ended"; readonly at: number };

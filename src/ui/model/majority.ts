@@ -1,0 +1,102 @@
+/** How many failures the order replicas can still survive, now and after another fault. */
+import { isNamed } from "../../lib/command-line/process-groups.ts";
+import type { ClusterStatus } from "../../protocol/process.ts";
+import type { FaultRequest } from "./faults.ts";
+
+export type ProcessRow = ClusterStatus["processes"][number];
+
+export interface Strength {
+  readonly replicas: number;
+  /** Replicas that work and, if they keep the log themselves, reach each other through one of them. */
+  readonly connected: number;
+  /** How many of these orders need. */
+  readonly needed: number;
+  /** How many more may fail while orders continue; negative: orders wait. */
+  readonly spare: number;
+}
+
+const isVoter = ({ role, membership = "voter" }: ProcessRow): boolean =>
+  role === "order" && membership === "voter";
+
+const works = ({ life, state, silent, diskFull, diskHangsMs }: ProcessRow): boolean =>
+  life === "ready" && state !== "recovering" && !silent && !diskFull && diskHangsMs === undefined;
+
+/** The processes that a name stands for: one process, or a group. */
+export function processesNamed(name: string, { processes, leader }: ClusterStatus): readonly string[] {
+  return processes.filter((row) => isNamed(name, row, leader)).map((row) => row.name);
+}
+
+/** Whether the replicas keep the log, so that orders need a majority of them. */
+export const keepsLog = ({ engine }: ClusterStatus): boolean => engine === "embedded";
+
+export function strengthOf(cluster: ClusterStatus): Strength {
+  const { processes, links } = cluster;
+  const voters = processes.filter(isVoter);
+  const working = voters.filter(works);
+  // An external log has a majority of its own. The published protocol does not wait for one.
+  if (!keepsLog(cluster))
+    return { replicas: voters.length, connected: working.length, needed: 1, spare: working.length - 1 };
+  const isCut = (a: string, b: string): boolean =>
+    links?.cuts.some(({ from, to }) => (from === a && to === b) || (from === b && to === a)) ?? false;
+  // A leader needs connections to a majority. The others need none to each other.
+  const reached = working.map(({ name }) => working.filter((peer) => !isCut(name, peer.name)).length);
+  const connected = Math.max(0, ...reached);
+  const needed = Math.floor(voters.length / 2) + 1;
+  return { replicas: voters.length, connected, needed, spare: connected - needed };
+}
+
+/** The cluster as it will be just after the fault. */
+function after(cluster: ClusterStatus, request: FaultRequest): ClusterStatus {
+  switch (request.verb) {
+    case "kill":
+    case "pause":
+    case "lose-disk": {
+      const hit = new Set(processesNamed(request.name, cluster));
+      const life = request.verb === "pause" ? "paused" : "down";
+      return {
+        ...cluster,
+        processes: cluster.processes.map((row) => (hit.has(row.name) ? { ...row, life } : row)),
+      };
+    }
+    case "cut": {
+      const [as, bs] = [processesNamed(request.a, cluster), processesNamed(request.b, cluster)];
+      const cuts = as.flatMap((from) => bs.filter((to) => to !== from).map((to) => ({ from, to })));
+      const { cuts: before = [], slows = [] } = cluster.links ?? {};
+      return { ...cluster, links: { cuts: [...before, ...cuts], slows } };
+    }
+    case "start":
+    case "resume":
+    case "slow":
+    case "heal":
+    case "heal-all":
+      return cluster;
+  }
+}
+
+const othersMayFail = (spare: number): string => {
+  if (spare === 0) return "no other replica may fail meanwhile";
+  return spare === 1 ? "one more replica may fail" : `${spare} more replicas may fail`;
+};
+
+/** What this fault would do to orders, as a sentence. */
+export function consequenceOf(cluster: ClusterStatus, request: FaultRequest): string {
+  if (request.verb === "slow")
+    return "Orders continue. They get slower if a majority needs the slow process.";
+  if (cluster.engine === "course")
+    return "Nothing is safe: the published protocol can lose and duplicate orders at any failure.";
+  const then = after(cluster, request);
+  const { spare } = strengthOf(then);
+  const left = keepsLog(cluster) ? "majority" : "order replica";
+  if (spare < 0) return `Orders stop until this is healed: no ${left} is left. Nothing is lost.`;
+  const isLost = (row: ProcessRow): boolean => row.life !== "ready";
+  const frontends = then.processes.filter(({ role }) => role === "frontend");
+  if (frontends.length > 0 && frontends.every(isLost))
+    return "Clients cannot connect until a front-end is back. Nothing is lost.";
+  const leader = then.processes.find(({ name }) => name === cluster.leader);
+  const isLeaderCut = then.links?.cuts.some(({ from, to }) => from === leader?.name || to === leader?.name);
+  const pauses = leader !== undefined && (isLost(leader) || (keepsLog(cluster) && isLeaderCut === true));
+  const orders = pauses
+    ? `Orders pause for about ${keepsLog(cluster) ? "a second" : "two seconds"}, until another replica leads, and continue`
+    : "Orders continue";
+  return `${orders}; ${othersMayFail(spare)}.`;
+}

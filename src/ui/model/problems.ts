@@ -1,0 +1,371 @@
+/** What is wrong with a market, what that means, and what to do about it: the most important first. */
+import type { LinkCut } from "../../lib/net/link-faults.ts";
+import type { ClusterStatus } from "../../protocol/process.ts";
+import { accessStatus } from "./access-status.ts";
+import { archiveStatus } from "./archive-status.ts";
+import type { FaultRequest } from "./faults.ts";
+import { keepsLog, type ProcessRow, strengthOf } from "./majority.ts";
+
+export const topics = [
+  "processes",
+  "access",
+  "tls",
+  "clocks",
+  "disks",
+  "limits",
+  "engine",
+  "archive",
+  "sales",
+  "webhooks",
+] as const;
+export type Topic = (typeof topics)[number];
+
+export interface Problem {
+  /** Absent: `processes`. */
+  readonly topic?: Topic;
+  /** `critical`: clients notice it. `notice`: it ends by itself. */
+  readonly severity: "critical" | "warning" | "notice";
+  readonly title: string;
+  readonly meaning: string;
+  readonly remedy?: {
+    readonly advice: string;
+    /** What carries out the advice, if a command can. */
+    readonly request?: FaultRequest;
+  };
+}
+
+/** A replica that applies entries normally is at most this many commands behind, even under full load. */
+const normalLag = 10_000;
+
+const isOrder = ({ role }: ProcessRow): boolean => role === "order";
+
+function majorityProblem(cluster: ClusterStatus): readonly Problem[] {
+  const { spare, connected, replicas, needed } = strengthOf(cluster);
+  if (spare < 0 && !keepsLog(cluster)) {
+    return [
+      {
+        severity: "critical",
+        title: "Orders wait: no order replica works",
+        meaning: "Orders continue once one does.",
+        remedy: { advice: "End the faults listed below." },
+      },
+    ];
+  }
+  if (spare < 0) {
+    return [
+      {
+        severity: "critical",
+        title: "Orders wait: there is no majority",
+        meaning: `${connected} of ${replicas} order replicas work and reach each other. Orders continue once ${needed} do. Acknowledged orders are safe.`,
+        remedy: { advice: "End the faults listed below." },
+      },
+    ];
+  }
+  if (cluster.leader !== null || cluster.engine === "course") return [];
+  return [
+    {
+      severity: "critical",
+      title: "No replica leads",
+      meaning: "Orders wait while the replicas elect a leader, which normally takes a second or two.",
+    },
+  ];
+}
+
+function protocolProblem({ engine }: ClusterStatus): readonly Problem[] {
+  if (engine !== "course") return [];
+  return [
+    {
+      severity: "warning",
+      title: "This market runs the published protocol, which is unsafe",
+      meaning: "It is for teaching: any failure can lose or duplicate orders.",
+      remedy: { advice: "For real orders, create a market without --log course." },
+    },
+  ];
+}
+
+/** The first sentence of a warning says what is wrong, and the others what that means and what to do. */
+function accessProblems(cluster: ClusterStatus): readonly Problem[] {
+  return accessStatus(cluster).warnings.map((warning) => {
+    const [title = "", ...others] = warning.split(". ");
+    return { topic: "access", severity: "warning", title, meaning: others.join(". ") };
+  });
+}
+
+export const pausedIn = ({ processes, leader }: ClusterStatus): NonNullable<ProcessRow["paused"]> =>
+  processes.find(({ name }) => name === leader)?.paused ?? [];
+
+function pausedProblems(cluster: ClusterStatus): readonly Problem[] {
+  return pausedIn(cluster).map(({ feature, advice, ...note }) => ({
+    topic: topics.find((topic) => topic === feature) ?? "processes",
+    severity: "warning",
+    ...note,
+    remedy: { advice },
+  }));
+}
+
+function archiveProblems(cluster: ClusterStatus): readonly Problem[] {
+  return archiveStatus(cluster).notes.map(({ advice, ...note }) => ({
+    topic: "archive",
+    severity: "warning",
+    ...note,
+    remedy: { advice },
+  }));
+}
+
+/** The different words with which the external engine fails, for any process. */
+export function engineProblems({ engineProblem, processes }: ClusterStatus): readonly string[] {
+  const all = [...processes.map((row) => row.engineProblem), engineProblem];
+  return [...new Set(all.filter((words) => words !== undefined))];
+}
+
+export function clockText({ host, seconds }: NonNullable<ClusterStatus["clockOffsets"]>[number]): string {
+  const units = [
+    [86_400, "days"],
+    [3_600, "hours"],
+    [60, "minutes"],
+  ] as const;
+  const [size, unit] = units.find(([each]) => Math.abs(seconds) >= 2 * each) ?? [1, "seconds"];
+  const amount = `${Math.round(Math.abs(seconds) / size)} ${unit}`;
+  return `the clock of the host ${host} is ${amount} ${seconds > 0 ? "ahead of" : "behind"} this host's`;
+}
+
+function engineAndClockProblems(cluster: ClusterStatus): readonly Problem[] {
+  return [
+    ...engineProblems(cluster).map(
+      (words): Problem => ({
+        topic: "engine",
+        severity: cluster.leader === null ? "critical" : "warning",
+        title: "Requests to the engine that keeps the log fail",
+        meaning: words,
+        remedy: { advice: "Check the engine, and the network to it." },
+      }),
+    ),
+    ...(cluster.clockOffsets ?? []).map(
+      (offset): Problem => ({
+        topic: "clocks",
+        severity: "warning",
+        title: "The clocks of the hosts differ",
+        meaning: `The leader's clock decides sale dates, and ${clockText(offset)}.`,
+        remedy: { advice: "Set the wrong clock, and keep it right with NTP." },
+      }),
+    ),
+  ];
+}
+
+/** Hosts whose processes are missing from the status. */
+function hostProblems({ silentHosts = [] }: ClusterStatus): readonly Problem[] {
+  return silentHosts.map((host) => ({
+    severity: "warning",
+    title: `The host ${host} does not answer`,
+    meaning: "Its processes are not shown. The other hosts continue without it.",
+    remedy: {
+      advice: `Check that the machine runs, that Bazaar runs there, and the network between the hosts. If it is gone for good: member remove ${host}.`,
+    },
+  }));
+}
+
+export const hostText = ({ host }: { readonly host?: string }): string =>
+  host === undefined ? "this host" : `the host ${host}`;
+
+/** Each as the subject of a sentence. */
+export function drainingHosts({ processes }: ClusterStatus): readonly string[] {
+  return [...new Set(processes.filter(({ draining }) => draining).map(hostText))];
+}
+
+/** For each host whose certificate was not renewed, the reason. */
+export function failedRenewals({ processes }: ClusterStatus): readonly (readonly [string, string])[] {
+  const all = processes.flatMap((row) =>
+    row.certificateProblem === undefined ? [] : [[hostText(row), row.certificateProblem] as const],
+  );
+  return [...new Map(all)];
+}
+
+function renewalProblems(cluster: ClusterStatus): readonly Problem[] {
+  return failedRenewals(cluster).map(([host, meaning]) => ({
+    topic: "tls",
+    severity: "warning",
+    title: `The certificate of ${host} was not renewed`,
+    meaning,
+    remedy: {
+      advice: "Put a valid certificate and its key into the files. A start refuses files that it cannot use.",
+    },
+  }));
+}
+
+function drainProblems(cluster: ClusterStatus): readonly Problem[] {
+  const isEverywhere = cluster.processes.every(({ role, draining }) => role !== "frontend" || draining);
+  return drainingHosts(cluster).map((host) => ({
+    severity: isEverywhere ? "critical" : "warning",
+    title: `T${host.slice(1)} is draining`,
+    meaning: `Load balancers send it no clients${isEverywhere ? ", and no other host is ready" : ""}.`,
+    remedy: { advice: "When the maintenance is over, restart it, or run there: drain --undo." },
+  }));
+}
+
+/** What the death or pause of a process means for the others. */
+function effectOf({ role, name, life }: ProcessRow, cluster: ClusterStatus): string {
+  const others = cluster.processes.filter((row) => row.role === role && row.name !== name);
+  switch (role) {
+    case "order": {
+      const isStuck = life === "failed" || others.some(({ failedEntry }) => failedEntry !== undefined);
+      const outlook = isStuck ? "" : " It catches up by itself when it is back.";
+      return strengthOf(cluster).spare < 0 && keepsLog(cluster)
+        ? `It is missing for a majority.${outlook}`
+        : `The other replicas continue without it.${outlook}`;
+    }
+    case "catalog":
+      return "Other processes answer its queries.";
+    case "frontend":
+      return others.some(({ life }) => life === "ready")
+        ? "The other front-ends serve its clients."
+        : "No other front-end works, so clients get no answer.";
+  }
+}
+
+/** For each state in which a process does not come back by itself: what is said of it, what to do, and the subcommand for that. */
+const outages = {
+  paused: ["is paused", "Let it continue.", "resume"],
+  down: ["is down", "Start it.", "start"],
+  failed: ["has failed", "The command `status` says why. Mend the cause, then start it.", "start"],
+} as const;
+
+function lifeProblem(row: ProcessRow, cluster: ClusterStatus): readonly Problem[] {
+  const { name, life } = row;
+  if (row.failedEntry !== undefined) {
+    const [meaning = "", ...advice] = (row.failure ?? "").split("\n");
+    const title = `${name} cannot apply entry ${row.failedEntry} of the log`;
+    const severity = cluster.leader === null ? "critical" : "warning";
+    return [{ severity, title, meaning, remedy: { advice: advice.join("\n") } }];
+  }
+  if (row.crashing !== undefined) {
+    const remedy = {
+      advice:
+        "Read its log. Typical causes are too little memory, a failing disk, or a bug (docs/operations.md).",
+    };
+    return [
+      {
+        severity: "warning",
+        title: `${name} keeps crashing`,
+        meaning: `The last reason: ${row.crashing}`,
+        remedy,
+      },
+    ];
+  }
+  if (life === "ready") return [];
+  const meaning = effectOf(row, cluster);
+  if (life === "starting") return [{ severity: "notice", title: `${name} is starting`, meaning }];
+  const [state, advice, verb] = outages[life];
+  return [
+    { severity: "warning", title: `${name} ${state}`, meaning, remedy: { advice, request: { verb, name } } },
+  ];
+}
+
+function replicaProblem(row: ProcessRow, leaderPosition: number): readonly Problem[] {
+  const { name, life, state, recovering, inDoubt, diskFull, diskHangsMs, silent, position } = row;
+  if (life !== "ready") return [];
+  const problems: Problem[] = [];
+  if (silent) {
+    problems.push({
+      severity: "warning",
+      title: `${name} does not respond`,
+      meaning: "It runs, but did not answer in time. Its figures may be out of date.",
+      remedy: { advice: "If that lasts, look at the load of the machine and at its log." },
+    });
+  }
+  if (diskFull) {
+    problems.push({
+      topic: "disks",
+      severity: "warning",
+      title: `The disk of ${name} is full`,
+      meaning: "It accepts no new entries until there is free space, and then continues by itself.",
+      remedy: { advice: "Free space on the file system of the data directory." },
+    });
+  }
+  if (diskHangsMs !== undefined) {
+    problems.push({
+      topic: "disks",
+      severity: "warning",
+      title: `The disk of ${name} hangs`,
+      meaning: `It has completed no write for ${Math.floor(diskHangsMs / 1_000)} s.`,
+      remedy: { advice: "Check the disk and its mount." },
+    });
+  }
+  if (state === "recovering") {
+    problems.push({
+      severity: "notice",
+      title: `${name} is recovering`,
+      meaning: `${recovering ?? "It gets its data from the other replicas"}. Until it has finished it does not vote.`,
+    });
+  } else if (inDoubt) {
+    problems.push({
+      severity: "notice",
+      title: `${name} is in doubt`,
+      meaning: "The end of its log was damaged. Until it has caught up, its vote counts only if all agree.",
+    });
+  }
+  if (isOrder(row) && position !== undefined && leaderPosition - position > normalLag) {
+    problems.push({
+      severity: "notice",
+      title: `${name} is ${leaderPosition - position} commands behind`,
+      meaning: "It is catching up from the leader's log. Orders do not wait for it.",
+    });
+  }
+  return problems;
+}
+
+/** The cuts, with those in both directions listed once. */
+export function distinctCuts(
+  cuts: readonly LinkCut[],
+): readonly (LinkCut & { readonly isOneWay: boolean })[] {
+  return cuts.flatMap(({ from, to }, i) => {
+    const back = cuts.findIndex((other) => other.from === to && other.to === from);
+    return back >= 0 && back < i ? [] : [{ from, to, isOneWay: back < 0 }];
+  });
+}
+
+function linkProblems({ links }: ClusterStatus): readonly Problem[] {
+  const remedy = { advice: "Heal the links.", request: { verb: "heal" } } as const;
+  const { cuts = [], slows = [] } = links ?? {};
+  const meaning = "Data between them is held back, and arrives when the link is healed.";
+  return [
+    ...distinctCuts(cuts).map(({ from, to, isOneWay }): Problem => {
+      const title = isOneWay
+        ? `${from} cannot send to ${to}`
+        : `${from} and ${to} are cut off from each other`;
+      return { severity: "warning", title, meaning, remedy };
+    }),
+    ...slows.map(({ name, delayMs, loss }): Problem => {
+      const lossy = loss === 0 ? "" : `, and ${Math.round(loss * 100)} % of it is sent twice`;
+      return {
+        severity: "warning",
+        title: `The links of ${name} are slow`,
+        meaning: `Its traffic is delayed by ${delayMs} ms${lossy}.`,
+        remedy,
+      };
+    }),
+  ];
+}
+
+const weight = { critical: 0, warning: 1, notice: 2 } as const;
+
+export const bySeverity = (a: Problem, b: Problem): number => weight[a.severity] - weight[b.severity];
+
+export function problemsOf(cluster: ClusterStatus): readonly Problem[] {
+  const { processes, leader } = cluster;
+  const leaderPosition = processes.find(({ name }) => name === leader)?.position ?? 0;
+  const found = [
+    ...engineAndClockProblems(cluster),
+    ...majorityProblem(cluster),
+    ...protocolProblem(cluster),
+    ...accessProblems(cluster),
+    ...pausedProblems(cluster),
+    ...renewalProblems(cluster),
+    ...archiveProblems(cluster),
+    ...hostProblems(cluster),
+    ...drainProblems(cluster),
+    ...processes.flatMap((row) => lifeProblem(row, cluster)),
+    ...processes.flatMap((row) => replicaProblem(row, leaderPosition)),
+    ...linkProblems(cluster),
+  ];
+  return found.toSorted(bySeverity);
+}

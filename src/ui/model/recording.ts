@@ -1,0 +1,148 @@
+/**
+ * A market's past, from the logs of its processes and the database of a replica. The state at any time is computed
+ * from the events before it. The logs do not say which position each replica had.
+ */
+
+import type { LinkRules } from "../../lib/net/link-faults.ts";
+import type { ClusterStatus } from "../../protocol/process.ts";
+import type { TimelineEvent } from "../../protocol/timeline.ts";
+import type { OrderCount } from "../../storage/sqlite/order-history.ts";
+import type { Sample, ShownEvent } from "./frames.ts";
+import type { ProcessRow } from "./majority.ts";
+
+export interface RecordedEvent extends ShownEvent {
+  readonly event: TimelineEvent["event"];
+}
+
+export interface Recording {
+  readonly market: string;
+  readonly resource: string;
+  /** By time. */
+  readonly events: readonly RecordedEvent[];
+  /** The orders at the time of each event. Empty if they are not known. */
+  readonly counts: readonly OrderCount[];
+  /** The orders at regular times. */
+  readonly orders: readonly OrderCount[];
+}
+
+/** Kinds of events that are failures, or were caused to look like one. */
+export const failureKinds: ReadonlySet<string> = new Set([
+  "process-killed",
+  "process-paused",
+  "process-failed",
+  "link-cut",
+  "link-slowed",
+  "disk-full",
+]);
+
+/** The places of events that a person would call a failure. A process that was killed also exits: that is one. */
+export function failuresIn(events: readonly RecordedEvent[]): readonly number[] {
+  const killed = new Set<string>();
+  return [...events.keys()].filter((place) => {
+    const { process, event } = events[place] as RecordedEvent;
+    if (event.kind === "process-killed") killed.add(process);
+    // Without a delay and a loss, the links are healed.
+    if (event.kind === "link-slowed") return event.delayMs > 0 || event.loss > 0;
+    if (event.kind !== "process-exited") return failureKinds.has(event.kind);
+    const wasKilled = killed.delete(process);
+    return !event.wanted && !wasKilled;
+  });
+}
+
+/** Orders a second between two counts, as measurements at the end of each period. */
+export function orderRates({ orders }: Pick<Recording, "orders">): readonly Sample[] {
+  return orders.slice(1).map(({ at, orders: count }, i) => {
+    const before = orders[i] as OrderCount;
+    const ordersPerSecond = ((count - before.orders) * 1_000) / (at - before.at);
+    return { at, ordersPerSecond, p50Ms: null, p99Ms: null, gapMs: null };
+  });
+}
+
+const roles = ["order", "catalog", "frontend"] as const;
+
+function firstRow(name: string): ProcessRow {
+  const [role, id] = name.split("-");
+  return {
+    name,
+    role: roles.find((each) => each === role) ?? "order",
+    id: Number(id),
+    ...{ pid: null, address: "", port: 0, up: false, life: "down", restarts: 0 },
+  };
+}
+
+/** The process after an event of its own. */
+function rowAfter(row: ProcessRow, event: TimelineEvent["event"]): ProcessRow {
+  switch (event.kind) {
+    case "process-started":
+      return { ...firstRow(row.name), pid: event.pid, life: "starting", restarts: row.restarts };
+    case "process-ready":
+      return { ...row, up: true, life: "ready" };
+    case "process-killed":
+    case "process-exited": {
+      const restarts = row.restarts + (event.kind === "process-exited" && !event.wanted ? 1 : 0);
+      return { ...firstRow(row.name), restarts };
+    }
+    case "process-failed":
+      return { ...row, up: false, life: "failed" };
+    case "process-paused":
+      return { ...row, up: false, life: "paused" };
+    case "process-resumed":
+      return { ...row, up: true, life: "ready" };
+    case "state-changed": {
+      const state = event.state === "pre-candidate" ? "candidate" : event.state;
+      return { ...row, state, term: event.term };
+    }
+    case "disk-full":
+      return { ...row, diskFull: true };
+    case "disk-freed":
+      return { ...row, diskFull: false };
+    default:
+      return row;
+  }
+}
+
+function linksAfter(links: LinkRules, { process, event }: RecordedEvent): LinkRules {
+  switch (event.kind) {
+    case "link-cut": {
+      const cuts = [{ from: process, to: event.peer }];
+      if (!event.oneWay) cuts.push({ from: event.peer, to: process });
+      return { ...links, cuts: [...links.cuts, ...cuts] };
+    }
+    case "link-slowed": {
+      const { delayMs, loss } = event;
+      const others = links.slows.filter(({ name }) => name !== process);
+      const isSlow = delayMs > 0 || loss > 0;
+      return { ...links, slows: isSlow ? [...others, { name: process, delayMs, loss }] : others };
+    }
+    case "links-healed":
+      return {
+        cuts: links.cuts.filter(({ from, to }) => from !== process && to !== process),
+        slows: links.slows.filter(({ name }) => name !== process),
+      };
+    default:
+      return links;
+  }
+}
+
+/** The cluster after the first `count` events. */
+export function clusterAfter({ market, resource, events }: Recording, count: number): ClusterStatus {
+  const rows = new Map<string, ProcessRow>();
+  let links: LinkRules = { cuts: [], slows: [] };
+  for (const recorded of events.slice(0, count)) {
+    const { process, event } = recorded;
+    rows.set(process, rowAfter(rows.get(process) ?? firstRow(process), event));
+    links = linksAfter(links, recorded);
+  }
+  const processes = [...rows.values()].toSorted((a, b) => {
+    return roles.indexOf(a.role) - roles.indexOf(b.role) || a.id - b.id;
+  });
+  const [leader] = processes
+    .filter(({ life, state }) => life === "ready" && state === "leader")
+    .toSorted((a, b) => (b.term ?? 0) - (a.term ?? 0));
+  return {
+    ...{ market, resource, engine: "embedded", leader: leader?.name ?? null },
+    term: Math.max(0, ...processes.map(({ term = 0 }) => term)),
+    ...((links.cuts.length > 0 || links.slows.length > 0) && { links }),
+    processes,
+  };
+}

@@ -1,0 +1,76 @@
+/** Where one order went. */
+import type { TimelineEvent } from "../../protocol/timeline.ts";
+import type { ShownEvent, TimedOrder } from "./frames.ts";
+
+export interface LogEntry {
+  readonly index: number;
+  readonly term: number;
+  /** Unix milliseconds, by the clock of the leader that appended it. */
+  readonly at: number;
+}
+
+export interface OrderTrace {
+  /** The order as the market's API shows it. */
+  readonly order: unknown;
+  /** In the log, counting commands. */
+  readonly position?: number;
+  /** `undefined`: the log has no longer, or cannot be searched quickly. `unknown` says why. */
+  readonly entry?: LogEntry;
+  readonly unknown?: string;
+  /** The replica that appended the entry. */
+  readonly leader?: string;
+  /**
+   * The front-ends that held a lease from that replica. It told them to drop the items from their caches, and answered
+   * only when they had done so or their leases had expired.
+   */
+  readonly holders: readonly string[];
+  /** How often the same request came again, and got the same answer. */
+  readonly repeats: number;
+  readonly cancelled?: LogEntry;
+  /** By when each replica had applied the order. Known for orders that were placed while the console was open. */
+  readonly replicas: readonly { readonly process: string; readonly at: number }[];
+  /** How long its client waited, if the console knows the client. */
+  readonly timing?: TimedOrder;
+  /** What happened while the client waited, or around the order. */
+  readonly events: readonly ShownEvent[];
+}
+
+/** A lease that had expired is reported as ended when the next entry is appended, or just after. */
+const reportedWithinMs = 5;
+
+/** The front-ends that held a lease from `leader` at that time. `events`: by time. */
+export function leaseHolders(
+  events: readonly TimelineEvent[],
+  leader: string,
+  at: number,
+): readonly string[] {
+  const sessions = new Map<number, string>();
+  for (const { process, event, at: happenedAt } of events) {
+    if (process !== leader || happenedAt > at + reportedWithinMs) continue;
+    if (event.kind === "lease-ended") sessions.delete(event.session);
+    if (happenedAt > at) continue;
+    if (event.kind === "lease-granted") sessions.set(event.session, event.holder);
+    // The replica's process has a new life, without leases.
+    if (event.kind === "process-started") sessions.clear();
+  }
+  return [...new Set(sessions.values())].sort();
+}
+
+const orderly = new Set(["entries-committed", "items-invalidated", "lease-granted", "peer-connected"]);
+
+/** Longer than this, an order did not take its usual way. */
+export const slowMs = 100;
+
+/** Why an order was slow, as one sentence. */
+export function reasonFor({ timing, events }: Pick<OrderTrace, "timing" | "events">): string {
+  if (timing === undefined) return "Its client is unknown, so nobody knows how long it waited.";
+  if (timing.tookMs < slowMs) return "It took its usual way: nothing delayed it.";
+  const during = events.filter(({ kind }) => !orderly.has(kind));
+  const cause = during.find(({ tone, kind }) => tone === "bad" || /paused|cut|slowed|transferred/.test(kind));
+  const elected = during.find(({ kind, tone }) => kind === "state-changed" && tone === "good");
+  if (cause !== undefined && elected !== undefined)
+    return `It waited because ${cause.process} ${cause.text}. Then ${elected.process} ${elected.text} and carried it out.`;
+  if (cause !== undefined) return `It probably waited because ${cause.process} ${cause.text}.`;
+  if (elected !== undefined) return `It waited for an election: ${elected.process} ${elected.text}.`;
+  return "Nothing failed while it waited. The machine or its disk was probably busy.";
+}

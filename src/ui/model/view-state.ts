@@ -1,0 +1,77 @@
+/** What the screens show, computed from the frames so far. */
+
+import type { ClusterStatus } from "../../protocol/process.ts";
+import type {
+  Frame,
+  MarketFacts,
+  PromiseVerdict,
+  Sample,
+  ShopperState,
+  ShownEvent,
+  TimedOrder,
+} from "./frames.ts";
+
+export interface ViewState extends MarketFacts {
+  /** `undefined` until the first status. */
+  readonly cluster: ClusterStatus | undefined;
+  /** When `cluster` was current, in Unix milliseconds. */
+  readonly at: number;
+  /** Oldest first. */
+  readonly events: readonly ShownEvent[];
+  readonly samples: readonly Sample[];
+  readonly promises: readonly PromiseVerdict[];
+  readonly shoppers: ShopperState | undefined;
+  /** Newest first. */
+  readonly orders: readonly TimedOrder[];
+  readonly notice: string | undefined;
+  readonly ended: boolean;
+}
+
+export const emptyView: ViewState = {
+  resource: "stocks",
+  rights: { control: false, lab: false },
+  topics: [],
+  command: "bazaar VERB",
+  data: "data",
+  decimals: 2,
+  cluster: undefined,
+  at: 0,
+  events: [],
+  samples: [],
+  promises: [],
+  shoppers: undefined,
+  orders: [],
+  notice: undefined,
+  ended: false,
+};
+
+const eventsMax = 2_000;
+/** Ten minutes at one a second. */
+const samplesMax = 600;
+const ordersMax = 200;
+
+export function reduce(state: ViewState, frame: Frame): ViewState {
+  switch (frame.kind) {
+    case "market": {
+      const { kind: _, market: __, ...market } = frame;
+      // A new connection repeats everything that is still known.
+      return { ...emptyView, ...market };
+    }
+    case "status":
+      return { ...state, cluster: frame.cluster, ended: false, at: frame.at };
+    case "events":
+      return { ...state, events: [...state.events, ...frame.events].slice(-eventsMax), at: frame.at };
+    case "sample":
+      return { ...state, samples: [...state.samples, frame.sample].slice(-samplesMax), at: frame.at };
+    case "promises":
+      return { ...state, promises: frame.promises };
+    case "shoppers":
+      return { ...state, shoppers: frame.shoppers };
+    case "orders":
+      return { ...state, orders: [...frame.orders.toReversed(), ...state.orders].slice(0, ordersMax) };
+    case "notice":
+      return { ...state, notice: frame.message || undefined };
+    case "ended":
+      return { ...state, ended: true, at: frame.at };
+  }
+}

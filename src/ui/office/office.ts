@@ -1,0 +1,122 @@
+/**
+ * What the screens of the area Sell work with. They use only the market's API, so they are the same in the console of
+ * the market's machine and in the back office, where staff sign in with a key.
+ */
+import { createContext } from "preact";
+import { useContext, useEffect, useRef } from "preact/hooks";
+import { present } from "../../lib/assert.ts";
+import type { ApiError } from "../model/plain-message.ts";
+import { plainMessage } from "../model/plain-message.ts";
+import { type Api, type Loaded, useLoaded } from "../shared/market-data.ts";
+
+export type { Api };
+
+export type Scope = Api["Key"]["scopes"][number];
+
+export interface Reply<Data> {
+  readonly data: Data;
+  readonly next?: string | number;
+  /** The reply's `Bazaar-Position`. */
+  readonly position: number;
+}
+
+/** Its message is for people. */
+export class Refused extends Error {
+  readonly facts: ApiError & {
+    readonly next?: string;
+    readonly problems?: readonly { readonly headings?: readonly string[] }[];
+  };
+
+  constructor(facts: Refused["facts"]) {
+    super(plainMessage(facts));
+    this.facts = facts;
+  }
+}
+
+/** `path` follows `/api/-/`. `body` is sent as JSON unless it is a `Blob`, and a table comes as one. Rejects with `Refused`. */
+export type Request = <Data>(method: string, path: string, body?: object) => Promise<Reply<Data>>;
+
+export interface MarketApi {
+  readonly request: Request;
+  /**
+   * Until the returned function is called, a change whose outcome is unknown keeps its idempotency key, so that another
+   * try does it once. Afterwards the same request is a new change.
+   */
+  beginAttempt(): () => void;
+}
+
+/** How places become addresses. A place is a path with a query, such as `/orders?customer=ann`. */
+export interface Addresses {
+  href(place: string): string;
+  go(place: string): void;
+  /** Of an order's way through the cluster, which only the console knows. */
+  trace?(order: number): string;
+}
+
+export interface Office extends Addresses, MarketApi {
+  readonly caller: Api["Caller"];
+  readonly query: URLSearchParams;
+  /** Counts the changes that this page has made. */
+  readonly changes: number;
+  may(...scopes: readonly Scope[]): boolean;
+  /** Says that a change was made. Everything that is shown is read again. */
+  done(message: string): void;
+  money(minor: number): string;
+}
+
+export const OfficeContext = createContext<Office | undefined>(undefined);
+
+export const useOffice = (): Office => present(useContext(OfficeContext), "the office");
+
+/** Leaves out empty values. */
+export function withQuery(
+  path: string,
+  values: Readonly<Record<string, string | number | null | undefined>>,
+): string {
+  const given = Object.entries(values).filter(([, value]) => (value ?? "") !== "");
+  const query = given.map(([name, value]) => `${name}=${encodeURIComponent(`${value}`)}`).join("&");
+  return query === "" ? path : `${path}?${query}`;
+}
+
+/** Like `useLoaded`, and loads again after each change. */
+export function useCurrent<Data>(key: string, load: () => Promise<Data>, everyMs?: number): Loaded<Data> {
+  const { changes } = useOffice();
+  const loaded = useLoaded(key, load, everyMs);
+  const seen = useRef(changes);
+  useEffect(() => {
+    if (seen.current !== changes) loaded.reload();
+    seen.current = changes;
+  }, [changes]);
+  return loaded;
+}
+
+export function useRead<Data>(path: string, everyMs?: number): Loaded<Data> {
+  const { request } = useOffice();
+  return useCurrent(path, async () => (await request<Data>("GET", path)).data, everyMs);
+}
+
+export interface Rows<Row> {
+  readonly rows: readonly Row[];
+  readonly next: string | number | undefined;
+}
+
+const requestsMax = 20;
+
+/** At least `wanted` rows of a list, if it has them: a page may be short although more follow. `pathOf` gets the `next`. */
+export function useList<Row>(
+  pathOf: (next?: string | number) => string,
+  wanted: number,
+  everyMs?: number,
+): Loaded<Rows<Row>> {
+  const { request } = useOffice();
+  const load = async (): Promise<Rows<Row>> => {
+    const rows: Row[] = [];
+    for (let requests = 1, path = pathOf(); ; requests++) {
+      const { data, next } = await request<readonly Row[]>("GET", path);
+      rows.push(...data);
+      if (next === undefined || rows.length >= wanted || requests === requestsMax) return { rows, next };
+      path = pathOf(next);
+    }
+  };
+  return useCurrent(pathOf(), load, everyMs);
+}

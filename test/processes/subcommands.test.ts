@@ -1,0 +1,339 @@
+/** A running market, operated and broken by the subcommands of the command line, and what it shows of itself. */
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { cpSync, existsSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { Ajv2020 } from "ajv/dist/2020.js";
+import { call, seriesOf } from "../../lab/harness/http.ts";
+import { Market, type ProcessRow } from "../../lab/harness/market.ts";
+import { bazaar, entry, isAlive, outputOf } from "../../lab/harness/processes.ts";
+import { eventually } from "../../lab/harness/wait.ts";
+import { readLoggedEvents } from "../../src/processes/supervisor/children/logged-events.ts";
+import type { ClusterStatus } from "../../src/protocol/process.ts";
+import { shareMarket, startMarket, succeed, temporaryDirectory } from "./market.test-support.ts";
+
+const theMarket = shareMarket({ frontends: 2 });
+const names = ["order-1", "order-2", "order-3", "catalog-1", "catalog-2", "frontend-1", "frontend-2"];
+
+async function becomes(name: string, life: ProcessRow["life"], otherThan?: ProcessRow): Promise<ProcessRow> {
+  return await eventually(`${name} to be ${life}`, async () => {
+    const row = await theMarket().process(name);
+    return row.life === life && row.pid !== otherThan?.pid && row;
+  });
+}
+
+test("up prints where the market is, and status shows every process", async () => {
+  const market = theMarket();
+  assert.match(market.said, /ready in \d+\.\d s: http:\/\/127\.0\.0\.1:\d+\n/);
+  assert.match(market.said, /catalogs +catalog-1 \d+/);
+  const { processes } = JSON.parse((await market.run("status", "--json")).stdout) as ClusterStatus;
+  assert.deepEqual(
+    processes.map(({ name, life }) => [name, life]),
+    names.map((name) => [name, "ready"]),
+  );
+  const second = await bazaar("up", "--data", market.file("second"), "--port", `${market.port}`);
+  assert.equal(second.code, 2);
+  assert.match(second.stderr, new RegExp(`Port ${market.port} on 127.0.0.1 is taken by another program`));
+});
+
+test("one public port serves two front-ends, each of which has a port of its own", async () => {
+  const market = theMarket();
+  const { data } = JSON.parse((await call(`${market.url}/cluster`)).body) as { readonly data: ClusterStatus };
+  const ports = data.processes.filter(({ role }) => role === "frontend").map(({ port }) => port);
+  assert.equal(new Set([...ports, market.port]).size, 3);
+  for (const port of ports) {
+    assert.equal((await call(`http://127.0.0.1:${port}/livez`)).status, 200);
+    assert.match(market.said, new RegExp(`front-ends .*frontend-\\d ${port}`));
+  }
+});
+
+test("metrics and status show every process, and one that is down, as the API describes them", async () => {
+  const { url } = theMarket();
+  for (const metric of ["bazaar_process_up", "process_resident_memory_bytes"]) {
+    assert.deepEqual([...(await seriesOf(url, metric)).keys()], names);
+  }
+  const sizes = { bazaar_log_commit_index: 3, bazaar_leader_known: 2, bazaar_position: 5 };
+  for (const [metric, size] of Object.entries(sizes)) assert.equal((await seriesOf(url, metric)).size, size);
+
+  await theMarket().hold("order-1");
+  const up = await seriesOf(url, "bazaar_process_up");
+  assert.deepEqual([up.get("order-1"), up.get("order-2")], [0, 1]);
+  assert.equal((await seriesOf(url, "bazaar_log_commit_index")).size, 2);
+  const api = JSON.parse((await call(`${url}/openapi.json`)).body) as object;
+  const ajv = new Ajv2020({ strict: false, validateFormats: false }).addSchema(api, "api");
+  const { data } = JSON.parse((await call(`${url}/cluster`)).body) as { readonly data: unknown };
+  assert.ok(ajv.validate("api#/components/schemas/Cluster", data), ajv.errorsText());
+  assert.match((await theMarket().run("check")).stdout, /order-1 is down/);
+  await theMarket().start("order-1");
+  await becomes("order-1", "ready");
+});
+
+test("check compares the replicas", async () => {
+  const market = theMarket();
+  await market.untilHealthy();
+  const plain = await market.run("check");
+  assert.equal(plain.code, 0, plain.stdout + plain.stderr);
+  assert.match(plain.stdout, /equal at position \d+: [0-9a-f]{32}/);
+  const deep = await market.run("check", "--deep", "--json");
+  assert.equal(deep.code, 0, deep.stdout + deep.stderr);
+  assert.equal(JSON.parse(deep.stdout).deep.sightings.length, 3);
+});
+
+/** The lines about orders of the item, which no tick can change any more. */
+const orderLines = (stdout: string): readonly string[] =>
+  stdout.split("\n").filter((line) => line.includes("MossAndMoor"));
+let shownLines: readonly string[] = [];
+
+test("log show prints the outcome of each order, alike for every replica, and for one that is down", async () => {
+  const market = theMarket();
+  const order = (quantity: number) =>
+    call(`${market.url}/orders`, { body: { name: "MossAndMoor", quantity } });
+  assert.equal((await order(3)).status, 200);
+  assert.equal((await order(1_000_000)).status, 409);
+  await market.untilHealthy();
+  const shown = await market.run("log", "show", "order-1");
+  assert.equal(shown.code, 0, shown.stderr);
+  shownLines = orderLines(shown.stdout);
+  assert.match(shownLines[0] ?? "", /^ +\d+ +\d+ +\d+ {2}buy 3 MossAndMoor \(.*\) +order \d+, total \d+$/);
+  assert.match(
+    shownLines[1] ?? "",
+    /buy 1000000 MossAndMoor .* refused, insufficient-stock: 1000000 MossAndMoor/,
+  );
+
+  const end = await market.run("log", "show", "leader", "--last", "1");
+  // An entry's numbers stand on the first of its lines, and how many commands it has is chance.
+  const entries = end.stdout.split("\n").filter((line) => /^ *\d+ +\d+ /.test(line.slice(0, 16)));
+  assert.equal(entries.length, 1, end.stdout);
+
+  await market.hold("order-2");
+  // What the killed one's database did not include yet has no outcome there.
+  const down = await market.run("log", "show", "order-2", "--uncommitted");
+  assert.equal(orderLines(down.stdout).length, 2, down.stdout + down.stderr);
+  const other = await market.run("log", "show", "order-3", "--uncommitted");
+  assert.deepEqual(orderLines(other.stdout), shownLines);
+  await market.start("order-2");
+});
+
+test("watch shows an election in the order in which it happened, without colours in a pipe", async (t) => {
+  const market = theMarket();
+  await market.untilHealthy();
+  const words = ["watch", "--only", "election,processes", "--data", market.data];
+  const watching = spawn(process.execPath, [entry, ...words]);
+  t.after(() => watching.kill());
+  const output = outputOf(watching);
+  await eventually("the watcher's first words", () => /leads in term \d+; waiting/.test(output.stderr));
+  // Its request for events follows its first words: a kill that it missed is repeated.
+  const killed = await eventually("a kill that is seen", async () => {
+    await succeed(market, "kill", "leader");
+    const victim = () => /(order-\d) +was killed/.exec(output.stdout)?.[1];
+    return await eventually("it", victim, 2_000).catch(() => undefined);
+  });
+  const story = (): string => output.stdout.slice(output.stdout.indexOf(`${killed}     was killed`));
+  await eventually("a new leader", () => story().includes("LEADER"));
+  const lines = story().split("\n");
+  const events = [/was killed/, /knows no leader in/, /starts an election/, /votes for order-/, /LEADER/];
+  const order = events.map((pattern) => lines.findIndex((line) => pattern.test(line)));
+  assert.ok(order[0] === 0 && !order.includes(-1), output.stdout);
+  assert.deepEqual(
+    order,
+    order.toSorted((a, b) => a - b),
+    output.stdout,
+  );
+  assert.ok(!output.stdout.includes("\u001b["), "no colours");
+  assert.doesNotMatch(output.stdout, /connect|committed|lease/, "nothing but what was asked for");
+});
+
+test("a killed process is restarted, one killed with --stay-down only by start", async () => {
+  const market = theMarket();
+  await market.untilHealthy();
+  const before = await market.process("order-1");
+  await succeed(market, "kill", "order-1");
+  const after = await becomes("order-1", "ready", before);
+  assert.equal(after.restarts, before.restarts + 1);
+  assert.equal(after.port, before.port);
+  await succeed(market, "kill", "order-2", "--stay-down");
+  await becomes("order-2", "down");
+  await succeed(market, "start", "order-2");
+  await becomes("order-2", "ready");
+  assert.equal((await market.run("start", "order-2")).code, 1);
+});
+
+test("a subcommand that names the leader right after that was killed waits for the next one", async () => {
+  const market = theMarket();
+  await market.untilHealthy();
+  await succeed(market, "kill", "leader");
+  await succeed(market, "log", "show", "leader", "--last", "1");
+});
+
+test("a process that receives SIGTERM ends in order, and is started again", async () => {
+  const market = theMarket();
+  await market.untilHealthy();
+  const before = await market.process("order-1");
+  market.signal("SIGTERM", [before]);
+  const after = await becomes("order-1", "ready", before);
+  assert.equal(after.restarts, before.restarts + 1);
+  const events = readLoggedEvents(join(market.data, "logs")).filter(({ process }) => process === "order-1");
+  const exit = events.findLast(({ event }) => event.kind === "process-exited")?.event;
+  assert.ok(exit?.kind === "process-exited");
+  assert.deepEqual([exit.code, exit.signal], [0, null]);
+});
+
+test("a paused process is shown as paused until it is resumed, whoever paused it", async () => {
+  const market = theMarket();
+  await succeed(market, "pause", "order-2");
+  const paused = await market.process("order-2");
+  assert.deepEqual([paused.life, paused.up], ["paused", false]);
+  assert.equal((await market.run("pause", "order-2")).code, 1);
+  const refused = await market.run("repair", "order-1");
+  assert.equal(refused.code, 1);
+  assert.match(refused.stderr, /order-2 is paused/);
+  assert.equal(existsSync(join(market.replicaDirectory("order-1"), "orders.sqlite.set-aside-1")), false);
+  await succeed(market, "resume", "order-2");
+  await becomes("order-2", "ready");
+  await market.pause("catalog-1");
+  await becomes("catalog-1", "paused");
+  await succeed(market, "resume", "catalog-1");
+  await becomes("catalog-1", "ready");
+});
+
+test("a subcommand does to followers, frontends or all what it does to one, and a cut separates each of them", async () => {
+  const market = theMarket();
+  await market.untilHealthy();
+  const leader = /^order-\d/.exec(await succeed(market, "cut", "leader", "followers"))?.[0];
+  const cuts = (await market.status()).links?.cuts ?? [];
+  assert.equal(cuts.length, 4, "both ways, of each follower, and not of the followers between them");
+  assert.ok(cuts.every(({ from, to }) => (from === leader) !== (to === leader)));
+  const among = await succeed(market, "cut", "followers", "followers");
+  assert.match(among, /^order-\d and order-\d are cut off from each other until `heal`\n$/, "once");
+  await succeed(market, "heal");
+  await market.leader();
+
+  await succeed(market, "pause", "frontends");
+  const paused = (await market.status()).processes.filter(({ life }) => life === "paused");
+  assert.deepEqual(
+    paused.map(({ name }) => name),
+    ["frontend-1", "frontend-2"],
+  );
+  assert.equal((await market.run("resume", "all")).code, 0, "those that are not paused do not matter");
+  assert.equal((await market.run("resume", "all")).code, 1, "none is paused");
+
+  const before = new Set((await market.status()).processes.map(({ pid }) => pid));
+  await succeed(market, "kill", "all");
+  await eventually("all processes to be new", async () => {
+    const { processes } = await market.status();
+    return processes.every(({ pid, life }) => life === "ready" && !before.has(pid));
+  });
+});
+
+const manyMs = 1_500;
+
+test("while a front-end is paused, or after it was killed, new connections succeed at once", async () => {
+  const market = theMarket();
+  /** Each over a connection of its own. */
+  const connect = async (count: number): Promise<void> => {
+    for (let i = 0; i < count; i++) {
+      const { status, tookMs } = await call(`${market.url}/livez`);
+      assert.ok(status === 200 && tookMs < manyMs, `${status} after ${tookMs} ms`);
+    }
+  };
+  for (const frontend of ["frontend-1", "frontend-2"]) {
+    await succeed(market, "pause", frontend);
+    await connect(20);
+    await succeed(market, "resume", frontend);
+    await connect(5);
+  }
+  await market.hold("frontend-1");
+  await connect(20);
+  await market.start("frontend-1");
+  await becomes("frontend-1", "ready");
+  await connect(20);
+});
+
+const refusals: readonly (readonly [code: number, said: RegExp, ...words: string[]])[] = [
+  [1, /There is no process order-9; there are order-1, order-2, order-3, catalog-1, /, "pause", "order-9"],
+  [1, /one process at a time/, "repair", "all"],
+  [1, /frontend-1 is not an order replica/, "repair", "frontend-1"],
+  [1, /There is no process order-9; there are order-1, /, "cut", "order-1", "order-9"],
+  [1, /order-1 cannot be cut off from itself/, "cut", "order-1", "order-1"],
+  [1, /catalog-1 and catalog-2 do not communicate/, "cut", "catalog-1", "catalog-2"],
+  [1, /There is no process nobody/, "slow", "nobody", "5"],
+  [2, /MS must be a whole number from 0 to 60000, not 1\.5/, "slow", "order-1", "1.5"],
+  [2, /MS must be/, "slow", "order-1", "60001"],
+  [2, /--loss must be a number from 0 to 0\.9/, "slow", "order-1", "5", "--loss", "1"],
+  [2, /cut needs B/, "cut", "order-1"],
+  [2, /no topic elections.*\n.*election, replication, leases/, "watch", "--only", "elections"],
+  [0, /no link was cut or slowed/, "heal"],
+];
+
+test("what cannot be done is refused with the reason", async () => {
+  await Promise.all(
+    refusals.map(async ([code, said, subcommand = "", ...words]) => {
+      const ran = await theMarket().run(subcommand, ...words);
+      assert.deepEqual([ran.code, said.test(ran.stderr)], [code, true], ran.stderr + ran.stdout);
+    }),
+  );
+});
+
+test("nothing outlives a SIGKILL of the supervisor, and up works at once afterwards", async () => {
+  const market = theMarket();
+  await succeed(market, "pause", "order-2");
+  const pids = (await market.status()).processes.map(({ pid }) => pid ?? 0);
+  market.supervisor.kill("SIGKILL");
+  await market.exited;
+  const areGone = () => !pids.some(isAlive);
+  await Promise.all([market.up(), eventually("all processes to be gone", areGone, 2_000)]);
+  assert.ok((await market.status()).processes.every(({ up }) => up));
+});
+
+test("Ctrl-C ends everything in order, also paused processes; a watcher ends too, and the log can still be read", async () => {
+  const market = theMarket();
+  const watcher = spawn(process.execPath, [entry, "watch", "--json", "--data", market.data]);
+  const watched = outputOf(watcher);
+  const watcherEnded = once(watcher, "close");
+  await eventually("the watcher to start", () => watched.stderr.includes("waiting for events"));
+  // It is there once an event has reached it.
+  await eventually("an event", async () => {
+    await market.kill("catalog-1");
+    return watched.stdout.includes('"kind":"process-exited"');
+  });
+  await market.untilHealthy();
+  await market.pause("order-3", "frontend-2");
+  market.supervisor.kill("SIGINT");
+  assert.equal(await market.exited, 0);
+  assert.deepEqual(market.pidsSeen.filter(isAlive), []);
+  assert.equal(existsSync(join(market.data, "control.sock")), false);
+  assert.deepEqual(await watcherEnded, [0, null], watched.stderr);
+  const after = await market.run("status");
+  assert.equal(after.code, 4);
+  assert.match(after.stderr, /npm start/);
+  const stopped = await market.run("log", "show", "order-3");
+  assert.deepEqual(orderLines(stopped.stdout), shownLines, stopped.stderr);
+  const json = await market.run("log", "show", "order-3", "--json", "--from", "2", "--limit", "1");
+  const { index, committed } = JSON.parse(json.stdout) as {
+    readonly index: number;
+    readonly committed: boolean;
+  };
+  assert.deepEqual([index, committed], [2, true]);
+});
+
+test("a copy of a data directory starts beside the original, which loses nothing by it", async (t) => {
+  const small = { orders: 1, catalogs: 0 };
+  const original = await startMarket(t, { ...small, directory: temporaryDirectory(t) });
+  original.supervisor.kill("SIGKILL");
+  await eventually("all processes to be gone", () => !original.pidsSeen.some(isAlive));
+  const directory = temporaryDirectory(t);
+  const data = join(directory, "data");
+  cpSync(original.data, data, { recursive: true, filter: (path) => !path.endsWith(".sock") });
+  await original.up();
+  for (const subcommand of ["down", "shop"]) {
+    const { code, stderr } = await bazaar(subcommand, "--data", data);
+    assert.equal(code, 4, stderr);
+    assert.match(stderr, /^bazaar: No market is running in /);
+  }
+  const copy = await Market.start({ ...small, directory });
+  await copy.close();
+  assert.ok(existsSync(join(original.data, "cluster.json")));
+  assert.equal((await original.process("order-1")).life, "ready");
+});
