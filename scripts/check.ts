@@ -11,7 +11,7 @@ interface Check {
   readonly name: string;
   readonly command: string;
   readonly arguments: readonly string[];
-  /** It analyses the whole program once more, so `npm test` leaves it out. */
+  /** It is costly, so `npm test` leaves it out. */
   readonly isLong?: true;
 }
 
@@ -31,7 +31,7 @@ const checks: readonly Check[] = [
   { name: "format and lint", command: "biome", arguments: ["check", "--error-on-warnings", "."] },
   // Loading the read requests assembles all features, which refuses a code or a flag that is taken.
   { name: "features", command: "node", arguments: ["src/protocol/reads/read-request.ts"] },
-  typeCheck("page types", "src/ui/console"),
+  { ...typeCheck("page types", "src/ui/console"), isLong: true },
   typeCheck("example types", "examples/drop/page"),
   typeCheck("client types", "tsconfig.client.json"),
 ];

@@ -34,7 +34,7 @@ function namedBy(module: string, source: string, files: readonly string[]): read
       .join("|")
       .replaceAll(".", "\\.")
       .replaceAll(/\*\*\/|\*/g, (stars) => (stars === "*" ? "[^/]+" : ".*"));
-    const pattern = new RegExp(`^(${either})$`);
+    const pattern = new RegExp(`^(${either})(\\.ts)?$`);
     return files.filter((file) => !file.endsWith(".test.ts") && pattern.test(file));
   });
 }

@@ -1,7 +1,7 @@
 /** The whole system in the simulator: the seeds that once found something, and a few others. */
 import assert from "node:assert/strict";
 import { runTasks } from "../../lab/sim/runner.ts";
-import { byDepth, longTest } from "../../src/lib/depth.test-support.ts";
+import { byDepth, isQuick, longTest } from "../../src/lib/depth.test-support.ts";
 import { testHistories } from "./histories.test-support.ts";
 import keptSeeds from "./kept-seeds.json" with { type: "json" };
 
@@ -21,4 +21,4 @@ longTest("seeds that once broke a promise keep it", async () => {
 });
 
 testHistories({ from: 2e6, hasEngine: false, seeds: byDepth(2, 8), seconds: byDepth(10, 20) });
-testHistories({ from: 2e6, hasEngine: true, seeds: byDepth(1, 4), seconds: 10 });
+if (!isQuick) testHistories({ from: 2e6, hasEngine: true, seeds: 4, seconds: 10 });

@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
-import { byDepth } from "../../lib/depth.test-support.ts";
+import { byDepth, longTest } from "../../lib/depth.test-support.ts";
 import { seededRandom } from "../../lib/random.ts";
 import { logIndex, term } from "../../lib/units.ts";
 import { WalDamaged } from "./damage.ts";
@@ -140,7 +140,7 @@ test("after a compaction, a cut removes entries but never the term or the vote",
   assert.equal(singles, 16);
 });
 
-test("a flipped bit in a remaining segment or in the base record is still damage", async () => {
+longTest("a flipped bit in a remaining segment or in the base record is still damage", async () => {
   const { files, model } = await fixture(1, 60);
   const { wal } = await open(files, dir, segmentBytes);
   assert.ok((await compact(wal, model, model.lastIndex - 60)) !== undefined);
@@ -154,7 +154,7 @@ test("a flipped bit in a remaining segment or in the base record is still damage
   const whole = paths.filter((path) => image.get(path)?.some((byte) => byte !== 0)).slice(0, -1);
   for (const path of whole) {
     const end = image.get(path)?.findLastIndex((byte) => byte !== 0) ?? 0;
-    for (let at = 0; at < end; at += byDepth(230, 23)) {
+    for (let at = 0; at < end; at += 23) {
       files.restore(image);
       const bytes = files.bytes(path);
       bytes[at] = (bytes[at] ?? 0) ^ (1 << (at % 8));

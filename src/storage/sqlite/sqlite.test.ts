@@ -36,9 +36,9 @@ const subject: StoreSubject = {
   close: () => conforming.end(),
 };
 describeStore("SQLite", subject);
-// Each of these starts several threads. The tests of erasing, and one below, copy too.
+// Each of these starts several threads. erase.test.ts and a test below erase and copy too.
 if (!isQuick) describeCopying("SQLite", subject);
-describeErasing("SQLite", subject);
+if (!isQuick) describeErasing("SQLite", subject);
 
 describe("the SQLite store's file", () => {
   const scratch = new Scratch();
@@ -55,7 +55,7 @@ describe("the SQLite store's file", () => {
     assert.equal((await scratch.open()).flushed, 5);
   });
 
-  it("is refused if its format is unknown, and not changed", async () => {
+  longTest("is refused if its format is unknown, and not changed", async () => {
     await fill(scratch, 5);
     const database = new Database(scratch.file);
     database.pragma("user_version = 99");
@@ -120,7 +120,7 @@ describe("the SQLite store's file", () => {
     assert.equal(state?.counters.rules, 1);
   });
 
-  it("is refused if it is another program's database", async () => {
+  longTest("is refused if it is another program's database", async () => {
     const database = new Database(scratch.file);
     database.exec("CREATE TABLE notes (text)");
     database.close();
@@ -189,7 +189,7 @@ describe("the SQLite store's file", () => {
     },
   );
 
-  it("fails a digest if somebody alters a row", async () => {
+  longTest("fails a digest if somebody alters a row", async () => {
     await fill(scratch, 100);
     const alterations = [
       ["UPDATE orders SET customer = 'someone else' WHERE number = 7", /the hash of the rows is/],

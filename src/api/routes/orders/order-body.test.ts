@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { Ajv2020 } from "ajv/dist/2020.js";
 import fc from "fast-check";
-import { byDepth } from "../../../lib/depth.test-support.ts";
+import { longTest } from "../../../lib/depth.test-support.ts";
 import { isTime, readerOf } from "../../http/schemas/reader.test-support.ts";
 import { jsonSchema } from "../../openapi/json-schema.ts";
 import { confirmation, holdChange, newHold } from "../holds/schemas.ts";
@@ -288,7 +288,7 @@ const changeBodies = fc.oneof(
   ),
 );
 
-test("the published schemas accept exactly the bodies that are accepted", () => {
+longTest("the published schemas accept exactly the bodies that are accepted", () => {
   const cases = [
     [orderBody, orderBodies, readOrderRequest],
     [batchBody, fc.record({ orders: fc.array(orderBodies, { maxLength: 2 }) }), readWholeBatch],
@@ -320,7 +320,7 @@ test("the published schemas accept exactly the bodies that are accepted", () => 
       if (isAccepted) accepted++;
       assert.equal(matches(body), isAccepted, JSON.stringify(result));
     });
-    fc.assert(property, { numRuns: byDepth(200, 2_000) });
+    fc.assert(property, { numRuns: 2_000 });
     assert.ok(accepted > 0, "some bodies were right");
   }
 });
