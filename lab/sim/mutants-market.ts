@@ -66,7 +66,7 @@ export const marketMutants: MutantTable = {
   },
   "status-too-old": {
     rule: "an order that was cancelled is shown so from then on, at every front-end",
-    file: "processes/frontend/reads/row-lookups.ts",
+    file: "api/http/reads/row-lookups.ts",
     from: "this.#ask(lookup, at, untilMs, answered);",
     to: `this.#services.replicas.ask(lookup.query, { kind: "stale" }, "replica", untilMs, (found) => {
         if (decodeAnswer(lookup, found)?.row !== undefined) answered(found);

@@ -5,10 +5,10 @@
  * resumes.
  */
 
+import { readItemRows } from "../../src/api/http/reads/decoding.ts";
 import { monotonicNs } from "../../src/client/clock.ts";
 import { present } from "../../src/lib/assert.ts";
 import { Dialer } from "../../src/lib/net/dialer.ts";
-import { readItemRows } from "../../src/processes/frontend/backends/decoding.ts";
 import { helloFrame } from "../../src/protocol/hello.ts";
 import { readRequests } from "../../src/protocol/reads/read-request.ts";
 import { type ReadReply, serviceFrames } from "../../src/protocol/service.ts";

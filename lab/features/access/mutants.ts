@@ -58,7 +58,7 @@ export const mutants: MutantTable = {
   },
   "buyer-lists-other-spellings": {
     rule: "a buyer's orders are those of exactly their name",
-    file: "processes/frontend/pages/render-order-page.ts",
+    file: "api/http/pages/render-order-page.ts",
     from: "owner === undefined || state.order.customer === owner",
     to: "true",
   },
@@ -76,13 +76,13 @@ export const mutants: MutantTable = {
   },
   "buyers-share-idempotency-keys": {
     rule: "each buyer has their own idempotency keys",
-    file: "processes/frontend/writes/idempotency-keys.ts",
+    file: "api/http/writes/idempotency-keys.ts",
     from: "{buyer}",
     to: '{"buyer"}',
   },
   "idempotency-keys-end-with-the-key": {
     rule: "a request that is repeated with a rotated key is applied once",
-    file: "processes/frontend/writes/request-identity.ts",
+    file: "api/http/writes/request-identity.ts",
     from: "identityFromKey(context, text,",
     to: 'identityFromKey(context, text.replace("key-", "key-" + exchange.caller.actor?.key?.id + "-"),',
   },

@@ -2,13 +2,14 @@
  * Replaces processes/frontend/pages/page-renderer.ts: a simulated front-end has no threads, so it renders lists
  * itself.
  */
+
+import { type ListPage, renderPage } from "../../../src/api/http/pages/render-page.ts";
 import { DecodeError } from "../../../src/lib/bytes.ts";
 import { createRenderer, type Renderer } from "../../../src/market/changes/renderer.ts";
 import type {
   CurrencyFormat,
   RenderedPage,
 } from "../../../src/processes/frontend/pages/page-renderer-thread.ts";
-import { type ListPage, renderPage } from "../../../src/processes/frontend/pages/render-page.ts";
 
 export class PageRenderer {
   readonly #renderer: Renderer;

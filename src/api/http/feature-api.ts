@@ -2,7 +2,6 @@
 
 import type { JournalChange } from "../../app/schema.ts";
 import type { Family } from "../../lib/metric.ts";
-import type { Views } from "../../processes/frontend/writes/change-context.ts";
 import type { Sample } from "../../protocol/metrics.ts";
 import type { ProcessStatus } from "../../protocol/process.ts";
 import type { Gate } from "./exchange/caller.ts";
@@ -11,6 +10,7 @@ import { commonErrors } from "./exchange/problem.ts";
 import type { Route } from "./route.ts";
 import type { RouteContext } from "./route-context.ts";
 import type { Entries } from "./schemas/reader.ts";
+import type { Views } from "./writes/change-context.ts";
 
 export type FeatureSample = Pick<Sample, "labels" | "value"> & { readonly name: string };
 

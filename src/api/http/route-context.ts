@@ -3,10 +3,10 @@
 import type { Exports } from "../../processes/frontend/exports/exports.ts";
 import type { PageRenderer } from "../../processes/frontend/pages/page-renderer.ts";
 import type { ItemReads } from "../../processes/frontend/reads/item-reads.ts";
-import type { HeldLease, ReadServices } from "../../processes/frontend/reads/read-services.ts";
-import type { RowLookups } from "../../processes/frontend/reads/row-lookups.ts";
-import type { ChangeContext } from "../../processes/frontend/writes/change-context.ts";
 import type { FrontendConfig, ProcessHost } from "../../protocol/process.ts";
+import type { HeldLease, ReadServices } from "./reads/read-services.ts";
+import type { RowLookups } from "./reads/row-lookups.ts";
+import type { ChangeContext } from "./writes/change-context.ts";
 
 export interface RouteContext extends ChangeContext, ReadServices, Pick<ProcessHost, "emit"> {
   /** Also has the features' settings; see `settingsOf`. */

@@ -9,14 +9,12 @@ import { type IdentifiedCommand, requiredRules } from "../../app/schema.ts";
 import { present } from "../../lib/assert.ts";
 import type { Actor } from "../../market/changes/actor.ts";
 import { actorsSince } from "../../market/changes/actor.ts";
-import { type Consistency, consistencyOf } from "../../processes/frontend/reads/consistency.ts";
-import type { ChangeContext } from "../../processes/frontend/writes/change-context.ts";
-import { readChangeBody, submitChange } from "../../processes/frontend/writes/submit-change.ts";
 import type { Allow } from "./exchange/caller.ts";
 import { type Exchange, type HttpExchange, reject } from "./exchange/http-exchange.ts";
 import { readJson } from "./exchange/json-body.ts";
 import { type ChangeCounter, type ChangeCounts, countsOf } from "./exchange/metrics.ts";
 import { type ErrorKind, type Problem, type Reason, unsupported } from "./exchange/problem.ts";
+import { type Consistency, consistencyOf } from "./reads/consistency.ts";
 import type { RouteContext } from "./route-context.ts";
 import { text } from "./schemas/fields.ts";
 import {
@@ -29,6 +27,8 @@ import {
   type ValuesOf,
 } from "./schemas/reader.ts";
 import { type PathParameter, queryReader, readSegment } from "./schemas/url.ts";
+import type { ChangeContext } from "./writes/change-context.ts";
+import { readChangeBody, submitChange } from "./writes/submit-change.ts";
 
 type Method = "GET" | "POST" | "PATCH" | "DELETE";
 

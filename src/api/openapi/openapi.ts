@@ -2,11 +2,11 @@
 
 import { schema } from "../../app/schema.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
-import { requestIdPattern } from "../../processes/frontend/connections/request-id.ts";
 import { dialectNames } from "../../protocol/dialects.ts";
 import type { Dialect } from "../dialects/dialect.ts";
 import type { Allow } from "../http/exchange/caller.ts";
 import type { ErrorKind, Reason } from "../http/exchange/problem.ts";
+import { requestIdPattern } from "../http/exchange/request-id.ts";
 import type { FeatureApi } from "../http/feature-api.ts";
 import { errorKinds } from "../http/feature-api.ts";
 import { mediaTypes, type Route } from "../http/route.ts";

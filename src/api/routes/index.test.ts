@@ -3,8 +3,8 @@ import { test } from "node:test";
 import type { Refusal } from "../../app/schema.ts";
 import { itemId } from "../../lib/units.ts";
 import { createRenderer } from "../../market/changes/renderer.ts";
-import { explainRefusal } from "../../processes/frontend/writes/change-result.ts";
-import { IdempotencyKeys } from "../../processes/frontend/writes/idempotency-keys.ts";
+import { explainRefusal } from "../http/writes/change-result.ts";
+import { IdempotencyKeys } from "../http/writes/idempotency-keys.ts";
 import { views } from "./index.ts";
 
 const context = {

@@ -3,8 +3,8 @@
 import { schema } from "../../app/schema.ts";
 import { assert } from "../../lib/assert.ts";
 import type { Family } from "../../lib/metric.ts";
-import type { Views } from "../../processes/frontend/writes/change-context.ts";
 import type { FeatureApi } from "../http/feature-api.ts";
+import type { Views } from "../http/writes/change-context.ts";
 import { api as access } from "./access/api.ts";
 import { api as changes } from "./changes/api.ts";
 import { api as customers } from "./customers/api.ts";

@@ -1,6 +1,7 @@
 /** Writes what a restore to an earlier moment drops, so that the shop can settle it with its buyers and suppliers. */
 import { appendFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
+import { renderChanges } from "../../api/http/pages/render-change-page.ts";
 import { csvHeader, csvRows } from "../../api/routes/orders/orders-csv.ts";
 import { commandText } from "../../app/schema.ts";
 import { present } from "../../lib/assert.ts";
@@ -9,7 +10,6 @@ import { createRenderer, type Renderer } from "../../market/changes/renderer.ts"
 import type { AnyCommand } from "../../market/core/command.ts";
 import { marketDecimals } from "../../market/definition/currency.ts";
 import type { MarketDefinition } from "../../market/definition/definition.ts";
-import { renderChanges } from "../../processes/frontend/pages/render-change-page.ts";
 import type { DroppedSink } from "../../storage/archive/restore/rewind.ts";
 import { openReadOnlyView } from "../../storage/sqlite/read-only-view.ts";
 

@@ -8,7 +8,10 @@ import { randomInt } from "node:crypto";
 import { clockTimes } from "../../api/http/exchange/limits.ts";
 import { createMetrics } from "../../api/http/exchange/metrics.ts";
 import { errorKinds } from "../../api/http/feature-api.ts";
+import { RowLookups } from "../../api/http/reads/row-lookups.ts";
 import type { RouteContext } from "../../api/http/route-context.ts";
+import type { ChangeContext } from "../../api/http/writes/change-context.ts";
+import { IdempotencyKeys } from "../../api/http/writes/idempotency-keys.ts";
 import { changeCounters, featureApis, views } from "../../api/routes/index.ts";
 import { present } from "../../lib/assert.ts";
 import { OperatingFailure } from "../../lib/failure.ts";
@@ -24,14 +27,11 @@ import { Exports } from "./exports/exports.ts";
 import { PageRenderer } from "./pages/page-renderer.ts";
 import { ItemReads } from "./reads/item-reads.ts";
 import { ReadBarriers } from "./reads/read-barriers.ts";
-import { RowLookups } from "./reads/row-lookups.ts";
 import { openHttpServer } from "./server/http-server.ts";
 import { metricSamples } from "./server/metric-samples.ts";
 import { answerUnknownPath, type Operations, operationRoutes } from "./server/operations.ts";
 import { serveRoute } from "./server/router.ts";
 import { BatchWindow } from "./writes/batch-window.ts";
-import type { ChangeContext } from "./writes/change-context.ts";
-import { IdempotencyKeys } from "./writes/idempotency-keys.ts";
 import { SessionKeeper } from "./writes/session-keeper.ts";
 
 /** The parts of the market's definition that a front-end needs. */

@@ -16,10 +16,10 @@ import {
   type KeyRow,
 } from "../../../features/access/tables.ts";
 import type { Described } from "../../../lib/codec.ts";
-import { tryReadRows } from "../../../processes/frontend/backends/decoding.ts";
 import type { Replicas } from "../../../processes/frontend/backends/replicas.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
 import { leaseTimes } from "../../../replication/raft/lease-times.ts";
+import { tryReadRows } from "../../http/reads/decoding.ts";
 
 const keysValidMs = 1_000;
 /** Clocks run at rates that differ by a tenth at most. */

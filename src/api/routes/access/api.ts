@@ -6,11 +6,11 @@ import { renderAccess, renderKey } from "../../../features/access/replies.ts";
 import { accessKinds, accessSince, keysMax, limitMax, scopes } from "../../../features/access/tables.ts";
 import type { Position } from "../../../lib/units.ts";
 import { position } from "../../../lib/units.ts";
-import { readCurrent } from "../../../processes/frontend/reads/read-services.ts";
 import type { Allow } from "../../http/exchange/caller.ts";
 import type { ChangeCounter } from "../../http/exchange/metrics.ts";
 import { commonKinds, describeValue, malformed } from "../../http/exchange/problem.ts";
 import { featureApi } from "../../http/feature-api.ts";
+import { readCurrent } from "../../http/reads/read-services.ts";
 import type { Call } from "../../http/route.ts";
 import { noBody, route, submit } from "../../http/route.ts";
 import { integerIn, newText, word } from "../../http/schemas/fields.ts";
@@ -19,9 +19,9 @@ import { array, data, integer, named, reply, string, timestamp, words } from "..
 import type { PathParameter } from "../../http/schemas/url.ts";
 import { parseDigits } from "../../http/schemas/url.ts";
 import { keysOutdatedMs } from "./access-copy.ts";
+import { officeRoutes } from "./caller-route.ts";
 import { keySecret } from "./credentials.ts";
 import { Gatekeeper } from "./gatekeeper.ts";
-import { officeRoutes } from "./office.ts";
 import { quotaHeaders } from "./rate-limit.ts";
 
 const admins: Allow = { keys: [], strangers: "never" };

@@ -5,9 +5,9 @@ import type { AccessKind } from "../../../features/access/tables.ts";
 import { accessKinds, accessSince } from "../../../features/access/tables.ts";
 import { settingsOf } from "../../../lib/command-line/setting.ts";
 import { systemCode } from "../../../lib/failure.ts";
-import { submitCommand } from "../../../processes/frontend/writes/submit-command.ts";
 import type { Background, FeatureSample } from "../../http/feature-api.ts";
 import type { RouteContext } from "../../http/route-context.ts";
+import { submitCommand } from "../../http/writes/submit-command.ts";
 import { AccessCopy } from "./access-copy.ts";
 import { AccessGate } from "./gate.ts";
 

@@ -10,15 +10,6 @@ import { type Position, position } from "../../../lib/units.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import type { ListQuery, ReadResult } from "../../../processes/frontend/backends/read-dispatcher.ts";
 import type { PageRenderer } from "../../../processes/frontend/pages/page-renderer.ts";
-import { linearizable } from "../../../processes/frontend/reads/consistency.ts";
-import {
-  failRead,
-  freshnessAt,
-  type HeldLease,
-  type ReadServices,
-  uncachedHeaders,
-  whenCurrent,
-} from "../../../processes/frontend/reads/read-services.ts";
 import type { Freshness } from "../../../protocol/reads/read-request.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
 import { isLostPosition, type Restoration } from "../../../protocol/restoration.ts";
@@ -33,6 +24,15 @@ import {
 import { changeLimits } from "../../http/exchange/limits.ts";
 import { changesLost, itemNotFound, tooManyLists } from "../../http/exchange/problem.ts";
 import { isDisconnected } from "../../http/exchange/unread-replies.ts";
+import { linearizable } from "../../http/reads/consistency.ts";
+import {
+  failRead,
+  freshnessAt,
+  type HeldLease,
+  type ReadServices,
+  uncachedHeaders,
+  whenCurrent,
+} from "../../http/reads/read-services.ts";
 import type { Call } from "../../http/route.ts";
 import { text } from "../../http/schemas/fields.ts";
 import type { ValuesOf } from "../../http/schemas/reader.ts";

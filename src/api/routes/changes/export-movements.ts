@@ -6,10 +6,10 @@ import type { ChangeRow } from "../../../market/changes/change.ts";
 import { personalRow } from "../../../market/changes/erased-rows.ts";
 import { returnedMovements } from "../../../market/changes/order-changes.ts";
 import type { StockMovement } from "../../../market/items/item-stock.ts";
-import { csvLine } from "../../../processes/frontend/exports/csv-table.ts";
 import type { ExportTable } from "../../../processes/frontend/exports/exports.ts";
-import type { Period } from "../../../processes/frontend/exports/table-reads.ts";
-import { attributionOf } from "../../../processes/frontend/pages/render-change-page.ts";
+import type { Period } from "../../http/exports/table-reads.ts";
+import { attributionOf } from "../../http/pages/render-change-page.ts";
+import { csvLine } from "../../spreadsheets/cells/csv-table.ts";
 
 const movementFields = [
   ...["position", "at", "kind", "item_id", "item", "sku", "quantity", "held"],

@@ -4,13 +4,13 @@ import type { OrderNumber } from "../../../lib/units.ts";
 import { orderCancelled, orderPlaced, unitsReturned } from "../../../market/changes/order-changes.ts";
 import type { Renderer } from "../../../market/changes/renderer.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
-import { renderChanges } from "../../../processes/frontend/pages/render-change-page.ts";
-import { failWith, uncachedHeaders, whenCurrent } from "../../../processes/frontend/reads/read-services.ts";
 import type { Freshness } from "../../../protocol/reads/read-request.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
 import { protocolSince } from "../../../protocol/service.ts";
 import { reject, respondData, respondProblem, withPosition } from "../../http/exchange/http-exchange.ts";
 import { olderReplicas, orderNotFound, problem } from "../../http/exchange/problem.ts";
+import { renderChanges } from "../../http/pages/render-change-page.ts";
+import { failWith, uncachedHeaders, whenCurrent } from "../../http/reads/read-services.ts";
 import type { Call } from "../../http/route.ts";
 
 /** The same commands may also end a hold, or offer units to a waiting list. */

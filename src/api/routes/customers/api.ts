@@ -10,9 +10,6 @@ import type { OrderNumber, Position } from "../../../lib/units.ts";
 import type { PersonalRow } from "../../../market/changes/change.ts";
 import { personalRow } from "../../../market/changes/erased-rows.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
-import { TableReads, TableUnavailable } from "../../../processes/frontend/exports/table-reads.ts";
-import type { ReadServices } from "../../../processes/frontend/reads/read-services.ts";
-import { submitCommand } from "../../../processes/frontend/writes/submit-command.ts";
 import { operators } from "../../http/exchange/caller.ts";
 import {
   type HttpExchange,
@@ -22,13 +19,16 @@ import {
 } from "../../http/exchange/http-exchange.ts";
 import { changeLimits, listLimits } from "../../http/exchange/limits.ts";
 import { outcomeUnknown, problem, readTimedOut } from "../../http/exchange/problem.ts";
+import { TableReads, TableUnavailable } from "../../http/exports/table-reads.ts";
 import { featureApi } from "../../http/feature-api.ts";
+import type { ReadServices } from "../../http/reads/read-services.ts";
 import { actorOf, route } from "../../http/route.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 import { text } from "../../http/schemas/fields.ts";
 import { annotate, describe, field, mustBe, object, optional } from "../../http/schemas/reader.ts";
 import { array, data, integer, reply, string } from "../../http/schemas/replies.ts";
 import { allDigits } from "../../http/schemas/url.ts";
+import { submitCommand } from "../../http/writes/submit-command.ts";
 
 interface Request {
   readonly customer: string;

@@ -6,14 +6,6 @@ import { salesSince } from "../../../features/waiting-room/admission.ts";
 import type { Hash128 } from "../../../lib/hash128.ts";
 import { stockSince } from "../../../market/items/item-links.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
-import { readRows } from "../../../processes/frontend/backends/decoding.ts";
-import {
-  failRead,
-  listBody,
-  readCurrent,
-  uncachedHeaders,
-} from "../../../processes/frontend/reads/read-services.ts";
-import { explainRefusal } from "../../../processes/frontend/writes/change-result.ts";
 import { openly, operators } from "../../http/exchange/caller.ts";
 import {
   reject,
@@ -24,11 +16,14 @@ import {
 } from "../../http/exchange/http-exchange.ts";
 import type { ChangeCounter } from "../../http/exchange/metrics.ts";
 import { featureApi } from "../../http/feature-api.ts";
+import { readRows } from "../../http/reads/decoding.ts";
+import { failRead, listBody, readCurrent, uncachedHeaders } from "../../http/reads/read-services.ts";
 import type { Call, Route } from "../../http/route.ts";
 import { route, submit } from "../../http/route.ts";
 import { object, type ValuesOf } from "../../http/schemas/reader.ts";
 import { data, integer, named, page, reply } from "../../http/schemas/replies.ts";
 import { freshness } from "../../http/schemas/url.ts";
+import { explainRefusal } from "../../http/writes/change-result.ts";
 import { ofUnits } from "../items/refusals.ts";
 import { orderCounter } from "../orders/api.ts";
 import { isOwn, otherCustomer } from "../orders/order-privacy.ts";

@@ -4,10 +4,10 @@ import { readChangeRow } from "../../../app/schema.ts";
 import type { HoldRow } from "../../../features/holds/tables.ts";
 import type { Hash128 } from "../../../lib/hash128.ts";
 import type { Position } from "../../../lib/units.ts";
-import { tryReadRows } from "../../../processes/frontend/backends/decoding.ts";
-import { freshnessAt, type ReadServices } from "../../../processes/frontend/reads/read-services.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
 import { type Exchange, readDeadlineMs } from "../../http/exchange/http-exchange.ts";
+import { tryReadRows } from "../../http/reads/decoding.ts";
+import { freshnessAt, type ReadServices } from "../../http/reads/read-services.ts";
 
 export interface Search {
   /** The journal was searched up to this position. */

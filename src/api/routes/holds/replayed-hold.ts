@@ -9,10 +9,10 @@ import { holdRow } from "../../../features/holds/tables.ts";
 import { setOrderTexts } from "../../../features/orders/place-order.ts";
 import type { PersonalRow } from "../../../market/changes/change.ts";
 import { personalRow } from "../../../market/changes/erased-rows.ts";
-import { tryReadRows } from "../../../processes/frontend/backends/decoding.ts";
-import type { ChangeContext } from "../../../processes/frontend/writes/change-context.ts";
 import type { Freshness } from "../../../protocol/reads/read-request.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
+import { tryReadRows } from "../../http/reads/decoding.ts";
+import type { ChangeContext } from "../../http/writes/change-context.ts";
 
 /** `freshness` must include the repeated request. Calls `then` exactly once; with `undefined` if no replica answers. */
 export function withTexts<Reply extends { readonly hold: HoldRow }>(

@@ -4,9 +4,9 @@ import type { Settlement } from "../../../features/holds/payments.ts";
 import { holdRow } from "../../../features/holds/tables.ts";
 import { salesSince } from "../../../features/waiting-room/admission.ts";
 import { position } from "../../../lib/units.ts";
-import { tryReadRows } from "../../../processes/frontend/backends/decoding.ts";
 import { readDeadlineMs, reject, respondProblem, runStep } from "../../http/exchange/http-exchange.ts";
 import { problem, unsupported } from "../../http/exchange/problem.ts";
+import { tryReadRows } from "../../http/reads/decoding.ts";
 import { type AnyCall, submit } from "../../http/route.ts";
 import { findRecordedHold } from "./recorded-hold.ts";
 

@@ -11,9 +11,7 @@ import { stockSince } from "../../../market/items/item-links.ts";
 import { locationRow } from "../../../market/stock/locations.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { itemsTable } from "../../../market/tables/rows.ts";
-import { tryReadRows } from "../../../processes/frontend/backends/decoding.ts";
 import type { ReadResult } from "../../../processes/frontend/backends/read-dispatcher.ts";
-import { freshnessAt } from "../../../processes/frontend/reads/read-services.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
 import {
   type HttpExchange,
@@ -24,6 +22,8 @@ import {
 } from "../../http/exchange/http-exchange.ts";
 import type { ErrorKind } from "../../http/exchange/problem.ts";
 import { type Problem, problem, readTimedOut, unsupported } from "../../http/exchange/problem.ts";
+import { tryReadRows } from "../../http/reads/decoding.ts";
+import { freshnessAt } from "../../http/reads/read-services.ts";
 import type { Call } from "../../http/route.ts";
 import { actorOf } from "../../http/route.ts";
 import type { RouteContext } from "../../http/route-context.ts";

@@ -9,11 +9,11 @@ import type { Hash128 } from "../../../lib/hash128.ts";
 import type { Position } from "../../../lib/units.ts";
 import type { Actor } from "../../../market/changes/actor.ts";
 import type { RequestId } from "../../../market/values/request-id.ts";
-import type { ChangeContext } from "../../../processes/frontend/writes/change-context.ts";
-import { explainRefusal } from "../../../processes/frontend/writes/change-result.ts";
-import { sessionRequestId } from "../../../processes/frontend/writes/idempotency-keys.ts";
-import { submitCommand } from "../../../processes/frontend/writes/submit-command.ts";
 import { noLeader, type Problem, problem, starting } from "../../http/exchange/problem.ts";
+import type { ChangeContext } from "../../http/writes/change-context.ts";
+import { explainRefusal } from "../../http/writes/change-result.ts";
+import { sessionRequestId } from "../../http/writes/idempotency-keys.ts";
+import { submitCommand } from "../../http/writes/submit-command.ts";
 import { importLimits } from "./limits.ts";
 
 const notImported = problem(

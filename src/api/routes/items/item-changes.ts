@@ -1,19 +1,16 @@
 /** `POST` and `PATCH` of items. */
 
 import type { ItemReference } from "../../../market/items/item-reference.ts";
-import { tryReadReply } from "../../../processes/frontend/backends/decoding.ts";
-import { countResult, determineResult, encode } from "../../../processes/frontend/writes/change-result.ts";
-import {
-  firstRulesIdentity,
-  type RequestIdentity,
-} from "../../../processes/frontend/writes/request-identity.ts";
-import { answerChange, readChangeBody } from "../../../processes/frontend/writes/submit-change.ts";
 import { reject } from "../../http/exchange/http-exchange.ts";
 import { unsupported } from "../../http/exchange/problem.ts";
+import { tryReadReply } from "../../http/reads/decoding.ts";
 import type { Call, NewCommand } from "../../http/route.ts";
 import { actorOf, outcomesOf, submit } from "../../http/route.ts";
 import type { Reader } from "../../http/schemas/reader.ts";
 import { readValue } from "../../http/schemas/reader.ts";
+import { countResult, determineResult, encode } from "../../http/writes/change-result.ts";
+import { firstRulesIdentity, type RequestIdentity } from "../../http/writes/request-identity.ts";
+import { answerChange, readChangeBody } from "../../http/writes/submit-change.ts";
 import { changeBody, itemBody, originalChangeBody, originalItemBody } from "./item-body.ts";
 
 export function addItem(call: Call): void {

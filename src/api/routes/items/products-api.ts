@@ -2,10 +2,9 @@
 
 import { productRow, renderProduct } from "../../../features/items/products.ts";
 import { stockSince } from "../../../market/items/item-links.ts";
-import { readCurrent } from "../../../processes/frontend/reads/read-services.ts";
-import { explainRefusal } from "../../../processes/frontend/writes/change-result.ts";
 import { operators, visitors } from "../../http/exchange/caller.ts";
 import { featureApi } from "../../http/feature-api.ts";
+import { readCurrent } from "../../http/reads/read-services.ts";
 import { route, submit } from "../../http/route.ts";
 import { text } from "../../http/schemas/fields.ts";
 import {
@@ -19,6 +18,7 @@ import {
 } from "../../http/schemas/reader.ts";
 import { data, integer, named, reply, string } from "../../http/schemas/replies.ts";
 import type { PathParameter } from "../../http/schemas/url.ts";
+import { explainRefusal } from "../../http/writes/change-result.ts";
 import { saleTermFields, splitTerms } from "./item-body.ts";
 import { quote } from "./refusals.ts";
 import { shownSaleTerms } from "./schemas.ts";

@@ -1,10 +1,10 @@
 /** What clients are told of the refusals that concern an item's name or stock. */
 
 import type { Refusal } from "../../../app/schema.ts";
-import type { Views } from "../../../processes/frontend/writes/change-context.ts";
 import { commonKinds, itemNotFound } from "../../http/exchange/problem.ts";
 import { describe, optional } from "../../http/schemas/reader.ts";
 import { integer, string } from "../../http/schemas/replies.ts";
+import type { Views } from "../../http/writes/change-context.ts";
 import { rangeMessage } from "./range-refusals.ts";
 
 /** A change of an item has no `line`. */

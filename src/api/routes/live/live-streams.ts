@@ -8,10 +8,10 @@
 
 import { type Position, position } from "../../../lib/units.ts";
 import { foldName } from "../../../market/values/names.ts";
-import { uncachedHeaders } from "../../../processes/frontend/reads/read-services.ts";
 import { type HttpExchange, respondProblem, withPosition } from "../../http/exchange/http-exchange.ts";
 import { itemNotFound, type Problem, problem } from "../../http/exchange/problem.ts";
 import type { Background, FeatureSample } from "../../http/feature-api.ts";
+import { uncachedHeaders } from "../../http/reads/read-services.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 import { liveLimits } from "./limits.ts";
 import { eventOf, lastEvent, OpenPages, type Page } from "./open-pages.ts";

@@ -6,10 +6,10 @@ import { ownQuantity, stocksTaken } from "../../../market/items/item-stock.ts";
 import { isRetired } from "../../../market/items/item-table.ts";
 import { type ItemRow, itemsTable } from "../../../market/tables/rows.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
-import { tryReadRows } from "../../../processes/frontend/backends/decoding.ts";
 import type { ReadResult } from "../../../processes/frontend/backends/read-dispatcher.ts";
 import type { Replicas } from "../../../processes/frontend/backends/replicas.ts";
 import type { ItemQuery } from "../../../protocol/reads/read-request.ts";
+import { tryReadRows } from "../../http/reads/decoding.ts";
 
 /** What a page watches. */
 export interface Subject {

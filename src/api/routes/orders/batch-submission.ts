@@ -9,16 +9,16 @@ import { setImmediate } from "node:timers/promises";
 import type { EncodedOrders } from "../../../features/orders/encoded-orders.ts";
 import type { Actor } from "../../../market/changes/actor.ts";
 import type { AdmittedBatch } from "../../../processes/frontend/writes/batch-window.ts";
-import type { ChangeContext } from "../../../processes/frontend/writes/change-context.ts";
+import { notSubmitted, renderProblem } from "../../http/exchange/problem.ts";
+import type { ChangeContext } from "../../http/writes/change-context.ts";
 import {
   type ChangeResult,
   type ChangeStatus,
   determineResult,
   orderNumberOf,
   renderResult,
-} from "../../../processes/frontend/writes/change-result.ts";
-import type { RequestIdentity } from "../../../processes/frontend/writes/request-identity.ts";
-import { notSubmitted, renderProblem } from "../../http/exchange/problem.ts";
+} from "../../http/writes/change-result.ts";
+import type { RequestIdentity } from "../../http/writes/request-identity.ts";
 import { BatchReply } from "./batch-reply.ts";
 
 export class BatchSubmission {

@@ -6,14 +6,14 @@
 
 import type { EncodedOrders } from "../../../features/orders/encoded-orders.ts";
 import { varint } from "../../../lib/codec.ts";
-import { tryReadRows } from "../../../processes/frontend/backends/decoding.ts";
-import type { ChangeContext } from "../../../processes/frontend/writes/change-context.ts";
-import { identifyRequest } from "../../../processes/frontend/writes/request-identity.ts";
 import type { Query } from "../../../protocol/reads/read-request.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
 import { type Exchange, header } from "../../http/exchange/http-exchange.ts";
 import { batchLimits } from "../../http/exchange/limits.ts";
 import { notSubmitted, type Problem, problem } from "../../http/exchange/problem.ts";
+import { tryReadRows } from "../../http/reads/decoding.ts";
+import type { ChangeContext } from "../../http/writes/change-context.ts";
+import { identifyRequest } from "../../http/writes/request-identity.ts";
 
 const integer = varint();
 

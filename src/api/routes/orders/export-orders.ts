@@ -1,6 +1,6 @@
 /** The export of all orders. */
 import type { ExportTable } from "../../../processes/frontend/exports/exports.ts";
-import type { Period } from "../../../processes/frontend/exports/table-reads.ts";
+import type { Period } from "../../http/exports/table-reads.ts";
 import { parameter, toggle } from "../../http/schemas/url.ts";
 import { csvHeader, csvRows } from "./orders-csv.ts";
 

@@ -11,20 +11,8 @@
 
 import { type OrderNumber, orderNumber, type Position, position } from "../../../lib/units.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
-import { tryReadOrder } from "../../../processes/frontend/backends/decoding.ts";
 import type { ListQuery, ReadResult } from "../../../processes/frontend/backends/read-dispatcher.ts";
 import type { PageRenderer } from "../../../processes/frontend/pages/page-renderer.ts";
-import { ConcurrencyLimiter } from "../../../processes/frontend/reads/concurrency-limiter.ts";
-import type { Consistency } from "../../../processes/frontend/reads/consistency.ts";
-import {
-  failRead,
-  freshnessAt,
-  freshnessAtBoth,
-  type HeldLease,
-  type ReadServices,
-  uncachedHeaders,
-  whenReached,
-} from "../../../processes/frontend/reads/read-services.ts";
 import type { Freshness } from "../../../protocol/reads/read-request.ts";
 import { mayBeReused } from "../../../protocol/restoration.ts";
 import { operators } from "../../http/exchange/caller.ts";
@@ -38,6 +26,18 @@ import {
 import { listLimits } from "../../http/exchange/limits.ts";
 import { orderLost, unsupported } from "../../http/exchange/problem.ts";
 import { period } from "../../http/exported.ts";
+import { ConcurrencyLimiter } from "../../http/reads/concurrency-limiter.ts";
+import type { Consistency } from "../../http/reads/consistency.ts";
+import { tryReadOrder } from "../../http/reads/decoding.ts";
+import {
+  failRead,
+  freshnessAt,
+  freshnessAtBoth,
+  type HeldLease,
+  type ReadServices,
+  uncachedHeaders,
+  whenReached,
+} from "../../http/reads/read-services.ts";
 import type { Call } from "../../http/route.ts";
 import { text, word } from "../../http/schemas/fields.ts";
 import type { ValuesOf } from "../../http/schemas/reader.ts";

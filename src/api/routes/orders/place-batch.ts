@@ -4,18 +4,6 @@
  * blocked, its lease is not renewed, and every order in the market waits for that.
  */
 
-import {
-  type ChangeStatus,
-  changeHeaders,
-  countResult,
-  rejectChange,
-  settleSequences,
-} from "../../../processes/frontend/writes/change-result.ts";
-import {
-  identifyRequest,
-  type RequestIdentity,
-  whenKeysReadable,
-} from "../../../processes/frontend/writes/request-identity.ts";
 import { onAbandoned } from "../../http/exchange/abandoned-request.ts";
 import {
   reject,
@@ -29,6 +17,18 @@ import { countError } from "../../http/exchange/metrics.ts";
 import type { Problem } from "../../http/exchange/problem.ts";
 import type { Call } from "../../http/route.ts";
 import { actorOf, outcomesOf } from "../../http/route.ts";
+import {
+  type ChangeStatus,
+  changeHeaders,
+  countResult,
+  rejectChange,
+  settleSequences,
+} from "../../http/writes/change-result.ts";
+import {
+  identifyRequest,
+  type RequestIdentity,
+  whenKeysReadable,
+} from "../../http/writes/request-identity.ts";
 import { withAdmission } from "../waiting-room/ticket.ts";
 import { readBatchBody } from "./batch-body.ts";
 import { BatchSubmission } from "./batch-submission.ts";

@@ -1,10 +1,10 @@
 /** What clients are told of the refusals of orders and cancellations. */
 
 import { decimal } from "../../../market/values/money.ts";
-import type { Views } from "../../../processes/frontend/writes/change-context.ts";
 import { commonKinds, orderNotFound } from "../../http/exchange/problem.ts";
 import { optional } from "../../http/schemas/reader.ts";
 import { integer, string, timestamp } from "../../http/schemas/replies.ts";
+import type { Views } from "../../http/writes/change-context.ts";
 import { ofItem, ofProduct, ofUnits, quote } from "../items/refusals.ts";
 
 const iso = (ms: number | undefined): string | undefined =>

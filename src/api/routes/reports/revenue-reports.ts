@@ -6,12 +6,12 @@ import {
   revenueReport,
 } from "../../../market/revenue/revenue-report.ts";
 import { addTotals, noRevenue, quarterMs } from "../../../market/revenue/revenue-sums.ts";
-import { tryReadRows } from "../../../processes/frontend/backends/decoding.ts";
-import { failWith, uncachedHeaders, whenCurrent } from "../../../processes/frontend/reads/read-services.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
 import { protocolSince } from "../../../protocol/service.ts";
 import { reject, respondData, respondProblem, withPosition } from "../../http/exchange/http-exchange.ts";
 import { olderReplicas, problem, tooManyLists } from "../../http/exchange/problem.ts";
+import { tryReadRows } from "../../http/reads/decoding.ts";
+import { failWith, uncachedHeaders, whenCurrent } from "../../http/reads/read-services.ts";
 import type { Call } from "../../http/route.ts";
 import type { ValuesOf } from "../../http/schemas/reader.ts";
 import { type reportQuery, requestedPeriods } from "./report-query.ts";

@@ -10,13 +10,12 @@ import { settingsOf } from "../../../lib/command-line/setting.ts";
 import { formatHash } from "../../../lib/hash128.ts";
 import { withoutCustomer } from "../../../market/changes/erased-rows.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
-import { listBody, readCurrent } from "../../../processes/frontend/reads/read-services.ts";
-import { explainRefusal } from "../../../processes/frontend/writes/change-result.ts";
 import { openly, operators } from "../../http/exchange/caller.ts";
 import { reject, respond } from "../../http/exchange/http-exchange.ts";
 import type { ChangeCounter } from "../../http/exchange/metrics.ts";
 import { malformed, problem } from "../../http/exchange/problem.ts";
 import { featureApi } from "../../http/feature-api.ts";
+import { listBody, readCurrent } from "../../http/reads/read-services.ts";
 import { noBody, type Route, route, submit } from "../../http/route.ts";
 import { integerIn, sku, text } from "../../http/schemas/fields.ts";
 import { annotate, convert, describe, invalid, object, optional } from "../../http/schemas/reader.ts";
@@ -32,6 +31,7 @@ import {
   words,
 } from "../../http/schemas/replies.ts";
 import { digits, limit, parameter } from "../../http/schemas/url.ts";
+import { explainRefusal } from "../../http/writes/change-result.ts";
 import { holdLimits, type Limits, longestHold, randomId } from "../holds/limits.ts";
 import { expiresIn, holdInPath, shownHold } from "../holds/schemas.ts";
 import { quote } from "../items/refusals.ts";

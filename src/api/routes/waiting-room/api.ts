@@ -6,10 +6,6 @@ import { renderSale } from "../../../features/waiting-room/replies.ts";
 import { type SaleFacts, saleLimits } from "../../../features/waiting-room/tables.ts";
 import { customerKey } from "../../../market/values/customer-key.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
-import { linearizable } from "../../../processes/frontend/reads/consistency.ts";
-import { failRead, listBody, uncachedHeaders } from "../../../processes/frontend/reads/read-services.ts";
-import type { ViewContext } from "../../../processes/frontend/writes/change-context.ts";
-import { explainRefusal } from "../../../processes/frontend/writes/change-result.ts";
 import { openly, operators, visitors } from "../../http/exchange/caller.ts";
 import {
   type Exchange,
@@ -23,9 +19,13 @@ import {
 import type { ChangeCounter } from "../../http/exchange/metrics.ts";
 import { malformed, type Problem, problem } from "../../http/exchange/problem.ts";
 import { featureApi } from "../../http/feature-api.ts";
+import { linearizable } from "../../http/reads/consistency.ts";
+import { failRead, listBody, uncachedHeaders } from "../../http/reads/read-services.ts";
 import { type Call, noBody, type Route, route, submit } from "../../http/route.ts";
 import { data, page, string, words } from "../../http/schemas/replies.ts";
 import { digits, limit, parameter } from "../../http/schemas/url.ts";
+import type { ViewContext } from "../../http/writes/change-context.ts";
+import { explainRefusal } from "../../http/writes/change-result.ts";
 import { randomId } from "../holds/limits.ts";
 import { quote } from "../items/refusals.ts";
 import { otherCustomer } from "../orders/order-privacy.ts";

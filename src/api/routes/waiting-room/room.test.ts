@@ -7,7 +7,7 @@ import { sales } from "../../../features/waiting-room/feature.ts";
 import { thresholdOf } from "../../../features/waiting-room/tables.ts";
 import { seededRandom } from "../../../lib/random.ts";
 import { StoredRowCache } from "../../../market/state/stored-rows.ts";
-import { IdempotencyKeys } from "../../../processes/frontend/writes/idempotency-keys.ts";
+import { IdempotencyKeys } from "../../http/writes/idempotency-keys.ts";
 import { Room } from "./room.ts";
 import { lotOf, readTicket, seedOf } from "./ticket.ts";
 

@@ -4,8 +4,8 @@ import { type SaleView, type saleQueries, saleView } from "../../../features/wai
 import type { Position } from "../../../lib/units.ts";
 import type { OneOf } from "../../../market/state/reply.ts";
 import { foldName } from "../../../market/values/names.ts";
-import { tryReadRows } from "../../../processes/frontend/backends/decoding.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
+import { tryReadRows } from "../../http/reads/decoding.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 
 export interface FoundSales {

@@ -9,13 +9,12 @@ import { settingsOf } from "../../../lib/command-line/setting.ts";
 import { seededRandom } from "../../../lib/random.ts";
 import type { Position } from "../../../lib/units.ts";
 import { position } from "../../../lib/units.ts";
-import { readCurrent } from "../../../processes/frontend/reads/read-services.ts";
-import type { ViewContext } from "../../../processes/frontend/writes/change-context.ts";
 import { operators } from "../../http/exchange/caller.ts";
 import { reject } from "../../http/exchange/http-exchange.ts";
 import type { ChangeCounter } from "../../http/exchange/metrics.ts";
 import { describeValue, malformed } from "../../http/exchange/problem.ts";
 import { featureApi } from "../../http/feature-api.ts";
+import { readCurrent } from "../../http/reads/read-services.ts";
 import type { Call } from "../../http/route.ts";
 import { noBody, route, submit } from "../../http/route.ts";
 import type { RouteContext } from "../../http/route-context.ts";
@@ -34,6 +33,7 @@ import {
 } from "../../http/schemas/replies.ts";
 import type { PathParameter } from "../../http/schemas/url.ts";
 import { allDigits } from "../../http/schemas/url.ts";
+import type { ViewContext } from "../../http/writes/change-context.ts";
 import { webhookSecret } from "./signature.ts";
 import { WebhookDeliveries } from "./webhook-deliveries.ts";
 

@@ -11,14 +11,14 @@ import { currentSecret, webhookRow } from "../../../features/webhooks/tables.ts"
 import type { Random } from "../../../lib/random.ts";
 import { type Position, position } from "../../../lib/units.ts";
 import type { Renderer } from "../../../market/changes/renderer.ts";
-import { tryReadReply, tryReadRows } from "../../../processes/frontend/backends/decoding.ts";
 import type { ReadResult } from "../../../processes/frontend/backends/read-dispatcher.ts";
 import type { Replicas } from "../../../processes/frontend/backends/replicas.ts";
-import type { ChangePage } from "../../../processes/frontend/pages/render-change-page.ts";
-import { freshnessAt } from "../../../processes/frontend/reads/read-services.ts";
 import type { ProcessEvent } from "../../../protocol/process.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
 import type { FeatureSample } from "../../http/feature-api.ts";
+import type { ChangePage } from "../../http/pages/render-change-page.ts";
+import { tryReadReply, tryReadRows } from "../../http/reads/decoding.ts";
+import { freshnessAt } from "../../http/reads/read-services.ts";
 import type { ConnectionOptions } from "./allowed-connection.ts";
 import { type Attempts, Delivery, type Message } from "./delivery.ts";
 import { webhookLimits } from "./limits.ts";

@@ -7,9 +7,9 @@ import { encodeCommand } from "../../../app/schema.ts";
 import { integerBetween, type Random, seededRandom } from "../../../lib/random.ts";
 import { itemId, orderNumber, position, sessionId } from "../../../lib/units.ts";
 import { createRenderer } from "../../../market/changes/renderer.ts";
-import { renderChanges } from "../../../processes/frontend/pages/render-change-page.ts";
 import { FakeMarket } from "../../../processes/frontend/testing/fake-replica.test-support.ts";
 import { stocks } from "../../../processes/frontend/testing/fake-world.test-support.ts";
+import { renderChanges } from "../../http/pages/render-change-page.ts";
 import { Delivery, type DeliveryHost, type Message } from "./delivery.ts";
 import type { Attempt } from "./receiver.ts";
 

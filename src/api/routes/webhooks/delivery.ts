@@ -14,12 +14,8 @@ import type { Random } from "../../../lib/random.ts";
 import { type Position, position } from "../../../lib/units.ts";
 import { personalRow } from "../../../market/changes/erased-rows.ts";
 import type { Renderer } from "../../../market/changes/renderer.ts";
-import {
-  type ChangePage,
-  type RenderedChange,
-  renderChanges,
-} from "../../../processes/frontend/pages/render-change-page.ts";
 import { changeLimits } from "../../http/exchange/limits.ts";
+import { type ChangePage, type RenderedChange, renderChanges } from "../../http/pages/render-change-page.ts";
 import { webhookLimits } from "./limits.ts";
 import type { Attempt } from "./receiver.ts";
 import { retryPauseMs } from "./retry-pause.ts";

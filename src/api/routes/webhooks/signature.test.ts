@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { position } from "../../../lib/units.ts";
-import { IdempotencyKeys } from "../../../processes/frontend/writes/idempotency-keys.ts";
+import { IdempotencyKeys } from "../../http/writes/idempotency-keys.ts";
 import { sign, signingSecrets, webhookSecret } from "./signature.ts";
 
 test("signs like the specification's own library", () => {

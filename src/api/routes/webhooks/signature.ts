@@ -6,7 +6,7 @@
 import { createHmac } from "node:crypto";
 import { currentSecret, type WebhookRow } from "../../../features/webhooks/tables.ts";
 import type { Position } from "../../../lib/units.ts";
-import type { IdempotencyKeys } from "../../../processes/frontend/writes/idempotency-keys.ts";
+import type { IdempotencyKeys } from "../../http/writes/idempotency-keys.ts";
 
 /** One entry of the header `webhook-signature`. `secret`: `whsec_` and base64. `timestamp`: Unix seconds. */
 export function sign(secret: string, id: string, timestamp: number, body: string): string {

@@ -6,6 +6,7 @@
  */
 
 import { clockTimes } from "../../../api/http/exchange/limits.ts";
+import { readItemRows } from "../../../api/http/reads/decoding.ts";
 import { latestRules } from "../../../app/schema.ts";
 import { type ByteReader, DecodeError } from "../../../lib/bytes.ts";
 import type { ServiceAddress } from "../../../lib/net/address.ts";
@@ -31,7 +32,6 @@ import {
   type RulesNotice,
   serviceFrames,
 } from "../../../protocol/service.ts";
-import { readItemRows } from "./decoding.ts";
 import { Links, type Peer } from "./links.ts";
 import { type Admission, Outbox, type PendingSubmission, type Settlement } from "./outbox.ts";
 import { type ListQuery, type OnAnswer, ReadDispatcher, type Recipient } from "./read-dispatcher.ts";

@@ -16,10 +16,10 @@ import { exportLimits, httpLimits } from "../../../api/http/exchange/limits.ts";
 import { countDuration } from "../../../api/http/exchange/metrics.ts";
 import { readTimedOut, tooManyLists, unsupported } from "../../../api/http/exchange/problem.ts";
 import { isDisconnected } from "../../../api/http/exchange/unread-replies.ts";
+import { TableReads, TableUnavailable } from "../../../api/http/exports/table-reads.ts";
+import type { ReadServices } from "../../../api/http/reads/read-services.ts";
+import type { ChangeContext } from "../../../api/http/writes/change-context.ts";
 import type { Renderer } from "../../../market/changes/renderer.ts";
-import type { ReadServices } from "../reads/read-services.ts";
-import type { ChangeContext } from "../writes/change-context.ts";
-import { TableReads, TableUnavailable } from "./table-reads.ts";
 
 export interface ExportOptions {
   readonly format: "csv" | "jsonl";

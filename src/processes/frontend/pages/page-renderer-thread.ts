@@ -1,11 +1,11 @@
 /** The thread that renders lists, one at a time and with low priority. */
 import { parentPort, workerData } from "node:worker_threads";
+import { type ListPage, renderPage } from "../../../api/http/pages/render-page.ts";
 import { present } from "../../../lib/assert.ts";
 import { DecodeError } from "../../../lib/bytes.ts";
 import type { ThreadData } from "../../../lib/threads/start-thread.ts";
 import { lowerThreadPriority } from "../../../lib/threads/thread-priority.ts";
 import { createRenderer } from "../../../market/changes/renderer.ts";
-import { type ListPage, renderPage } from "./render-page.ts";
 
 /** What the thread is started with. */
 export interface CurrencyFormat {

@@ -3,10 +3,10 @@
  * would delay each order by tens of milliseconds.
  */
 import type { Worker } from "node:worker_threads";
+import type { ListPage } from "../../../api/http/pages/render-page.ts";
 import { moduleUrl } from "../../../lib/module-url.ts";
 import { loadThread, startThread } from "../../../lib/threads/start-thread.ts";
 import type { CurrencyFormat, RenderedPage } from "./page-renderer-thread.ts";
-import type { ListPage } from "./render-page.ts";
 
 const threadModule = moduleUrl("./page-renderer-thread.ts", import.meta.url);
 

@@ -20,6 +20,16 @@ import {
   type TierTimes,
 } from "../../../api/http/exchange/http-exchange.ts";
 import { listLimits } from "../../../api/http/exchange/limits.ts";
+import { ConcurrencyLimiter } from "../../../api/http/reads/concurrency-limiter.ts";
+import type { Consistency } from "../../../api/http/reads/consistency.ts";
+import { readItemRows } from "../../../api/http/reads/decoding.ts";
+import {
+  ageHeader,
+  failRead,
+  freshnessAt,
+  type ReadServices,
+  whenReached,
+} from "../../../api/http/reads/read-services.ts";
 import { DecodeError } from "../../../lib/bytes.ts";
 import { pacingLimits } from "../../../lib/pacing.ts";
 import type { Position } from "../../../lib/units.ts";
@@ -28,7 +38,6 @@ import { requestLimits } from "../../../market/values/request-limits.ts";
 import type { Acknowledgement, Claim, LeaseRequest } from "../../../protocol/lease.ts";
 import type { Freshness, Query } from "../../../protocol/reads/read-request.ts";
 import { serviceFrames } from "../../../protocol/service.ts";
-import { readItemRows } from "../backends/decoding.ts";
 import type { OnAnswer, ReadResult, Recipient } from "../backends/read-dispatcher.ts";
 import {
   type CacheFill,
@@ -40,9 +49,6 @@ import {
 import type { CacheableRead, Content } from "../cache/reply-cache.ts";
 import type { PreparedReply } from "./cached-replies.ts";
 import { cachedUrls } from "./cached-replies.ts";
-import { ConcurrencyLimiter } from "./concurrency-limiter.ts";
-import type { Consistency } from "./consistency.ts";
-import { ageHeader, failRead, freshnessAt, type ReadServices, whenReached } from "./read-services.ts";
 
 export interface ItemRead {
   readonly exchange: HttpExchange;

@@ -3,11 +3,11 @@
 import type { LoggedRequest } from "../../../api/http/exchange/access-log.ts";
 import type { Gate } from "../../../api/http/exchange/caller.ts";
 import { type ExchangeHost, header, respondInternalError } from "../../../api/http/exchange/http-exchange.ts";
+import { requestIdHeader } from "../../../api/http/exchange/request-id.ts";
 import type { Cors } from "../connections/cors.ts";
 import { DirectExchange } from "../connections/direct-exchange.ts";
 import type { AnswerDirectly, SendReply } from "../connections/http-connection.ts";
 import type { RequestHead } from "../connections/request-head.ts";
-import { requestIdHeader } from "../connections/request-id.ts";
 import type { FindCachedReply } from "../reads/cached-replies.ts";
 import type { Router } from "./router.ts";
 

@@ -18,6 +18,7 @@ import {
   type Serve,
 } from "../../../api/http/exchange/http-exchange.ts";
 import { describeValue, malformed, type Problem, problem } from "../../../api/http/exchange/problem.ts";
+import { requestIdHeader, usableRequestId } from "../../../api/http/exchange/request-id.ts";
 import { splitUrl, withoutTrailingSlash } from "../../../api/http/schemas/url.ts";
 import type { Address } from "../../../lib/net/address.ts";
 import type { RequestRecord } from "../../../protocol/process.ts";
@@ -25,7 +26,6 @@ import type { LeasedReads } from "../cache/leased-reads.ts";
 import type { ClientConnections } from "../connections/client-connections.ts";
 import { answerPreflight, createCors } from "../connections/cors.ts";
 import { type HttpListener, type ListenerOptions, openHttpListener } from "../connections/http-listener.ts";
-import { requestIdHeader, usableRequestId } from "../connections/request-id.ts";
 import type { CacheContext, PreparedReply } from "../reads/cached-replies.ts";
 import { createCacheResponder, createReplyFinder } from "../reads/cached-replies.ts";
 import { createDirectAnswers } from "./direct-answers.ts";

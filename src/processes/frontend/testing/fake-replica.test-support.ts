@@ -4,6 +4,7 @@
  * and which of them holds its answers back, refuses, or lets its connections go.
  */
 
+import { readItemRows } from "../../../api/http/reads/decoding.ts";
 import type { Command } from "../../../app/schema.ts";
 import {
   apply,
@@ -60,7 +61,6 @@ import {
   type SubmissionOutcome,
   serviceFrames,
 } from "../../../protocol/service.ts";
-import { readItemRows } from "../backends/decoding.ts";
 import { type Committed, FakeLeases } from "./fake-leases.test-support.ts";
 
 /** The one market, with what a store would hold. */

@@ -2,6 +2,8 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { notSubmitted, outcomeUnknown } from "../../../api/http/exchange/problem.ts";
+import { settleSequences } from "../../../api/http/writes/change-result.ts";
+import { sessionRequestId } from "../../../api/http/writes/idempotency-keys.ts";
 import { encodeCommand } from "../../../app/schema.ts";
 import { present } from "../../../lib/assert.ts";
 import { sessionId } from "../../../lib/units.ts";
@@ -15,8 +17,6 @@ import {
   until,
   worldFor,
 } from "../testing/fake-world.test-support.ts";
-import { settleSequences } from "./change-result.ts";
-import { sessionRequestId } from "./idempotency-keys.ts";
 import { Session } from "./session.ts";
 
 const fish = { name: "FishCo", quantity: 1 };

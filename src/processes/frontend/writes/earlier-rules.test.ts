@@ -1,9 +1,9 @@
 /** Keys whose answers are older than the market's current rules. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { chosenKeyIds } from "../../../api/http/writes/idempotency-keys.ts";
 import { encodeCommand } from "../../../app/schema.ts";
 import { fateOf, under, worldFor } from "../testing/fake-world.test-support.ts";
-import { chosenKeyIds } from "./idempotency-keys.ts";
 
 const fish = { name: "FishCo", quantity: 1 };
 

@@ -3,10 +3,10 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { connect } from "node:net";
 import { type TestContext, test } from "node:test";
+import { IdempotencyKeys } from "../../../api/http/writes/idempotency-keys.ts";
 import { ChangeMonitor } from "../../../lib/pacing.ts";
 import { fateOf, under, until, worldFor } from "../testing/fake-world.test-support.ts";
 import { BatchWindow } from "./batch-window.ts";
-import { IdempotencyKeys } from "./idempotency-keys.ts";
 
 const fish = { name: "FishCo", quantity: 1 };
 const bug = new Error("a planted bug");

@@ -4,9 +4,9 @@
  * more, because its clients may still come back.
  */
 
+import { tryReadReply } from "../../../api/http/reads/decoding.ts";
 import { encodeCommand } from "../../../app/schema.ts";
 import type { SessionId } from "../../../lib/units.ts";
-import { tryReadReply } from "../backends/decoding.ts";
 import type { Replicas } from "../backends/replicas.ts";
 import { Session } from "./session.ts";
 

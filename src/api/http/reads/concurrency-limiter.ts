@@ -3,13 +3,9 @@
  * are refused at once. So there is always time for short requests.
  */
 
-import {
-  type HttpExchange,
-  readDeadlineMs,
-  respondProblem,
-} from "../../../api/http/exchange/http-exchange.ts";
-import { tooManyLists } from "../../../api/http/exchange/problem.ts";
 import { type ChangeMonitor, type PacedWork, Pacer } from "../../../lib/pacing.ts";
+import { type HttpExchange, readDeadlineMs, respondProblem } from "../exchange/http-exchange.ts";
+import { tooManyLists } from "../exchange/problem.ts";
 
 interface Limits extends PacedWork {
   readonly waiting: number;

@@ -1,5 +1,5 @@
 /** Writes tables that people edit in a spreadsheet, or sum up there. */
-import { neutralizeFormulas } from "../../../api/spreadsheets/cells/formula-text.ts";
+import { neutralizeFormulas } from "./formula-text.ts";
 
 export type Cell = string | number | undefined;
 

@@ -3,7 +3,10 @@
  * the front-end's session with the market.
  */
 
-import { type Exchange, header } from "../../../api/http/exchange/http-exchange.ts";
+import type { Hash128 } from "../../../lib/hash128.ts";
+import type { RequestId } from "../../../market/values/request-id.ts";
+import type { Session } from "../../../processes/frontend/writes/session.ts";
+import { type Exchange, header } from "../exchange/http-exchange.ts";
 import {
   malformed,
   noLeader,
@@ -11,12 +14,9 @@ import {
   problem,
   starting,
   tooManyRequests,
-} from "../../../api/http/exchange/problem.ts";
-import type { Hash128 } from "../../../lib/hash128.ts";
-import type { RequestId } from "../../../market/values/request-id.ts";
+} from "../exchange/problem.ts";
 import type { ChangeContext } from "./change-context.ts";
 import { buyerKeyId, chosenKeyIds, sessionRequestId } from "./idempotency-keys.ts";
-import type { Session } from "./session.ts";
 
 /** A request's id, and how its reply refers to it. */
 export interface RequestIdentity {

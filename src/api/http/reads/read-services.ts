@@ -1,5 +1,17 @@
 /** What all reads use, and what they have in common. */
 
+import type { FeatureQuery } from "../../../app/schema.ts";
+import type { Codec } from "../../../lib/codec.ts";
+import type { ChangeMonitor } from "../../../lib/pacing.ts";
+import type { Position } from "../../../lib/units.ts";
+import type { Renderer } from "../../../market/changes/renderer.ts";
+import type { Replicas } from "../../../processes/frontend/backends/replicas.ts";
+import type { LeasedReads } from "../../../processes/frontend/cache/leased-reads.ts";
+import type { ReplyCache } from "../../../processes/frontend/cache/reply-cache.ts";
+import type { ReadBarriers } from "../../../processes/frontend/reads/read-barriers.ts";
+import type { Freshness } from "../../../protocol/reads/read-request.ts";
+import { orderTimes } from "../../../protocol/request-deadlines.ts";
+import type { Restoration } from "../../../protocol/restoration.ts";
 import {
   type HttpExchange,
   orderTierTiming,
@@ -7,23 +19,11 @@ import {
   respondData,
   respondProblem,
   withPosition,
-} from "../../../api/http/exchange/http-exchange.ts";
-import type { Problem } from "../../../api/http/exchange/problem.ts";
-import type { FeatureQuery } from "../../../app/schema.ts";
-import type { Codec } from "../../../lib/codec.ts";
-import type { ChangeMonitor } from "../../../lib/pacing.ts";
-import type { Position } from "../../../lib/units.ts";
-import type { Renderer } from "../../../market/changes/renderer.ts";
-import type { Freshness } from "../../../protocol/reads/read-request.ts";
-import { orderTimes } from "../../../protocol/request-deadlines.ts";
-import type { Restoration } from "../../../protocol/restoration.ts";
-import { tryReadRows } from "../backends/decoding.ts";
-import type { Replicas } from "../backends/replicas.ts";
-import type { LeasedReads } from "../cache/leased-reads.ts";
-import type { ReplyCache } from "../cache/reply-cache.ts";
+} from "../exchange/http-exchange.ts";
+import type { Problem } from "../exchange/problem.ts";
 import type { Consistency } from "./consistency.ts";
 import { linearizable, readProblem } from "./consistency.ts";
-import type { ReadBarriers } from "./read-barriers.ts";
+import { tryReadRows } from "./decoding.ts";
 
 export interface ReadServices {
   readonly replicas: Replicas;

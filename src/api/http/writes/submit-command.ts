@@ -1,6 +1,6 @@
 /** Submits commands that a front-end makes itself, and not for one request of a client. */
 import type { Command, Reply } from "../../../app/schema.ts";
-import { tryReadReply } from "../backends/decoding.ts";
+import { tryReadReply } from "../reads/decoding.ts";
 import type { ChangeContext } from "./change-context.ts";
 import { encode } from "./change-result.ts";
 

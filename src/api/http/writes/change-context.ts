@@ -1,17 +1,17 @@
 /** What all handlers of changes use, and how features show the market's answers. */
 
-import type { Metrics } from "../../../api/http/exchange/metrics.ts";
-import type { Facts } from "../../../api/http/exchange/problem.ts";
-import type { Entries } from "../../../api/http/schemas/reader.ts";
 import type { Decision, Refusal } from "../../../app/schema.ts";
 import type { ChangeMonitor } from "../../../lib/pacing.ts";
 import type { OrderNumber } from "../../../lib/units.ts";
 import type { Renderer } from "../../../market/changes/renderer.ts";
+import type { Replicas } from "../../../processes/frontend/backends/replicas.ts";
+import type { BatchWindow } from "../../../processes/frontend/writes/batch-window.ts";
+import type { SessionKeeper } from "../../../processes/frontend/writes/session-keeper.ts";
 import type { Freshness } from "../../../protocol/reads/read-request.ts";
-import type { Replicas } from "../backends/replicas.ts";
-import type { BatchWindow } from "./batch-window.ts";
+import type { Metrics } from "../exchange/metrics.ts";
+import type { Facts } from "../exchange/problem.ts";
+import type { Entries } from "../schemas/reader.ts";
 import type { IdempotencyKeys } from "./idempotency-keys.ts";
-import type { SessionKeeper } from "./session-keeper.ts";
 
 /** How clients are told of a refusal. */
 export interface RefusalView<R> {

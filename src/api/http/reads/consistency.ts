@@ -1,14 +1,14 @@
 /** How fresh a read requires its answer to be. */
 
+import { type Position, position } from "../../../lib/units.ts";
+import { isLostPosition, type Restoration } from "../../../protocol/restoration.ts";
 import {
   noReplicaData,
   type Problem,
   positionLost,
   positionNotReached,
   readTimedOut,
-} from "../../../api/http/exchange/problem.ts";
-import { type Position, position } from "../../../lib/units.ts";
-import { isLostPosition, type Restoration } from "../../../protocol/restoration.ts";
+} from "../exchange/problem.ts";
 
 export interface Consistency {
   readonly stale: boolean;

@@ -1,5 +1,7 @@
 /** The steps that all changes share: read the body, submit a command, answer with the result. */
 
+import { type IdentifiedCommand, schema } from "../../../app/schema.ts";
+import type { OnSettled } from "../../../processes/frontend/backends/replicas.ts";
 import {
   type Exchange,
   type HttpExchange,
@@ -8,11 +10,9 @@ import {
   runStep,
   serverTiming,
   type WholeExchange,
-} from "../../../api/http/exchange/http-exchange.ts";
-import { readJson } from "../../../api/http/exchange/json-body.ts";
-import type { ChangeCounts } from "../../../api/http/exchange/metrics.ts";
-import { type IdentifiedCommand, schema } from "../../../app/schema.ts";
-import type { OnSettled } from "../backends/replicas.ts";
+} from "../exchange/http-exchange.ts";
+import { readJson } from "../exchange/json-body.ts";
+import type { ChangeCounts } from "../exchange/metrics.ts";
 import type { ChangeContext } from "./change-context.ts";
 import {
   type ChangeResult,

@@ -12,13 +12,13 @@
  * Lists are read in the same way, by order-lists.ts.
  */
 
-import { type HttpExchange, readDeadlineMs } from "../../../api/http/exchange/http-exchange.ts";
-import { queryLimits } from "../../../api/http/exchange/limits.ts";
 import { DecodeError } from "../../../lib/bytes.ts";
 import type { Position } from "../../../lib/units.ts";
+import type { ReadResult } from "../../../processes/frontend/backends/read-dispatcher.ts";
 import type { Query } from "../../../protocol/reads/read-request.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
-import type { ReadResult } from "../backends/read-dispatcher.ts";
+import { type HttpExchange, readDeadlineMs } from "../exchange/http-exchange.ts";
+import { queryLimits } from "../exchange/limits.ts";
 import type { Consistency } from "./consistency.ts";
 import {
   failRead,

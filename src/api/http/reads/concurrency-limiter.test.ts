@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { test } from "node:test";
-import { HttpExchange, respondProblem } from "../../../api/http/exchange/http-exchange.ts";
-import { listLimits } from "../../../api/http/exchange/limits.ts";
-import { createMetrics } from "../../../api/http/exchange/metrics.ts";
-import { tooManyLists } from "../../../api/http/exchange/problem.ts";
 import { ChangeMonitor, pacingLimits } from "../../../lib/pacing.ts";
+import { HttpExchange, respondProblem } from "../exchange/http-exchange.ts";
+import { listLimits } from "../exchange/limits.ts";
+import { createMetrics } from "../exchange/metrics.ts";
+import { tooManyLists } from "../exchange/problem.ts";
 import { ConcurrencyLimiter } from "./concurrency-limiter.ts";
 
 class Exchange extends HttpExchange {

@@ -3,7 +3,6 @@
  * from catalogs and followers, like lists.
  */
 
-import { exportLimits } from "../../../api/http/exchange/limits.ts";
 import type { FeatureQuery, JournalChange } from "../../../app/schema.ts";
 import { readChangeRow } from "../../../app/schema.ts";
 import type { Codec } from "../../../lib/codec.ts";
@@ -12,9 +11,10 @@ import type { ChangeRow } from "../../../market/changes/change.ts";
 import { stockSince } from "../../../market/items/item-links.ts";
 import { locationRow } from "../../../market/stock/locations.ts";
 import type { ItemRow, OrderRow, OrderState } from "../../../market/tables/rows.ts";
+import type { ListQuery, ReadResult } from "../../../processes/frontend/backends/read-dispatcher.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
-import { readItemRows, readOrders, readRows } from "../backends/decoding.ts";
-import type { ListQuery, ReadResult } from "../backends/read-dispatcher.ts";
+import { exportLimits } from "../exchange/limits.ts";
+import { readItemRows, readOrders, readRows } from "../reads/decoding.ts";
 import { freshnessAt, type ReadServices } from "../reads/read-services.ts";
 
 /** Times in Unix milliseconds: from `since` on, and before `until`. */

@@ -1,15 +1,5 @@
 /** What became of a change (an order, a cancellation, a change of an item), and what its client is told. */
 
-import { type Exchange, respondProblem } from "../../../api/http/exchange/http-exchange.ts";
-import type { ChangeCounts } from "../../../api/http/exchange/metrics.ts";
-import {
-  notSubmitted,
-  outcomeUnknown,
-  type Problem,
-  problem,
-  rulesChanged,
-  sessionLost,
-} from "../../../api/http/exchange/problem.ts";
 import type { Command, Decision, Refusal, Reply } from "../../../app/schema.ts";
 import { schema } from "../../../app/schema.ts";
 import { present } from "../../../lib/assert.ts";
@@ -17,10 +7,20 @@ import { ByteWriter } from "../../../lib/bytes.ts";
 import type { Position } from "../../../lib/units.ts";
 import { changesAsOf } from "../../../market/changes/order-changes.ts";
 import type { Outcome } from "../../../market/state/reply.ts";
+import type { Settlement } from "../../../processes/frontend/backends/outbox.ts";
 import type { Freshness } from "../../../protocol/reads/read-request.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
-import { tryReadOrder, tryReadReply } from "../backends/decoding.ts";
-import type { Settlement } from "../backends/outbox.ts";
+import { type Exchange, respondProblem } from "../exchange/http-exchange.ts";
+import type { ChangeCounts } from "../exchange/metrics.ts";
+import {
+  notSubmitted,
+  outcomeUnknown,
+  type Problem,
+  problem,
+  rulesChanged,
+  sessionLost,
+} from "../exchange/problem.ts";
+import { tryReadOrder, tryReadReply } from "../reads/decoding.ts";
 import type { ChangeContext, RefusalView, ReplyView, ViewContext } from "./change-context.ts";
 import { keyReused, type RequestIdentity } from "./request-identity.ts";
 
