@@ -56,6 +56,19 @@ export const groups: readonly Group[] = [
   group("processes", /./, 300_000),
 ];
 
+/** Whether the sizes or the numbers of random cases in a test file, or in its support files, depend on the depth. */
+export function dependsOnDepth(file: string): boolean {
+  const source = readFileSync(resolve(root, file), "utf8");
+  const supports = Array.from(
+    source.matchAll(/(?:from |import\(\s*)"(\.[^"]*\.test-support\.ts)"/g),
+    ([, path = ""]) => path,
+  );
+  return (
+    /"fast-check"|\/depth\.test-support/.test(source) ||
+    supports.some((path) => dependsOnDepth(resolve(root, dirname(file), path)))
+  );
+}
+
 /** Signs that a test file changes or measures its whole process. */
 const needsOwnProcess = /process\.env\.\w+ = |"node:v8"|\/hooks\.ts"|^\/\/ Needs its own process/m;
 
@@ -64,7 +77,7 @@ export function processesOf(group: string, files: readonly string[]): readonly (
   const mayShare = quickStages.some((stage) => stage.groups.includes(group));
   const keyOf = (file: string): string =>
     mayShare && !needsOwnProcess.test(readFileSync(resolve(root, file), "utf8"))
-      ? dirname(file).split("/", 3).join("/")
+      ? dirname(file).split("/", 2).join("/")
       : file;
   return [...Map.groupBy(files, keyOf).values()];
 }

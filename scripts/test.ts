@@ -5,7 +5,7 @@
  *     node scripts/test.ts                  `npm test`: the checks and the quick groups, with small sizes
  *     node scripts/test.ts --changed        only the files that local changes can affect; also with --all or --only
  *     node scripts/test.ts --all            `npm run test:all`: standard sizes and the slow groups too; installs what they need
- *     node scripts/test.ts --slow           only the slow groups
+ *     node scripts/test.ts --slow           what `npm test` leaves out of `npm run test:all`
  *     node scripts/test.ts --only unit      one group (may be repeated)
  *     node scripts/test.ts FILE…            these files; with --all, at standard sizes
  *     node scripts/test.ts --full           `npm run prove`: the long programs, then all groups at full depth; also with --only
@@ -25,6 +25,7 @@ import { provideTools } from "./debian-tools.ts";
 import { affectedByChanges } from "./test-changes.ts";
 import { type FileTally, runProgram, runTestFiles } from "./test-file.ts";
 import {
+  dependsOnDepth,
   type Group,
   groups,
   longest,
@@ -121,7 +122,7 @@ function filesByGroup(): ReadonlyMap<string, readonly string[]> {
 
 async function checkRow(): Promise<Row> {
   const { passed, failed, seconds } = await runChecks(
-    process.env.BAZAAR_TEST_DEPTH === "quick" ? "quick" : "all",
+    process.env.BAZAAR_TEST_DEPTH === "quick" ? "quick" : values.slow ? "long" : "all",
   );
   return { name: "check", files: 0, passed, failed, skipped: [], seconds };
 }
@@ -160,11 +161,11 @@ if (unknown.length > 0) {
   console.error(`no group ${unknown.join(", ")}; there are ${names.join(", ")}`);
   process.exit(2);
 }
-const selected = new Set(only ?? (all || full ? names : slow ? slowNames : quickNames));
+const selected = new Set(only ?? (all || full || slow ? names : quickNames));
 // Test files and their child processes use the same Node and tools as under npm.
 Object.assign(process.env, environment, full && { BAZAAR_TEST_DEPTH: "full" });
 // The slow groups have no quick form.
-const hasSlow = all || slowNames.some((name) => selected.has(name));
+const hasSlow = all || slow || slowNames.some((name) => selected.has(name));
 process.env.BAZAAR_TEST_DEPTH ??= hasSlow ? "standard" : "quick";
 for (const name of Object.keys(process.env).filter(isOperatorsVariable)) delete process.env[name];
 if (full) {
@@ -188,11 +189,12 @@ if (positionals.length > 0) {
   const files = filesByGroup();
   const isWanted = values.changed ? affectedByChanges(root) : () => true;
   for (const stage of [...quickStages, ...slowStages, ...proveStages]) {
+    const isDue = slow && quickStages.includes(stage) ? dependsOnDepth : () => true;
     const jobs = groups
       .filter(({ name }) => stage.groups.includes(name) && selected.has(name))
       .flatMap(({ name, limitMs }) =>
-        processesOf(name, present(files.get(name), `files of ${name}`).filter(isWanted)).map((own) =>
-          testFiles(own, name, limitMs),
+        processesOf(name, present(files.get(name), `files of ${name}`).filter(isWanted).filter(isDue)).map(
+          (own) => testFiles(own, name, limitMs),
         ),
       );
     if (jobs.length > 0) rows.push(...(await runJobs(jobs, stage.concurrency)));
