@@ -1,13 +1,14 @@
 /** Whatever the storage does, the archive restores every order but the last five seconds, or the market says that it cannot. */
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
+import { byDepth } from "../../lib/depth.test-support.ts";
 import { integerBetween, seededRandom } from "../../lib/random.ts";
 import { MemoryObjects } from "./objects/objects.test-support.ts";
 import { ArchiveFailure, keysOf, type MarketObjects } from "./objects/objects.ts";
 import { isHealthy, restoredOrders, SimulatedMarket } from "./simulated-market.test-support.ts";
 
 const firstSeed = Number(process.env.BAZAAR_TEST_SEED ?? 1);
-const seeds = process.env.BAZAAR_TEST_DEPTH === "full" ? 100 : 3;
+const seeds = byDepth(3, 10, 100);
 const faults = ["lost", "truncated", "slow", "refused", "reset"] as const;
 type Fault = (typeof faults)[number];
 

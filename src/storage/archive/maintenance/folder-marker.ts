@@ -5,7 +5,7 @@
 import { randomUUID } from "node:crypto";
 import { isoTime } from "../../../lib/iso-time.ts";
 import { ArchiveFailure, keysOf, type MarketObjects } from "../objects/objects.ts";
-import { raiseWarning, readNote, writeNote } from "../shipping/local-notes.ts";
+import { raiseWarning, readNote, standingWarnings, writeNote } from "../shipping/local-notes.ts";
 
 const markersFolder = "markers/";
 const noteKey = "marker.json";
@@ -26,8 +26,13 @@ export async function checkMarker(
   const note = await readNote<MarkerNote>(notes, noteKey);
   const known = note?.folder === folder ? note : undefined;
   if (known !== undefined) {
+    const isAcknowledged = known.vanished !== undefined && (await standingWarnings(notes)).size === 0;
     const markers = await keysOf(objects, markersFolder);
-    if (markers.includes(known.marker)) return;
+    if (markers.includes(known.marker)) {
+      // The operator has accepted this folder. The earlier one may lie under the mount point, and return with an unmount.
+      if (isAcknowledged) await writeNote(notes, noteKey, { folder, marker: known.marker });
+      return;
+    }
     if (markers.includes(known.vanished ?? ""))
       return await writeNote(notes, noteKey, { folder, marker: known.vanished });
     await raiseWarning(notes, "vanished", {

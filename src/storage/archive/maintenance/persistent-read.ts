@@ -1,9 +1,9 @@
 /** Tells an object that cannot be read, as on a bad sector, from a read that went wrong and from a storage that is down. */
-import { keysOf, type MarketObjects } from "../objects/objects.ts";
+import { getIfPresent, keysOf, type MarketObjects } from "../objects/objects.ts";
 
 const attempts = 3;
 
-/** The first truthy result of `read`. `undefined`: it failed each time although the storage answers. Throws if that does not. */
+/** The first truthy result of `read`, or `undefined` if every attempt fails. Throws if the whole storage fails. */
 export async function persistentRead<Result>(
   objects: MarketObjects,
   read: () => Promise<Result>,
@@ -13,6 +13,8 @@ export async function persistentRead<Result>(
       const result = await read();
       if (result) return result;
     } catch {
+      // A storage may refuse all reads and still list. No object has this key.
+      await getIfPresent(objects, "probe");
       await keysOf(objects, "copies/");
     }
   }

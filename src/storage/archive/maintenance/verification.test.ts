@@ -10,6 +10,7 @@ import { isCopyRequested, requestCopy } from "../shipping/copy-request.ts";
 import { standingWarnings } from "../shipping/local-notes.ts";
 import { isHealthy, restoredOrders, SimulatedMarket } from "../simulated-market.test-support.ts";
 import { freshFindings } from "./findings.ts";
+import { checkMarker } from "./folder-marker.ts";
 import { listCopies } from "./full-copy.ts";
 import { takeInventory } from "./inventory.ts";
 import { despitePruning } from "./pruned.ts";
@@ -109,6 +110,41 @@ test("an outage is no damage, but a single object that cannot be read is", async
   await market.skip();
   assert.deepEqual([market.status.damaged, await copies()], [bad, 2]);
   await assertWhole();
+});
+
+test("a storage that lists but refuses all reads has no damage", async (t) => {
+  const { objects, market, copies, assertWhole } = await started(t);
+  const refusal = t.mock.method(objects, "get", () => Promise.reject(new ArchiveFailure("503"))).mock;
+  await market.skip();
+  assert.deepEqual([market.status.problem, market.status.damaged], ["503", undefined]);
+  refusal.restore();
+  await market.skip();
+  await assertWhole();
+  assert.equal(await copies(), 1);
+});
+
+test("a full copy that can be read again no longer counts as damaged after a start", async (t) => {
+  const { objects, market } = await started(t);
+  const key = (await keysOf(objects, "copies/")).at(-1) ?? "";
+  const bytes = await objects.get(key);
+  for (const content of [bytes.subarray(1), bytes.subarray(1), bytes]) {
+    await objects.put(key, content);
+    market.restart(0, 1, 2);
+    await market.run(5);
+    assert.equal(market.status.damaged === undefined, content === bytes);
+  }
+});
+
+test("the loss of a volume is reported although the mount point has an older folder", async () => {
+  const [mountPoint, volume, notes] = [new MemoryObjects(), new MemoryObjects(), new MemoryObjects()];
+  const counts: number[] = [];
+  for (const objects of [mountPoint, volume, volume, mountPoint]) {
+    await checkMarker(objects, notes, "archive/c");
+    const warnings = await standingWarnings(notes);
+    counts.push(warnings.size);
+    for (const key of warnings.keys()) await notes.delete(key);
+  }
+  assert.deepEqual(counts, [0, 1, 0, 1]);
 });
 
 test("a request brings one full copy", async (t) => {

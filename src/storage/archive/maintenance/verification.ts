@@ -4,7 +4,7 @@ import { dayMs } from "../../../lib/iso-time.ts";
 import { getIfPresent, type MarketObjects } from "../objects/objects.ts";
 import { isIntact, type Segment, segmentsFrom } from "../objects/segment.ts";
 import type { Findings } from "./findings.ts";
-import { damageOfCopy, hasAllParts, listCopies } from "./full-copy.ts";
+import { damageOfCopy, type FullCopy, hasAllParts, listCopies } from "./full-copy.ts";
 import { persistentRead } from "./persistent-read.ts";
 
 const mebibyte = 1024 * 1024;
@@ -79,20 +79,29 @@ async function newestSegments(
   return found.slice(0, count);
 }
 
-/** Reads copies, newest first, until one is sound. A sound one is read again as often as the budget allows. */
+/**
+ * Reads copies, newest first, until one is sound. A sound one is read again as often as the budget allows, and a damaged
+ * one at a start, because the cause may have been fixed.
+ */
 export async function verifyCopies(
   objects: MarketObjects,
   findings: Findings,
   nowMs: number,
 ): ReturnType<typeof listCopies> {
   const listed = await listCopies(objects);
-  for (const copy of listed.copies.filter(hasAllParts).reverse()) {
+  const { damaged, verifiedCopy } = findings;
+  const copies = listed.copies.filter(hasAllParts).reverse();
+  const isSound = (copy: FullCopy): Promise<boolean | undefined> =>
+    persistentRead(objects, async () => (await damageOfCopy(objects, copy)) === undefined);
+  if (findings.survey === undefined)
+    for (const copy of copies)
+      if (copy.folder in damaged && (await isSound(copy))) delete damaged[copy.folder];
+  for (const copy of copies) {
     const { folder, bytes, index } = copy;
-    const { damaged, verifiedCopy } = findings;
     if (folder in damaged) continue;
     const pauseMs = Math.ceil(bytes / budget.copyBytes) * budget.periodMs;
     if (verifiedCopy?.folder === folder && Math.abs(nowMs - verifiedCopy.atMs) < pauseMs) break;
-    if (await persistentRead(objects, async () => (await damageOfCopy(objects, copy)) === undefined)) {
+    if (await isSound(copy)) {
       findings.verifiedCopy = { folder, atMs: nowMs };
       break;
     }
