@@ -20,6 +20,8 @@ import { forgetNotes, notesIn } from "../../storage/archive/shipping/local-notes
 
 /** A server or a mount that is silent for this long counts as unreadable. */
 const answerMs = 10_000;
+/** A brief failure of S3 must not let a market be created unchecked. */
+const retries = { forMs: 4_000, attempts: 1 } as const;
 
 /** A data directory without a market. */
 export interface EmptyStart {
@@ -63,10 +65,10 @@ const isMissing = (path: string): Promise<boolean> =>
 async function foldersIn(location: string): Promise<readonly MarketFolder[]> {
   // The first start creates the archive's directory, but not its parent.
   if (!isUrl(location) && (await isMissing(location)) && !(await isMissing(dirname(location)))) return [];
-  return await marketFolders(withTimeouts(openArchive(location, process.env)), location);
+  return await marketFolders(withTimeouts(openArchive(location, process.env, retries)), location);
 }
 
-/** Throws `CommandFailure` if no market may be created. Of an archive that cannot be read it only warns. */
+/** Throws `CommandFailure` if no market may be created. Only warns if the archive cannot be read. */
 export async function guardCreation(
   { data, location, name, ignored }: EmptyStart,
   warn: (message: string) => void,
