@@ -141,7 +141,9 @@ export interface ProcessStatus {
   /** What the operator should look into. */
   readonly warnings?: readonly string[];
   /** Of the leader: what waits until an operator resumes it. */
-  readonly paused?: readonly Readonly<Record<"feature" | "title" | "meaning" | "advice", string>>[];
+  readonly paused?: readonly (Readonly<Record<"feature" | "title" | "meaning" | "advice", string>> & {
+    readonly severity?: "notice";
+  })[];
   /**
    * For an order replica, a number that increases with every start. Its peers ignore messages from earlier
    * incarnations.

@@ -4,6 +4,8 @@ import { test } from "node:test";
 import { findItem, named, order, tick, underKey } from "../../app/fixture.test-support.ts";
 import { type Command, latestRules } from "../../app/schema.ts";
 import { entriesTable } from "../../features/waiting-lists/tables.ts";
+import { sales } from "../../features/waiting-room/feature.ts";
+import { factsOf, salesTable } from "../../features/waiting-room/tables.ts";
 import type { Hash128 } from "../../lib/hash128.ts";
 import { itemId, orderNumber, position } from "../../lib/units.ts";
 import { marketState, rowsOf } from "../../market/state/market.ts";
@@ -86,6 +88,34 @@ test("a restore that drops no number leaves the rules as they were, so the earli
   await shop.run(deliver("Rope"));
   assert.equal((await shop.restore(moment)).state.market.rules.version, 8);
 });
+
+for (const [rules, afterRestore] of [
+  [8, "notice"],
+  [latestRules, "warning"],
+] as const)
+  test(`under rules ${rules}, a sale is a ${afterRestore} if a restore paused it, and a notice if an operator did`, async (t) => {
+    const severities = ({ state }: ArchivedShop) =>
+      sales.paused(state.market).map(({ severity = "warning" }) => severity);
+    const change = (name: string, state: "running" | "paused"): Command => ({
+      kind: "change-sale",
+      id: id(),
+      name,
+      state,
+    });
+    const shop = await ArchivedShop.create(t, rules);
+    const terms = { products: [], admissionSeconds: 60, nonce: holdId(1), seedHash: "0" };
+    for (const name of ["Rope", "Lamp"])
+      await shop.run({ kind: "create-sale", id: id(), name, items: [name], ...terms });
+    await shop.run(change("Rope", "paused"));
+    assert.deepEqual(severities(shop), ["notice"]);
+
+    const restored = await (await shop.restore()).restore();
+    const { market } = restored.state;
+    assert.deepEqual(severities(restored), ["notice", afterRestore]);
+    for (const sale of rowsOf(market, salesTable).all()) assert.equal(factsOf(market, sale).state, "paused");
+    await restored.run(change("Lamp", "running"), change("Lamp", "paused"));
+    assert.deepEqual(severities(restored), ["notice", "notice"]);
+  });
 
 test("a refund stays final, whatever its hold was at the moment", async (t) => {
   const shop = await ArchivedShop.create(t, latestRules);

@@ -31,6 +31,7 @@ import { saleSubcommands } from "./subcommands.ts";
 import {
   factsOf,
   findSale,
+  isPaused,
   type SaleRow,
   saleFacts,
   saleLimits,
@@ -221,10 +222,11 @@ export const sales = {
   subcommands: saleSubcommands,
   paused: (market) =>
     rowsOf(market, salesTable)
-      .all(({ state }) => state === "paused")
-      .map(({ name }) => ({
+      .all(isPaused)
+      .map(({ name, state }) => ({
+        ...(state === "paused" && { severity: "notice" as const }),
         title: `The sale ${name} is paused`,
-        meaning: "No further buyers are admitted. A restore pauses every sale.",
+        meaning: `${state === "suspended" ? "A restore has paused it. " : ""}No further buyers are admitted.`,
         advice: `Run \`bazaar sale resume ${shellWord(name)}\`, or \`bazaar sale end ${shellWord(name)}\`.`,
       })),
 } as const satisfies Feature;

@@ -10,6 +10,7 @@ import { keysTable } from "../access/tables.ts";
 import { type TakenLine, type Taking, takenLines, takingGuards } from "../holds/taking-guards.ts";
 import { arrivalAt, clockLagMs, rankOf } from "./admission.ts";
 import {
+  isPaused,
   type SaleRow,
   saleFacts,
   saleLimits,
@@ -34,7 +35,7 @@ export function salesTaken(market: Market, item: Item): readonly SaleRow[] {
 
 /** Whether the item's free units belong to the buyers in a sale's queue. */
 export function isQueuedFor(market: Market, item: Item): boolean {
-  return salesTaken(market, item).some(({ state, hasQueue }) => state === "paused" || hasQueue);
+  return salesTaken(market, item).some((sale) => isPaused(sale) || sale.hasQueue);
 }
 
 /** How many units of the sale's items the lines take. */

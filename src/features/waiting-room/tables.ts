@@ -66,7 +66,8 @@ export type SaleFacts = RecordOf<typeof saleFacts>;
 
 export const frontendIds = list(varint(), 0, saleLimits.frontends, "a number of front-ends");
 
-export const saleRow = record("a sale", {
+/** What front-ends know of a sale. */
+export const saleFields = {
   ...saleFacts,
   /** Ascending. Ranks below `below` that no earlier wave has are admitted until the tick `expires`. */
   waves: list(record("a wave", { below: varint(), expires: varint<Ticks>() })),
@@ -74,8 +75,18 @@ export const saleRow = record("a sale", {
   hasQueue: boolean,
   /** Those that reported buyers then. A new leader knows from this whose reports it lacks. */
   frontends: frontendIds,
+};
+
+/** From these rules on, a sale that a restore has paused is stored as `suspended`. Clients see `paused`. */
+const suspendedSince = 9;
+
+const saleRow = record("a sale", {
+  ...saleFields,
+  state: choice(["running", "paused", "ended", "suspended"]),
 });
 export type SaleRow = Described<typeof saleRow>;
+
+export const isPaused = ({ state }: SaleRow): boolean => state === "paused" || state === "suspended";
 
 /** Ranks below this have been admitted at some time. */
 export const thresholdOf = ({ waves }: SaleRow): number => waves.at(-1)?.below ?? 0;
@@ -123,7 +134,8 @@ export const salesTable = table({
   index: (rows) => new SaleIndex(rows),
   weight: ({ items, waves }) => 1 + (items.length + waves.length) / 10,
   // Admissions that were used after the backup are open again, and the operator may have ended the sale since.
-  restored: (sale): SaleRow => (sale.state === "running" ? { ...sale, state: "paused" } : sale),
+  restored: (sale, { rules }): SaleRow =>
+    sale.state === "running" ? { ...sale, state: rules < suspendedSince ? "paused" : "suspended" } : sale,
 });
 
 /** The running sale of this name, or else the newest that has ended. */
@@ -189,5 +201,6 @@ export function factsOf(
   market: Market,
   { waves: _, hasQueue: __, frontends: ___, ...facts }: SaleRow,
 ): SaleFacts {
-  return { ...facts, buyers: rowsOf(market, usesTable).groups.get(facts.id)?.size ?? facts.buyers };
+  const state = facts.state === "suspended" ? "paused" : facts.state;
+  return { ...facts, state, buyers: rowsOf(market, usesTable).groups.get(facts.id)?.size ?? facts.buyers };
 }

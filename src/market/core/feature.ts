@@ -44,6 +44,11 @@ export interface FinalChange<T = AnyChange> {
   keep(dropped: T, own: readonly AnyChange[]): AnyCommand | undefined;
 }
 
+interface PausedNote extends Readonly<Record<"title" | "meaning" | "advice", string>> {
+  /** For a pause that the operator may have intended. Otherwise it is a warning, which fails `doctor`. */
+  readonly severity?: "notice";
+}
+
 export interface Feature {
   /** That of its folder. */
   readonly name: string;
@@ -86,7 +91,7 @@ export interface Feature {
     readonly final?: readonly FinalChange[];
   };
   /** What waits until an operator resumes it, such as after a restore. `status` and `doctor` show it. */
-  paused?(market: Market): readonly Readonly<Record<"title" | "meaning" | "advice", string>>[];
+  paused?(market: Market): readonly PausedNote[];
   /** Metrics of order replicas, by their names. */
   readonly gauges?: Readonly<Record<string, { readonly help: string; of(market: Market): number }>>;
   readonly gate?: GateRules;

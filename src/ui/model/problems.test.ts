@@ -10,6 +10,16 @@ test("a healthy cluster has no problems", () => {
   assert.deepEqual(problemsOf(clusterOf()), []);
 });
 
+test("a pause is a warning, unless the operator may have intended it", () => {
+  const note = { feature: "sales", title: "", meaning: "", advice: "" };
+  const paused = [note, { ...note, severity: "notice" }] as const;
+  const problems = problemsOf(clusterOf({ [`${clusterOf().leader}`]: { paused } }));
+  assert.deepEqual(
+    problems.map(({ severity }) => severity),
+    ["warning", "notice"],
+  );
+});
+
 test("each fault is named, with the command that ends it", () => {
   const [problem] = problemsOf(clusterOf({ "order-1": { life: "paused" } }));
   assert.equal(problem?.title, "order-1 is paused");
