@@ -38,7 +38,7 @@ export class DecodeError extends Error {
   override readonly name = "DecodeError";
 }
 
-/** So many bytes are copied faster one by one than by way of a view. */
+/** Up to this length, copying byte by byte is faster than creating a view. */
 const loopedBytesMax = 64;
 
 const encoder = new TextEncoder();

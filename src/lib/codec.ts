@@ -10,7 +10,7 @@ import { type ByteReader, type ByteWriter, DecodeError } from "./bytes.ts";
 
 export interface Codec<T> {
   write(writer: ByteWriter, value: T): void;
-  /** `flags`: those of the record that contains the value. Throws `DecodeError`. */
+  /** Decodes a value, or throws `DecodeError`. `flags` is the flag byte of the enclosing record. */
   read(reader: ByteReader, flags?: number): T;
   /**
    * A codec may store a part of its value in the first byte of the record. `flags` are the bits that it uses, and
@@ -18,7 +18,7 @@ export interface Codec<T> {
    */
   readonly flags?: number;
   flagsOf?(value: T): number;
-  /** What the value is, if it fits into one column of a table. */
+  /** The column type of the value, if it fits into one column of a table. */
   readonly type?: "integer" | "text" | "boolean" | "bytes" | "hash";
   /** The fields of a record. */
   readonly fields?: AnyFields;
@@ -27,7 +27,7 @@ export interface Codec<T> {
 /** The type that a codec describes. */
 export type Described<C> = C extends Codec<infer T> ? T : never;
 
-/** Only for fields that may be absent. */
+/** The codec of a field that may be absent. */
 export interface OptionalCodec<T> extends Codec<T | undefined> {
   readonly isOptional: true;
 }
@@ -41,7 +41,7 @@ export function varint<T extends number = number>(): Codec<T> {
   };
 }
 
-/** A whole number in [low, high]. Writing does not check it. */
+/** An integer in [low, high]. The range is checked on reading only. */
 export function integer<T extends number = number>(low: number, high: number, what: string): Codec<T> {
   return {
     type: "integer",
@@ -60,7 +60,7 @@ export const string: Codec<string> = {
   read: (reader) => reader.string(),
 };
 
-/** Reading does not copy them. */
+/** A byte string. Reading returns a view of the input, not a copy. */
 export const bytes: Codec<Uint8Array> = {
   type: "bytes",
   write: (writer, value) => writer.bytes(value),
@@ -82,10 +82,10 @@ export function choice<const T extends string | boolean>(values: readonly T[]): 
   };
 }
 
-/** Takes a byte, unlike `flag`. */
+/** A boolean in a byte of its own. `flag` takes only a bit. */
 export const boolean: Codec<boolean> = choice([false, true]);
 
-/** `problem` says what is wrong with a value that was read, which is then refused. */
+/** Adds validation to a codec: reading fails if `problem` returns a message for the value. */
 export function checked<T>(codec: Codec<T>, problem: (value: T) => string | undefined): Codec<T> {
   return {
     ...codec,
@@ -114,7 +114,7 @@ export function signed(bit: number): Codec<number> {
   };
 }
 
-/** Takes no bytes. */
+/** A fixed value, which takes no bytes. */
 export function constant<const T>(value: T): Codec<T> {
   return { write() {}, read: () => value };
 }
@@ -132,7 +132,7 @@ export function either<const T extends string | boolean>(bit: number, unset: T, 
 
 export const flag = (bit: number): Codec<boolean> => either(bit, false, true);
 
-/** The flag `bit` says whether the value is present. */
+/** An optional field whose presence is stored as the flag `bit`. */
 export function optional<T>(bit: number, codec: Codec<T>): OptionalCodec<T> {
   const present: Codec<T | undefined> = codec;
   assert((bit & (codec.flags ?? 0)) === 0, `an optional field and its value both use the flag ${bit}`);
@@ -148,7 +148,7 @@ export function optional<T>(bit: number, codec: Codec<T>): OptionalCodec<T> {
   };
 }
 
-/** A byte before the value says whether it is present. */
+/** An optional field whose presence is stored in a byte before the value. */
 export function marked<T>(codec: Codec<T>): OptionalCodec<T> {
   return {
     isOptional: true,
@@ -185,7 +185,7 @@ export function untilEnd<T>(codec: Codec<T>): Codec<readonly T[]> {
   };
 }
 
-/** Values after their number, which is in [low, high]. */
+/** A list, prefixed with its length, which is in [low, high]. */
 export function list<T>(
   codec: Codec<T>,
   low = 0,
@@ -233,7 +233,7 @@ export function extendedList<T>(
   };
 }
 
-/** `null` takes one byte more than the value. */
+/** A value or `null`. Telling them apart takes one extra byte. */
 export function nullable<T>(codec: Codec<T>): Codec<T | null> {
   return {
     write(writer, value) {
@@ -244,7 +244,7 @@ export function nullable<T>(codec: Codec<T>): Codec<T | null> {
   };
 }
 
-/** In the order in which they are encoded. */
+/** The codecs of a record's fields, in encoding order. */
 export type AnyFields = Readonly<Record<string, Codec<unknown> & { readonly isOptional?: true }>>;
 
 /** Shows an intersection as one object. */
@@ -370,7 +370,7 @@ export function variants<T>(
 /** One of the types that a `union` tells apart by their names. */
 export interface Member<T> {
   readonly name: string;
-  /** Its first byte. */
+  /** The first byte of the member's encoding. */
   readonly code: number;
   readonly codec: Codec<T>;
   /** A second form with a first byte of its own, for the values to which it applies. */
@@ -390,7 +390,7 @@ export function member<const Tag extends string, const Name extends string, F ex
 /** The type of a member, or of several. */
 export type ValueOf<M> = M extends { readonly codec: Codec<infer T> } ? T : never;
 
-/** Any of the members, after its code. The same member may be listed twice. */
+/** A tagged union, encoded as the member's code and then its value. The same member may be listed twice. */
 export function union<M extends Member<unknown>>(
   what: string,
   nameOf: (value: ValueOf<M>) => string,

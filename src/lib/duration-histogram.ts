@@ -14,7 +14,7 @@ export const durationBounds: readonly number[] = [
 const boundsMs = durationBounds.map((seconds) => seconds * 1_000);
 
 export interface DurationCounts {
-  /** Not cumulative. There is one more bucket than there are bounds. */
+  /** The number of durations in each bucket, not cumulative. There is one more bucket than there are bounds. */
   readonly counts: readonly number[];
   readonly sumSeconds: number;
 }

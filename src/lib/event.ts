@@ -7,13 +7,13 @@ type Tone = "good" | "bad" | "notable" | "quiet";
 type Level = "info" | "warn" | "error";
 
 export interface EventKind<Fields = never> {
-  /** For `watch --only`. */
+  /** The topic by which `watch --only` selects the event. */
   readonly topic: string;
-  /** Decides the colour. */
+  /** The tone of the event, which decides its colour. */
   tone(event: Fields): Tone;
-  /** Follows the name of the process. */
+  /** The description of the event, printed after the name of the process. */
   text(event: Fields): string;
-  /** In the process's log file. The default is `info`. */
+  /** The event's level in the process's log file. The default is `info`. */
   level?(event: Fields): Level;
 }
 

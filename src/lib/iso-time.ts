@@ -6,11 +6,11 @@ const pattern = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d(?::\d\d(?:\.\d{1,9})?)?) ?(?:Z
 /** The end of the year 9999, in Unix milliseconds. Later times have longer texts. */
 export const isoTimeMax = 253_402_300_799_999;
 
-/** What to write instead of a text that is no such time. */
+/** The advice in the error message for an invalid time. */
 export const isoTimeAdvice =
   "must be a time with its offset from UTC, such as 2027-03-01T09:00:00Z or 2027-03-01T10:00+01:00";
 
-/** Unix milliseconds; `undefined` if the text is no time. Without an offset from UTC it would be ambiguous. */
+/** Parses an ISO 8601 time into Unix milliseconds; `undefined` if it is invalid. A time of day needs an offset from UTC. */
 export function parseIsoTime(text: string): number | undefined {
   const [, day, time, hours = "+00", minutes = "00"] = pattern.exec(text) ?? [];
   if (day === undefined) return undefined;
@@ -18,12 +18,12 @@ export function parseIsoTime(text: string): number | undefined {
   return ms >= 0 && ms <= isoTimeMax && isInCalendar(day) ? ms : undefined;
 }
 
-/** `Date.parse` takes 30 February for 2 March. */
+/** Whether the date exists. `Date.parse` alone would accept 30 February as a day in March. */
 function isInCalendar(day: string): boolean {
   return new Date(`${day}T00:00:00Z`).toISOString().startsWith(day);
 }
 
 export const dayMs = 24 * 60 * 60 * 1_000;
 
-/** Of Unix milliseconds, in UTC. */
+/** Formats Unix milliseconds as an ISO 8601 time in UTC. */
 export const isoTime = (ms: number): string => new Date(ms).toISOString();

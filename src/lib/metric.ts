@@ -4,5 +4,5 @@ export interface Family {
   readonly help: string;
 }
 
-/** By their names. */
+/** Metric families, keyed by name. */
 export type Families = Readonly<Record<string, Family>>;

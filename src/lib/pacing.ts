@@ -8,7 +8,7 @@
 export const pacingLimits = {
   /** Changes are contended while the last one was submitted within `activeMs`, and one was slow within `contendedMs`. */
   activeMs: 1_000,
-  /** Each return to full speed makes a few changes slow. This is long, so that those stay below one in a hundred. */
+  /** How long contention lasts after a slow change. Each return to full speed slows a few changes; this keeps them below 1 %. */
   contendedMs: 10_000,
   /**
    * A change is slow if it takes `slowFactor` times as long as the fastest recent one, so a slow disk alone does not
@@ -17,7 +17,7 @@ export const pacingLimits = {
   slowFactor: 3,
   slowMs: 10,
   alwaysSlowMs: 100,
-  /** The fastest change counts for at least this long, and at most twice as long. */
+  /** The duration of the fastest change is remembered for at least this long, and at most twice as long. */
   fastestRememberedMs: 60_000,
   /** The pause after a step, as a multiple of the step's duration. Each kind of work gets a ninth of the time. */
   pauseFactor: 8,
@@ -27,7 +27,7 @@ export const pacingLimits = {
   searchStepMs: 1,
   /** The pause between the steps of parsing a batch, and of sending its reply. These steps are not timed. */
   untimedPauseMs: 3,
-  /** Clients may repeat a request after two seconds. So work ends within this time, if that leaves half of it for pauses. */
+  /** Work is planned to end within this time, if that leaves half of it for pauses: clients may retry after two seconds. */
   patienceMs: 1_500,
   /** Other work is planned to end this long before its deadline, because later steps may be slower. */
   reserveMs: 2_000,
@@ -67,7 +67,7 @@ export class ChangeMonitor {
     if (tookMs >= alwaysSlowMs || tookMs >= Math.max(slowMs, slowFactor * fastestMs)) this.#slowMs = nowMs;
   }
 
-  /** Reports work that is known to slow down single changes. If there are any, it counts like a slow one. */
+  /** Reports work that is known to slow down single changes. While changes are being submitted, it counts as a slow change. */
   heavyWorkRuns(nowMs: number): void {
     if (nowMs - this.#submittedMs < pacingLimits.activeMs) this.#slowMs = nowMs;
   }
@@ -110,7 +110,7 @@ export function pauseMsAfter(
   return Math.min(pauseMsMax, tookMs * (patient >= 1 ? patient : Math.max(0, inTime)));
 }
 
-/** A kind of background work. Its amounts have any one unit. */
+/** A kind of background work. All its amounts are in one unit, which the caller chooses. */
 export interface PacedWork {
   /** At full speed, steps start while less work than this is running. */
   readonly concurrent: number;
@@ -140,7 +140,7 @@ export class Pacer {
     return nowMs >= this.#pausedUntilMs && (this.#running === 0 || this.#kind.assumedStepMs !== undefined);
   }
 
-  /** All of `work` must be given back with `ended`, in any number of calls. */
+  /** Records the start of a step. All of `work` must later be reported to `ended`, in any number of calls. */
   started(nowMs: number, work = 1): void {
     const { assumedStepMs } = this.#kind;
     if (this.#running === 0) this.#step = { work: 0, startedMs: nowMs };

@@ -15,7 +15,7 @@ export async function poll<T>(
   }
 }
 
-/** The result of `work`, or `late` if it takes longer than `ms`. It then continues. */
+/** The result of `work`, or `late` if it takes longer than `ms`. Late work is not cancelled. */
 export function within<T>(ms: number, work: Promise<T>): Promise<T | "late"> {
   const late = Promise.withResolvers<"late">();
   const timer = setTimeout(() => late.resolve("late"), ms);

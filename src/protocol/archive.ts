@@ -4,7 +4,7 @@ import { dayMs } from "../lib/iso-time.ts";
 export interface ArchiveConfig {
   /** An absolute path, or `s3://BUCKET/PATH`. */
   readonly location: string;
-  /** Every moment of so many days can be restored. */
+  /** The retention period: any moment within this many days can be restored. */
   readonly keepDays: number;
   /** The host's data directory. */
   readonly data: string;
@@ -13,45 +13,45 @@ export interface ArchiveConfig {
 /** The time from one full copy to the next. */
 export const copyEveryMs = (keepDays: number): number => Math.min(1, keepDays / 2) * dayMs;
 
-/** The time from one run of the upkeep to the next. */
+/** The interval between runs of the archive's maintenance. */
 export const upkeepEveryMs = (keepDays: number): number => Math.min(15 * 60_000, copyEveryMs(keepDays) / 2);
 
-/** The archive is meant to lack no more than this. */
+/** The target for how far the archive may lag behind the log. */
 export const lagMaxMs = 5_000;
 
 /** What listing and verifying the archive have shown. */
 export interface ArchiveSurvey {
-  /** It has a full copy, and neither a gap nor damage after it. */
+  /** Whether the archive has a full copy, with neither a gap nor damage after it. */
   readonly isRestorable: boolean;
   readonly surveyedAtMs?: number;
   /** The newest object that is known to be damaged. */
   readonly damaged?: string;
-  /** Of the newest full copy. */
+  /** The time of the newest full copy. */
   readonly fullCopyAtMs?: number;
   /** Times between two full copies that cannot be restored. */
   readonly gaps: readonly { readonly fromMs: number; readonly toMs: number }[];
 }
 
-/** Something that an operator must hear of, even if the archive works again. */
+/** A problem that is reported to the operator even after the archive works again. */
 export interface ArchiveWarning {
-  /** Continues "The archive ". */
+  /** The rest of a sentence that begins with "The archive ". */
   readonly title: string;
   readonly meaning: string;
   readonly advice: string;
 }
 
-/** The survey is absent until the first one is complete. */
+/** A replica's view of the archive. The survey's fields are absent until the first survey is complete. */
 export interface ArchiveStatus extends Partial<ArchiveSurvey> {
   readonly location: string;
-  /** For how long the oldest command that this replica has not seen in the archive has waited. */
+  /** The age of the oldest command that this replica has not yet seen in the archive. */
   readonly lagMs: number;
   /** Why the archive is not written. */
   readonly problem?: string;
-  /** Those that nobody has acknowledged on this host. */
+  /** The warnings that no operator has acknowledged on this host. */
   readonly warnings?: readonly ArchiveWarning[];
 }
 
-/** Replicas look at the archive at different times, so the latest survey is right. Those of version 0.3 have no time. */
+/** Merges the replicas' views of the archive. The latest survey wins; surveys by version 0.3 have no time. */
 export function combinedStatus(
   reports: readonly ArchiveStatus[],
   ofLeader: ArchiveStatus | undefined,

@@ -36,7 +36,7 @@ export const copyRequests = {
   /** Request answers to client keys, or cancellations, of that state, after the position `cursor`. */
   answers: frame(51, record("a message", { cursor: varint() })),
   cancellations: frame(55, record("a message", { cursor: varint() })),
-  /** The same for the journal. Only for markets that keep one, which all of their replicas know. */
+  /** Request rows of the journal after `cursor`. Sent only if the market keeps a journal, so every replica understands it. */
   journal: frame(57, record("a message", { cursor: varint() })),
   /** Which rules of the market are known to every process that is connected to this replica? Allowed at any time. */
   rules: frame(56, record("a message", {})),
@@ -65,7 +65,7 @@ export const copyReplies = {
   refused: frame(54, record("a message", { code: failureCode })),
   /** All rules up to this version are known. */
   rules: frame(56, record("a message", { version: varint() })),
-  /** Their keys as UTF-8, one in each line. */
+  /** The object keys of the segments, as UTF-8, one in each line. */
   archived: frame(58, record("a message", { keys: bytes })),
 } as const;
 export type CopyReply = MessageOf<typeof copyReplies>;

@@ -25,7 +25,7 @@ export interface CourseCatalogConfig extends CourseProcess {
   readonly listen: Address;
   /** The directory of its stock file. */
   readonly directory: string;
-  /** Validated by the supervisor (market/definition/definition.ts). */
+  /** The market's definition, validated by the supervisor (market/definition/definition.ts). */
   readonly market: unknown;
 }
 

@@ -1,7 +1,7 @@
 /** What a process tells its supervisor when an error ends it. */
 
 export interface Crash {
-  /** One line. The process's log has the stack. */
+  /** The error's message, in one line. The process's log has the stack. */
   readonly error: string;
   /** The index of the log entry that an order replica was applying. */
   readonly entry?: number;

@@ -33,7 +33,7 @@ const knownRole = checked(string, (role) =>
   roles.some((one) => one === role) ? undefined : `the peer has the unknown role ${role}`,
 );
 
-/** What follows the version. */
+/** The fields of a hello after the protocol version. */
 const identity = record("a hello", {
   cluster: string,
   role: knownRole as Codec<Hello["role"]>,

@@ -14,7 +14,7 @@ import { choice, record, string, untilEnd, varint } from "../lib/codec.ts";
 import { frame } from "../lib/net/frame.ts";
 import type { ItemId, LogIndex, Position, Term } from "../lib/units.ts";
 
-/** Sent as whole microseconds, rounded down, so that a lease can only get shorter. */
+/** A duration, sent in microseconds and rounded down, so that a lease can only get shorter. */
 const milliseconds: Codec<number> = {
   write: (body, value) => body.varint(Math.max(0, Math.floor(value * 1_000))),
   read: (body) => body.varint() / 1_000,
@@ -106,7 +106,7 @@ export const claimLimits = {
   itemsPerSession: 8_192,
 } as const;
 
-/** See market/items/claimed-items.ts. */
+/** The key of a claimed item; see market/items/claimed-items.ts. */
 const claimKey: Codec<ItemId | string> = {
   write: (body, key) => {
     body.u8(typeof key === "string" ? 1 : 0);
@@ -125,7 +125,7 @@ export const claim = frame(
   80,
   record("a message", {
     session: varint(),
-    /** Ascending. */
+    /** The claim's number. Later claims have higher numbers. */
     number: varint(),
     keys: untilEnd(claimKey),
   }),

@@ -12,13 +12,16 @@ export interface LogRecord {
   readonly fields: object;
 }
 
-/** RFC 3339. */
+/** Formats Unix milliseconds as an RFC 3339 time. */
 function timeText(unixMs: number): string {
   const microseconds = Math.floor((unixMs % 1) * 1_000);
   return `${new Date(unixMs).toISOString().slice(0, -1)}${String(microseconds).padStart(3, "0")}Z`;
 }
 
-/** With its newline. `time` is the first field and includes microseconds, so `sort` merges the logs of all processes. */
+/**
+ * Formats a record as a line, with its newline. `time` comes first and has microseconds, so `sort` merges the logs of
+ * all processes.
+ */
 export function logLine({ at, level, process, event, fields }: LogRecord): string {
   return `${JSON.stringify({ time: timeText(at), level, process, event, ...fields })}\n`;
 }

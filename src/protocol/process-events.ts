@@ -13,7 +13,7 @@ export interface StateChange {
   readonly leader: number | null;
 }
 
-/** `from` and `to` are both included. */
+/** A range of log indexes, including both `from` and `to`. */
 type Entries = { from: number; to: number };
 /** `orders`: the number of all orders up to `to`. If it has not grown, the entries contained no orders. */
 type Commit = Entries & { position: number; orders: number };
@@ -82,7 +82,7 @@ export const processEvents = {
   "suffix-truncated": notable<Entries>("replication", (range) => {
     return `discards ${entryRange(range)}: never committed, and different from the leader's log`;
   }),
-  /** According to this replica's log. */
+  /** The group's members have changed, according to this replica's log. */
   "members-changed": notable<{ members: readonly GroupMember[] }>("replication", ({ members }) => {
     const names = members.map(({ id, role }) => `order-${id}${role === "voter" ? "" : " (learner)"}`);
     return `the members are ${names.join(", ")}`;
@@ -116,7 +116,7 @@ export const processEvents = {
   "tail-cut": notable<{ bytes: number }>("recovery", ({ bytes }) => {
     return `removed an incomplete write of ${bytes} bytes from the end of its log`;
   }),
-  /** The replica's log or store was lost or is damaged, and what remained of it was set aside. */
+  /** The replica's log or store was lost or is damaged, and its remains were quarantined. */
   "recovery-started": bad("recovery", recoveryText, "warn"),
   "recovery-finished": good<Recovery>("recovery", ({ what }) => `has recovered its ${database[what]}`),
   /** The replica has lost its own count of incarnations. It exits, and its next start uses a higher one. */

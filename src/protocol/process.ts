@@ -74,7 +74,10 @@ export interface Certificate {
   readonly key: string;
 }
 
-/** It also has the features' settings, which `settingsOf` in lib/command-line/setting.ts reads. */
+/**
+ * A front-end's configuration. It also carries the features' settings, which `settingsOf` in lib/command-line/setting.ts
+ * reads.
+ */
 export interface FrontendConfig {
   readonly role: "frontend";
   readonly name: string;
@@ -101,9 +104,9 @@ export interface FrontendConfig {
   readonly token?: string;
   /** The SHA-256 of another token that is accepted, in hexadecimal digits. */
   readonly earlierTokenHash?: string;
-  /** Random for each start of the supervisor. With it, the subcommands on this machine may do everything. */
+  /** A token that gives subcommands on this machine every permission. Each start of the supervisor draws a new one. */
   readonly localToken?: string;
-  /** Tells this start of the supervisor from others. */
+  /** Identifies this run of the supervisor. */
   readonly run?: number;
   /** The host's data directory. */
   readonly directory?: string;
@@ -117,13 +120,13 @@ export interface FrontendConfig {
   readonly allowedOrigins?: readonly string[];
   /** The cluster's secret, 64 hexadecimal digits: signs the keys that front-ends return to clients. */
   readonly secret: string;
-  /** Set if the market was restored from a backup. */
+  /** The market's past restores; absent if it was never restored. */
   readonly restorations?: readonly Restoration[];
 }
 
 export type ProcessConfig = OrderConfig | CatalogConfig | FrontendConfig | CourseConfig;
 
-/** Status and metrics count a pre-candidate as a candidate. */
+/** A replica's state in status and metrics, where a pre-candidate counts as a candidate. */
 export type ReplicaState = Exclude<StateChange["state"], "pre-candidate">;
 
 /**
@@ -134,13 +137,13 @@ export type Fitness = "fit" | "last-resort" | "unfit";
 
 /** The status that a process reports. The supervisor adds what it knows itself, such as `pid` and `up`. */
 export interface ProcessStatus {
-  /** Of a front-end: the kind of access that it enforces. */
+  /** For a front-end, the kind of access that it enforces. */
   readonly access?: string;
-  /** Of a front-end: other machines can reach it, and it has neither a certificate nor a trusted proxy. */
+  /** For a front-end, whether other machines can reach it although it has neither a certificate nor a trusted proxy. */
   readonly isUnencrypted?: boolean;
   /** What the operator should look into. */
   readonly warnings?: readonly string[];
-  /** Of the leader: what waits until an operator resumes it. */
+  /** For the leader, the activities that are paused until an operator resumes them. */
   readonly paused?: readonly (Readonly<Record<"feature" | "title" | "meaning" | "advice", string>> & {
     readonly severity?: "notice";
   })[];
@@ -173,9 +176,9 @@ export interface ProcessStatus {
   readonly diskFull?: boolean;
   /** How long its disk has completed no write although some are pending. Set only while the disk hangs. */
   readonly diskHangsMs?: number;
-  /** For an order replica, the words of the external engine, if some kind of request to it keeps failing. */
+  /** For an order replica, the external engine's error message, if some kind of request to the engine keeps failing. */
   readonly engineProblem?: string;
-  /** For an order replica of a market that has an archive. */
+  /** For an order replica, the status of the market's archive, if there is one. */
   readonly archive?: ArchiveStatus;
   /** For a front-end, the ids of the order replicas to which it is connected. */
   readonly reaches?: readonly number[];
@@ -202,10 +205,13 @@ export interface DiskUsage {
   /** The name of the host; absent: the one that was asked. */
   readonly host?: string;
   readonly dataBytes: number;
-  /** Without the space that is reserved for root. */
+  /** The disk's free space, without the part that is reserved for root. */
   readonly freeBytes: number;
   readonly totalBytes: number;
-  /** At the rate of the last hours; absent: the disk does not fill, or the host has run for less than an hour. */
+  /**
+   * The time until the disk is full, at the rate of the last hours. Absent if it is not filling, or the host has run for
+   * less than an hour.
+   */
   readonly fullInSeconds?: number;
 }
 
@@ -223,11 +229,11 @@ export interface ClusterStatus {
   readonly silentHosts?: readonly string[];
   /** Other hosts whose clocks are far ahead of this host's, or behind if negative; absent: none. */
   readonly clockOffsets?: readonly { readonly host: string; readonly seconds: number }[];
-  /** The words of the external engine, if the supervisor's requests to it keep failing. */
+  /** The external engine's error message, if the supervisor's requests to the engine keep failing. */
   readonly engineProblem?: string;
   /** Present while the host that was asked is draining. `hasSuccessor`: a replica of another host could lead. */
   readonly drain?: { readonly forMs: number; readonly hasSuccessor: boolean };
-  /** One for each host that has measured its disk. Older supervisors do not. */
+  /** The disk usage of each host that reports it. Older supervisors report none. */
   readonly disks?: readonly DiskUsage[];
   readonly processes: readonly ({
     readonly name: string;
@@ -290,7 +296,7 @@ export type ChangeRefusal = "not-leading" | "too-early" | "pointless" | "not-rea
 /** For `check --deep`: the state hash of a replica, recomputed from the rows of its store (`Digest` in storage/store/port.ts). */
 export interface StateDigest {
   readonly position: number;
-  /** 32 hexadecimal digits, as is `computed`. */
+  /** The state hash that the store has recorded. Like `computed`, it has 32 hexadecimal digits. */
   readonly stored: string;
   readonly computed: string;
   readonly problems: readonly string[];
@@ -345,7 +351,7 @@ export type ToProcess =
   /** To order replicas, before `start` and at every change: see `ProcessHost`. */
   | { readonly kind: "highest-position"; readonly position: number }
   | { readonly kind: "fitness"; readonly fitness: Fitness }
-  /** To front-ends, before `start` and at every change. */
+  /** Whether the host is draining. Sent to front-ends before `start` and at every change. */
   | { readonly kind: "drain"; readonly on: boolean }
   | { readonly kind: "ask-status"; readonly ticket: number }
   | { readonly kind: "ask-digest"; readonly ticket: number }
@@ -353,7 +359,7 @@ export type ToProcess =
   | { readonly kind: "ping" }
   /** Sent together with a socket: a client's connection to the public port. */
   | { readonly kind: "connection" }
-  /** To front-ends that speak TLS, before `start` and at every change. */
+  /** The current certificate. Sent to front-ends that speak TLS, before `start` and at every change. */
   | { readonly kind: "certificate"; readonly certificate: Certificate }
   | { readonly kind: "cluster"; readonly ticket: number; readonly cluster: ClusterStatus }
   | { readonly kind: "all-metrics"; readonly ticket: number; readonly processes: readonly ProcessMetrics[] }

@@ -10,7 +10,7 @@ export interface Restoration {
   readonly backupOrders: number;
   /** After a restore from an archive: the number of the first new order. Those from `backupOrders` up to it are skipped. */
   readonly nextOrder?: number;
-  /** The first command of the restored market has the next position. */
+  /** The position after which the restored market continues. */
   readonly resumedAfter: number;
 }
 

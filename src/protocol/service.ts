@@ -112,14 +112,14 @@ export type RulesNotice = Described<typeof rulesNotice>;
 const gateNotice = record("a message", { changed: varint(), level: varint(), rules: varint() });
 export type GateNotice = Described<typeof gateNotice>;
 
-/** Of a market in which nothing was ever set. */
+/** The gate of a market whose access settings were never changed. */
 export const openGate: GateNotice = { changed: 0, level: 0, rules: 1 };
 
-/** A replica may be behind, so the newer notice counts. */
+/** Returns the newer of two notices. A replica that lags may send an outdated one. */
 export const newerGate = (known: GateNotice, told = openGate): GateNotice =>
   told.changed > known.changed ? told : known;
 
-/** 0: no leader is known. */
+/** The leader's id, encoded as 0 if no leader is known. */
 const knownLeader: Codec<ReplicaId | undefined> = {
   write: (body, leader) => body.varint(leader ?? 0),
   read: (body) => {
@@ -128,7 +128,7 @@ const knownLeader: Codec<ReplicaId | undefined> = {
   },
 };
 
-/** The first version of this protocol that has each of these. Programs that do not send a version use version 1. */
+/** The protocol version that introduced each capability. Programs that send no version use version 1. */
 export const protocolSince = { readDeadlines: 2, claims: 3, reports: 4, parts: 5 } as const;
 
 export const latestProtocol = protocolSince.parts;
@@ -139,7 +139,7 @@ const leadership = record("a message", {
   leader: knownLeader,
   /** Whether the sender itself is the leader and accepts submissions. */
   leading: boolean,
-  /** Absent from older programs, which know only version 1 of the rules. */
+  /** The rules that the market uses. Older programs omit this field, and know only version 1. */
   rules: added(rulesNotice),
   /** The newest version of this protocol that the sender understands; absent: the first. Sent only with `rules`. */
   protocol: added(varint()),

@@ -28,7 +28,7 @@ const exited: EventKind<Exit> = {
 
 const supervisorEvents = {
   "process-started": quiet<{ pid: number }>("processes", ({ pid }) => `started with process id ${pid}`),
-  /** By the subcommand `kill`. */
+  /** The subcommand `kill` has killed the process. */
   "process-killed": bad("processes", "was killed (SIGKILL)"),
   "process-ready": good<{ tookMs: number }>("processes", ({ tookMs }) => `ready after ${tookMs} ms`),
   "process-exited": exited,
@@ -53,14 +53,14 @@ const eventKinds = new Map<string, EventKind<object>>([
   ...featureEvents.map((kind) => [kind.name, kind] as const),
 ]);
 
-/** `undefined` for an event of a newer version. */
+/** Looks up how an event is shown. Returns `undefined` for an event of a newer version. */
 export const describeEvent = ({ kind }: { readonly kind: string }): EventKind<object> | undefined =>
   eventKinds.get(kind);
 
 export const levelOf = (event: { readonly kind: string }): LogLevel =>
   describeEvent(event)?.level?.(event) ?? "info";
 
-/** For `watch --only`. */
+/** The topics that `watch --only` accepts. */
 export const topics: readonly string[] = [
   ...new Set([
     ...["election", "replication", "leases", "recovery"],

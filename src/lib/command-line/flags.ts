@@ -13,7 +13,7 @@ export interface Flag<Value = unknown> {
   readonly placeholder?: string;
   /** May be given several times. The value is then a list. */
   readonly isRepeatable?: true;
-  /** For a number. */
+  /** The allowed range of a numeric flag. */
   readonly range?: Range;
   /** The value if the flag is not given. */
   readonly default: Value;
@@ -77,7 +77,7 @@ export function choice<const Choice extends string, Default extends Choice | und
 /** The lowest and the highest value. */
 type Range = readonly [min: number, max: number];
 
-/** With a placeholder that ends with `|off`, the word `off` stands for 0. */
+/** Makes a constructor of numeric flags. If a flag's placeholder ends with `|off`, the word `off` stands for 0. */
 function numeric(kind: "whole number" | "number") {
   return <Default extends number | undefined = undefined>(
     placeholder: string,

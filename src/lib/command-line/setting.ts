@@ -27,7 +27,7 @@ export function settingsOf<Own extends Settings>(settings: Own, config: object):
 /** The environment variable for a flag of `up`. */
 export const variableOf = (flag: string): string => `BAZAAR_${flag.toUpperCase().replaceAll("-", "_")}`;
 
-/** These have no flag. Each may also be in the file that the variable `NAME_FILE` names. */
+/** Environment variables that hold secrets, and have no flag. `NAME_FILE` may name a file with the value instead. */
 export const secretVariables: readonly string[] = [
   "BAZAAR_TOKEN",
   "BAZAAR_SECRET",
@@ -50,7 +50,7 @@ export interface SettingInForce {
   /** `null`: not set. */
   readonly value: string | number | boolean | readonly string[] | null;
   readonly source: "flag" | "variable" | "file" | "stored" | "default";
-  /** Which flag, variable or file. */
+  /** The flag, variable or file that the value came from. */
   readonly origin?: string;
 }
 

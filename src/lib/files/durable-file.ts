@@ -6,7 +6,7 @@ import { renameSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { syncDirectory } from "./sync-directory.ts";
 
-/** The file has `mode` from its creation, so that others can never read a secret. */
+/** Writes a file durably. The file has `mode` from its creation, so that other users can never read a secret. */
 export function writeDurably(path: string, content: string | Uint8Array, mode = 0o600): void {
   const temporary = `${path}.tmp`;
   writeFileSync(temporary, content, { mode, flush: true });

@@ -31,7 +31,7 @@ export function makeDirectory(dir: string, mode?: number): readonly string[] {
   return parents;
 }
 
-/** Another process may create it at the same time. */
+/** Creates one directory, which another process may be creating at the same time. */
 function makeLevel(level: string, mode: number | undefined): void {
   try {
     mkdirSync(level, mode);
@@ -40,7 +40,7 @@ function makeLevel(level: string, mode: number | undefined): void {
   }
 }
 
-/** A directory may be writable but not readable, and can then not be synced. */
+/** Syncs a directory if possible. One that is writable but not readable cannot be synced. */
 function syncReadable(dir: string): void {
   try {
     syncDirectory(dir);

@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { systemCode } from "../failure.ts";
 
-/** `undefined`: the file does not exist, or cannot be read. */
+/** Returns the file's text, or `undefined` if the file does not exist or cannot be read. */
 export function readTextFile(path: string): string | undefined {
   try {
     return readFileSync(path, "utf8");

@@ -19,7 +19,7 @@ interface Held {
   readonly dueMs: number;
 }
 
-/** Has no limit of its own: the caller of `push` must check `heldBytes`. */
+/** Holds back the chunks that an injected fault delays. The queue is unbounded: the caller of `push` must check `heldBytes`. */
 export class FaultQueue {
   readonly #deliver: (bytes: Buffer) => void;
   readonly #random: Random;

@@ -4,7 +4,7 @@ import type { Codec, Described } from "../codec.ts";
 
 /** A kind of frame, and the codec of its body. */
 export interface Frame<T> extends Codec<T> {
-  /** Unique across all protocols, see hello.ts. */
+  /** The frame's type code, which is unique across all protocols (protocol/hello.ts). */
   readonly kind: number;
 }
 

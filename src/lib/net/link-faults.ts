@@ -36,7 +36,7 @@ export const noLinkRules: LinkRules = { cuts: [], slows: [] };
 
 export const linkLimits = {
   delayMsMax: 60_000,
-  /** With a higher probability the link would be practically cut. */
+  /** The highest probability of loss. With a higher one, the link would be practically cut. */
   lossMax: 0.9,
 } as const;
 
@@ -83,7 +83,7 @@ export class LinkFaults {
   #self = "";
   #rules = noLinkRules;
   readonly #faults = new Map<string, LinkFault | undefined>();
-  /** These are notified of changes. Connections without a fault check by themselves while `active`. */
+  /** The connections with a fault, which are notified of new rules. The others check by themselves while `active`. */
   readonly #faulty = new Set<FaultyLink>();
 
   constructor(random: Random) {

@@ -8,7 +8,10 @@ import { connectionsWithin } from "./connection-limit.ts";
 import { secureServer } from "./secure-link.ts";
 import { closeServer, listen, portOf } from "./server-socket.ts";
 
-/** Many times the number of processes in a market. Further connections are closed, and the peer retries. */
+/**
+ * The limit on accepted connections, far above the number of processes in a market. Further ones are closed, and the
+ * peer retries.
+ */
 const connectionsMax = 256;
 /** File descriptors for a replica's log, database and outgoing connections. */
 const reservedFiles = 128;

@@ -5,7 +5,7 @@
 
 export interface RestingTimerOwner {
   tick(): void;
-  /** Asked after each tick: for how long no tick is needed unless `wake` is called. 0: the owner is busy. */
+  /** Called after each tick. Returns how long the timer may sleep unless `wake` is called; 0 if the owner is busy. */
   restMs(): number;
 }
 

@@ -12,7 +12,7 @@ const tls = (): typeof Tls => process.getBuiltinModule("node:tls");
 
 /** Suites with forward secrecy: recorded traffic stays secret if the key becomes known later. */
 const ciphers = "ECDHE-PSK-CHACHA20-POLY1305:DHE-PSK-AES256-GCM-SHA384";
-/** Node supports such keys only up to this version. */
+/** The newest TLS version for which Node supports these pre-shared keys. */
 const maxVersion = "TLSv1.2";
 const identity = "bazaar";
 

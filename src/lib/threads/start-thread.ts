@@ -19,7 +19,7 @@ export interface ThreadData<Data> {
   readonly data: Data;
 }
 
-/** Plain JavaScript, because it runs before any module can be loaded from `sources`. */
+/** The first code that a thread runs. It is plain JavaScript, because no module can be loaded from `sources` yet. */
 const bootstrap = `
   const { registerHooks } = require("node:module");
   const { entry, sources } = require("node:worker_threads").workerData;

@@ -22,7 +22,7 @@ export function stripTypes(source: string): string {
   return javascript;
 }
 
-/** Node would print that its function is experimental, in the output of every command that opens a store. */
+/** Strips types without Node's "experimental" warning, which would appear in every command that opens a store. */
 function stripQuietly(source: string): string {
   const emitWarning = Reflect.get(process, "emitWarning");
   process.emitWarning = () => {};

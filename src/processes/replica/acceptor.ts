@@ -21,9 +21,9 @@ export type Accept = (hello: Hello, connection: Connection) => Acceptor;
 export interface AcceptorOptions {
   readonly cluster: string;
   readonly replica: Replica;
-  /** For another member of the replica's Raft group. */
+  /** Accepts a connection from another member of the replica's Raft group. */
   readonly acceptPeer: Accept;
-  /** For a process that copies this replica's state. */
+  /** Accepts a connection from a process that copies this replica's state. */
   readonly acceptCopier: Accept;
 }
 

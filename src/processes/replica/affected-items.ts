@@ -23,7 +23,10 @@ export class OrderItems {
     this.#store = store;
   }
 
-  /** `undefined`: the command names no order. Otherwise resolves when the look-up is over, whether or not it found it. */
+  /**
+   * Looks up the order that the command names, and resolves whether or not it exists. Returns `undefined` if the command
+   * names none.
+   */
   load(command: AnyCommand): Promise<void> | undefined {
     const order = schema.kindOf(command).loads(command).orders?.[0];
     if (order === undefined) return undefined;
@@ -43,12 +46,12 @@ export class OrderItems {
     );
   }
 
-  /** One for each part of the order. `undefined`: they are unknown. */
+  /** The item of each part of the order that the command names; `undefined` if the items are unknown. */
   readonly itemsOfOrder = (command: AnyCommand): readonly ItemId[] | undefined =>
     this.#itemsOfOrder.get(command);
 }
 
-/** `commands` are those of one entry, which will be applied to `market` after the `earlier` ones. */
+/** The write set of one entry's `commands`, which will be applied to `market` after the `earlier` ones. */
 export function writeSetOf<C extends AnyCommand>(
   market: Market,
   commands: readonly C[],
@@ -82,7 +85,7 @@ export function itemsToClaim(writeSet: WriteSet): readonly ClaimableItem[] | und
   return changed;
 }
 
-/** As lease holders are told. */
+/** Converts a write set to the invalidation that is sent to lease holders. */
 export function invalidationOf({ all, lists, items }: WriteSet): InvalidationScope {
   return all ? { kind: "all" } : { kind: lists ? "lists" : "items", items: [...items] };
 }

@@ -55,7 +55,7 @@ export interface ApplierHost {
   copyState(atLeast: LogIndex, signal: AbortSignal): Promise<CopiedState>;
   /** Removes and returns the proposal with this token, if this replica made it and still waits for it. */
   take(token: number): ProposedEntry | undefined;
-  /** Asked before each entry. After `true` the applier ends, and the market stays as it is. */
+  /** Called before each entry. If it returns true, the applier stops without applying the entry. */
   readonly stopsBefore?: ((index: LogIndex) => boolean) | undefined;
   /** Called after each entry, with the market in the state after it. */
   onEntry(entry: AppliedEntry): void;
@@ -133,7 +133,7 @@ export class Applier {
     this.#copying = false;
   }
 
-  /** Returns `undefined` if the applier is closing. The next start resumes an aborted copy. */
+  /** Copies another replica's state. Returns `undefined` if the applier is closing; the next start resumes the copy. */
   async #fetchState(atLeast: LogIndex): Promise<CopiedState | undefined> {
     try {
       const copied = await this.#host.copyState(atLeast, this.#closing.signal);
@@ -187,7 +187,7 @@ export class Applier {
     return { index, term, batch, proposed, work };
   }
 
-  /** Returns the work, including the parts that the commands have moved without naming them. */
+  /** Applies one entry and returns its work, including the parts that its commands moved without naming them. */
   #apply({ index, term, batch, proposed, work }: Decoded, known: StoredRowCache): number {
     const { market, store, applied, onEntry } = this.#host;
     if (batch === undefined) {

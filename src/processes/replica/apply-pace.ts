@@ -6,9 +6,12 @@
  */
 import { workPerTurn } from "../../market/values/work.ts";
 
-/** A leader delays its catalogs' changes as long. Stale reads from catalogs and followers are older by this. */
+/**
+ * The pause in which entries collect before they are applied. A leader delays its catalogs' changes equally long. Stale
+ * reads from catalogs and followers lag by this much more.
+ */
 export const applyRestMs = 20;
-/** After so much work (market/values/work.ts) there is nothing more to gain. */
+/** The amount of work (market/values/work.ts) beyond which larger batches save nothing. */
 const bulkWork = workPerTurn / 2;
 
 export class ApplyPace {
@@ -20,7 +23,7 @@ export class ApplyPace {
     this.#isAwaited = isAwaited;
   }
 
-  /** Resolves when the next entries are to be applied. `work`: of those that were just applied. */
+  /** Resolves when the next entries are to be applied. `work` is the work of the entries that were just applied. */
   restAfter(work: number): Promise<void> | undefined {
     if (work >= bulkWork || this.#isAwaited()) return undefined;
     return new Promise((end) => {
@@ -28,7 +31,7 @@ export class ApplyPace {
     });
   }
 
-  /** Ends the current rest, if there is one. */
+  /** Ends the current pause, if there is one. */
   hurry(): void {
     clearTimeout(this.#resting?.timer);
     this.#resting?.end();

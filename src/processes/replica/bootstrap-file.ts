@@ -64,7 +64,7 @@ export function readBootstrapFile(path: string): BootstrapCommands {
   };
 }
 
-/** `there`: how many items the market has; `undefined`: it does not exist yet. */
+/** Reads the next bootstrap command. `there` is the market's number of items, or `undefined` if the market does not exist yet. */
 async function readCommand(file: FileHandle, there: number | undefined): Promise<Command> {
   const head = new ByteReader(await read(file, 0, headBytes));
   if (head.u32() !== version) throw new DecodeError("it has an unknown version");

@@ -7,7 +7,7 @@ import type { Command } from "../../app/schema.ts";
 import { OperatingFailure } from "../../lib/failure.ts";
 import { isBootstrapped, type Market } from "../../market/state/market.ts";
 
-/** Commands that are appended and not yet applied. With several, the next one is read while the disks write. */
+/** The limit on commands that are appended and not yet applied. With several, the next one is read while the disks write. */
 const inFlightMax = 4;
 
 /**
@@ -21,7 +21,7 @@ export interface BootstrapperHost {
   readonly commands: BootstrapCommands;
   /** Whether this replica still leads in the same term. */
   leads(): boolean;
-  /** Throws as the log's `append` does. */
+  /** Appends the command to the log. Throws as the log's `append` does. */
   append(command: Command): void;
   /** Called once for each reason why the next command cannot be read. The next call of `proceed` tries again. */
   onProblem(reason: string): void;

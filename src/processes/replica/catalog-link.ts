@@ -19,7 +19,7 @@ import { applyRestMs } from "./apply-pace.ts";
 const encodedChange = encoded(serviceFrames.change);
 
 const limits = {
-  /** Per part: a few milliseconds of work. */
+  /** The number of item rows in one part of a snapshot: a few milliseconds of work. */
   partRows: 5_000,
   partBytes: 1024 * 1024,
   /** No further part is sent while this many bytes wait in the connection's queue. */
@@ -44,7 +44,7 @@ export class CatalogLink {
   /** The position of the last change that was sent or queued. */
   #position = 0;
   readonly #connection: Pick<Connection, "send" | "close" | "closed" | "queuedBytes">;
-  /** Set while there are parts to send. */
+  /** The snapshot that is being sent, until its last part has left. */
   #snapshot: ItemsSnapshot | undefined;
   /** How many of the snapshot's rows are sent. */
   #sent = 0;
@@ -124,7 +124,7 @@ export class CatalogLink {
     else this.#sendQueued();
   }
 
-  /** Returns whether this was the last part. */
+  /** Sends the snapshot's next part, and returns whether it was the last. */
   #sendPart(state: ItemsSnapshot): boolean {
     const { index, position } = state;
     const next = state.rows.slice(this.#sent, this.#sent + limits.partRows);

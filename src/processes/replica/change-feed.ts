@@ -35,7 +35,7 @@ export class ChangeFeed {
   readonly #catalogs = new Set<CatalogLink>();
   /** Catalogs that wait until the market has all of its initial items. */
   readonly #waiting = new Set<CatalogLink>();
-  /** Reused for every change. */
+  /** The buffer in which every change is encoded. */
   readonly #body = new ByteWriter(4_096);
 
   constructor(host: ChangeFeedHost) {

@@ -12,7 +12,7 @@ import { groupMembers } from "./status.ts";
 /** While someone watches, commits are reported at most this often. */
 const commitEventEveryMs = 100;
 
-/** All events but `room`: the store may lack disk space too, so `diskSpaceEvents` combines both. */
+/** Converts an event of the embedded log. `diskSpaceEvents` handles `room`, because the store may lack disk space too. */
 export function processEvent(event: Exclude<EmbeddedEvent, { readonly kind: "room" }>): ProcessEvent {
   switch (event.kind) {
     case "peer-connected":

@@ -41,7 +41,7 @@ export class FrontendLink {
     sendOrDisconnect(this.#connection, frame, value);
   }
 
-  /** The same, but the frame leaves only with the next one. */
+  /** Like `send`, but the frame is held until the next one is sent. */
   sendWithNext<T>(frame: Outgoing<T>, value: T): void {
     if (!this.#connection.sendWithNext(frame, value)) this.send(frame, value);
   }

@@ -22,10 +22,10 @@ interface Pending {
 
 export class LeaderTerm {
   readonly term: Term;
-  /** Monotonic milliseconds. */
+  /** When the term began, in monotonic milliseconds. */
   readonly startedMs = performance.now();
   #position: Position;
-  /** Ascending by index. The log limits how many uncommitted entries there are. */
+  /** The entries that are appended and not yet applied, ascending by index. The log limits how many can be uncommitted. */
   readonly #pending: Pending[] = [];
 
   /** `applied`: the position after everything that was in the log when the term began. */
@@ -39,7 +39,7 @@ export class LeaderTerm {
     return this.#position;
   }
 
-  /** Of the commands that are appended and not yet applied. */
+  /** The forecast for the commands that are appended and not yet applied. */
   get unapplied(): Forecast {
     return sumForecasts(this.#pending.map(({ writeSet }) => writeSet.forecast));
   }

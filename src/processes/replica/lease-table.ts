@@ -75,10 +75,10 @@ export class LeaseTable {
   invalidations = 0;
   readonly #host: LeaseTableHost;
   readonly #sessions = new Map<LeaseLink, Session>();
-  /** Never reset in this process, so that no session number is reused in a later term. */
+  /** The last session number. It is never reset in this process, so that no number is reused in a later term. */
   #lastNumber = 0;
   readonly #penalties = new LeasePenalties();
-  /** Reused for every invalidation. */
+  /** The buffer in which every invalidation is encoded. */
   readonly #body = new ByteWriter(1_024);
 
   constructor(host: LeaseTableHost) {
@@ -164,7 +164,7 @@ export class LeaseTable {
     if (held.claims.keys.size > claimLimits.itemsPerSession) this.#endClaims(link, held);
   }
 
-  /** To be called when no submitted command waits for an entry any more. To end claims early is always safe. */
+  /** Ends all open claims. Call it when no submitted command waits for an entry. Ending claims early is always safe. */
   endClaims(): void {
     for (const [link, session] of this.#sessions) this.#endClaims(link, session);
   }

@@ -65,7 +65,7 @@ export async function startOrder(config: OrderConfig, host: ProcessHost): Promis
     host.reached?.(market.position, true);
     return new OperatingFailure("wrong-data", rescueAdvice(message, config, market));
   };
-  /** The store may be the only place left that has the newest orders. */
+  /** Flushes the store before exiting, because it may hold the only remaining copy of the newest orders. */
   const flushThen = (exit: () => void): void => {
     const flushed = store.flush().catch(() => undefined);
     void Promise.race([flushed, sleep(lastFlushMs)]).then(exit);
@@ -249,7 +249,10 @@ async function bootstrapCommandsOf({
   return (there) => Promise.resolve(bootstrapCommand(latestRules, definition, there, foundingItems));
 }
 
-/** `begunAnew`: the database was damaged and was set aside, now or by an earlier run that did not complete the rebuild. */
+/**
+ * Opens the store. `begunAnew`: a damaged database was quarantined, now or by an earlier run that did not complete the
+ * rebuild.
+ */
 async function openStore(
   config: OrderConfig,
   host: ProcessHost,

@@ -19,13 +19,13 @@ const limits = {
    * costlier. With 1 the disk idles while the next entry is formed. Under 64 connections, 1, 2 and 3 measure alike.
    */
   entriesInFlight: 2,
-  /** Every replica applies an entry without a pause, so a large batch is split over several entries. */
+  /** The limit on the work of one entry. Replicas apply an entry without a pause, so a large batch is split over several. */
   workPerEntry: workPerTurn,
   bytesPerEntry: 1024 * 1024,
-  /** Commands that wait for an entry. At either limit a command is refused, and is certain not to be carried out. */
+  /** The limit on commands that wait for an entry. A command that a limit refuses is certain not to be carried out. */
   waitingCommands: 100_000,
   waitingBytes: 64 * 1024 * 1024,
-  /** The same for the commands of clients: some seconds of work. Those behind it would miss their deadlines. */
+  /** The limit on the work of clients' waiting commands: a few seconds. Further commands would miss their deadlines. */
   waitingWork: 3_000_000,
 } as const;
 
@@ -38,7 +38,10 @@ export interface Submitter {
 interface Proposal {
   readonly bytes: Uint8Array;
   readonly command: Command;
-  /** Its share of the waiting work. Entries are filled by a new estimate, because items may change meanwhile. */
+  /**
+   * The command's share of the waiting work. Its work is estimated again when an entry is filled, because items may change
+   * meanwhile.
+   */
   readonly work: number;
   readonly submitter: Submitter | undefined;
 }
@@ -46,7 +49,7 @@ interface Proposal {
 /** An entry proposed by this replica, kept until it is committed. */
 export interface ProposedEntry {
   readonly at: number;
-  /** Monotonic milliseconds. */
+  /** When the entry was appended, in monotonic milliseconds. */
   readonly appendedMs: number;
   readonly commands: readonly Command[];
   readonly submitters: readonly (Submitter | undefined)[];
@@ -62,7 +65,7 @@ export interface ProposalsHost {
   wallClock(): number;
   /** The number of parts of the order that the command cancels or returns, if it is known. */
   partsOfOrder?(command: Command): number | undefined;
-  /** For trials: less than `limits.workPerEntry`. */
+  /** A lower limit than `limits.workPerEntry`, for tests. */
   readonly entryWork?: number | undefined;
 }
 
@@ -72,7 +75,7 @@ export class Proposals {
   readonly #host: ProposalsHost;
   #waiting: Proposal[] = [];
   #waitingBytes = 0;
-  /** Of the commands that have submitters. */
+  /** The total work of the waiting commands that have submitters. */
   #waitingWork = 0;
   readonly #inFlight = new Map<number, ProposedEntry>();
   #lastToken = 0;
@@ -87,7 +90,7 @@ export class Proposals {
     return this.#waiting.length;
   }
 
-  /** `bytes` is the encoded `command`. The submitter always gets a reply or a failure. */
+  /** Queues a command for the log. `bytes` is its encoding. The submitter always gets a reply or a failure. */
   add(command: Command, bytes: Uint8Array, submitter: Submitter | undefined): void {
     const isBusy = submitter !== undefined && this.#waitingWork >= limits.waitingWork;
     if (
@@ -108,7 +111,10 @@ export class Proposals {
     this.#schedule();
   }
 
-  /** It was decided on the present state, so it overtakes the clients' commands, and replaces that of an earlier tick. */
+  /**
+   * Queues a leader's command that was decided on the current state. It overtakes clients' commands, and replaces the one
+   * from an earlier tick.
+   */
   #addBehindTick(proposal: Proposal): void {
     const older = this.#waiting.findIndex(({ command }) => command.kind === proposal.command.kind);
     if (older >= 0) this.#waitingBytes -= this.#waiting.splice(older, 1)[0]?.bytes.length ?? 0;
@@ -136,7 +142,7 @@ export class Proposals {
     this.#refuseWaiting("not-leader");
   }
 
-  /** Runs after the current turn, so that all commands of one frame go into one entry. */
+  /** Schedules a proposal after the current turn, so that all commands of one frame go into one entry. */
   #schedule(): void {
     if (this.#scheduled) return;
     this.#scheduled = true;

@@ -123,7 +123,7 @@ function encodeOrders({ numbers, rows, next }: OrdersPage, supportsNext: boolean
 const findNamed = (market: Market, name: string): Item | undefined =>
   lookUpByCleanName(market, { kind: "name", name });
 
-/** Returns `undefined` if no order can match because the item does not exist. */
+/** Builds the store's filter for a query. Returns `undefined` if no order can match because the item does not exist. */
 function orderFilter(
   market: Market,
   { item, customer, reference, after, before, time, limit }: Extract<Query, { kind: "orders" }>,

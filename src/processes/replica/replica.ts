@@ -59,7 +59,7 @@ const tickMs = 1_000;
 export interface ReplicaOptions {
   readonly log: ReplicatedLog;
   readonly store: Store;
-  /** Changed in place, also when a copied state replaces it. */
+  /** The market's state. It is changed in place, even when a copied state replaces it. */
   readonly market: Market;
   /** The log index that `market` and `store` include. */
   readonly applied: LogIndex;
@@ -74,14 +74,14 @@ export interface ReplicaOptions {
   readonly rulesKnownElsewhere: () => Promise<number>;
   /** The commands that create the market in an empty log. */
   readonly bootstrapCommands: BootstrapCommands;
-  /** For trials: the most work per entry. */
+  /** The limit on the work of one entry, for tests. */
   readonly entryWork?: number | undefined;
   readonly wallClock: () => number;
-  /** The highest position that the market has ever reached, as somebody outside the replicas and their log remembers it. */
+  /** The highest position that the market has ever reached, as recorded outside the replicas and their log. */
   readonly highestPosition?: { get(): number; raise(position: number): void };
-  /** The log ends before that position. This replica takes no more commands, and must exit. */
+  /** Called if the log ends before `highestPosition`. This replica then takes no more commands, and must exit. */
   readonly onLostLog?: (found: LostLog) => void;
-  /** Set if the market has an archive. */
+  /** Ships the log to the market's archive, if there is one. */
   readonly shipper?: Pick<Shipper, "add" | "compactable"> | undefined;
   readonly stopsBefore?: ApplierHost["stopsBefore"];
   readonly onFatal: (error: unknown) => void;
@@ -235,7 +235,7 @@ export class Replica {
     link.send(serviceFrames.leadership, this.#notice());
   }
 
-  /** An older front-end would serve a closed market to everybody. */
+  /** Whether this front-end may be served. One that is too old would let everybody into a market that requires keys. */
   serves(link: FrontendLink): boolean {
     return link.knownRules >= this.#announced.gate.rules;
   }

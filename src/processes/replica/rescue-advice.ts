@@ -6,13 +6,13 @@ import type { Market } from "../../market/state/market.ts";
 import { orderCount } from "../../market/state/order-numbers.ts";
 import type { OrderConfig } from "../../protocol/process.ts";
 
-/** `found`: what is wrong with the log. */
+/** Tells the operator how to rescue a market whose log is lost. `found` says what is wrong with the log. */
 export function rescueAdvice(found: string, config: OrderConfig, market: Market): string {
   const refusal = `${found} The market does not continue from this log, because it would sell the same units again.`;
   return `${refusal}\n${restoreSteps(config, market)}`;
 }
 
-/** For a replica that has stopped before an entry that throws. `highestPosition`: of any replica. */
+/** Tells the operator what to do about an entry that throws. `highestPosition` is the highest that any replica has reached. */
 export function crashAdvice(
   error: string,
   config: OrderConfig,
@@ -34,7 +34,7 @@ export function crashAdvice(
   ].join("\n");
 }
 
-/** The engine's address is not shown, because it may contain a password. */
+/** The steps of a restore, as text. They omit the engine's address, which may contain a password. */
 function restoreSteps({ name, directory, engine }: OrderConfig, market: Market): string {
   const [position, orders] = [market.position, orderCount(market)];
   const data = shellWord(dirname(directory));

@@ -14,7 +14,7 @@ export interface RulesUpgradeHost {
   readonly market: Pick<Market, "rules">;
   /** The newest version that this replica and every process connected to it support. */
   knownHere(): number;
-  /** The lowest answer of all other replicas to the same question. Never rejects. */
+  /** The lowest `knownHere` of all other replicas. Never rejects. */
   knownElsewhere(): Promise<number>;
   /** Proposes the command if this replica still leads. */
   propose(command: Command): void;

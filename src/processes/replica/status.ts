@@ -27,7 +27,10 @@ function recovering(log: OperatedLog, { copying }: Replica, refilling: boolean):
   return refilling ? "its database was set aside and is being rebuilt from the log" : undefined;
 }
 
-/** `refilling`: the store is being rebuilt, and does not yet include every entry that the log had at the start. */
+/**
+ * The status of an order replica. `refilling`: the store is being rebuilt, and still lacks entries that the log had at
+ * the start.
+ */
 export function orderStatus(log: OperatedLog, replica: Replica, refilling: boolean): ProcessStatus {
   const { term, leader } = log.leadership;
   const lacking = recovering(log, replica, refilling);

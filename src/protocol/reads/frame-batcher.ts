@@ -67,9 +67,9 @@ export class FrameBatcher<T> {
 /** Receives the replies to read requests. */
 export interface Requester {
   reply(reply: ReadReply): void;
-  /** Its connection is closed: replies go nowhere. */
+  /** Whether the requester's connection is closed, so that replies are discarded. */
   readonly isDisconnected: boolean;
-  /** It has a backlog of unread replies: long ones should wait. */
+  /** Whether the requester has a backlog of unread replies, so that long replies should wait. */
   readonly isBacklogged: boolean;
 }
 

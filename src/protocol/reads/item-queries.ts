@@ -54,7 +54,7 @@ export function queryItems<I extends RankedItem>(
   }
 }
 
-/** The page shows a single state, because all of its rows are encoded in the turn in which the search ends. */
+/** A task that lists items. Its page shows a single state, because all rows are encoded in the turn in which the search ends. */
 function listTask<I extends NamedItem>(
   current: () => ItemTable<I>,
   write: WriteRow<I>,
@@ -70,7 +70,7 @@ function listTask<I extends NamedItem>(
   };
 }
 
-/** Unlike a list by id, it may show items as they were at different moments. */
+/** A task that ranks items. Unlike a list by id, its page may show items as they were at different moments. */
 function rankingTask<I extends RankedItem>(
   current: () => ItemTable<I>,
   write: WriteRow<I>,

@@ -56,10 +56,7 @@ export class ListQueue {
     ];
   }
 
-  /**
-   * The requester gets its answer in a later turn of the event loop, or `unavailable` in this one if the queue is
-   * full.
-   */
+  /** Queues a list, to be answered in a later turn of the event loop. A full queue answers `unavailable` at once. */
   add(list: QueuedList): void {
     if (this.#closed || this.#waiting.length >= listsMax) {
       this.#refuse(list);
@@ -110,9 +107,7 @@ export class ListQueue {
     return this.#options.pauseMs;
   }
 
-  /**
-   * Front-ends wait no longer than the read deadline, and repeat the request elsewhere when their connection is lost.
-   */
+  /** Drops the lists that no front-end waits for any more, because the read deadline has passed or the connection is lost. */
   #dropAbandoned(nowMs: number): void {
     this.#waiting = this.#waiting.filter((list) => {
       if (list.requester.isDisconnected) return false;

@@ -21,7 +21,7 @@ export class PositionWaiters {
   onWait: ((position: Position) => void) | undefined;
   readonly #now: () => number;
   #position: Position;
-  /** In the order of their deadlines, because all wait equally long. */
+  /** The waiters in order of arrival, which is also the order of their deadlines. */
   #waiters: Waiter[] = [];
   /**
    * The lowest position that anybody waits for. Most calls of `advance` stay below it and need not search the list.
@@ -35,12 +35,12 @@ export class PositionWaiters {
     this.#now = now;
   }
 
-  /** Never decreases. */
+  /** The current position, which never decreases. */
   get position(): Position {
     return this.#position;
   }
 
-  /** Whether anybody waits. */
+  /** Whether any request waits for a position. */
   get isAwaited(): boolean {
     return this.#waiters.length > 0;
   }

@@ -42,10 +42,10 @@ const [text, count] = [marked(string), marked(varint())];
 const itemByName = member("kind", "item", 0, { item: string });
 const itemById = member("kind", "item", 1, { item: varint() });
 
-/** Since version 7 of the rules. */
+/** The filter by product. Since version 7 of the rules. */
 const ofProduct = { product: optional(1, string) };
 
-/** Catalogs answer these too. */
+/** The queries about items, which both replicas and catalogs answer. */
 const itemQueries = [
   /** No rows, only the position of the state. */
   member("kind", "position", 5, {}),
@@ -59,7 +59,7 @@ const itemQueries = [
     50,
     ofProduct,
   ),
-  /** Since version 2 of the rules. */
+  /** The item with this sku. Since version 2 of the rules. */
   member("kind", "sku", 6, { sku: string }),
   /** All items that have one of these ids, names or skus. Since version 4 of the rules, like the next query. */
   member("kind", "matching", 11, { ids: list(varint()), names: list(string), skus: list(string) }),
@@ -94,7 +94,7 @@ const orderFilter = {
 };
 /** How long the front-end waits. Since version 2 of the protocol; it also says that the front-end understands `next`. */
 const withinMs = varint();
-/** In Unix milliseconds. Since version 4 of the rules. */
+/** The filter by time, in Unix milliseconds. Since version 4 of the rules. */
 const time = record("conditions", {
   since: count,
   until: count,
@@ -107,7 +107,7 @@ type OrdersQuery = ValueOf<typeof firstOrders> & {
   readonly time?: Described<typeof time>;
 };
 
-/** The three forms have one kind, so they are named by their codes. */
+/** The three encodings of a query for a list of orders. They share one kind, so they are named by their codes. */
 const orderLists = [
   firstOrders,
   member("kind", "orders", 7, { withinMs, ...orderFilter }),

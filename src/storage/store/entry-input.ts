@@ -12,7 +12,7 @@ import { NeededRows, StoredRowCache } from "../../market/state/stored-rows.ts";
 import type { RequestId } from "../../market/values/request-id.ts";
 import type { Store } from "./port.ts";
 
-/** The log verifies checksums, so an entry that cannot be decoded was written by a newer version. */
+/** Decodes a log entry. The log verifies checksums, so an entry that cannot be decoded was written by a newer version. */
 export function readBatch(payload: Uint8Array, index: LogIndex): Batch<Command> {
   try {
     return decodeBatch(payload);
@@ -26,7 +26,10 @@ export function readBatch(payload: Uint8Array, index: LogIndex): Batch<Command> 
   }
 }
 
-/** Loads from the store what it knows of all client keys, and all rows that the commands read, in these entries. */
+/**
+ * Loads the stored data that these entries need: the replies to their idempotency keys, and the rows that their commands
+ * read.
+ */
 export async function loadKnownRows(
   { store, market }: { readonly store: Store; readonly market: Market },
   entries: readonly { readonly batch: Batch<Command> | undefined }[],

@@ -64,7 +64,7 @@ export class OrdersPageBuilder {
     return this.count >= this.#limit || this.#rows.length >= pageBytes;
   }
 
-  /** Leaves the order out if it has another status than the filter demands. */
+  /** Adds an order to the page, unless the filter demands another status. */
   add(order: OrderRow, changes: OrderChanges): void {
     const visible = changesAsOf(changes, this.#asOf);
     if (!this.#hasStatus(order.number, visible)) return;
@@ -72,7 +72,7 @@ export class OrdersPageBuilder {
     this.#end(order.number, visible);
   }
 
-  /** `order` is the output of `orderRow.write`. */
+  /** Like `add`, for an order that `orderRow.write` has already encoded. */
   addWritten(number: OrderNumber, order: Uint8Array, changes: OrderChanges): void {
     const visible = changesAsOf(changes, this.#asOf);
     if (!this.#hasStatus(number, visible)) return;
@@ -90,12 +90,12 @@ export class OrdersPageBuilder {
     this.#numbers.push(number);
   }
 
-  /** The page contains all remaining matches. */
+  /** Finishes a page that contains all remaining matches. */
   complete(): OrdersPage {
     return { numbers: this.#numbers, rows: this.#rows.finish(), next: undefined };
   }
 
-  /** The page ends early: orders below `next` were not examined. */
+  /** Finishes the page early: orders below `next` were not examined. */
   partial(next: number): OrdersPage {
     const page = this.complete();
     return this.count >= this.#limit ? page : { ...page, next: next as OrderNumber };
@@ -141,7 +141,7 @@ export function withBufferedChanges(
   return { ...builder.complete(), next: page.next ?? (isComplete ? undefined : page.numbers.at(-1)) };
 }
 
-/** `older` continues where `newer` ends. */
+/** Concatenates two pages. `older` must continue where `newer` ends. */
 export function joinPages(newer: OrdersPage, older: OrdersPage): OrdersPage {
   if (newer.numbers.length === 0) return older;
   const rows = new Uint8Array(newer.rows.length + older.rows.length);

@@ -70,21 +70,21 @@ export interface IncomingCopy {
   install(index: LogIndex, term: Term, state: MarketState): Promise<void>;
 }
 
-/** All given conditions must hold. The newest orders come first. */
+/** Selects the orders that meet all given conditions, newest first. */
 export interface OrderFilter {
   /** Orders with a line of this item. */
   readonly item?: number;
-  /** In any spelling (market/values/customer-key.ts). */
+  /** Orders of this customer, in any spelling (market/values/customer-key.ts). */
   readonly customer?: string;
   readonly reference?: string;
   /** Order numbers above `after` and below `before`, both exclusive. */
   readonly after?: OrderNumber;
   readonly before?: OrderNumber;
-  /** When the order was placed, in Unix milliseconds: from the first, and until just before the second. */
+  /** Orders placed at or after `since` and before `until`, in Unix milliseconds. */
   readonly since?: number;
   readonly until?: number;
   readonly status?: "filled" | "cancelled";
-  /** For the store alone: orders to list besides, because their cancellation is not in its file yet. */
+  /** Internal to the store: orders that count as cancelled although their cancellation is not in its file yet. */
   readonly alsoCancelled?: ReadonlySet<OrderNumber>;
   /** Ignore cancellations after this position, because the caller has not seen them yet. */
   readonly asOf?: Position;
@@ -93,7 +93,7 @@ export interface OrderFilter {
 
 /** Orders that match a filter. A page may end before the filter's limit, because the work per page is bounded. */
 export interface OrdersPage {
-  /** Newest first. */
+  /** The numbers of the page's orders, newest first. */
   readonly numbers: readonly OrderNumber[];
   /** Each order encoded as `orderStateRow`. */
   readonly rows: Uint8Array;

@@ -24,17 +24,17 @@ import type { Digest } from "./port.ts";
 /** One consistent view of a store's rows. */
 export interface RowSource {
   readonly state: Omit<MarketState, "definition">;
-  /** Ascending by number, each with its cancellation. */
+  /** All orders, ascending by number, each with its cancellation. */
   readonly orders: Iterable<OrderState>;
   readonly journal: Iterable<JournalRow>;
-  /** Those to idempotency keys. */
+  /** The stored replies to requests with idempotency keys. */
   readonly answers: Iterable<StoredReply>;
 }
 
-/** Further problems usually repeat the first ones. */
+/** The limit on reported problems. Further ones usually repeat the first. */
 const problemsMax = 20;
 
-/** A cancelled order's units were returned, so they count only as volume. */
+/** Sums of units. A cancelled order's units were returned, so they count only as volume. */
 type Totals = Readonly<Record<"bought" | "sold" | "volume" | "held", UnitSums>>;
 
 export function recompute(rows: RowSource): Digest {

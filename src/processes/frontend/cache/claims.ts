@@ -8,19 +8,19 @@
 import { type ClaimableItem, type ClaimKey, isClaimed } from "../../../market/items/claimed-items.ts";
 
 export interface ClaimWaiter {
-  /** The claim has ended, and so have all earlier ones. */
+  /** Called when the awaited claim and all earlier ones have ended. */
   resume(nowMs: number): void;
-  /** The session ended first. */
+  /** Called if the lease session ends before the claim does. */
   leaseLost(): void;
 }
 
 export class Claims {
-  /** The newest open claim of each key, ascending by that number. */
+  /** The number of the newest open claim on each key, in ascending order of claims. */
   readonly #keys = new Map<ClaimKey, number>();
-  /** By the claim that they wait for. */
+  /** Pending reads, keyed by the claim that blocks them. */
   readonly #waiters = new Map<number, ClaimWaiter[]>();
   #waiting = 0;
-  /** Never reset, so that no number is reused in a later session. */
+  /** The last claim number. It is never reset, so that no number is reused in a later session. */
   #last = 0;
   #endedThrough = 0;
 
@@ -42,7 +42,7 @@ export class Claims {
     return claim > this.#endedThrough;
   }
 
-  /** The claim with the number `next` was sent. */
+  /** Records that a claim on these keys was sent, with the number `next`. */
   add(keys: readonly ClaimKey[]): void {
     this.#last++;
     for (const key of keys) {
@@ -55,7 +55,7 @@ export class Claims {
     return items.some((item) => isClaimed(this.#keys, item));
   }
 
-  /** The caller has checked `isOpen`. */
+  /** Makes a read wait until the claim ends. The caller must have checked `isOpen`. */
   wait(claim: number, waiter: ClaimWaiter): void {
     this.#waiting++;
     const waiters = this.#waiters.get(claim);

@@ -86,9 +86,7 @@ export class Lease {
     return this.#held?.link === link ? this.#held.session : undefined;
   }
 
-  /**
-   * Another leader, or none. A lost connection is such a change, because nobody leads on its link any more.
-   */
+  /** Records that the leader has changed or is unknown. Losing the connection to the leader counts as a change. */
   leaderChanged(leader: LeaseLeader | undefined): readonly LeaseChange[] {
     if (leader?.link === this.#leader?.link && leader?.term === this.#leader?.term) return none;
     if (leader?.link !== this.#leader?.link) this.#sent.clear();
@@ -146,9 +144,7 @@ export class Lease {
     return [...ended, { kind: "began", session: grant.session, start: grant.start }];
   }
 
-  /**
-   * The leader recalls the session, which must be answered in any case. No lease is requested for a while.
-   */
+  /** Handles the leader's recall of a session, which always gets a reply. No lease is requested for a while afterwards. */
   recalled(nowMs: number, link: number, session: number): readonly LeaseChange[] {
     if (link !== this.#leader?.link) return none;
     // A grant that is still in flight would begin the session that is being ended.

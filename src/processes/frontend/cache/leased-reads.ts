@@ -63,14 +63,14 @@ export interface LeasedReadsHost<Reader> {
   sendRequest(link: number, request: LeaseRequest): void;
   sendAcknowledgement(link: number, acknowledgement: Acknowledgement): void;
   sendEnd(link: number, session: number): void;
-  /** Returns false, and sends nothing, if the link cannot take more now. */
+  /** Sends a claim to the leader. Returns false, and sends nothing, if the link's queue is full. */
   sendClaim(link: number, claim: Claim): boolean;
   /** Sends a request. `completeFill` must then be called exactly once. */
   request(fill: CacheFill): void;
   show(reader: Reader, content: Content, source: Source): void;
-  /** There was no answer by the deadline. */
+  /** Fails a read that got no answer by its deadline. */
   fail(reader: Reader): void;
-  /** The lease ended while the reader waited. It must be read for without one. */
+  /** Called if the lease ended while the reader waited. The read must be repeated without a lease. */
   leaseLost(reader: Reader): void;
   /** A session has ended, and the cache was cleared. */
   sessionEnded(session: number): void;
@@ -90,7 +90,7 @@ interface PendingRead<Reader> {
   readonly reader: Reader;
   readonly cacheable: CacheableRead;
   readonly deadlineMs: number;
-  /** The newest claim that was open when it began. 0: none was, or the read has waited for its end. */
+  /** The newest claim that was open when the read began. 0 if none was open, or the read has already waited for it. */
   readonly claim: number;
 }
 
@@ -103,7 +103,7 @@ export class LeasedReads<Reply, Reader> {
   readonly #host: LeasedReadsHost<Reader>;
   readonly #enabled: boolean;
   readonly #lease = new Lease();
-  /** A slot may be used for an answer only if `holds`, and not `isClaimed`. */
+  /** The cached replies. A slot may answer a read only if `holds` is true and `isClaimed` is false. */
   readonly cache: ReplyCache<Reply>;
   readonly #waiting = new WaitingReads<PendingRead<Reader>>();
   readonly #claims = new Claims();
@@ -221,7 +221,7 @@ export class LeasedReads<Reply, Reader> {
     this.#host.request({ ...request, session: this.cache.session });
   }
 
-  /** `content`: undefined if the deadline passed, or if the answer could not be decoded. */
+  /** Handles the result of a cache fill. `content` is undefined if the deadline passed or the answer could not be decoded. */
   completeFill(nowMs: number, fill: CacheFill, content: Content | undefined, source: Source): void {
     const { cacheable, session } = fill;
     if (content !== undefined) {
@@ -263,9 +263,7 @@ export class LeasedReads<Reply, Reader> {
     this.#host.sendEnd(link, session);
   }
 
-  /**
-   * An invalidation of any other session than the current one is void: nobody waits for its acknowledgement.
-   */
+  /** Applies an invalidation. One from an earlier session is ignored, because no leader waits for its acknowledgement. */
   invalidated(nowMs: number, link: number, { index, position, scope }: Invalidation): void {
     this.#applyChanges(this.#lease.expire(nowMs));
     const session = this.#lease.sessionOf(link);

@@ -34,20 +34,20 @@ export type CacheableRead =
   | { readonly kind: "name"; readonly name: string }
   | CacheablePage;
 
-/** It has a topic or a product, not both. */
+/** The first page of a list of items, filtered by a topic or by a product, but never by both. */
 interface CacheablePage {
   readonly kind: "page";
   readonly topic: string | undefined;
   readonly product?: string | undefined;
 }
 
-/** An item's id, or from `pageKey`. */
+/** An item's id, or a page's key from `pageKey`. */
 export type CacheKey = number | string;
 
-/** No topic begins with this character. */
+/** The prefix of the key of a product's page. No topic begins with this character. */
 export const productMark = "\x01";
 
-/** The page of all items has the empty text, which is no topic. */
+/** The cache key of a page. The page of all items has the empty key, which is not a valid topic. */
 export const pageKey = ({ topic = "", product }: CacheablePage): string =>
   product === undefined ? topic : productMark + product;
 
@@ -63,11 +63,11 @@ export interface Content {
 
 export interface Slot<Reply> extends LruNode<Slot<Reply>> {
   readonly key: CacheKey;
-  /** Of the item, if it has one: its name when the URLs were made. */
+  /** The name that the slot's item, if any, had when the URLs were made. */
   name: string;
   /** Whether the item used others when it was last read. Pushes do not fill such a slot. */
   usesOthers: boolean;
-  /** Written only by the cache. Undefined: invalidated. */
+  /** The cached rows; undefined after an invalidation. Only the cache writes this field. */
   content: Content | undefined;
   /** The complete reply for this `content`, made by the code that sends it. The cache only drops it. */
   reply: Reply | undefined;
@@ -79,7 +79,7 @@ export interface Slot<Reply> extends LruNode<Slot<Reply>> {
   contentBytes: number;
 }
 
-/** The most slots, and the most memory that they may take by estimate. Either may be infinite. */
+/** The limits on the number of slots and on their estimated memory. Either may be infinite. */
 export interface Capacity {
   readonly entries: number;
   readonly bytes: number;
@@ -115,7 +115,7 @@ export class ReplyCache<Reply> {
    * name must check the name of what is found.
    */
   readonly #idsByName = new Map<string, ItemId>();
-  /** The folded name of each of them. */
+  /** Folded item names, keyed by item id. */
   readonly #names = new Map<number, string>();
   /** Each item's last invalidation in this session. At most one for each item. */
   readonly #invalidated = new Map<number, Position>();
@@ -166,7 +166,7 @@ export class ReplyCache<Reply> {
     this.#changedThrough = positionZero;
   }
 
-  /** The session has ended. */
+  /** Empties the cache at the end of a session. */
   clear(): void {
     this.#session++;
     this.#slots.clear();
@@ -179,7 +179,7 @@ export class ReplyCache<Reply> {
     this.#bytes = 0;
   }
 
-  /** The caller acknowledges the invalidation only after this has returned. */
+  /** Drops the replies that an entry may affect. The caller acknowledges the invalidation only after this has returned. */
   invalidate(at: Position, scope: InvalidationScope): void {
     if (at > this.#acknowledged) this.#acknowledged = at;
     if (scope.kind === "all") {
@@ -206,12 +206,12 @@ export class ReplyCache<Reply> {
     return this.#slotsByUrl.get(url);
   }
 
-  /** The slot was used for an answer. */
+  /** Marks the slot as recently used. */
   touch(slot: Slot<Reply>): void {
     this.#lru.touch(slot);
   }
 
-  /** The key under which it is cached. Undefined: an item that is not known to exist. */
+  /** The cache key of a read; undefined for an item that is not known to exist. */
   keyOf(cacheable: CacheableRead): CacheKey | undefined {
     switch (cacheable.kind) {
       case "id":
@@ -291,7 +291,7 @@ export class ReplyCache<Reply> {
     return this.isUnchanged(at, dependenciesOf(key, content), false);
   }
 
-  /** Whether none of these items was invalidated after `at`. `isList`: nor may an item have joined a list. */
+  /** Whether none of these items was invalidated after `at`. With `isList`, also requires that no item has joined a list. */
   isUnchanged(at: Position, items: readonly ItemId[], isList: boolean): boolean {
     return (!isList || at >= this.#minListPosition) && items.every((id) => at >= this.#minItemPosition(id));
   }

@@ -6,26 +6,26 @@ import type { ItemRow } from "../../../market/tables/rows.ts";
 
 const sizes = {
   slot: 320,
-  /** A string, and its entries in the slot and in the index. */
+  /** Bytes for a URL: its string, and its entries in the slot and in the index. */
   url: 120,
   /** The headers of the prepared reply. */
   content: 760,
-  /** The object, and the fields that every item has in the reply. */
+  /** Bytes for a row: its object, and the fields that every item has in the reply. */
   row: 340,
-  /** Up to two bytes in the row, and three in the reply. */
+  /** Bytes for a character: up to two in the row, and three in the reply. */
   character: 5,
   /** An entry in the index of what depends on an item. */
   dependency: 240,
 } as const;
 
-/** A slot with these URLs, without its content. */
+/** Estimates the memory of a slot with these URLs, without its content. */
 export function slotBytes(urls: readonly string[]): number {
   let bytes = sizes.slot;
   for (const url of urls) bytes += sizes.url + url.length;
   return bytes;
 }
 
-/** The rows, and the reply that is made of them. */
+/** Estimates the memory of the rows and of the reply that is made of them. */
 export function contentBytes(rows: readonly ItemRow[], dependencies: number): number {
   let characters = 0;
   for (const { name, title = "", topic = "", sku = "", terms, links, places } of rows) {

@@ -24,7 +24,7 @@ export interface SharedRequest {
 interface Waiter<Reader> {
   readonly reader: Reader;
   minPosition: Position;
-  /** The last invalidation of anything when the reader came. */
+  /** The position of the last invalidation, of any item, when the reader arrived. */
   readonly acknowledged: Position;
   readonly deadlineMs: number;
 }
@@ -40,7 +40,7 @@ interface SharedRead<Reader> {
 
 export class WaitingReads<Reader> {
   readonly #sharedReads = new Map<CacheKey, SharedRead<Reader>>();
-  /** Those that wait for a push. */
+  /** The shared reads that wait for the leader to push a value. */
   readonly #awaitingPush = new Set<SharedRead<Reader>>();
   #size = 0;
   #lastRequest = 0;
@@ -55,8 +55,8 @@ export class WaitingReads<Reader> {
   }
 
   /**
-   * The caller has checked `isFull`. Returns the request to be sent now, if there is one. With
-   * `pushDeadlineMs`, the readers wait for the push first.
+   * Adds a reader, and returns the request to send now, if any. With `pushDeadlineMs`, readers wait for the push first.
+   * The caller must have checked `isFull`.
    */
   add(
     key: CacheKey,

@@ -114,7 +114,7 @@ export class MemoryStore implements Store {
     return { orders, cancellations: this.#cancelled, journal, counters: this.#counters };
   }
 
-  /** The same for a described table. */
+  /** Like `mutableRows`, for a table that a feature declares. */
   rowsOf<Row>({ name }: Table<Row>): KeyedRows<Row> {
     return present(this.#tables.get(name), name) as KeyedRows<Row>;
   }
