@@ -1,361 +1,184 @@
 /**
- * Enforces which folders of src/ (the product) and lab/ (the tools that test it) may import each other, by the table
- * below.
+ * Enforces which folders of src/ (the product) and lab/ (the tools that test it) may import each other.
  *
  * dependency-cruiser reads the imports. It does not support TypeScript 7, which has no programmatic API, and without
  * a parser it skips all .ts files and reports success. So it uses swc, this check fails if any file was not read, and
  * layers.test.ts verifies every rule with violations.
  */
 import { globSync } from "node:fs";
-import type { IRegularForbiddenRuleType } from "dependency-cruiser";
-import { cruise } from "dependency-cruiser";
+import { dirname } from "node:path";
+import { cruise, type IModule } from "dependency-cruiser";
 
-interface Layer {
-  /**
-   * What the files of this layer may import besides each other: layers of this table, or prefixes of paths (such as
-   * "market/definition"). A nested folder is a layer of its own if it has a row here.
-   */
-  readonly imports: readonly string[];
-  /**
-   * May import neither `node:` modules nor packages, so that pure decisions cannot use a clock, a disk or a socket. A name
-   * allows one package.
-   */
-  readonly pure?: true | "preact";
-}
-
-/** The folders of a front-end. Each may import those before it. */
-const frontendParts = [
-  ...["common", "schemas", "http", "backends", "cache", "pages", "reads", "writes", "exports", "routes"],
-  ...["dialects", "docs", "server"],
-].map((name) => `frontend/${name}`);
-
-const belowFrontend = [
-  "features/schema",
-  "reads/read-request",
-  "threads",
-  "spreadsheet",
-  "market",
-  "raft/lease-times",
-  "wire",
-  "base",
-];
-
-const frontendLayers: Readonly<Record<string, Layer>> = {
-  ...Object.fromEntries(
-    frontendParts.map((name, i) => [name, { imports: [...frontendParts.slice(0, i), ...belowFrontend] }]),
-  ),
-  "frontend/server": { imports: [...frontendParts.slice(0, -1), "features/index", ...belowFrontend] },
-  frontend: { imports: [...frontendParts, ...belowFrontend] },
+/** The subfolders of these folders, lowest first. A subfolder imports only those before it. */
+const ranks: Readonly<Record<string, readonly string[]>> = {
+  src: [
+    "lib",
+    "client",
+    "market",
+    "features",
+    "app",
+    "protocol",
+    "replication",
+    "storage",
+    "api",
+    "ui",
+    "processes",
+    "cli",
+  ],
+  "src/features": [
+    "customers",
+    "items",
+    "imports",
+    "orders",
+    "holds",
+    "access",
+    "waiting-room",
+    "waiting-lists",
+    "changes",
+    "webhooks",
+    "live",
+    "reports",
+  ],
 };
 
-/** Names of folders in lab/ begin with `lab/`; those in src/ have no prefix. */
-export const layers: Readonly<Record<string, Layer | "anything">> = {
-  base: { imports: [], pure: true },
-  market: { imports: ["base"], pure: true },
-  // What each feature adds to the market. Processes import only the list and what follows from it.
-  features: { imports: ["market", "base"], pure: true },
-  // The programs of a feature's subcommands. NAME stands for any folder.
-  "features/NAME/verbs": { imports: ["features", "supervisor/running-market", "spreadsheet", "base"] },
-  // A feature's routes, which run in front-ends.
-  "features/NAME/api": {
-    imports: [
-      ...frontendParts.slice(0, frontendParts.indexOf("frontend/dialects")),
-      ...belowFrontend,
-      "features",
-    ],
-  },
-  raft: { imports: ["base"], pure: true },
-  log: { imports: ["raft/lease-times", "base"] },
-  "log/engine": { imports: ["log", "raft/lease-times", "wire/choose-port", "base"] },
-  "log/embedded": { imports: ["log", "raft", "wire", "base"] },
-  store: { imports: ["features/schema", "base", "market"] },
-  threads: { imports: ["base"] },
-  spreadsheet: { imports: ["threads", "market", "base"] },
-  "store/sqlite": { imports: ["features/schema", "store", "threads", "base", "market"] },
-  wire: { imports: ["features/operation", "base"] },
-  reads: { imports: ["features/schema", "market", "wire", "base"] },
-  // The archive's storage, and what order replicas write into it. backup/archive keeps it up, and restores it.
-  archive: { imports: ["features/schema", "log", "wire", "base"] },
-  order: {
-    imports: [
-      "archive",
-      "features/schema",
-      "reads",
-      "log",
-      "log/embedded",
-      "log/engine",
-      "raft/lease-times",
-      "raft/raft-times",
-      "store",
-      "store/sqlite",
-      "market",
-      "wire",
-      "base",
-    ],
-  },
-  backup: {
-    imports: [
-      "features/schema",
-      "archive",
-      "order/copy",
-      "order/entry-input",
-      "log",
-      "log/embedded",
-      "log/engine",
-      "store",
-      "store/sqlite",
-      "market",
-      "wire",
-      "base",
-    ],
-  },
-  inspection: {
-    imports: [
-      "features/schema",
-      "supervisor",
-      "log/embedded",
-      "store",
-      "store/sqlite",
-      "raft",
-      "market",
-      "wire",
-      "base",
-    ],
-  },
-  catalog: { imports: ["features/schema", "reads", "market", "wire", "base"] },
-  ...frontendLayers,
-  client: { imports: ["base"] },
-  supervisor: {
-    imports: [
-      "wire",
-      "base",
-      "market/definition",
-      "features/schema",
-      "features/operation",
-      "store/sqlite",
-      "log/engine",
-    ],
-  },
-  // The console: its server, the data that its page shows, and the page. The screens know neither Node nor a network.
-  console: { imports: ["console/model", "inspection", "supervisor", "wire", "base"] },
-  "console/model": {
-    imports: ["inspection/order-history", "supervisor/timeline", "wire", "base"],
-    pure: true,
-  },
-  "console/page": { imports: ["console/page/view", "console/model"], pure: "preact" },
-  "console/page/view": {
-    imports: ["console/model", "client/api.generated", "market/customer-key", "wire", "base"],
-    pure: "preact",
-  },
-  // No row lists it, so nothing can import it.
-  cli: "anything",
-  // The unsafe published protocol for teaching, and the tests that show its errors.
-  "lab/course": {
-    imports: ["market/definition", "market/currency", "market/request-limits", "wire", "base"],
-  },
-  "lab/course/testing": { imports: ["lab/course", "lab/check", "market/definition", "wire", "base"] },
-  "lab/shopper": { imports: ["client", "market/request-limits", "base", "lab/check/history"] },
-  "lab/check": { imports: ["lab/features/parts", "base"] },
-  // What each feature adds to the checkers, the simulator and the tests. A rule below keeps its model independent.
-  "lab/features": "anything",
-  "lab/harness": {
-    imports: ["supervisor/control", "supervisor/logged-events", "supervisor/timeline", "wire", "base"],
-  },
-  "lab/torture": {
-    imports: [
-      "client",
-      "lab/check",
-      "lab/harness",
-      "lab/shopper",
-      "supervisor/timeline",
-      "frontend/backends/decoding",
-      "reads/read-request",
-      "wire",
-      "base",
-    ],
-  },
-  "lab/rehearse": {
-    imports: [
-      "client",
-      "lab/harness",
-      "lab/shopper",
-      "inspection",
-      "supervisor",
-      "store/sqlite/read-only-view",
-      "base",
-    ],
-  },
-  "lab/evaluate": { imports: ["lab/harness", "lab/shopper", "base"] },
-  "lab/lessons": "anything",
-  // Faults, shoppers and checkers behind the console's page.
-  "lab/console": "anything",
-  // The simulator runs all production code.
-  "lab/sim": "anything",
-};
-
-/** Test files and their helpers: conformance suites, sample data, and child processes that are killed. */
-const testFiles = String.raw`(\.test\.ts|\.test-support\.ts|/(conformance|sample|crash-child)\.ts|/testing/.*\.ts)$`;
-
-/** The parts of lab/features that belong to the checkers. */
-const modelFiles = String.raw`^lab/features/(parts|[^/]+/model[^/]*)\.ts$`;
-
-const names = Object.keys(layers);
-
-/** The path of a layer's folder, or the prefix of its files. */
-const pathOf = (name: string): string => (name.startsWith("lab/") ? name : `src/${name}`);
-
-/** A pattern for the files of a layer, without those of nested layers. */
-function filesOf(name: string): string {
-  const inner = names
-    .filter((other) => other.startsWith(`${name}/`))
-    .map((other) => `(?!${other.slice(name.length + 1)}/)`);
-  return `^${pathOf(name)}/${inner.join("")}`.replaceAll("NAME", "[^/]+");
-}
-
-function importable(entry: string): string {
-  return names.includes(entry) ? filesOf(entry) : `^${pathOf(entry)}`;
-}
-
-function layerRules(name: string, layer: Layer): IRegularForbiddenRuleType[] {
-  const allowed = [filesOf(name), ...layer.imports.map(importable)];
-  // Their tests start a whole front-end.
-  const usesFrontend = name.startsWith("frontend") || name.endsWith("/api");
-  const rules: IRegularForbiddenRuleType[] = [
-    {
-      name: `${name} imports only ${layer.imports.join(", ") || "itself"}`,
-      severity: "error",
-      from: { path: filesOf(name), pathNot: testFiles },
-      to: { path: "^(src|lab)/", pathNot: allowed },
-    },
-    {
-      name: `tests of ${name} import only that, and the features`,
-      severity: "error",
-      from: { path: `${filesOf(name)}.*${testFiles}` },
-      to: {
-        path: "^(src|lab)/",
-        pathNot: [
-          ...allowed,
-          "^(src|lab)/features/",
-          ...(usesFrontend ? ["^src/processes/frontend/", "^src/reads/item-queries"] : []),
-        ],
-      },
-    },
-  ];
-  if (layer.pure) {
-    rules.push({
-      name: `${name} is pure`,
-      severity: "error",
-      from: { path: filesOf(name), pathNot: testFiles },
-      to: { pathNot: layer.pure === true ? "^src/" : `^(src|node_modules/${layer.pure})/` },
-    });
-  }
-  return rules;
-}
-
-const generalRules: readonly IRegularForbiddenRuleType[] = [
-  {
-    name: "no cycles",
-    severity: "error",
-    from: {},
-    to: { circular: true },
-  },
-  {
-    name: "what runs never imports tests",
-    severity: "error",
-    from: { path: "^(src|lab)/", pathNot: testFiles },
-    to: { path: testFiles },
-  },
-  {
-    name: "src and lab import nothing that is beside them",
-    severity: "error",
-    from: { path: "^(src|lab)/" },
-    to: { path: "^(bench|bin|scripts|test)/" },
-  },
-  {
-    // Types are allowed: the process reports the state of this log.
-    name: "of an order replica only main.ts chooses the store, and only open-log.ts and format-replica.ts the log",
-    severity: "error",
-    from: {
-      path: "^src/processes/replica/",
-      pathNot: ["^src/processes/replica/(main|open-log|format-replica)\\.ts$", testFiles],
-    },
-    to: { path: "^src/(log/embedded|store/sqlite)/", dependencyTypesNot: ["type-only"] },
-  },
-  {
-    // Subcommands are loaded only when they are used.
-    name: "of the product only subcommands import the lab",
-    severity: "error",
-    from: { path: "^src/", pathNot: ["^src/cli/subcommands", testFiles] },
-    to: { path: "^lab/" },
-  },
-  {
-    // The checkers load these files by their names, so the row of lab/check does not cover them.
-    name: "the models of features import only lab/check, base and each other",
-    severity: "error",
-    from: { path: modelFiles, pathNot: testFiles },
-    to: { path: "^(src|lab)/", pathNot: [modelFiles, "^lab/check/", "^src/lib/"] },
-  },
-  {
-    name: "what runs needs no development dependency",
-    severity: "error",
-    from: { path: "^(src|lab)/", pathNot: testFiles },
-    to: { dependencyTypes: ["npm-dev"], dependencyTypesNot: ["type-only"] },
-  },
-  {
-    name: "every import is found",
-    severity: "error",
-    from: {},
-    to: { couldNotResolve: true },
-  },
-];
-
-export interface LayerViolation {
-  readonly rule: string;
+interface Import {
   readonly from: string;
+  /** A path from the root, or the name of one of Node's modules. */
   readonly to: string;
 }
 
-export interface LayerReport {
-  /** The number of files that were read. */
-  readonly files: number;
-  readonly violations: readonly LayerViolation[];
+const sources = /^(src|lab)\//;
+const tests = /\.test(-support)?\.tsx?$/;
+const checkers = /^lab\/(check\/|feature-parts\.ts$|features\/.*\/model[^/]*$)/;
+/** Decisions that must not use a clock, a disk or a socket, not even through another file. */
+const pure = /^src\/(market|features|app|replication\/raft)\//;
+/** Loads the lab on demand, and imports only its type. */
+const labLoader = "src/cli/programs/load-lab.ts";
+
+/** Each rule with the files that it binds, and all that they may import. Tests are exempt. */
+const restrictions: Readonly<Record<string, readonly [files: RegExp, ...allowed: RegExp[]]>> = {
+  "checkers share no code with the product": [checkers, checkers, /^src\/lib\//, /^(?!src\/|lab\/)/],
+  "the published protocol shares no logic with the product": [
+    /^lab\/course\//,
+    /^(?!src\/)/,
+    /^src\/(lib|protocol|market\/(definition|values))\//,
+  ],
+  "shoppers use only the public API": [
+    /^lab\/shopper\//,
+    /^(?!src\/)/,
+    /^src\/(lib|client|market\/values)\//,
+  ],
+  "the client needs no package": [/^src\/client\//, /^(?!node_modules\/)/],
+  "pages need only Preact": [/^src\/ui\/(model|shared|console|office)\//, sources, /^node_modules\/preact\//],
+  "replication does not know the market": [/^src\/replication\//, /^(?!src\/(market|features|app)\/)/],
+  "production code uses no test double": [/^src\/(?!.*\/doubles\/)/, /^(?!.*\/doubles\/)/],
+  "production code reaches the lab only through load-lab.ts": [/^src\//, /^(?!lab\/)/],
+  "src and lab import nothing beside them": [sources, /^(?!(bench|bin|examples|scripts|test)\/)/],
+};
+
+/** Like `restrictions`, but types may be imported from anywhere. */
+const valueRestrictions: typeof restrictions = {
+  "only a replica's startup chooses its store and its log": [
+    /^src\/processes\/replica\/(?!(main|open-log|format-replica)\.ts$)/,
+    /^(?!src\/(replication\/embedded|storage\/sqlite)\/)/,
+  ],
+};
+
+const violation = (rule: string, { from, to }: Import): string => `${rule}: ${from} → ${to}`;
+
+/** Returns a function that lists the given nodes and all that they import, directly or not. */
+function reachability(imports: readonly Import[]): (starts: readonly string[]) => ReadonlySet<string> {
+  const byImporter = Map.groupBy(imports, ({ from }) => from);
+  return (starts) => {
+    const reached = new Set(starts);
+    for (const node of reached) for (const { to } of byImporter.get(node) ?? []) reached.add(to);
+    return reached;
+  };
 }
 
-/** Check the imports of all files in src/ and lab/ under `root`. */
-export async function checkLayers(root: string): Promise<LayerReport> {
-  const forbidden = [...generalRules];
-  for (const [name, layer] of Object.entries(layers)) {
-    if (layer !== "anything") forbidden.push(...layerRules(name, layer));
+/** The sibling folders that an import crosses. A folder's own files count as its subfolder `*`. */
+function crossedFolders({ from, to }: Import): Import | undefined {
+  const [source = [], target = []] = [from, to].map((file) => file.split("/").with(-1, "*"));
+  const depth = source.findIndex((name, i) => name !== target[i]) + 1;
+  if (depth <= 1) return undefined;
+  return { from: source.slice(0, depth).join("/"), to: target.slice(0, depth).join("/") };
+}
+
+/** Reports one import for each step of a cycle. */
+function* folderCycles(imports: readonly Import[]): Generator<string> {
+  const steps = new Map<string, Import & { readonly example: Import }>();
+  for (const example of imports) {
+    const folders = crossedFolders(example);
+    if (folders !== undefined) steps.set(`${folders.from} ${folders.to}`, { ...folders, example });
   }
-  const files = globSync("{src,lab}/**/*.ts", { cwd: root });
-  const folders = [...new Set(files.map((file) => file.slice(0, file.indexOf("/"))))];
-  const { output } = await cruise(folders, {
+  const reachedFrom = reachability([...steps.values()]);
+  for (const { from, to, example } of steps.values())
+    if (reachedFrom([to]).has(from)) yield violation("no cycles between folders", example);
+}
+
+function* rankViolations(files: readonly string[], imports: readonly Import[]): Generator<string> {
+  for (const [folder, names] of Object.entries(ranks)) {
+    const rankOf = (file: string): number => names.findIndex((name) => file.startsWith(`${folder}/${name}/`));
+    for (const file of files)
+      if (file.startsWith(`${folder}/`) && rankOf(file) < 0)
+        yield `every folder needs a rank in scripts/layers.ts: ${file}`;
+    for (const each of imports)
+      if (rankOf(each.from) >= 0 && rankOf(each.to) > rankOf(each.from))
+        yield violation(`a folder of ${folder} imports only lower ranks`, each);
+  }
+}
+
+function* importViolations({ source: from, dependencies }: IModule): Generator<string> {
+  for (const { resolved: to, dependencyTypes, couldNotResolve, circular } of dependencies) {
+    const isType = dependencyTypes.includes("type-only");
+    if (couldNotResolve) yield violation("every import is found", { from, to });
+    if (circular) yield violation("no cycles between files", { from, to });
+    if (tests.test(from) || (from === labLoader && isType)) continue;
+    if (tests.test(to)) yield violation("only tests import tests", { from, to });
+    if (dependencyTypes.includes("npm-dev") && !isType)
+      yield violation("only tests need development dependencies", { from, to });
+    const rules = isType ? restrictions : { ...restrictions, ...valueRestrictions };
+    for (const [rule, [files, ...allowed]] of Object.entries(rules))
+      if (files.test(from) && !allowed.some((pattern) => pattern.test(to)))
+        yield violation(rule, { from, to });
+  }
+}
+
+/** Checks all files in src/ and lab/ under `root`. Returns a line for each violation, which begins with the rule. */
+export async function checkLayers(root: string): Promise<readonly string[]> {
+  const files = globSync("{src,lab}/**/*.{ts,tsx}", { cwd: root });
+  const { output } = await cruise(globSync("{src,lab}", { cwd: root }), {
     baseDir: root,
     parser: "swc",
     doNotFollow: { path: "node_modules" },
     validate: true,
     skipAnalysisNotInRules: true,
-    ruleSet: { forbidden },
+    ruleSet: { forbidden: [{ from: {}, to: { circular: true } }] },
   });
   if (typeof output === "string") throw new Error("dependency-cruiser answered with text");
-  const violations: LayerViolation[] = output.summary.violations.map((violation) => ({
-    rule: violation.rule.name,
-    from: violation.from,
-    to: violation.cycle?.map((step) => step.name).join(" → ") ?? violation.to,
-  }));
-  const read = new Set(output.modules.map((module) => module.source));
-  for (const file of files) {
-    if (!read.has(file)) violations.push({ rule: "every file is read", from: file, to: "" });
-    if (!names.some((name) => file.startsWith(`${pathOf(name)}/`))) {
-      violations.push({ rule: "every file belongs to a layer", from: file, to: "" });
-    }
-  }
-  return { files: files.filter((file) => read.has(file)).length, violations };
+  const modules = output.modules.filter(({ source }) => sources.test(source));
+  const read = new Set(modules.map(({ source }) => source));
+  const imports = modules
+    .filter(({ source }) => !tests.test(source))
+    .flatMap(({ source, dependencies }) =>
+      dependencies.map(({ resolved }) => ({ from: source, to: resolved })),
+    );
+  const pureFiles = reachability(imports)(files.filter((file) => pure.test(file)));
+  const impure = imports.filter(({ from, to }) => pureFiles.has(from) && !sources.test(to));
+  return [
+    ...files.filter((file) => !read.has(file)).map((file) => `every file is read: ${file}`),
+    ...modules.flatMap((module) => [...importViolations(module)]),
+    ...impure.map((each) => violation("pure code needs neither Node nor a package", each)),
+    ...rankViolations(
+      files.filter((file) => !tests.test(file)),
+      imports,
+    ),
+    ...folderCycles(imports),
+  ];
 }
 
 if (import.meta.main) {
-  const { files, violations } = await checkLayers(process.cwd());
-  for (const { rule, from, to } of violations) console.log(`${rule}: ${from}${to && ` → ${to}`}`);
-  console.log(`${files} files, ${violations.length} violations`);
-  if (files === 0 || violations.length > 0) process.exitCode = 1;
+  const violations = await checkLayers(dirname(import.meta.dirname));
+  console.log([...violations, `${violations.length} violations`].join("\n"));
+  if (violations.length > 0) process.exitCode = 1;
 }
