@@ -1,5 +1,5 @@
 /** Applies the models of all features to a history. */
-import { loadParts } from "../features/parts.ts";
+import { loadParts } from "../feature-parts.ts";
 import type { FeatureModel, Inferences } from "./feature-model.ts";
 import type { Recording } from "./history.ts";
 import type { Requests } from "./requests.ts";

@@ -2,7 +2,7 @@
 import fc from "fast-check";
 import { acknowledgement, tick } from "../../src/app/fixture.test-support.ts";
 import type { Command } from "../../src/app/schema.ts";
-import { loadParts } from "./parts.ts";
+import { loadParts } from "../feature-parts.ts";
 
 type ByKind = Readonly<Record<string, fc.WeightedArbitrary<Command>>>;
 

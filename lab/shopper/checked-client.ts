@@ -6,8 +6,8 @@ import type { ClockNs } from "../../src/client/clock.ts";
 import { ClientFailure } from "../../src/client/failure.ts";
 import type { ReplyFacts, Side } from "../../src/client/types.ts";
 import type { ShopOptions } from "./options.ts";
+import type { OrderRequest, Service, ShownItem } from "./port/service.ts";
 import type { RecordedOperation, Recorder } from "./recorder.ts";
-import type { OrderRequest, Service, ShownItem } from "./service.ts";
 import type { Mismatch, Tally } from "./tally.ts";
 import { differences, expectedOf, type OwnOrder, withoutStatus } from "./verify.ts";
 

@@ -13,7 +13,7 @@ import type { Effect } from "../../src/client/retry.ts";
 import { type Answered, type Exchanged, Sender } from "../../src/client/sender.ts";
 import { type DialectName, dialects } from "./dialects/all.ts";
 import type { Asked, Dialect } from "./dialects/dialect.ts";
-import type { ItemAnswer, OrderAnswer, Service } from "./service.ts";
+import type { ItemAnswer, OrderAnswer, Service } from "./port/service.ts";
 
 const read: Effect = { kind: "read" };
 const change: Effect = { kind: "change", key: undefined };

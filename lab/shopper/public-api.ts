@@ -4,7 +4,7 @@ import { BazaarClient } from "../../src/client/client.ts";
 import type { ClientOptions } from "../../src/client/options.ts";
 import type { Order } from "../../src/client/types.ts";
 import { requestLimits } from "../../src/market/values/request-limits.ts";
-import type { ReportedOrder, Service, ShownItem } from "./service.ts";
+import type { ReportedOrder, Service, ShownItem } from "./port/service.ts";
 
 /** Omits the secret, which only the first answer contains, and returns, of which shoppers make none. */
 function told({ lines, secret: _, returns: __, ...facts }: Order): ReportedOrder {

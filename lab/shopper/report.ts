@@ -1,7 +1,7 @@
 /** What a shop found, for a program and for a person. */
 import type { LatencySummary } from "./histogram.ts";
 import type { ShopMode, ShopOptions } from "./options.ts";
-import type { Service } from "./service.ts";
+import type { Service } from "./port/service.ts";
 import { type Mismatch, type RequestKind, requestKinds, type Tally } from "./tally.ts";
 
 export interface ShopReport {

@@ -4,8 +4,8 @@ import type { HistoryHeader } from "../check/history.ts";
 import { dialectService } from "./dialect-service.ts";
 import { dialects } from "./dialects/all.ts";
 import type { ShopOptions } from "./options.ts";
+import type { Listing, Service, ShownItem } from "./port/service.ts";
 import { publicApi } from "./public-api.ts";
-import type { Listing, Service, ShownItem } from "./service.ts";
 
 /** Time limit for the first connection to the service. */
 const reachMs = 5_000;

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import type { Shop } from "./checked-client.ts";
 import type { Choices } from "./choices.ts";
 import { defaultShopOptions } from "./options.ts";
-import type { ReportedOrder, Service } from "./service.ts";
+import type { ReportedOrder, Service } from "./port/service.ts";
 import { Shopper } from "./shopper.ts";
 import { Tally } from "./tally.ts";
 

@@ -1,5 +1,5 @@
 /** Compares an order with what the service returned earlier. Pure. */
-import type { OrderRequest, ReportedOrder, ShownItem } from "./service.ts";
+import type { OrderRequest, ReportedOrder, ShownItem } from "./port/service.ts";
 
 /** An acknowledged order: the request and its confirmation. */
 export interface OwnOrder extends ReportedOrder {

@@ -5,9 +5,9 @@
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { Coverage } from "./coverage.ts";
 import { runTasks } from "./runner.ts";
-import type { Task, TaskResult } from "./task.ts";
+import { Coverage } from "./world/coverage.ts";
+import type { Task, TaskResult } from "./world/task.ts";
 
 export interface SimulateOptions {
   /** Run only this seed, with its trace. */

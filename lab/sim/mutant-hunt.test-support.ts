@@ -1,11 +1,11 @@
 /** Runs histories with a mutant until one breaks a promise or the seeds run out. */
 import { readFileSync } from "node:fs";
-import { sells } from "../features/sales/simulation.ts";
+import { sells } from "../features/waiting-room/simulation.ts";
 import { overtakesOrders } from "./market/overtaken-orders.ts";
 import { editsOf, type Mutant, mutated } from "./mutant.ts";
 import { mutantNamed } from "./mutants.ts";
 import { runTasks } from "./runner.ts";
-import type { Task, TaskResult } from "./task.ts";
+import type { Task, TaskResult } from "./world/task.ts";
 
 export interface HuntOptions {
   /** The first seed. */

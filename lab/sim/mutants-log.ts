@@ -64,7 +64,7 @@ export const logMutants: MutantTable = {
   },
   "index-behind-the-rows": {
     rule: "the store's rows and its index are one transaction",
-    file: "storage/store/doubles/memory-store.ts",
+    file: "storage/store/memory-store.ts",
     from: "return { index: this.#index, term: this.#term, state: this.#state(), copying: this.#copying };",
     to: "return { index: logIndex(Math.max(0, this.#index - 1)), term: this.#term, state: this.#state(), copying: this.#copying };",
   },

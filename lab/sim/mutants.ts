@@ -4,7 +4,7 @@
  * this.
  */
 import { assert } from "../../src/lib/assert.ts";
-import { loadParts } from "../features/parts.ts";
+import { loadParts } from "../feature-parts.ts";
 import { type Mutant, type MutantTable, mutated } from "./mutant.ts";
 import { engineMutants } from "./mutants-engine.ts";
 import { logMutants } from "./mutants-log.ts";

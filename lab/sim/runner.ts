@@ -3,7 +3,7 @@ import { type ChildProcess, fork } from "node:child_process";
 import { availableParallelism } from "node:os";
 import { fileURLToPath } from "node:url";
 import { moduleUrl } from "../../src/lib/module-url.ts";
-import type { Task, TaskResult } from "./task.ts";
+import type { Task, TaskResult } from "./world/task.ts";
 
 const hooks = moduleUrl("./hooks.ts", import.meta.url).href;
 const workerFile = fileURLToPath(moduleUrl("./worker.ts", import.meta.url));

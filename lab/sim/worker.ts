@@ -3,10 +3,10 @@
  * modules that were loaded for the simulation cannot be used otherwise.
  */
 import { CourseHistory, ViolationFound } from "./course/history.ts";
-import { Coverage } from "./coverage.ts";
 import { MarketHistory } from "./market/history.ts";
-import type { Task, TaskResult } from "./task.ts";
-import { type HistoryOptions, PromiseBroken, runHistory } from "./world.ts";
+import { Coverage } from "./world/coverage.ts";
+import type { Task, TaskResult } from "./world/task.ts";
+import { type HistoryOptions, PromiseBroken, runHistory } from "./world/world.ts";
 
 async function carryOut({ seed, ms, faults, traced, log }: Task): Promise<TaskResult> {
   const coverage = new Coverage("market");

@@ -4,7 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Coverage } from "../../lab/sim/coverage.ts";
+import { Coverage } from "../../lab/sim/world/coverage.ts";
 import { testSeed } from "../../scripts/test-seed.ts";
 import { byDepth, isQuick, longTest } from "../../src/lib/depth.test-support.ts";
 import { type HistoryOptions, runHistory } from "./history.ts";

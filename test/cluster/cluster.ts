@@ -3,11 +3,11 @@
  * a network and disks of the simulator (lab/sim). Its settings are drawn from the seed.
  */
 
-import type { Coverage } from "../../lab/sim/coverage.ts";
 import type { SimulatedSystem } from "../../lab/sim/faults/nemesis.ts";
 import type { Machine } from "../../lab/sim/machines/machine.ts";
 import { Channel, Network } from "../../lab/sim/machines/network.ts";
 import { Schedule } from "../../lab/sim/machines/schedule.ts";
+import type { Coverage } from "../../lab/sim/world/coverage.ts";
 import { type ReplicaId, replicaId } from "../../src/lib/units.ts";
 import type { Effect } from "../../src/replication/raft/effect.ts";
 import { leaseTimes } from "../../src/replication/raft/lease-times.ts";

@@ -8,9 +8,9 @@
  * `forgetsMembers` break the contract on purpose.
  */
 
-import type { Coverage } from "../../lab/sim/coverage.ts";
 import { DiskTimes } from "../../lab/sim/machines/disk-times.ts";
 import type { Machine } from "../../lab/sim/machines/machine.ts";
+import type { Coverage } from "../../lab/sim/world/coverage.ts";
 import { assert, present } from "../../src/lib/assert.ts";
 import { logIndex, type Term, term } from "../../src/lib/units.ts";
 import type { Effect, HardState } from "../../src/replication/raft/effect.ts";

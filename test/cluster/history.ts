@@ -2,8 +2,9 @@
  * Runs one history: a group and its lease holders suffer the faults of a seed while clients propose and read.
  * Then the faults end, and the group must reach agreement in time.
  */
-import { Coverage } from "../../lab/sim/coverage.ts";
+
 import { hangMinority } from "../../lab/sim/faults/common-faults.ts";
+import { Coverage } from "../../lab/sim/world/coverage.ts";
 import { assert, present } from "../../src/lib/assert.ts";
 import { integerBetween, seededRandom } from "../../src/lib/random.ts";
 import { Clients } from "./clients.ts";

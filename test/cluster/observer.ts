@@ -1,6 +1,6 @@
 /** Detects, from outside the core, which of the required situations a run has reached (coverage.ts). */
 
-import type { Coverage } from "../../lab/sim/coverage.ts";
+import type { Coverage } from "../../lab/sim/world/coverage.ts";
 import type { ReplicaId } from "../../src/lib/units.ts";
 import { diskHangs } from "../../src/replication/raft/disk-health.ts";
 import type { Effect, Input } from "../../src/replication/raft/effect.ts";

@@ -1,6 +1,6 @@
 /** What a replica loses in a crash besides its unfinished writes, and how its next start handles the rest. */
 
-import type { Coverage } from "../../lab/sim/coverage.ts";
+import type { Coverage } from "../../lab/sim/world/coverage.ts";
 import { assert } from "../../src/lib/assert.ts";
 import { logIndex } from "../../src/lib/units.ts";
 import { LogView, type TermRun, zeroBase } from "../../src/replication/raft/log-view.ts";

@@ -5,7 +5,7 @@
  * what to run.
  */
 import { parseArgs } from "node:util";
-import { Coverage } from "../../lab/sim/coverage.ts";
+import { Coverage } from "../../lab/sim/world/coverage.ts";
 import { type HistoryOptions, runHistory } from "./history.ts";
 import { brokenRules } from "./rule-breaker.ts";
 

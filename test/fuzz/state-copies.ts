@@ -13,7 +13,7 @@ import { logIndex, term } from "../../src/lib/units.ts";
 import type { RowChanges } from "../../src/market/state/state.ts";
 import { encodeState, readState } from "../../src/market/state/state-codec.ts";
 import { Scratch } from "../../src/storage/sqlite/scratch.test-support.ts";
-import { openMemoryStore } from "../../src/storage/store/doubles/memory-store.ts";
+import { openMemoryStore } from "../../src/storage/store/memory-store.ts";
 import type { Store } from "../../src/storage/store/port.ts";
 import { sampleEntries } from "../../src/storage/store/sample-entries.test-support.ts";
 import { mostly, mutated } from "./mutations.ts";

@@ -5,9 +5,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { CourseRules } from "../catalog.ts";
-import { assertAccepted, assertRejected } from "./judge.ts";
-import { RecordingClient } from "./recording-client.ts";
-import { CourseWorld } from "./world.ts";
+import { assertAccepted, assertRejected } from "./judge.test-support.ts";
+import { RecordingClient } from "./recording-client.test-support.ts";
+import { CourseWorld } from "./world.test-support.ts";
 
 const name = "FishCo";
 const priceMinor = 17_99;

@@ -5,7 +5,7 @@
 import { type Fields, fields, MalformedReply, text } from "../../../src/client/fields.ts";
 import { parseBody } from "../../../src/client/parse.ts";
 import type { Side } from "../../../src/client/types.ts";
-import type { OrderRequest, ReportedOrder, ShownItem } from "../service.ts";
+import type { OrderRequest, ReportedOrder, ShownItem } from "../port/service.ts";
 
 export interface Asked {
   readonly method?: "POST";

@@ -4,7 +4,7 @@
  */
 import { type Fields, fields, integer, list, MalformedReply, text } from "../../../src/client/fields.ts";
 import { parseBody } from "../../../src/client/parse.ts";
-import type { ShownItem } from "../service.ts";
+import type { ShownItem } from "../port/service.ts";
 import { cents, type Dialect } from "./dialect.ts";
 
 function books(body: string): readonly ShownItem[] {

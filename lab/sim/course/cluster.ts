@@ -12,7 +12,6 @@ import { readLines } from "../../course/files.ts";
 import { startCourseFrontend } from "../../course/frontend.ts";
 import type { CourseItem, CourseOrder } from "../../course/messages.ts";
 import { startCourseOrder } from "../../course/order.ts";
-import { Coverage } from "../coverage.ts";
 import { commonFaults } from "../faults/common-faults.ts";
 import type { Fault, FaultProfile, SimulatedSystem } from "../faults/nemesis.ts";
 import type { Machine } from "../machines/machine.ts";
@@ -20,7 +19,8 @@ import type { Network } from "../machines/network.ts";
 import type { Schedule } from "../machines/schedule.ts";
 import { simulatedCluster } from "../modules/net.ts";
 import { textAt } from "../modules/text-files.ts";
-import { type ProcessEvents, SimProcess } from "../process.ts";
+import { Coverage } from "../world/coverage.ts";
+import { type ProcessEvents, SimProcess } from "../world/process.ts";
 
 const at = (name: string, id: number, port: number): ServiceAddress => ({
   id,

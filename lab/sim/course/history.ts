@@ -6,13 +6,18 @@
 import type { MarketDefinition } from "../../../src/market/definition/definition.ts";
 import type { HistoryHeader, Recording } from "../../check/history.ts";
 import { Nemesis } from "../faults/nemesis.ts";
-import { judgeBySearch } from "../judge.ts";
 import type { Schedule } from "../machines/schedule.ts";
-import { describeProcesses } from "../process.ts";
-import { type History, type HistoryOptions, PromiseBroken, type World } from "../world.ts";
+import {
+  findViolations,
+  formatViolation,
+  type ProvenViolation,
+  quantityOf,
+} from "../world/course-violations.ts";
+import { judgeBySearch } from "../world/judge.ts";
+import { describeProcesses } from "../world/process.ts";
+import { type History, type HistoryOptions, PromiseBroken, type World } from "../world/world.ts";
 import { CourseCluster } from "./cluster.ts";
 import { type CourseOrderPlan, CourseShoppers } from "./shoppers.ts";
-import { findViolations, formatViolation, type ProvenViolation, quantityOf } from "./violations.ts";
 
 /** The history was rejected; `violations` are the proven violations. */
 export class ViolationFound extends PromiseBroken {
@@ -25,7 +30,7 @@ export class ViolationFound extends PromiseBroken {
   }
 }
 
-/** Each order of these items takes another power of four: see violations.ts. */
+/** Each order of these items takes another power of four: see course-violations.ts. */
 const plenty = ["Lamp", "Rope", "Chair"];
 const ordersOfEach = 6;
 /** One unit of each, ordered by one client. */

@@ -6,8 +6,8 @@
 import { parseBody, parseItem, parseOrder, parseRefusal } from "../../../src/client/parse.ts";
 import { assert, present } from "../../../src/lib/assert.ts";
 import type { Operation } from "../../check/history.ts";
-import { HttpClient, type Reply } from "../http-client.ts";
 import type { Schedule } from "../machines/schedule.ts";
+import { HttpClient, type Reply } from "../world/http-client.ts";
 
 export interface CourseOrderPlan {
   readonly item: string;

@@ -2,11 +2,12 @@
  * Jepsen's nemesis: injects faults into a simulated system as the seed decides, which kinds, how often, and whether at
  * moments where they do the most harm. The kinds are in common-faults.ts and market-faults.ts.
  */
-import type { Coverage } from "../coverage.ts";
+
 import type { DiskTimes } from "../machines/disk-times.ts";
 import type { Machine } from "../machines/machine.ts";
 import type { Network } from "../machines/network.ts";
 import type { Schedule } from "../machines/schedule.ts";
+import type { Coverage } from "../world/coverage.ts";
 
 /** A machine with a disk that takes part in consensus. */
 export interface SimulatedReplica {

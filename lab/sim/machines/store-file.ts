@@ -7,7 +7,7 @@
 import { OperatingFailure } from "../../../src/lib/failure.ts";
 import type { SetAside } from "../../../src/storage/sqlite/file/damage.ts";
 import type { Identity } from "../../../src/storage/sqlite/file/database.ts";
-import { MemoryStore } from "../../../src/storage/store/doubles/memory-store.ts";
+import { MemoryStore } from "../../../src/storage/store/memory-store.ts";
 import type { DiskTimes } from "./disk-times.ts";
 
 /** Replaces the class of the same name in src/storage/sqlite/file/damage.ts. */

@@ -4,10 +4,10 @@
  */
 import type { MarketDefinition } from "../../../src/market/definition/definition.ts";
 import { type Operation, placesOrder } from "../../check/history.ts";
-import type { Coverage } from "../coverage.ts";
-import { HttpClient } from "../http-client.ts";
 import type { Schedule } from "../machines/schedule.ts";
 import type { Outcome, Request } from "../modules/http.ts";
+import type { Coverage } from "../world/coverage.ts";
+import { HttpClient } from "../world/http-client.ts";
 import type { SimCluster } from "./cluster.ts";
 import { KnownItems } from "./order-requests.ts";
 

@@ -5,7 +5,7 @@
  */
 
 import { itemsTable } from "../../../src/market/tables/rows.ts";
-import type { SimProcess } from "../process.ts";
+import type { SimProcess } from "../world/process.ts";
 import type { OrderReplica } from "./order-replica.ts";
 import { type ReplicaRows, replicaRows } from "./replica-rows.ts";
 

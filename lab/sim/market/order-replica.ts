@@ -4,7 +4,7 @@ import type { SimulatedReplica } from "../faults/nemesis.ts";
 import { SimDisk } from "../machines/disk.ts";
 import type { Machine } from "../machines/machine.ts";
 import { mount } from "../modules/replica-disk.ts";
-import type { SimProcess } from "../process.ts";
+import type { SimProcess } from "../world/process.ts";
 
 export class OrderReplica implements SimulatedReplica {
   readonly id: number;

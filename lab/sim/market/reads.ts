@@ -3,7 +3,7 @@
 import { parseBody, parseItem, parseItems, parseOrder } from "../../../src/client/parse.ts";
 import { assert } from "../../../src/lib/assert.ts";
 import type { Operation } from "../../check/history.ts";
-import type { Reply } from "../http-client.ts";
+import type { Reply } from "../world/http-client.ts";
 import type { Clients } from "./clients.ts";
 import type { KnownItem } from "./order-requests.ts";
 import { positionOf } from "./retried-write.ts";

@@ -4,7 +4,7 @@ import type { JournalRow } from "../../../src/market/changes/change.ts";
 import type { OrderRow } from "../../../src/market/tables/rows.ts";
 import type { Table } from "../../../src/market/tables/table.ts";
 import type { Counters } from "../../../src/market/values/counters.ts";
-import type { MemoryStore } from "../../../src/storage/store/doubles/memory-store.ts";
+import type { MemoryStore } from "../../../src/storage/store/memory-store.ts";
 
 export interface ReplicaRows {
   readonly orders: readonly OrderRow[];

@@ -8,8 +8,8 @@ import { fields, optionalText } from "../../../src/client/fields.ts";
 import { parseBody, parseRefusal } from "../../../src/client/parse.ts";
 import { assert, present } from "../../../src/lib/assert.ts";
 import type { Operation } from "../../check/history.ts";
-import type { Situation } from "../coverage.ts";
-import type { Reply } from "../http-client.ts";
+import type { Situation } from "../world/coverage.ts";
+import type { Reply } from "../world/http-client.ts";
 import type { Clients } from "./clients.ts";
 import type { Write } from "./writes.ts";
 

@@ -13,7 +13,7 @@ const { assertSameOrders, assertSameState, describeStore, sorted } = await impor
   "../../../src/storage/store/conformance.test-support.ts"
 );
 const { copyRange, describeCopying } = await import("../../../src/storage/store/copying.test-support.ts");
-const { openMemoryStore } = await import("../../../src/storage/store/doubles/memory-store.ts");
+const { openMemoryStore } = await import("../../../src/storage/store/memory-store.ts");
 const { appendRange, sampleRows } = await import("../../../src/storage/store/sample-entries.test-support.ts");
 const { openSqliteStore } = await import("../../../src/storage/sqlite/open-sqlite-store.ts");
 const { OneMachine } = await import("../machines/one-machine.test-support.ts");

@@ -22,7 +22,7 @@ import type { ReaderOptions } from "../../../src/storage/sqlite/reader-worker.ts
 import { hashToBlob } from "../../../src/storage/sqlite/tables/columns.ts";
 import type { SealedGroup } from "../../../src/storage/sqlite/tables/entry-group.ts";
 import type { CopyStep, WriterCalls, WriterOptions } from "../../../src/storage/sqlite/writer-worker.ts";
-import type { MemoryStore } from "../../../src/storage/store/doubles/memory-store.ts";
+import type { MemoryStore } from "../../../src/storage/store/memory-store.ts";
 import type { IncomingCopy, Snapshot } from "../../../src/storage/store/port.ts";
 import { decodeRange, encodeRange } from "../../../src/storage/store/row-ranges.ts";
 import { StoreDamage, type StoreFile } from "../machines/store-file.ts";

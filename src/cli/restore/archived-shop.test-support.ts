@@ -22,7 +22,7 @@ import { appendEntry, type Replayed } from "../../storage/archive/restore/replay
 import { origin as firstOrigin } from "../../storage/backup/backup.test-support.ts";
 import { BackupWriter } from "../../storage/backup/backup-writer.ts";
 import type { Origin } from "../../storage/backup/metadata.ts";
-import { openMemoryStore } from "../../storage/store/doubles/memory-store.ts";
+import { openMemoryStore } from "../../storage/store/memory-store.ts";
 import { RestoreProgress } from "./restore-progress.ts";
 import { openSource } from "./restore-source.ts";
 

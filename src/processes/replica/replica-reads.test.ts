@@ -16,7 +16,7 @@ import { answerReads } from "../../protocol/reads/answer-reads.ts";
 import { ListQueue } from "../../protocol/reads/list-queue.ts";
 import type { Freshness, Query } from "../../protocol/reads/read-request.ts";
 import type { ReadReply } from "../../protocol/service.ts";
-import { openMemoryStore } from "../../storage/store/doubles/memory-store.ts";
+import { openMemoryStore } from "../../storage/store/memory-store.ts";
 import type { OrdersPage } from "../../storage/store/port.ts";
 import { AppliedProgress } from "./applied-progress.ts";
 import { type ReplicaReadHost, runQuery } from "./replica-reads.ts";

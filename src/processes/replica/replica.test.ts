@@ -21,7 +21,7 @@ import { isBootstrapped, marketState } from "../../market/state/market.ts";
 import { serviceFrames } from "../../protocol/service.ts";
 import { MemoryLogGroup } from "../../replication/log/memory-log.test-support.ts";
 import type { CopiedState } from "../../storage/state-copy/copy-state.ts";
-import { openMemoryStore } from "../../storage/store/doubles/memory-store.ts";
+import { openMemoryStore } from "../../storage/store/memory-store.ts";
 import { CatalogLink } from "./catalog-link.ts";
 import { FakeConnection } from "./fake-connection.test-support.ts";
 import { FrontendLink } from "./frontend-link.ts";

@@ -10,7 +10,7 @@ import { bootstrapCommand } from "../../market/core/bootstrap.ts";
 import { MemoryLogGroup } from "../../replication/log/memory-log.test-support.ts";
 import { copierHello, openSource, storeOf } from "../../storage/state-copy/copy.test-support.ts";
 import { rulesKnownBy } from "../../storage/state-copy/copy-client.ts";
-import { openMemoryStore } from "../../storage/store/doubles/memory-store.ts";
+import { openMemoryStore } from "../../storage/store/memory-store.ts";
 import { Replica } from "./replica.ts";
 import { RulesUpgrade } from "./rules-upgrade.ts";
 

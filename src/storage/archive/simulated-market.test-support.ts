@@ -22,7 +22,7 @@ import { backUp, origin } from "../backup/backup.test-support.ts";
 import type { BackupOutput } from "../backup/backup-writer.ts";
 import type { Contents } from "../backup/metadata.ts";
 import { openSource } from "../state-copy/copy.test-support.ts";
-import { openMemoryStore } from "../store/doubles/memory-store.ts";
+import { openMemoryStore } from "../store/memory-store.ts";
 import { sampleDefinition, sampleKey } from "../store/sample-entries.test-support.ts";
 import { takeInventory } from "./maintenance/inventory.ts";
 import { keepUp } from "./maintenance/upkeep.ts";

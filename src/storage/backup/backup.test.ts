@@ -9,7 +9,7 @@ import { logIndex } from "../../lib/units.ts";
 import { orderRow } from "../../market/tables/rows.ts";
 import { rowsIn } from "../../market/tables/table.ts";
 import { freezingAs, openSource, ordersOf, sorted, storeOf } from "../state-copy/copy.test-support.ts";
-import { openMemoryStore } from "../store/doubles/memory-store.ts";
+import { openMemoryStore } from "../store/memory-store.ts";
 import type { Snapshot, Store } from "../store/port.ts";
 import { encodeRange } from "../store/row-ranges.ts";
 import { backUp, fileOf, MemoryOutput, origin } from "./backup.test-support.ts";

@@ -3,7 +3,7 @@ import { statSync } from "node:fs";
 import { afterEach, beforeEach, describe, it } from "node:test";
 import { assertSameOrders, assertSameState } from "../store/conformance.test-support.ts";
 import { copyAll } from "../store/copying.test-support.ts";
-import { openMemoryStore } from "../store/doubles/memory-store.ts";
+import { openMemoryStore } from "../store/memory-store.ts";
 import type { Store } from "../store/port.ts";
 import { appendRange, sampleRows } from "../store/sample-entries.test-support.ts";
 import type { SqliteStoreOptions } from "./open-sqlite-store.ts";

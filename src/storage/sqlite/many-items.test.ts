@@ -7,7 +7,7 @@ import type { RowChanges } from "../../market/state/state.ts";
 import type { ItemRow } from "../../market/tables/rows.ts";
 import { itemsTable } from "../../market/tables/rows.ts";
 import { copyAll } from "../store/copying.test-support.ts";
-import { openMemoryStore } from "../store/doubles/memory-store.ts";
+import { openMemoryStore } from "../store/memory-store.ts";
 import { sampleRows } from "../store/sample-entries.test-support.ts";
 import { Scratch } from "./scratch.test-support.ts";
 import { threadLimits } from "./store-thread.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { afterEach, beforeEach, describe, it } from "node:test";
 import { findOrders } from "../store/all-pages.test-support.ts";
-import { openMemoryStore } from "../store/doubles/memory-store.ts";
+import { openMemoryStore } from "../store/memory-store.ts";
 import { appendRange, sampleRows } from "../store/sample-entries.test-support.ts";
 import { openForReading } from "./file/database.ts";
 import { orderQueries } from "./order-queries.ts";

@@ -7,7 +7,7 @@ import { goods, named, order, Shop, underKey } from "../../app/fixture.test-supp
 import { type Command, latestRules } from "../../app/schema.ts";
 import { itemId, logIndex, orderNumber, position, term } from "../../lib/units.ts";
 import { findChanges, findOrders } from "../store/all-pages.test-support.ts";
-import { openMemoryStore } from "../store/doubles/memory-store.ts";
+import { openMemoryStore } from "../store/memory-store.ts";
 import type { Store } from "../store/port.ts";
 import { openSqliteStore } from "./open-sqlite-store.ts";
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { statSync } from "node:fs";
 import { afterEach, beforeEach, describe, it } from "node:test";
 import Database from "better-sqlite3";
-import { openMemoryStore } from "../store/doubles/memory-store.ts";
+import { openMemoryStore } from "../store/memory-store.ts";
 import { appendRange, sampleRows } from "../store/sample-entries.test-support.ts";
 import { prepareQueries } from "./queries.ts";
 import { failsWith, fill, Scratch } from "./scratch.test-support.ts";

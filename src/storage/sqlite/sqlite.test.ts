@@ -14,8 +14,8 @@ import { logIndex, term, ticks } from "../../lib/units.ts";
 import { findOrders } from "../store/all-pages.test-support.ts";
 import { describeStore, type StoreSubject, sorted } from "../store/conformance.test-support.ts";
 import { copyAll, describeCopying } from "../store/copying.test-support.ts";
-import { openMemoryStore } from "../store/doubles/memory-store.ts";
 import { describeErasing } from "../store/erasing.test-support.ts";
+import { openMemoryStore } from "../store/memory-store.ts";
 import {
   appendRange,
   sampleDefinition,

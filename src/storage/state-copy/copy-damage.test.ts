@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { OperatingFailure } from "../../lib/failure.ts";
 import type { OrderRow } from "../../market/tables/rows.ts";
 import { orderRow } from "../../market/tables/rows.ts";
-import { openMemoryStore } from "../store/doubles/memory-store.ts";
+import { openMemoryStore } from "../store/memory-store.ts";
 import type { Snapshot } from "../store/port.ts";
 import { encodeRange } from "../store/row-ranges.ts";
 import { assertSame, copyOptions, freezingAs, openSource, ordersOf, storeOf } from "./copy.test-support.ts";

@@ -11,7 +11,7 @@ import { readState } from "../../market/state/state-codec.ts";
 import { type CopyRequest, copyRequests } from "../../protocol/copy.ts";
 import { helloFrame } from "../../protocol/hello.ts";
 import { findOrders } from "../store/all-pages.test-support.ts";
-import { openMemoryStore } from "../store/doubles/memory-store.ts";
+import { openMemoryStore } from "../store/memory-store.ts";
 import {
   copierHello,
   freezingAs,

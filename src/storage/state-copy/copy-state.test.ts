@@ -3,7 +3,7 @@ import { type TestContext, test } from "node:test";
 import { OperatingFailure } from "../../lib/failure.ts";
 import { Listener } from "../../lib/net/listener.ts";
 import { logIndex } from "../../lib/units.ts";
-import { openMemoryStore } from "../store/doubles/memory-store.ts";
+import { openMemoryStore } from "../store/memory-store.ts";
 import type { Store } from "../store/port.ts";
 import {
   assertSame,

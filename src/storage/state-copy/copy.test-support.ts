@@ -11,7 +11,7 @@ import type { MarketState, RowChanges } from "../../market/state/state.ts";
 import type { OrderRow } from "../../market/tables/rows.ts";
 import { orderRow } from "../../market/tables/rows.ts";
 import { type Hello, readHello } from "../../protocol/hello.ts";
-import { openMemoryStore } from "../store/doubles/memory-store.ts";
+import { openMemoryStore } from "../store/memory-store.ts";
 import type { Snapshot, Store } from "../store/port.ts";
 import type { AppendOnlyTable } from "../store/row-ranges.ts";
 import { sampleEntries } from "../store/sample-entries.test-support.ts";

@@ -14,7 +14,7 @@ import { allTablesWith } from "../../market/state/state.ts";
 import { KeyedRows } from "../../market/tables/keyed-rows.ts";
 import { rowsIn } from "../../market/tables/table.ts";
 import { findChanges, findOrders } from "./all-pages.test-support.ts";
-import { openMemoryStore } from "./doubles/memory-store.ts";
+import { openMemoryStore } from "./memory-store.ts";
 import type { OrderFilter, Store } from "./port.ts";
 import { sampleChangeKinds, sampleEntries, sampleKey } from "./sample-entries.test-support.ts";
 

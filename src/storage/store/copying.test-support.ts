@@ -13,7 +13,7 @@ import {
   type StoreSubject,
   sorted,
 } from "./conformance.test-support.ts";
-import { openMemoryStore } from "./doubles/memory-store.ts";
+import { openMemoryStore } from "./memory-store.ts";
 import type { IncomingCopy, Snapshot, Store } from "./port.ts";
 import {
   type AppendOnlyRows,

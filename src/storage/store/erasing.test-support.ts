@@ -11,7 +11,7 @@ import {
   type StoreSubject,
 } from "./conformance.test-support.ts";
 import { copyAll, copyRange } from "./copying.test-support.ts";
-import { openMemoryStore } from "./doubles/memory-store.ts";
+import { openMemoryStore } from "./memory-store.ts";
 import type { Store } from "./port.ts";
 import { sampleEntries } from "./sample-entries.test-support.ts";
 

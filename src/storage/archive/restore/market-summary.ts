@@ -7,7 +7,7 @@ import type { Restoration } from "../../../protocol/restoration.ts";
 import { readEnds } from "../../backup/chunks.ts";
 import { readContents, readOrigin } from "../../backup/metadata.ts";
 import { checkBackup } from "../../backup/restore.ts";
-import { MemoryStore } from "../../store/doubles/memory-store.ts";
+import { MemoryStore } from "../../store/memory-store.ts";
 import { copyFile, type FullCopy } from "../maintenance/full-copy.ts";
 import { takeInventory } from "../maintenance/inventory.ts";
 import { ArchiveFailure, type MarketObjects, type Objects, within } from "../objects/objects.ts";

@@ -14,7 +14,7 @@ import type { Worker } from "node:worker_threads";
 import Database from "better-sqlite3";
 import { orderNumber } from "../../../lib/units.ts";
 import { assertSameState } from "../../store/conformance.test-support.ts";
-import { openMemoryStore } from "../../store/doubles/memory-store.ts";
+import { openMemoryStore } from "../../store/memory-store.ts";
 import { appendRange, sampleRows } from "../../store/sample-entries.test-support.ts";
 import { setStoreAside } from "../open-sqlite-store.ts";
 import { prepareQueries } from "../queries.ts";

@@ -7,7 +7,7 @@ import type { OrderRow } from "../../../market/tables/rows.ts";
 import { isSameCustomer } from "../../../market/values/customer-key.ts";
 import { findOrders } from "../../store/all-pages.test-support.ts";
 import { copyAll } from "../../store/copying.test-support.ts";
-import { openMemoryStore } from "../../store/doubles/memory-store.ts";
+import { openMemoryStore } from "../../store/memory-store.ts";
 import type { Store } from "../../store/port.ts";
 import { appendRange, sampleRows } from "../../store/sample-entries.test-support.ts";
 import { openForReading } from "../file/database.ts";

@@ -15,7 +15,7 @@ import type { RowChanges } from "../../../market/state/state.ts";
 import { StoredRowCache } from "../../../market/state/stored-rows.ts";
 import { findChanges } from "../../store/all-pages.test-support.ts";
 import { copyAll } from "../../store/copying.test-support.ts";
-import { openMemoryStore } from "../../store/doubles/memory-store.ts";
+import { openMemoryStore } from "../../store/memory-store.ts";
 import { sampleKey } from "../../store/sample-entries.test-support.ts";
 import { orderIndexWriter } from "../indexes/order-index-writer.ts";
 import { failsWith, Scratch } from "../scratch.test-support.ts";

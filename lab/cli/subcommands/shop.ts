@@ -1,0 +1,115 @@
+/** `shop`: simulates clients of a running market, given by its data directory or URL, and verifies its replies. */
+import { resolve } from "node:path";
+import type { FlagsOf } from "../../../src/cli/arguments/subcommand-table.ts";
+import { killedCode, onStopSignals } from "../../../src/cli/output/stop-signals.ts";
+import { ClientFailure } from "../../../src/client/failure.ts";
+import {
+  CommandFailure,
+  type ExitCode,
+  exitCodes,
+  usageFailure,
+} from "../../../src/lib/command-line/command-failure.ts";
+import { askStatus } from "../../../src/processes/supervisor/control/control-client.ts";
+import { tokenOf, urlOfRunning } from "../../../src/processes/supervisor/control/running-market.ts";
+import { readClusterFile } from "../../../src/processes/supervisor/data-directory/data-directory.ts";
+import { accessStatus } from "../../../src/ui/model/access-status.ts";
+import { type RunningShop, startShop } from "../../shopper/main.ts";
+import type { ShopOptions } from "../../shopper/options.ts";
+import { watchShop } from "../../shopper/progress.ts";
+import { type ShopReport, shopExitCode } from "../../shopper/report.ts";
+import { formatShopReport } from "../../shopper/report-text.ts";
+
+async function urlOf(flags: FlagsOf<"shop">): Promise<string> {
+  if (flags.url !== undefined) {
+    const url = URL.canParse(flags.url) ? new URL(flags.url) : undefined;
+    if (url?.protocol !== "http:")
+      throw usageFailure("--url must be an http:// address, such as http://127.0.0.1:8000.");
+    return flags.url;
+  }
+  return await urlOfRunning(flags.data);
+}
+
+/** Shoppers in an open market are strangers. The token of a data directory is sent only to its own market. */
+async function tokenFor({ url, data }: FlagsOf<"shop">): Promise<string | undefined> {
+  const isStranger = url !== undefined || accessStatus(await askStatus(data)).kinds.join() === "open";
+  return isStranger ? process.env.BAZAAR_TOKEN || undefined : tokenOf(data);
+}
+
+/** The API does not tell a market's restock rule, but its data directory does. */
+function restockOf({ url, data }: FlagsOf<"shop">): ShopOptions["restock"] {
+  const cluster = url === undefined ? readClusterFile(resolve(data)) : undefined;
+  const rule = cluster?.kind === "valid" ? cluster.file.market.restock : undefined;
+  return rule && { when: rule.when, to: rule.to };
+}
+
+function quantityOf(text: string): ShopOptions["quantity"] {
+  const match = /^(\d{1,7})(?:\.\.(\d{1,7}))?$/.exec(text);
+  const low = Number(match?.[1]);
+  const high = Number(match?.[2] ?? match?.[1]);
+  if (match === null || low < 1 || high < low) {
+    throw usageFailure("--quantity must be a number or a range such as 1..10, and at least 1.");
+  }
+  return { low, high };
+}
+
+function itemsOf(text: string): ShopOptions["items"] {
+  if (text === "uniform" || text === "zipf") return text;
+  const names = text.split(",").map((name) => name.trim());
+  if (names.includes("")) throw usageFailure("--items must be uniform, zipf or names separated by commas.");
+  return names;
+}
+
+async function optionsOf(flags: FlagsOf<"shop">): Promise<Partial<ShopOptions> & Pick<ShopOptions, "url">> {
+  const { data: _, json: __, ...options } = flags;
+  if (flags.iterations !== undefined && flags.seconds !== undefined) {
+    throw usageFailure("--iterations and --seconds cannot be used together.", "Leave one of them out.");
+  }
+  return {
+    ...options,
+    url: await urlOf(flags),
+    restock: restockOf(flags),
+    token: await tokenFor(flags),
+    quantity: quantityOf(flags.quantity),
+    items: itemsOf(flags.items),
+  };
+}
+
+const clearLine = "\r\u001b[K";
+
+/**
+ * Wait for the clients to finish. A terminal shows their progress in one line. The first Ctrl-C stops new orders but
+ * still verifies the existing ones; the second one exits at once. `announcement` is printed when that is so.
+ */
+async function finishShop(shop: RunningShop, announcement: string): Promise<ShopReport> {
+  const { stderr } = process;
+  onStopSignals({ stop: shop.stop, kill: () => process.exit(killedCode) }, ["SIGINT"]);
+  stderr.write(announcement);
+  const unwatch = stderr.isTTY
+    ? watchShop(shop.snapshot, (line) => stderr.write(clearLine + line.slice(0, stderr.columns - 1)))
+    : undefined;
+  try {
+    return await shop.done;
+  } finally {
+    if (unwatch !== undefined) {
+      unwatch();
+      stderr.write(clearLine);
+    }
+  }
+}
+
+export async function run(flags: FlagsOf<"shop">): Promise<ExitCode> {
+  const options = await optionsOf(flags);
+  const announcement = `shopping at ${options.url}: ${flags.clients} clients, mode ${flags.mode}\n`;
+  try {
+    const report = await finishShop(startShop(options), announcement);
+    process.stdout.write(flags.json ? `${JSON.stringify(report)}\n` : formatShopReport(report));
+    return shopExitCode(report);
+  } catch (error) {
+    // Options that do not fit the market, such as an unknown item.
+    if (error instanceof RangeError) throw usageFailure(`${error.message}.`);
+    if (error instanceof ClientFailure) {
+      throw new CommandFailure(exitCodes.unreachable, `${options.url} cannot be reached: ${error.message}`);
+    }
+    throw error;
+  }
+}

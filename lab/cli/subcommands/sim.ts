@@ -1,0 +1,57 @@
+/** `sim`: runs the whole system in a simulation, from seeds; or the published protocol, to find its known errors. */
+import { randomInt } from "node:crypto";
+import { asInvoked } from "../../../src/cli/arguments/invocation.ts";
+import type { FlagsOf } from "../../../src/cli/arguments/subcommand-table.ts";
+import { type ExitCode, exitCodes, usageFailure } from "../../../src/lib/command-line/command-failure.ts";
+import {
+  formatSearch,
+  isAsExpected,
+  replayCourse,
+  searchViolations,
+  type ViolationSearchOptions,
+} from "../../sim/course-search.ts";
+import { formatReport, replay, type SimulateOptions, simulate } from "../../sim/main.ts";
+
+/** A random first seed, above the small seeds that tests use. */
+const freshSeed = (): number => randomInt(1e6, 2 ** 40);
+
+/** Simulated seconds for each seed. The published protocol needs fewer, because it has only a few orders to place. */
+const secondsOf = { embedded: 120, course: 20 } as const;
+
+export async function run(flags: FlagsOf<"sim">): Promise<ExitCode> {
+  if (flags.log === "course") return await simCourse(flags);
+  const { seed, seeds, minutes, seconds = secondsOf.embedded, json } = flags;
+  const from = flags.from ?? freshSeed();
+  const options: SimulateOptions = {
+    seed,
+    from,
+    seeds,
+    minutes,
+    seconds,
+    faults: !flags["no-faults"],
+    json,
+    hasEngine: flags.log === "engine",
+  };
+  if (seed !== undefined) return (await replay(options, seed)) ? exitCodes.ok : exitCodes.verification;
+  if (!json) process.stderr.write(`seeds from ${from}\n`);
+  const report = await simulate(options, ({ message, replay: command, history }) => {
+    process.stderr.write(
+      `${message}\n  ${asInvoked(command, process.env)}\n  recorded history: ${history}\n\n`,
+    );
+  });
+  const text = json ? JSON.stringify(report, undefined, 2) : formatReport(report);
+  process.stdout.write(`${asInvoked(text, process.env)}\n`);
+  return report.failures.length + report.missing.length > 0 ? exitCodes.verification : exitCodes.ok;
+}
+
+/** The first seed is always the same, so that the output matches the documentation. */
+async function simCourse(flags: FlagsOf<"sim">): Promise<ExitCode> {
+  const { seed, from = 1, seeds, seconds = secondsOf.course, minutes, json } = flags;
+  if (minutes !== undefined) throw usageFailure("--log course does not support --minutes; use --seeds.");
+  const options: ViolationSearchOptions = { from: seed ?? from, seeds, seconds, faults: !flags["no-faults"] };
+  if (seed !== undefined) return (await replayCourse(options)) ? exitCodes.ok : exitCodes.verification;
+  const result = await searchViolations(options);
+  const text = json ? JSON.stringify(result, undefined, 2) : formatSearch(result, options);
+  process.stdout.write(`${asInvoked(text, process.env)}\n`);
+  return isAsExpected(result, options) ? exitCodes.ok : exitCodes.verification;
+}

@@ -1,0 +1,42 @@
+/** Random settlements of payments. */
+import fc from "fast-check";
+import type { CommandOf } from "../../../../src/app/schema.ts";
+import type { payments } from "../../../../src/features/holds/payments.ts";
+import { itemId, position, ticks } from "../../../../src/lib/units.ts";
+import { type CommandGenerator, requestId } from "../../generator.test-support.ts";
+import { holdId } from "../generator.test-support.ts";
+
+const settle: fc.Arbitrary<CommandOf<"settle-hold">> = fc
+  .tuple(
+    requestId,
+    holdId,
+    fc.option(fc.constant("paid")),
+    fc.constantFrom(0, 1_000),
+    fc.constantFrom(0, 0, 5),
+  )
+  .map(([id, hold, reference, searched, recorded]) => ({
+    ...({
+      kind: "settle-hold",
+      id,
+      hold,
+      searched: position(searched),
+      recorded: position(recorded),
+    } as const),
+    ...(reference !== null && { reference }),
+  }));
+
+const keepRefund: fc.Arbitrary<CommandOf<"keep-refund">> = holdId.map((hold) => ({
+  kind: "keep-refund",
+  refunded: {
+    ...{ hold, position: position(5), at: 1, tick: ticks(7), expires: ticks(9), totalMinor: 1 },
+    shape: "single",
+    lines: [{ id: itemId(2), name: "Rope", quantity: 1, priceMinor: 1 }],
+    end: { how: "expired", position: position(900), at: 2, tick: ticks(9) },
+    marks: { refundCause: "insufficient-stock" },
+  },
+}));
+
+export const generator: CommandGenerator<typeof payments> = {
+  "settle-hold": { weight: 6, arbitrary: settle },
+  "keep-refund": { weight: 1, arbitrary: keepRefund },
+};

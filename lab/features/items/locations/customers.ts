@@ -1,0 +1,151 @@
+/** Customers of linked items. They order, or fill a basket and change it; later they give back much of what they bought. */
+import type { Operation } from "../../../check/history.ts";
+import type { Line, LinkedAnswer } from "../../../check/linked-history.ts";
+import { type Purchase, slice, sum } from "./model-stock.ts";
+import { itemNames, itemReads, type Shop } from "./shop.ts";
+import { drawUses } from "./staff.ts";
+
+/** In seconds. The long one outlasts a history. */
+const holdLengths = [1, 1, 2, 600, 600] as const;
+/** The most units of one item that one unit of a line takes. */
+const usedUnitsMax = 3;
+
+interface Bought {
+  readonly number: number;
+  readonly customer: string;
+  readonly lines: readonly Line[];
+  /** What has not been returned. */
+  readonly left: Line[];
+}
+
+export class Customers {
+  readonly #shop: Shop;
+  /** Orders that no client is giving back just now. */
+  readonly #orders: Bought[] = [];
+
+  constructor(shop: Shop) {
+    this.#shop = shop;
+  }
+
+  async act(client: number): Promise<void> {
+    const { schedule } = this.#shop.clients;
+    const [order] = schedule.chance(0.4) ? this.#orders.splice(schedule.between(0, 2), 1) : [];
+    if (order !== undefined) return this.#giveBack(client, order);
+    const purchase = this.#purchase();
+    if (schedule.chance(0.5)) return this.#fillBasket(client, purchase);
+    return schedule.chance(0.3) ? this.#orderDuringEdit(client, purchase) : this.#order(client, purchase);
+  }
+
+  async #order(client: number, purchase: Purchase): Promise<void> {
+    this.#remember(purchase, await this.#shop.write(client, { kind: "order", ...purchase }));
+  }
+
+  /** The order may be appended to the log while a change of its item's uses waits there. */
+  async #orderDuringEdit(client: number, purchase: Purchase): Promise<void> {
+    const edit = drawUses(this.#shop);
+    const lines = [{ item: edit.item, quantity: 1 }];
+    await Promise.all([this.#shop.write(client, edit), this.#order(client, { ...purchase, lines })]);
+  }
+
+  #purchase(): Purchase {
+    const shop = this.#shop;
+    const { schedule } = shop.clients;
+    const from = [...new Set([schedule.pick(shop.selling), schedule.pick(shop.selling)])];
+    const sourcing = schedule.pick([
+      {},
+      {},
+      {},
+      { from },
+      { from },
+      { split: false },
+      { from, split: false },
+    ]);
+    return { customer: shop.customer(), lines: shop.lines(), ...sourcing };
+  }
+
+  #remember({ customer }: Purchase, placed: Operation | undefined): void {
+    const { lines } = placed?.linked?.answer ?? {};
+    if (placed?.number !== undefined && lines !== undefined)
+      this.#orders.push({ number: placed.number, customer, lines, left: [...lines] });
+  }
+
+  async #giveBack(client: number, order: Bought): Promise<void> {
+    const shop = this.#shop;
+    const { schedule } = shop.clients;
+    const { number, customer, lines, left } = order;
+    const index = schedule.between(0, left.length - 1);
+    const line = left[index];
+    if (line === undefined || line.quantity === 0 || schedule.chance(0.4)) {
+      const remaining = left.filter(({ quantity }) => quantity > 0);
+      if (remaining.length > 0)
+        await shop.write(client, { kind: "cancel", customer, lines: remaining }, { number, lines });
+      return;
+    }
+    const quantity = schedule.between(1, line.quantity);
+    const restock = schedule.chance(0.9);
+    const where = restock && schedule.chance(0.5) && { location: shop.target(quantity * usedUnitsMax) };
+    await shop.write(
+      client,
+      { kind: "return", customer, line, quantity, restock, ...where },
+      { number, line: index },
+    );
+    left[index] = slice(line, 0, line.quantity - quantity);
+    this.#orders.push(order);
+  }
+
+  async #fillBasket(client: number, purchase: Purchase): Promise<void> {
+    const shop = this.#shop;
+    const { schedule, http } = shop.clients;
+    const expiresIn = schedule.pick(holdLengths);
+    const made = (await shop.write(client, { kind: "hold", ...purchase, expiresIn }))?.linked?.answer;
+    if (made?.hold === undefined) return;
+    const { hold } = made;
+    shop.holds.push(hold);
+    /** The hold as each answer showed it. */
+    const known = [made];
+    const change = async (): Promise<void> => {
+      const items = known.at(-1)?.lines?.map(({ item }) => item) ?? [];
+      const lines = shop.lines([...items, ...items, schedule.pick(itemNames)]);
+      const expected = schedule.chance(0.4) && { version: schedule.pick(known).version ?? 1 };
+      const answer = (await shop.write(client, { kind: "change-hold", hold, lines, ...expected }))?.linked
+        ?.answer;
+      if (answer?.lines !== undefined) known.push(answer);
+    };
+    const confirm = async ({ version = 1, lines = [] }: LinkedAnswer = {}): Promise<void> => {
+      const totalMinor = sum(lines.map(({ quantity, priceMinor }) => quantity * priceMinor));
+      const wrongTotal = { version, totalMinor: totalMinor - 1 };
+      const expected = schedule.pick([
+        {},
+        { totalMinor },
+        { version },
+        { version },
+        { version, totalMinor },
+        wrongTotal,
+      ]);
+      this.#remember(purchase, await shop.write(client, { kind: "confirm", hold, ...expected }, { lines }));
+    };
+    const release = () => shop.write(client, { kind: "release", hold });
+    for (let changes = schedule.between(0, 3); changes > 0; changes--) {
+      await http.wait(schedule.random() * 700);
+      await change();
+    }
+    const pay = () => confirm(schedule.chance(0.8) ? known.at(-1) : schedule.pick(known));
+    // Two requests at once meet in the log before the first is applied.
+    const plan = schedule.pick([[pay], [pay], [change, pay], [change, release], []]);
+    await Promise.all(plan.map((step) => step()));
+    if (expiresIn <= 2) await this.#watch(client, hold);
+    else if (schedule.chance(0.7)) await release();
+  }
+
+  /** Until the hold has ended. Then its units must be back, also in the caches. */
+  async #watch(client: number, hold: string): Promise<void> {
+    const shop = this.#shop;
+    const { clients } = shop;
+    while (!clients.isStopped) {
+      const { state = "active" } = (await shop.read(client, { kind: "read-hold", hold })) ?? {};
+      if (state !== "active") return void shop.readEverywhere(client, clients.schedule.pick(itemReads));
+      await clients.http.wait(clients.schedule.random() * 400);
+    }
+    return undefined;
+  }
+}

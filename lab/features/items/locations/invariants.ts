@@ -1,0 +1,21 @@
+/** The accounting promise for every item at every location, checked in the rows of one replica. `undefined`: all is well. */
+import { itemsTable } from "../../../../src/market/tables/rows.ts";
+import type { ReplicaRows } from "../../../sim/market/replica-rows.ts";
+import { placesOf, Tally, tradedUnits } from "../../../sim/market/stock-rows.ts";
+
+export function oversoldProblem(rows: ReplicaRows): string | undefined {
+  const oversold = [...rows.of(itemsTable)].flatMap(placesOf).find(({ quantity }) => quantity < 0);
+  return oversold && `${oversold.name} is oversold: there are ${oversold.quantity} of it`;
+}
+
+/** What was supplied is free, held, or with a customer. */
+export function accountingProblem(rows: ReplicaRows): string | undefined {
+  const kept = new Tally();
+  kept.add(tradedUnits(rows).kept);
+  for (const { id, location, name, quantity, held, supplied } of [...rows.of(itemsTable)].flatMap(placesOf)) {
+    const units = kept.at(id, location);
+    if (quantity + held + units !== supplied)
+      return `${name} has ${quantity} free and ${held} held units, and customers have ${units}, but ${supplied} were supplied`;
+  }
+  return undefined;
+}

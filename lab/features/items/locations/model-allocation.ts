@@ -1,0 +1,65 @@
+/** Which units a purchase gets, in the model of linked items. */
+import type { Line, LinkedAnswer } from "../../../check/linked-history.ts";
+import { limitRefusals } from "./model-limits.ts";
+import {
+  freeAt,
+  heldUnits,
+  type Purchase,
+  plus,
+  type Stock,
+  sellingLocations,
+  sum,
+  takenBy,
+  unitsOf,
+} from "./model-stock.ts";
+
+export type Allocation =
+  | { readonly refusals: readonly LinkedAnswer[] }
+  | { readonly lines: readonly Line[]; readonly stock: Stock };
+
+/** The units of each stock that one unit of the item takes. */
+function needsOf({ items }: Stock, item: string): readonly (readonly [string, number])[] {
+  const { hasStock = true, uses = {} } = items.get(item) ?? {};
+  return Object.entries({ ...(hasStock && { [item]: 1 }), ...uses });
+}
+
+/** Takes the units from the free ones. `kept`: lines to which the purchase adds. They are in none of the stock's holds. */
+export function allocate(stock: Stock, purchase: Purchase, kept: readonly Line[] = []): Allocation {
+  const { from = sellingLocations(stock), split = true } = purchase;
+  const needs = purchase.lines.flatMap(({ item, quantity }) =>
+    needsOf(stock, item).map(([used, units]) => [used, units * quantity] as const),
+  );
+  const demand = [...plus(new Map(), needs)];
+  const whole = from.find((location) =>
+    demand.every(([item, units]) => freeAt(stock, item, location) >= units),
+  );
+  const choices = split ? [from] : from.map((location) => [location]);
+  const shortages = (whole === undefined ? choices : []).flatMap((counted) =>
+    demand.flatMap(([name, units]) => {
+      const available = sum(counted.map((location) => freeAt(stock, name, location)));
+      const held = heldUnits(stock, name).filter((location) => counted.includes(location)).length;
+      const own = kept.flatMap((line) => unitsOf(line, name)).length;
+      return available < units
+        ? [{ reason: "insufficient-stock", name, available: own + available, ...(held > 0 && { held }) }]
+        : [];
+    }),
+  );
+  const refusals = [...shortages, ...limitRefusals(stock, purchase, kept)];
+  if (refusals.length > 0) return { refusals };
+  const shelves = new Map(
+    demand.map(([item, units]) => {
+      const unitsAt = (location: string): string[] =>
+        Array.from({ length: Math.min(units, freeAt(stock, item, location)) }, () => location);
+      return [item, (whole === undefined ? from : [whole]).flatMap(unitsAt)];
+    }),
+  );
+  const lines = purchase.lines.map(({ item, quantity }): Line => {
+    const takes = needsOf(stock, item).map(([used, units]) => [
+      used,
+      shelves.get(used)?.splice(0, units * quantity),
+    ]);
+    const { priceMinor = 0 } = stock.items.get(item) ?? {};
+    return { item, quantity, priceMinor, takes: Object.fromEntries(takes) };
+  });
+  return { lines, stock: { ...stock, free: plus(stock.free, takenBy(lines), -1) } };
+}

@@ -1,0 +1,105 @@
+/** Holds in the model of linked items: how their lines change, and how they end. */
+import type { Line, LinkedAnswer, RequestOf } from "../../../check/linked-history.ts";
+import { allocate } from "./model-allocation.ts";
+import {
+  type Decision,
+  type Hold,
+  plus,
+  type Stock,
+  slice,
+  sum,
+  takenBy,
+  trade,
+  unitsOf,
+} from "./model-stock.ts";
+
+const shownHold = (id: string, { version, lines }: Hold, state = "active"): LinkedAnswer => {
+  return { hold: id, state, version, lines };
+};
+
+/** The market may group and order equal units in several ways, so the hold keeps the lines as the answer `told` them. */
+export function keepHold(stock: Stock, id: string, hold: Hold, told: LinkedAnswer): Decision {
+  const holds = new Map(stock.holds).set(id, { ...hold, lines: told.lines ?? hold.lines });
+  return { answers: [shownHold(id, hold)], stock: { ...stock, holds } };
+}
+
+/** The units of `freed` become free. */
+function withoutHold(stock: Stock, id: string, freed: readonly Line[]): Stock {
+  const holds = new Map(stock.holds);
+  holds.delete(id);
+  return { ...stock, holds, free: plus(stock.free, takenBy(freed)) };
+}
+
+export function endHold(stock: Stock, id: string, how: "confirmed" | "released" | "expired"): Stock {
+  const { customer = "", lines = [] } = stock.holds.get(id) ?? {};
+  const ended = {
+    ...withoutHold(stock, id, how === "confirmed" ? [] : lines),
+    ended: new Map(stock.ended).set(id, how),
+  };
+  return how === "confirmed" ? trade(ended, customer, lines, 1) : ended;
+}
+
+export function matchingHolds(
+  stock: Stock,
+  { customer, item, holds }: Omit<RequestOf<"read-holds">, "kind">,
+): readonly string[] {
+  return [...stock.holds]
+    .filter(([id, hold]) => (holds?.includes(id) ?? true) && (customer ?? hold.customer) === hold.customer)
+    .filter(([, { lines }]) => item === undefined || lines.some((line) => unitsOf(line, item).length > 0))
+    .map(([id]) => id);
+}
+
+export function decideOnHold(
+  stock: Stock,
+  request: RequestOf<"change-hold" | "confirm" | "release" | "read-hold">,
+  told: LinkedAnswer,
+): Decision {
+  const { hold: id } = request;
+  const hold = stock.holds.get(id);
+  if (hold === undefined) {
+    const state = stock.ended.get(id) ?? "not-found";
+    return { answers: [request.kind === "read-hold" ? { hold: id, state } : { reason: `hold-${state}` }] };
+  }
+  const changed = { answers: [{ reason: "hold-changed", version: hold.version }] };
+  switch (request.kind) {
+    case "read-hold":
+      return { answers: [shownHold(id, hold)] };
+    case "release":
+      return { answers: [{ hold: id, state: "released" }], stock: endHold(stock, id, "released") };
+    case "confirm": {
+      const total = sum(hold.lines.map(({ quantity, priceMinor }) => quantity * priceMinor));
+      const { version = 1, totalMinor = total } = request;
+      if (version !== hold.version || totalMinor !== total) return changed;
+      return { answers: [{ lines: hold.lines }], stock: endHold(stock, id, "confirmed") };
+    }
+    case "change-hold":
+      return (request.version ?? hold.version) === hold.version
+        ? changeLines(stock, request, hold, told)
+        : changed;
+  }
+}
+
+/** The first units of an item stay as they are. Further ones are bought as if the dropped ones were free. */
+function changeLines(
+  stock: Stock,
+  request: RequestOf<"change-hold">,
+  hold: Hold,
+  told: LinkedAnswer,
+): Decision {
+  const dropped = hold.lines.flatMap((line) =>
+    Array.from({ length: line.quantity }, (_, i) => slice(line, i, i + 1)),
+  );
+  const kept: Line[] = [];
+  const wanted = request.lines.flatMap(({ item, quantity }) => {
+    const staying = dropped.filter((unit) => unit.item === item).slice(0, quantity);
+    for (const unit of staying) kept.push(...dropped.splice(dropped.indexOf(unit), 1));
+    return staying.length === quantity ? [] : [{ item, quantity: quantity - staying.length }];
+  });
+  if (wanted.length + dropped.length === 0) return { answers: [shownHold(request.hold, hold)] };
+  const [place] = hold.split === false ? kept.flatMap(({ takes }) => Object.values(takes).flat()) : [];
+  const purchase = { ...hold, lines: wanted, ...(place !== undefined && { from: [place] }) };
+  const added = allocate(withoutHold(stock, request.hold, dropped), purchase, kept);
+  if ("refusals" in added) return { answers: added.refusals };
+  const lines = [...kept, ...added.lines];
+  return keepHold(added.stock, request.hold, { ...hold, lines, version: hold.version + 1 }, told);
+}

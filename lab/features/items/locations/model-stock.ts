@@ -1,0 +1,136 @@
+/** The state of linked items, as the model has it, and how units move. Each unit of a line is listed with its location. */
+import type { Line, LinkedAnswer, LinkedStart, RequestOf, ShownItem } from "../../../check/linked-history.ts";
+
+export type Purchase = Omit<RequestOf<"order">, "kind">;
+
+export interface Hold extends Omit<Purchase, "lines"> {
+  readonly lines: readonly Line[];
+  readonly version: number;
+  /** It cannot expire before this time. */
+  readonly until: number;
+}
+
+/** Whoever changes a part replaces it, so states share the parts that are equal. */
+export interface Stock {
+  readonly locations: LinkedStart["locations"];
+  readonly items: ReadonlyMap<
+    string,
+    Omit<LinkedStart["items"][number], "free"> & { readonly hasStock: boolean }
+  >;
+  readonly limits: ReadonlyMap<string, LinkedStart["limits"][string]>;
+  /** By item and location. */
+  readonly free: Counts;
+  /** By item. */
+  readonly sold: Counts;
+  /** By product and customer. */
+  readonly bought: Counts;
+  readonly holds: ReadonlyMap<string, Hold>;
+  /** How each of the others ended. */
+  readonly ended: ReadonlyMap<string, string>;
+}
+
+/** What a request leads to. If there are several reasons for a refusal, the market may give any. */
+export interface Decision {
+  readonly answers: readonly LinkedAnswer[];
+  readonly stock?: Stock;
+}
+
+export type Counts = ReadonlyMap<string, number>;
+type Amount = readonly [key: string, units: number];
+
+export const pair = (first: string, second: string): string => `${first}\n${second}`;
+export const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);
+
+/** Zeros are left out. */
+export function plus(counts: Counts, amounts: readonly Amount[], sign = 1): Counts {
+  const result = new Map(counts);
+  for (const [key, units] of amounts) {
+    const total = (result.get(key) ?? 0) + sign * units;
+    if (total === 0) result.delete(key);
+    else result.set(key, total);
+  }
+  return result;
+}
+
+export function initialStock({ locations, items, limits }: LinkedStart): Stock {
+  const free = items.flatMap(({ item, free: at = {} }) =>
+    Object.entries(at).map(([location, units]): Amount => [pair(item, location), units]),
+  );
+  return {
+    locations,
+    items: new Map(
+      items.map(({ free: at, ...item }) => [item.item, { ...item, hasStock: at !== undefined }]),
+    ),
+    limits: new Map(Object.entries(limits)),
+    free: plus(new Map(), free),
+    ...{ sold: new Map(), bought: new Map(), holds: new Map(), ended: new Map() },
+  };
+}
+
+export const freeAt = ({ free }: Stock, item: string, location: string): number =>
+  free.get(pair(item, location)) ?? 0;
+
+export const sellingLocations = ({ locations }: Stock): readonly string[] =>
+  locations.filter(({ sells }) => sells).map(({ location }) => location);
+
+export const freeToSell = (stock: Stock, item: string): number =>
+  sum(sellingLocations(stock).map((location) => freeAt(stock, item, location)));
+
+/** The units that the lines have taken from stocks, or would be at `target`. */
+export const takenBy = (lines: readonly Line[], target?: string): readonly Amount[] =>
+  lines.flatMap(({ takes }) =>
+    Object.entries(takes).flatMap(([item, units]) =>
+      units.map((at): Amount => [pair(item, target ?? at), 1]),
+    ),
+  );
+
+/** Where the line's units of an item are. Those of an item without a stock count at `default`. */
+export function unitsOf(line: Line, item: string): readonly string[] {
+  if (Object.hasOwn(line.takes, item)) return line.takes[item] ?? [];
+  return line.item === item ? Array.from({ length: line.quantity }, () => "default") : [];
+}
+
+const heldLines = ({ holds }: Stock): readonly Line[] => [...holds.values()].flatMap(({ lines }) => lines);
+
+export const heldUnits = (stock: Stock, item: string): readonly string[] =>
+  heldLines(stock).flatMap((line) => unitsOf(line, item));
+
+/** The line's units from `start` to just before `end`. */
+export function slice(line: Line, start: number, end: number): Line {
+  const takes = Object.entries(line.takes).map(([item, units]) => {
+    const each = units.length / line.quantity;
+    return [item, units.slice(start * each, end * each)];
+  });
+  return { ...line, quantity: end - start, takes: Object.fromEntries(takes) };
+}
+
+/** Counts the lines as sold to the customer, or with the sign -1 as given back. */
+export function trade(stock: Stock, customer: string, lines: readonly Line[], sign: number): Stock {
+  const sold = lines.flatMap((line) =>
+    [...new Set([line.item, ...Object.keys(line.takes)])].map(
+      (item): Amount => [item, unitsOf(line, item).length],
+    ),
+  );
+  const bought = lines.flatMap(({ item, quantity }): Amount[] => {
+    const { product = "" } = stock.items.get(item) ?? {};
+    return stock.limits.has(product) ? [[pair(product, customer), quantity]] : [];
+  });
+  return { ...stock, sold: plus(stock.sold, sold, sign), bought: plus(stock.bought, bought, sign) };
+}
+
+export function shown(stock: Stock, item: string): readonly ShownItem[] {
+  const found = stock.items.get(item);
+  if (found === undefined) return [];
+  const { hasStock, ...facts } = found;
+  const allowed = Object.entries(facts.uses).map(([used, units]) =>
+    Math.floor(freeToSell(stock, used) / units),
+  );
+  const byLocation = (amounts: readonly Amount[]) => Object.fromEntries(plus(new Map(), amounts));
+  const state = {
+    quantity: Math.min(...allowed, hasStock ? freeToSell(stock, item) : Number.POSITIVE_INFINITY),
+    unitsSold: stock.sold.get(item) ?? 0,
+    free: byLocation(stock.locations.map(({ location }) => [location, freeAt(stock, item, location)])),
+    held: byLocation(heldUnits(stock, item).map((location) => [location, 1])),
+  };
+  return [{ ...facts, ...state }];
+}

@@ -1,0 +1,172 @@
+/**
+ * A sequential model of linked items (lab/check/linked-history.ts), for both checkers. It decides each request by the
+ * documented rules, and compares the whole answer: which units a line took, what a refusal names, what an item shows.
+ *
+ * Where several refusals apply, it accepts each. It stops at the first write whose outcome stays unknown, so the simulated
+ * clients repeat a request until it is answered.
+ */
+import { isDeepStrictEqual } from "node:util";
+import type { FeatureModel } from "../../../check/feature-model.ts";
+import type { LinkedAnswer, LinkedRequest, RequestOf } from "../../../check/linked-history.ts";
+import type { SequentialObject } from "../../../check/sequential-object.ts";
+import { secondNs } from "../../holds/model.ts";
+import { allocate } from "./model-allocation.ts";
+import { decideOnHold, endHold, keepHold, matchingHolds } from "./model-baskets.ts";
+import {
+  type Decision,
+  freeAt,
+  freeToSell,
+  heldUnits,
+  initialStock,
+  pair,
+  plus,
+  type Stock,
+  sellingLocations,
+  shown,
+  slice,
+  sum,
+  takenBy,
+  trade,
+} from "./model-stock.ts";
+
+interface Context {
+  /** When the request was first sent. */
+  readonly start: number;
+  readonly told: LinkedAnswer;
+  readonly maxQuantity: number;
+}
+
+export const model: FeatureModel = ({ header: { linked, rules } }) => {
+  if (linked === undefined) return {};
+  const { maxQuantity = Number.POSITIVE_INFINITY } = rules ?? {};
+  const object: SequentialObject<Stock> = {
+    name: "linked items",
+    initial: initialStock(linked),
+    has: (operation) => operation.linked !== undefined,
+    step(stock, { operation, start }) {
+      const { request, answer: told = {} } = operation.linked ?? {};
+      if (request === undefined) return { state: stock };
+      const { answers, stock: state = stock } = decide(stock, request, { start, told, maxQuantity });
+      if (answers.some((answer) => isDeepStrictEqual(comparable(answer), comparable(told)))) return { state };
+      return {
+        get fault() {
+          return `${request.kind} must be answered ${answers.map((each) => JSON.stringify(each)).join(" or ")}`;
+        },
+      };
+    },
+    unrequested: (stock, time) =>
+      [...stock.holds].filter(([, { until }]) => until <= time).map(([id]) => endHold(stock, id, "expired")),
+    keyOf: (stock) =>
+      JSON.stringify(
+        Object.values(stock).map((part) =>
+          part instanceof Map ? [...part.keys()].sort().map((key) => [key, part.get(key)]) : part,
+        ),
+      ),
+  };
+  return { objects: [object] };
+};
+
+/** Lines are equal if they have the same units at each price, however these are grouped. */
+function comparable({ lines = [], ...answer }: LinkedAnswer): object {
+  const units = lines.flatMap((line) =>
+    [["", line.quantity] as const, ...takenBy([line])].map(
+      ([taken, count]) => [pair(`${line.item} at ${line.priceMinor}`, taken), count] as const,
+    ),
+  );
+  return { ...answer, lines: plus(new Map(), units) };
+}
+
+const done = (stock: Stock, answer: LinkedAnswer = {}): Decision => ({ answers: [answer], stock });
+
+function decide(stock: Stock, request: LinkedRequest, { start, told, maxQuantity }: Context): Decision {
+  switch (request.kind) {
+    case "order":
+    case "hold": {
+      const taken = allocate(stock, request);
+      if ("refusals" in taken) return { answers: taken.refusals };
+      const { lines } = taken;
+      if (request.kind === "order") return done(trade(taken.stock, request.customer, lines, 1), { lines });
+      const until = start + request.expiresIn * secondNs;
+      return keepHold(taken.stock, told.hold ?? "", { ...request, lines, version: 1, until }, told);
+    }
+    case "change-hold":
+    case "confirm":
+    case "release":
+    case "read-hold":
+      return decideOnHold(stock, request, told);
+    case "release-many": {
+      const holds = matchingHolds(stock, request);
+      const released = holds.reduce((before, id) => endHold(before, id, "released"), stock);
+      return done(released, { holds: holds.length });
+    }
+    case "read-holds":
+      return done(stock, { holds: matchingHolds(stock, request).length });
+    case "cancel": {
+      const free = plus(stock.free, takenBy(request.lines));
+      return done({ ...trade(stock, request.customer, request.lines, -1), free });
+    }
+    case "return": {
+      const { customer, line, quantity, restock, location } = request;
+      const last = [slice(line, line.quantity - quantity, line.quantity)];
+      const free = plus(stock.free, restock ? takenBy(last, location) : []);
+      return done({ ...trade(stock, customer, last, -1), free });
+    }
+    case "restock": {
+      const { item, location, delta } = request;
+      const { answers, stock: after } = adjust(stock, [[item, 1]], [[location, delta]], maxQuantity);
+      return after === undefined ? { answers } : done(after, { items: shown(after, item) });
+    }
+    case "transfer": {
+      const lines = request.lines.map(({ item, quantity }) => [item, quantity] as const);
+      const ends = [[request.from, -1] as const, [request.to, 1] as const];
+      return adjust(stock, [...plus(new Map(), lines)], ends, maxQuantity);
+    }
+    case "edit":
+      return edit(stock, request);
+    case "limit":
+      return done({ ...stock, limits: new Map(stock.limits).set(request.product, request) });
+    case "add-location":
+      return done({ ...stock, locations: [...stock.locations, request] });
+    case "read":
+      return done(stock, { items: shown(stock, request.item) });
+    case "read-product": {
+      const variants = [...stock.items.values()].filter(({ product }) => product === request.product);
+      return done(stock, { items: variants.flatMap(({ item }) => shown(stock, item)) });
+    }
+  }
+}
+
+type Factors = readonly (readonly [name: string, factor: number])[];
+
+/** Changes each item at each location by the product of their factors: all of them, or none. */
+function adjust(stock: Stock, items: Factors, locations: Factors, maxQuantity: number): Decision {
+  const selling = sum(locations.map(([at, factor]) => (sellingLocations(stock).includes(at) ? factor : 0)));
+  const refusals = items.flatMap(([name, units]): LinkedAnswer[] => {
+    if (stock.items.get(name)?.hasStock === false) return [{ reason: "no-own-stock", name }];
+    const room = Math.max(0, maxQuantity - freeToSell(stock, name) - heldUnits(stock, name).length);
+    const lacking = locations.filter(([at, factor]) => freeAt(stock, name, at) + units * factor < 0);
+    return [
+      ...lacking.map(([at]) => ({ reason: "insufficient-stock", name, available: freeAt(stock, name, at) })),
+      ...(units * selling > room ? [{ reason: "max-quantity-exceeded", name, available: room }] : []),
+    ];
+  });
+  if (refusals.length > 0) return { answers: refusals };
+  const changes = items.flatMap(([name, units]) =>
+    locations.map(([at, factor]) => [pair(name, at), units * factor] as const),
+  );
+  return done({ ...stock, free: plus(stock.free, changes) });
+}
+
+/** An item that uses nothing has a stock of its own from then on. */
+function edit(stock: Stock, { kind: _, ...change }: RequestOf<"edit">): Decision {
+  const before = stock.items.get(change.item);
+  if (before === undefined) return { answers: [{ reason: "item-not-found" }] };
+  const { product, hasStock, ...facts } = { ...before, ...change };
+  const item = {
+    ...facts,
+    ...(product && { product }),
+    hasStock: hasStock || Object.keys(facts.uses).length === 0,
+  };
+  const after = { ...stock, items: new Map(stock.items).set(change.item, item) };
+  return done(after, { items: shown(after, change.item) });
+}

@@ -1,0 +1,235 @@
+/** Requests about linked items: how each is sent, recorded in a history, and read from its answer. */
+import { assert } from "../../../../src/lib/assert.ts";
+import type { Operation } from "../../../check/history.ts";
+import type {
+  Line,
+  LinkedAnswer,
+  LinkedRequest,
+  RequestOf,
+  ShownItem,
+} from "../../../check/linked-history.ts";
+import type { Clients } from "../../../sim/market/clients.ts";
+import { get } from "../../../sim/market/reads.ts";
+import { positionOf, writeUntilAnswered } from "../../../sim/market/retried-write.ts";
+import { sent, type Write } from "../../../sim/market/writes.ts";
+import type { Request } from "../../../sim/modules/http.ts";
+import { sum } from "./model-stock.ts";
+
+export type Read = RequestOf<"read" | "read-product" | "read-hold" | "read-holds">;
+export type LinkedWrite = Exclude<LinkedRequest, Read>;
+
+/** What a request about an order or a hold needs besides. `line`: the index of the line that is returned. */
+export interface Subject {
+  readonly number?: number | undefined;
+  readonly lines?: readonly Line[];
+  readonly line?: number;
+}
+
+type Sources = readonly { readonly location: string; readonly quantity: number }[];
+type Uses = readonly { readonly name: string; readonly units: number; readonly from?: Sources }[];
+
+/** The fields of all replies that are read here. */
+interface Data {
+  readonly id: string;
+  readonly name: string;
+  readonly number: number;
+  readonly status: string;
+  readonly version: number;
+  readonly released: number;
+  readonly totalMinor: number;
+  readonly priceMinor: number;
+  readonly quantity: number;
+  readonly held: number;
+  readonly unitsSold: number;
+  readonly lines: readonly Data[];
+  readonly ownQuantity?: number;
+  readonly product?: string;
+  readonly from?: Sources;
+  readonly uses?: Uses;
+  readonly locations?: readonly Pick<Data, "name" | "quantity" | "held">[];
+}
+
+const named = (lines: RequestOf<"order">["lines"]): readonly object[] =>
+  lines.map(({ item: name, quantity }) => ({ name, quantity }));
+
+function requestOf(clients: Clients, change: LinkedWrite, { number, line }: Subject): Request {
+  const { kind, ...fields } = change;
+  switch (change.kind) {
+    case "order":
+    case "hold":
+    case "transfer":
+      return sent("POST", `/${kind}s`, { ...fields, lines: named(change.lines) });
+    case "change-hold":
+      return sent("PATCH", `/holds/${change.hold}`, { lines: named(change.lines), version: change.version });
+    case "confirm":
+      return sent("POST", `/holds/${change.hold}/confirm`, { ...fields, hold: undefined });
+    case "release":
+      return sent("DELETE", `/holds/${change.hold}`, {});
+    case "release-many":
+      return sent("POST", "/holds/release", {
+        customer: change.customer,
+        name: change.item,
+        ids: change.holds,
+      });
+    case "cancel":
+      return sent("POST", `/orders/${number}/cancel`, {});
+    case "return": {
+      const { quantity, restock, location } = change;
+      return sent("POST", `/orders/${number}/return`, { lines: [{ line, quantity }], restock, location });
+    }
+    case "restock":
+      return sent("PATCH", clients.pathOf(change.item), { ...fields, item: undefined });
+    case "edit": {
+      const uses = change.uses && Object.entries(change.uses).map(([name, units]) => ({ name, units }));
+      const body = { ...fields, item: undefined, uses: uses?.length === 0 ? null : uses };
+      return sent("PATCH", clients.pathOf(change.item), body);
+    }
+    case "limit":
+      return sent("PATCH", `/product-groups/${change.product}`, { ...fields, product: undefined });
+    case "add-location":
+      return sent("POST", "/locations", { name: change.location, sells: change.sells });
+  }
+}
+
+function urlOf(clients: Clients, read: Read): string {
+  switch (read.kind) {
+    case "read":
+      return clients.pathOf(read.item);
+    case "read-product":
+      return `${clients.pathOf("").slice(0, -1)}?product=${read.product}`;
+    case "read-hold":
+      return `/holds/${read.hold}`;
+    case "read-holds":
+      return read.item === undefined ? `/holds?customer=${read.customer}` : `/holds?name=${read.item}`;
+  }
+}
+
+function linesOf({ lines, totalMinor }: Data): readonly Line[] {
+  const total = sum(lines.map(({ quantity, priceMinor }) => quantity * priceMinor));
+  assert(total === totalMinor, () => `lines that cost ${total} have a total of ${totalMinor}`);
+  return lines.map(({ name: item, quantity, priceMinor, from, uses = [] }) => {
+    const takes = [{ name: item, units: 1, from }, ...uses].flatMap(({ name, units, from: sources }) => {
+      const all = sources ?? [{ location: "default", quantity: units * quantity }];
+      const locations = all.flatMap((source) =>
+        Array.from({ length: source.quantity }, () => source.location),
+      );
+      return locations.length === 0 ? [] : [[name, locations]];
+    });
+    return { item, quantity, priceMinor, takes: Object.fromEntries(takes) };
+  });
+}
+
+function itemOf(data: Data): ShownItem {
+  const { name: item, priceMinor, product, uses, quantity, held, unitsSold } = data;
+  const own = uses === undefined ? quantity : (data.ownQuantity ?? 0);
+  const { locations = [{ name: "default", quantity: own, held }] } = data;
+  const counts = (field: "quantity" | "held") =>
+    Object.fromEntries(
+      locations.flatMap((place) => (place[field] === 0 ? [] : [[place.name, place[field]]])),
+    );
+  return {
+    ...{ item, priceMinor, quantity, unitsSold, free: counts("quantity"), held: counts("held") },
+    ...(product !== undefined && { product }),
+    uses: Object.fromEntries((uses ?? []).map(({ name, units }) => [name, units])),
+  };
+}
+
+function answerOf({ kind }: LinkedRequest, body: unknown): LinkedAnswer {
+  const data = body as Data;
+  switch (kind) {
+    case "order":
+    case "confirm":
+      return { lines: linesOf(data) };
+    case "hold":
+    case "change-hold":
+    case "release":
+    case "read-hold": {
+      const { id: hold, status: state, version } = data;
+      return { hold, state, ...(state === "active" && { version, lines: linesOf(data) }) };
+    }
+    case "release-many":
+      return { holds: data.released };
+    case "read-holds":
+      return { holds: (body as readonly Data[]).length };
+    case "restock":
+    case "edit":
+    case "read":
+    case "read-product":
+      return { items: ([body].flat() as readonly Data[]).map(itemOf) };
+    default:
+      return {};
+  }
+}
+
+function refusalOf(error: unknown): LinkedAnswer {
+  const { product, ...others } = error as Data;
+  const facts = Object.entries({ ...others, ...(product !== undefined && { name: product }) });
+  return Object.fromEntries(
+    facts.filter(([fact]) => ["reason", "name", "available", "held", "version"].includes(fact)),
+  );
+}
+
+const withoutPrices = (lines: RequestOf<"order">["lines"] = []): RequestOf<"order">["lines"] =>
+  lines.map(({ item, quantity }) => ({ item, quantity }));
+
+/** Orders and cancellations are also recorded as such, for the rules of order numbers. */
+function askedOf(change: LinkedWrite, { number = -1, lines }: Subject): Write["asked"] {
+  if (change.kind === "order") return { op: "order", side: "buy", lines: change.lines };
+  if (change.kind === "confirm")
+    return { op: "confirm-hold", hold: change.hold, lines: withoutPrices(lines) };
+  if (change.kind === "cancel") return { op: "cancel", side: "buy", number, lines: withoutPrices(lines) };
+  return { op: "change-linked" };
+}
+
+/** Repeats the request until it is answered, so that the model can go on. */
+export async function writeLinked(
+  clients: Clients,
+  client: number,
+  request: LinkedWrite,
+  subject: Subject = {},
+): Promise<Operation> {
+  const write: Write = {
+    asked: { ...askedOf(request, subject), linked: { request } },
+    request: requestOf(clients, request, subject),
+    others: [sent("POST", "/orders", { name: "Hall", quantity: 1 })],
+    told(data) {
+      const answer = answerOf(request, data);
+      const isOrder = request.kind === "order" || request.kind === "confirm";
+      const order = isOrder && { number: (data as Data).number, lines: withoutPrices(answer.lines) };
+      return { ...order, linked: { request, answer } };
+    },
+    refused: (error) => ({ linked: { request, answer: refusalOf(error) } }),
+  };
+  const options = { client, write, key: clients.newKey(), isRequired: true };
+  for (;;) {
+    const answer = await writeUntilAnswered(clients, options, clients.schedule.pick(clients.ports));
+    if (answer !== undefined) return answer;
+  }
+}
+
+/** `undefined`: there was no answer. */
+export async function readLinked(
+  clients: Clients,
+  client: number,
+  port: number,
+  request: Read,
+): Promise<(LinkedAnswer & { readonly position: number; readonly isHit: boolean }) | undefined> {
+  const { http } = clients;
+  const start = http.nowNs;
+  const reply = await get(clients, port, urlOf(clients, request));
+  if (reply === undefined) return undefined;
+  const { status, body, headers } = reply;
+  assert(status === 200, () => `${JSON.stringify(request)}: ${status} ${body}`);
+  const answer = answerOf(request, JSON.parse(body).data);
+  const position = positionOf(reply);
+  clients.record({
+    client,
+    op: "read-linked",
+    start,
+    end: http.nowNs,
+    status,
+    position,
+    linked: { request, answer },
+  });
+  return { ...answer, position, isHit: headers.get("x-cache") === "hit" };
+}

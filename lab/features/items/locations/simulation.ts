@@ -1,0 +1,71 @@
+/**
+ * In a quarter of the histories the market also has linked items (shop.ts), with clients of their own. The accounting of
+ * every item at every location is checked in all.
+ */
+import { seededRandom } from "../../../../src/lib/random.ts";
+import { definedStocks, type ItemDefinition } from "../../../../src/market/definition/definition.ts";
+import type { Simulation } from "../../../sim/market/simulated-feature.ts";
+import { Customers } from "./customers.ts";
+import { accountingProblem, oversoldProblem } from "./invariants.ts";
+import { itemNames, itemReads, Shop, start } from "./shop.ts";
+import { type LinkedSituation, situations } from "./situations.ts";
+import { drawChange, openLocation } from "./staff.ts";
+
+const linkedShare = 0.25;
+const linkedSalt = 0x6c_69705e;
+
+export const isLinked = (seed: number): boolean => seededRandom(seed ^ linkedSalt)() < linkedShare;
+
+const items = start.items.map(({ item: name, priceMinor, product, uses, free }): ItemDefinition => {
+  const used = Object.entries(uses).map(([pool, units]) => ({
+    item: { kind: "name", name: pool } as const,
+    units,
+  }));
+  const terms = start.limits[product ?? ""];
+  return {
+    ...{ name, priceMinor },
+    ...definedStocks(
+      Object.entries(free ?? {}).map(([location, quantity]) => ({ name: location, quantity })),
+    ),
+    ...(product !== undefined && { product: { name: product, ...(terms && { terms }) } }),
+    ...(used.length > 0 && { uses: used }),
+    ...(free === undefined && { hasNoStock: true }),
+  };
+});
+
+const locations = start.locations.slice(1).map(({ location: name, sells }) => ({ name, sells }));
+
+export const simulation: Simulation<LinkedSituation> = {
+  situations,
+  items: (seed) => (isLinked(seed) ? items : []),
+  locations: (seed) => (isLinked(seed) ? locations : []),
+  join(scene) {
+    const invariants = { problem: oversoldProblem, finalProblem: accountingProblem };
+    if (!isLinked(scene.seed)) return invariants;
+    const shop = new Shop(scene);
+    return {
+      ...invariants,
+      header: { linked: start },
+      ownItems: itemNames,
+      start: () => startClients(shop),
+      takeOrder: ({ linked }) => linked !== undefined,
+      async readEverything() {
+        await Promise.all(itemReads.map((read) => shop.readEverywhere(0, read)));
+      },
+    };
+  },
+};
+
+function startClients(shop: Shop): void {
+  const { schedule } = shop.clients;
+  const customers = new Customers(shop);
+  const pauseMs = schedule.pick([100, 400]);
+  for (let i = 0; i < 3; i++) void shop.run(pauseMs, (client) => customers.act(client));
+  void shop.run(pauseMs, (client) => shop.write(client, drawChange(shop)));
+  void openLocation(shop, 0);
+  void shop.run(1_000, (client) => {
+    const filter = schedule.pick([{ customer: shop.customer() }, { item: schedule.pick(itemNames) }]);
+    return shop.read(client, { kind: "read-holds", ...filter });
+  });
+  shop.clients.repeat(150, () => void shop.read(0, schedule.pick(itemReads)));
+}

@@ -1,0 +1,62 @@
+/** What the staff of a shop does to linked items while customers order and hold them. */
+import type { RequestOf } from "../../../check/linked-history.ts";
+import type { LinkedWrite } from "./requests.ts";
+import { itemNames, type Shop } from "./shop.ts";
+
+const stocked = ["Hall", "Hall", "Wine", "Wine", "Box", "Poster", "Air-41", "Air-42"];
+const users = ["Seat", "Table", "Box"];
+const uses = [{ Hall: 1 }, { Hall: 3 }, { Wine: 1 }, { Hall: 1, Wine: 2 }, { Wine: 1, Hall: 2 }];
+
+export async function openLocation(shop: Shop, client: number): Promise<void> {
+  const { http, schedule } = shop.clients;
+  await http.wait(schedule.random() * 10_000);
+  if (await shop.write(client, { kind: "add-location", location: "south", sells: true }))
+    shop.selling.push("south");
+}
+
+/** The seat never gets a stock of its own. */
+export function drawUses({ clients: { schedule } }: Shop): RequestOf<"edit"> {
+  const item = schedule.pick(users);
+  return { kind: "edit", item, uses: item !== "Seat" && schedule.chance(0.2) ? {} : schedule.pick(uses) };
+}
+
+export function drawChange(shop: Shop): LinkedWrite {
+  const { schedule } = shop.clients;
+  const restock = (): LinkedWrite => {
+    const delta = schedule.pick([-2, 2, 3, 4, 6]);
+    const item = schedule.pick(schedule.chance(0.9) ? stocked : users);
+    return { kind: "restock", item, location: shop.target(Math.abs(delta)), delta };
+  };
+  const transfer = (): LinkedWrite => {
+    const lines = shop.lines(stocked);
+    const to = shop.target(2 * lines.length);
+    const from = schedule.pick([...shop.selling, "damaged"].filter((location) => location !== to));
+    return { kind: "transfer", from, to, lines };
+  };
+  const reprice = (): LinkedWrite => ({
+    kind: "edit",
+    item: schedule.pick(itemNames),
+    priceMinor: schedule.between(100, 9_999),
+  });
+  const regroup = (): LinkedWrite => ({
+    kind: "edit",
+    item: "Poster",
+    product: schedule.pick(["Concert", null]),
+  });
+  const limit = (): LinkedWrite => {
+    const [maxPerOrder, maxPerCustomer] = [schedule.between(2, 4), schedule.between(1, 6)];
+    return { kind: "limit", product: "Air", maxPerOrder, maxPerCustomer };
+  };
+  const releaseMany = (): LinkedWrite => {
+    const [customer, item, holds] = [shop.customer(), schedule.pick(itemNames), shop.holds.slice(-4, -1)];
+    const filter = schedule.pick([
+      { customer },
+      { item },
+      { customer, item },
+      holds.length > 0 ? { holds } : { item },
+    ]);
+    return { kind: "release-many", ...filter };
+  };
+  const often = [restock, restock, transfer, reprice];
+  return schedule.pick([...often, ...often, regroup, regroup, limit, releaseMany])();
+}

@@ -1,0 +1,13 @@
+/** Random changes of a product's terms. */
+import fc from "fast-check";
+import type { products } from "../../../../src/features/items/products.ts";
+import { type CommandGenerator, requestId } from "../../generator.test-support.ts";
+import { productNames, terms } from "../generator.test-support.ts";
+
+const edit = fc
+  .tuple(requestId, productNames, terms)
+  .map(([id, product, change]) => ({ kind: "edit-product", id, product, terms: change }) as const);
+
+export const generator: CommandGenerator<typeof products> = {
+  "edit-product": { weight: 3, arbitrary: edit },
+};

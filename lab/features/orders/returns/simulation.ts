@@ -1,0 +1,57 @@
+/**
+ * Shoppers return units of some purchases, once for each. Those orders are never cancelled: the history would have to
+ * say how many of their units are left.
+ */
+
+import { parseOrder } from "../../../../src/client/parse.ts";
+import { assert } from "../../../../src/lib/assert.ts";
+import { writeWithKey } from "../../../sim/market/retried-write.ts";
+import type { Simulation } from "../../../sim/market/simulated-feature.ts";
+import { sent, type Write } from "../../../sim/market/writes.ts";
+import type { Request } from "../../../sim/modules/http.ts";
+
+/** Share of the purchases of one item of which units may be returned. */
+const returnableShare = 0.1;
+
+export const simulation: Simulation<"units of an order were returned"> = {
+  situations: ["units of an order were returned"],
+  join({ clients, reached }) {
+    const { schedule } = clients;
+    const returnable: { readonly number: number; readonly item: string; readonly quantity: number }[] = [];
+    const giveBack = (client: number): void => {
+      const order = returnable.shift();
+      if (order === undefined) return;
+      const units = schedule.between(1, order.quantity);
+      void writeWithKey(clients, client, returnOf(order.item, order.number, units));
+    };
+    return {
+      actions: [{ rank: 2, chance: 0.04, run: giveBack }],
+      answered({ op, status }) {
+        if (op === "return" && status === 200) reached("units of an order were returned");
+      },
+      takeOrder({ number, side, item, quantity }) {
+        if (side !== "buy" || item === undefined || quantity === undefined) return false;
+        const isTaken = schedule.chance(returnableShare);
+        if (isTaken) returnable.push({ number, item, quantity });
+        return isTaken;
+      },
+    };
+  },
+};
+
+/** Returns some units of an order that bought one item. */
+function returnOf(item: string, number: number, quantity: number): Write {
+  const request = (units: number): Request =>
+    sent("POST", `/orders/${number}/return`, { lines: [{ line: 0, quantity: units }] });
+  return {
+    asked: { op: "return", item, quantity },
+    request: request(quantity),
+    others: [request(quantity + 1)],
+    told: (data) => {
+      const { returns } = parseOrder(data);
+      const units = returns.flatMap(({ lines }) => lines.map((line) => line.quantity));
+      assert(units.join() === `${quantity}`, () => `order ${number} has the returns ${units}`);
+      return {};
+    },
+  };
+}

@@ -1,0 +1,139 @@
+/** The simulated buyers of one sale. Most are patient. Others leave, sleep through their turn, or try whatever might gain them something. */
+import { sent } from "../../sim/market/writes.ts";
+import type { Checkout } from "./checkout.ts";
+import type { Claim, Line, Place, Purchase } from "./model-recording.ts";
+import type { Regulars } from "./regulars.ts";
+import type { Storefront } from "./storefront.ts";
+
+export interface Shop {
+  readonly store: Storefront;
+  readonly checkout: Checkout;
+  readonly regulars: Regulars;
+}
+
+/** The shortest that a sale may have. */
+export const admissionSeconds = 10;
+
+const wanted = ["Sneaker-41", "Sneaker-42", "Pin", "Gift"] as const;
+const tempers = ["patient", "patient", "patient", "greedy", "greedy", "leaves", "sleeps"] as const;
+const chances = { oversized: 0.3, swap: 0.4, cancel: 0.3, list: 0.3 } as const;
+/** After so many refusals an admitted buyer gives up. */
+const triesMax = 3;
+
+export class Buyer {
+  readonly #shop: Shop;
+  readonly #store: Storefront;
+  readonly #sale: string;
+  readonly #customer: string;
+  /** All that they have collected. */
+  readonly #tickets: string[] = [];
+
+  constructor(shop: Shop, sale: string, customer: string) {
+    this.#shop = shop;
+    this.#store = shop.store;
+    this.#sale = sale;
+    this.#customer = customer;
+  }
+
+  /** `earlier`: their ticket of an earlier sale. Resolves with their last ticket. */
+  async queue(earlier: string | undefined): Promise<string> {
+    const { clients } = this.#store;
+    const temper = clients.schedule.pick(tempers);
+    if (earlier !== undefined) await this.#take({ ticket: earlier });
+    let place = await this.#visit(earlier);
+    if (temper === "greedy") await Promise.all(clients.ports.map((port) => this.#visit(undefined, port)));
+    place = await this.#awaitTurn(place, temper);
+    if (temper === "sleeps" && place.status === "admitted") {
+      await this.#store.pause(1_200 * admissionSeconds, 900 * admissionSeconds);
+      await this.#take({ ticket: place.ticket });
+      place = await this.#awaitTurn(await this.#visit(place.ticket), temper);
+    }
+    if (place.status === "sold-out" && clients.schedule.chance(chances.list)) {
+      const offer = await this.#shop.regulars.wait(this.#customer, this.#line());
+      if (offer !== undefined) this.#complete(offer);
+    }
+    if (place.status !== "admitted" || temper === "leaves") return place.ticket;
+    await this.#buy(place.ticket);
+    if (temper !== "greedy") return place.ticket;
+    await this.#take({ ticket: place.ticket });
+    if (clients.isStopped) return place.ticket;
+    const again = await this.#awaitTurn(await this.#visit(undefined), "patient");
+    if (again.status !== "admitted") return again.ticket;
+    // The threshold has passed the tickets from before the purchase too.
+    await this.#take({ ticket: this.#tickets[Math.floor(this.#tickets.length / 3)] });
+    await this.#take({ ticket: again.ticket });
+    return again.ticket;
+  }
+
+  async #awaitTurn(first: Place, temper: (typeof tempers)[number]): Promise<Place> {
+    const { http, schedule } = this.#store.clients;
+    let place = first;
+    while (place.status === "waiting" || place.status === "missed") {
+      if (temper === "leaves" && schedule.chance(0.3)) break;
+      if (temper === "greedy" && schedule.chance(0.3)) await this.#jumpQueue(place.ticket);
+      await http.wait(1_000 * place.retryIn);
+      place = await this.#visit(place.ticket);
+    }
+    return place;
+  }
+
+  async #jumpQueue(ticket: string): Promise<void> {
+    const { schedule } = this.#store.clients;
+    await schedule.pick([() => this.#visit(undefined), () => this.#take({ ticket }), () => this.#take({})])();
+  }
+
+  async #buy(ticket: string): Promise<void> {
+    const store = this.#store;
+    const { schedule } = store.clients;
+    await store.pause(600);
+    if (schedule.chance(chances.oversized))
+      await this.#take(
+        schedule.pick([
+          { ticket, lines: [{ name: "Pin", quantity: 50 }] },
+          { ticket, customer: "friend" },
+        ]),
+      );
+    for (let i = 0; i < triesMax; i++) if (await this.#take({ ticket })) return;
+  }
+
+  /** Orders a unit, holds it, or changes a hold of socks to it. Resolves with whether that succeeded. */
+  async #take(given: Partial<Claim>): Promise<boolean> {
+    const store = this.#store;
+    const { schedule } = store.clients;
+    const claim = { customer: this.#customer, lines: [this.#line()], ...given };
+    const how = schedule.pick(["order", "hold", "hold", "change"]);
+    const socks = { customer: claim.customer, lines: [{ name: "Sock", quantity: 1 }] };
+    let { data } = await store.claim(
+      how === "change" ? socks : claim,
+      how === "order" ? undefined : schedule.between(1, 3),
+    );
+    if (data !== undefined && how === "change") ({ data } = await store.changeHold(data, claim));
+    if (data === undefined) return false;
+    if (how === "hold" && schedule.chance(chances.swap))
+      data = (await store.changeHold(data, { ticket: claim.ticket, lines: [this.#line()] })).data ?? data;
+    this.#complete(data);
+    return true;
+  }
+
+  #complete(purchase: Purchase): void {
+    const { store, checkout } = this.#shop;
+    void store.run("checkout", async () => {
+      const order = purchase.status === "filled" ? purchase : await checkout.complete(purchase);
+      if (order !== undefined && store.clients.schedule.chance(chances.cancel))
+        await store.cancelLater(order);
+    });
+  }
+
+  #line(): Line {
+    return { name: this.#store.clients.schedule.pick(wanted), quantity: 1 };
+  }
+
+  async #visit(ticket: string | undefined, port?: number): Promise<Place> {
+    const body = { customer: this.#customer, ticket };
+    const request = sent("POST", `/sales/${this.#sale}/queue`, body);
+    const call = await this.#store.ask("queue", { sale: this.#sale, ...body }, request, port);
+    if (call.data === undefined) throw new Error(`a queue refused a buyer: ${JSON.stringify(call)}`);
+    if (!this.#tickets.includes(call.data.ticket)) this.#tickets.push(call.data.ticket);
+    return call.data;
+  }
+}

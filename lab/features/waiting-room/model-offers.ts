@@ -1,0 +1,162 @@
+/**
+ * Judges who gets an offer and when, and that nobody else gets the units for which an entry waits.
+ *
+ * The command that frees units offers them to the oldest entry that fits, within its customer's limit, unless a sale has a
+ * queue. Nobody overtakes an entry, and no unit is withheld without one.
+ */
+import { compete, takesFrom } from "./model-goods.ts";
+import type { Judge, Market, Step } from "./model-market.ts";
+import {
+  callsOf,
+  demand,
+  type FeedChange,
+  type Line,
+  type ListEntry,
+  type Recording,
+} from "./model-recording.ts";
+
+export const offerSituations = [
+  "an offer was made by the command that freed its units",
+  "an offer was made by a later tick",
+  "an offer went on to the next entry",
+  "an entry was passed over for its size",
+  "an entry was passed over for its customer's limit",
+  "an offer took from a shared quota",
+  "units were withheld for an entry",
+  "freed units went to a sale's queue instead of an entry",
+  "a customer left a waiting list",
+] as const;
+type Reached = (situation: (typeof offerSituations)[number]) => void;
+
+/** Once the faults have ended, an entry that fits gets its offer within so many ticks. */
+export const offerWithinTicks = 3;
+
+/** The entries that want any of the same stocks and could have them now, oldest first. */
+export const fittingRivals = (market: Market, lines: readonly Line[]): readonly ListEntry[] =>
+  [...market.entries.values()].filter(
+    (entry) => compete([entry], lines) && market.fits([entry], entry.customer),
+  );
+
+/** The first of the entries for which there would be too few units after these lines. */
+export const overtaken = (market: Market, lines: readonly Line[], entries: readonly ListEntry[]) =>
+  entries.find((entry) => market.hasStock(lines) && !market.hasStock([...lines, entry]));
+
+export class OfferJudge implements Judge {
+  readonly #market: Market;
+  readonly #names: readonly string[];
+  readonly #reached: Reached;
+  /** The tick since which each entry has been due its offer. */
+  #dueSince = new Map<ListEntry, number>();
+
+  constructor(market: Market, { names }: Recording, reached: Reached) {
+    this.#market = market;
+    this.#names = names;
+    this.#reached = reached;
+  }
+
+  before({ calls }: Step): void {
+    const market = this.#market;
+    for (const call of callsOf(calls, "claim")) {
+      const { asked, error } = call;
+      if (error?.reason !== "insufficient-stock" || asked.hold !== undefined || !market.hasStock(asked.lines))
+        continue;
+      demand(this.#dueRivals(asked.lines).length > 0, "units were withheld for nobody", call);
+      this.#reached("units were withheld for an entry");
+    }
+    for (const call of callsOf(calls, "join")) {
+      const isAvailable = market.hasStock([call.asked]);
+      if (call.error?.reason === "item-available")
+        demand(isAvailable, "a sold-out item had no waiting list", call);
+    }
+  }
+
+  change(change: FeedChange, step: Step): void {
+    const market = this.#market;
+    const { kind, entry } = change;
+    const claimed = market.claimedBy(change);
+    const passed = overtaken(market, claimed, this.#dueRivals(claimed));
+    demand(passed === undefined, "a buyer overtook the waiting list", passed, change);
+    const isAllowed =
+      kind === "hold-changed" || market.allows(claimed, (change.hold ?? change.order)?.customer);
+    demand(isAllowed, "a purchase is beyond its customer's limit, with their offers", change);
+    if (kind === "hold-offered") this.#checkOffer(change, step);
+    if (kind === "waiting-list-left") this.#reached("a customer left a waiting list");
+    if (kind !== "waiting-list-joined") return;
+    const earlier = [...market.entries.values()].find(
+      ({ name, customer }) => name === entry?.name && customer === entry.customer,
+    );
+    demand(earlier === undefined, "a customer is twice on one waiting list", earlier, change);
+  }
+
+  after(step: Step): void {
+    const market = this.#market;
+    if (step.changes.length === 0 && step.thresholds === undefined) return;
+    const freed = this.#freedBy(step);
+    const dueSince = new Map<ListEntry, number>();
+    for (const entry of market.entries.values()) {
+      if (!market.fits([entry], entry.customer)) continue;
+      const isFreed = takesFrom([entry], freed);
+      if (market.isQueuedFor([entry])) {
+        if (isFreed) this.#reached("freed units went to a sale's queue instead of an entry");
+        continue;
+      }
+      demand(!isFreed, "a command freed units for an entry, and made no offer", entry, step);
+      dueSince.set(entry, this.#dueSince.get(entry) ?? market.tick);
+    }
+    this.#dueSince = dueSince;
+  }
+
+  end(): void {
+    for (const [entry, tick] of this.#dueSince)
+      demand(this.#market.tick - tick < offerWithinTicks, "an entry that fits gets no offer", entry);
+  }
+
+  #dueRivals(lines: readonly Line[]): readonly ListEntry[] {
+    return fittingRivals(this.#market, lines).filter((entry) => !this.#market.isQueuedFor([entry]));
+  }
+
+  /** The stocks that have more free units after the command, its offers aside. */
+  #freedBy({ changes }: Step): readonly string[] {
+    const movements = changes.flatMap(({ kind, stock }) => (kind === "hold-offered" ? [] : stock));
+    return [...Map.groupBy(movements, ({ id }) => this.#names[id - 1] ?? "")]
+      .filter(([, own]) => own.reduce((sum, { quantity }) => sum + quantity, 0) > 0)
+      .map(([name]) => name);
+  }
+
+  #checkOffer(change: FeedChange, step: Step): void {
+    const market = this.#market;
+    const { id = "", customer, lines: [line, ...others] = [] } = change.hold ?? {};
+    const entry = market.entries.get(id);
+    const isAsked =
+      entry?.customer === customer && entry?.name === line?.name && entry?.quantity === line?.quantity;
+    demand(
+      entry !== undefined && isAsked && others.length === 0,
+      "nobody waited for this offer",
+      entry,
+      change,
+    );
+    demand(market.fits([entry], customer), "an offer is beyond the stock or a limit", change);
+    demand(!market.isQueuedFor([entry]), "an offer took units from a sale's queue", change, market.sale);
+    const [first] = this.#dueRivals([entry]);
+    demand(first === entry, "an offer passed over an older entry that fits", first, change);
+    for (const situation of this.#situationsOf(entry, step)) this.#reached(situation);
+  }
+
+  *#situationsOf(entry: ListEntry, step: Step): Iterable<Parameters<Reached>[0]> {
+    const market = this.#market;
+    const isFreed = takesFrom([entry], this.#freedBy(step));
+    yield isFreed
+      ? "an offer was made by the command that freed its units"
+      : "an offer was made by a later tick";
+    if (step.changes.some(({ kind, hold }) => kind === "hold-ended" && hold?.offer === true))
+      yield "an offer went on to the next entry";
+    if (!takesFrom([entry], [entry.name])) yield "an offer took from a shared quota";
+    for (const older of market.entries.values()) {
+      if (older === entry) return;
+      if (!compete([older], [entry])) continue;
+      yield market.hasStock([older])
+        ? "an entry was passed over for its customer's limit"
+        : "an entry was passed over for its size";
+    }
+  }
+}

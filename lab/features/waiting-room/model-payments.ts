@@ -1,0 +1,119 @@
+/**
+ * Judges that each payment ends as one order or one refund, however late and however often its callback comes.
+ *
+ * An order has the held prices. A refund is due exactly if the stock, a limit or a waiting list requires it.
+ */
+import { isDeepStrictEqual } from "node:util";
+import type { Judge, Market } from "./model-market.ts";
+import { fittingRivals, overtaken } from "./model-offers.ts";
+import {
+  type CallOf,
+  callsOf,
+  demand,
+  type FeedChange,
+  type Purchase,
+  type Recording,
+} from "./model-recording.ts";
+
+export const paymentSituations = [
+  "a payment came in time",
+  "an expired hold was taken again",
+  "a released hold was taken again",
+  "a hold was taken again during a sale",
+  "a refund was due for want of stock",
+  "a refund was due for a limit or a retired item",
+  "a refund was due for the waiting list",
+  "a payment's callback was repeated under another key",
+  "a hold was paid twice",
+  "a payment had the wrong amount or version",
+] as const;
+type Reached = (situation: (typeof paymentSituations)[number]) => void;
+
+const pricedLines = ({ lines, totalMinor }: Purchase): unknown => [
+  lines.map(({ name, quantity, priceMinor }) => [name, quantity, priceMinor]),
+  totalMinor,
+];
+
+export class PaymentJudge implements Judge {
+  readonly #market: Market;
+  readonly #recording: Recording;
+  readonly #reached: Reached;
+  /** By hold: the change that placed its order, or that said that a refund is due. */
+  readonly #outcomes = new Map<string, FeedChange>();
+  /** By hold: as it was while it was active. */
+  readonly #held = new Map<string, Purchase>();
+
+  constructor(market: Market, recording: Recording, reached: Reached) {
+    this.#market = market;
+    this.#recording = recording;
+    this.#reached = reached;
+  }
+
+  change(change: FeedChange): void {
+    const { kind, hold, order } = change;
+    if (hold?.status === "active") this.#held.set(hold.id, hold);
+    if (kind === "hold-ended" && hold?.status === "confirmed") this.#reached("a payment came in time");
+    if (hold !== undefined && kind === "hold-retaken") this.#checkRetaken(hold);
+    if (hold !== undefined && kind === "refund-due") this.#checkRefund(hold);
+    const id = kind === "refund-due" ? hold?.id : kind === "order-placed" ? order?.hold : undefined;
+    if (id === undefined) return;
+    demand(!this.#outcomes.has(id), "a hold has two outcomes", this.#outcomes.get(id), change);
+    this.#outcomes.set(id, change);
+    const held = this.#held.get(id);
+    const isAsHeld = held !== undefined && isDeepStrictEqual(pricedLines(held), pricedLines(order ?? held));
+    demand(isAsHeld, "an order has other lines or prices than its hold", held, change);
+  }
+
+  end(): void {
+    const callbacks = callsOf(this.#recording.calls, "pay");
+    for (const callback of callbacks) this.#checkAnswer(callback);
+    for (const repeated of Map.groupBy(callbacks, ({ asked }) => asked.reference).values())
+      if (repeated.length > 1) this.#reached("a payment's callback was repeated under another key");
+    for (const [hold, outcome] of this.#outcomes) {
+      const { reference } = outcome.order ?? outcome.hold ?? {};
+      const isPaid = callbacks.some(({ asked }) => asked.hold === hold && asked.reference === reference);
+      demand(isPaid, "the outcome of a hold names none of its payments", outcome);
+    }
+  }
+
+  #checkRetaken(hold: Purchase): void {
+    const market = this.#market;
+    const { id, lines, customer } = hold;
+    demand(market.fits(lines, customer), "a late payment took units beyond the stock or a limit", hold);
+    const passed = overtaken(market, lines, fittingRivals(market, lines));
+    demand(passed === undefined, "a late payment overtook the waiting list", passed, hold);
+    const hadExpired = market.holds.get(id)?.status === "expired";
+    this.#reached(hadExpired ? "an expired hold was taken again" : "a released hold was taken again");
+    if (market.isQueuedFor(lines)) this.#reached("a hold was taken again during a sale");
+  }
+
+  #checkRefund(hold: Purchase): void {
+    const market = this.#market;
+    const { id, lines, customer } = hold;
+    demand(market.holds.get(id)?.status !== "active", "a refund is due for an active hold", hold);
+    if (!market.hasStock(lines)) return this.#reached("a refund was due for want of stock");
+    if (!market.allows(lines, customer))
+      return this.#reached("a refund was due for a limit or a retired item");
+    demand(fittingRivals(market, lines).length > 0, "a refund is due although the units are free", hold);
+    return this.#reached("a refund was due for the waiting list");
+  }
+
+  /** Every answer follows from the hold's one outcome. So all callbacks of a payment agree. */
+  #checkAnswer(callback: CallOf<"pay">): void {
+    const { asked, data, error } = callback;
+    const held = this.#held.get(asked.hold);
+    const outcome = this.#outcomes.get(asked.hold);
+    const { order } = outcome ?? {};
+    if (asked.version !== held?.version || asked.totalMinor !== held.totalMinor) {
+      demand(error?.reason === "hold-changed", "a wrong payment was not refused", held, callback);
+      this.#reached("a payment had the wrong amount or version");
+    } else if (order === undefined) {
+      const isRefunded = outcome !== undefined && error?.reason === "refund-due";
+      demand(isRefunded, "a payment ended as neither an order nor a refund", outcome, callback);
+    } else {
+      const isSame = data?.number === order.number && data.reference === order.reference;
+      demand(isSame, "a payment was not answered with the order of its hold", outcome, callback);
+      if (order.reference !== asked.reference) this.#reached("a hold was paid twice");
+    }
+  }
+}

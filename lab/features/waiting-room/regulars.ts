@@ -1,0 +1,63 @@
+/** A few customers who buy scarce goods without a ticket again and again, and join the waiting list when they are refused. */
+import { sent } from "../../sim/market/writes.ts";
+import type { Checkout } from "./checkout.ts";
+import type { Line, Purchase } from "./model-recording.ts";
+import type { Storefront } from "./storefront.ts";
+
+const customers = ["ann", "bob", "cy", "dee"] as const;
+const wanted = [
+  "Vinyl-red",
+  "Vinyl-blue",
+  "Vinyl-red",
+  "Vinyl-blue",
+  "Stall",
+  "Stall",
+  "Lodge",
+  "Lodge",
+  "Sneaker-41",
+  "Gift",
+] as const;
+const seconds = [1, 2] as const;
+/** How often a customer looks at their entry. */
+const looks = 3;
+
+export class Regulars {
+  readonly #store: Storefront;
+  readonly #checkout: Checkout;
+
+  constructor(store: Storefront, checkout: Checkout) {
+    this.#store = store;
+    this.#checkout = checkout;
+  }
+
+  /** Their orders are cancelled, so that the units come back. */
+  async shop(name: string = this.#store.clients.schedule.pick(wanted)): Promise<void> {
+    const store = this.#store;
+    const { schedule } = store.clients;
+    const customer = schedule.pick(customers);
+    const line = { name, quantity: schedule.pick([1, 1, 2]) };
+    const expiresIn = schedule.pick([undefined, ...seconds]);
+    const { data } = await store.claim({ customer, lines: [line] }, expiresIn);
+    const got = data ?? (await this.wait(customer, line));
+    const order = got?.status === "active" ? await this.#checkout.complete(got) : data;
+    if (order !== undefined) await store.cancelLater(order);
+  }
+
+  /** Joins the list, and resolves with the offer if it comes soon. Otherwise the customer leaves, or forgets the entry. */
+  async wait(customer: string, line: Line): Promise<Purchase | undefined> {
+    const store = this.#store;
+    const { schedule } = store.clients;
+    const asked = { ...line, customer };
+    const body = { ...asked, expiresIn: schedule.pick(seconds) };
+    const { data: entry } = await store.ask("join", asked, sent("POST", "/waiting-list", body));
+    if (entry === undefined) return undefined;
+    const url = `/waiting-list/${entry.id}`;
+    for (let i = 0; i < looks; i++) {
+      await store.pause(2_000);
+      const { data } = await store.ask("entry", {}, { method: "GET", url });
+      if (data?.status !== "waiting") return data?.hold;
+    }
+    if (schedule.chance(0.3)) await store.ask("other", {}, sent("DELETE", url, {}));
+    return undefined;
+  }
+}

@@ -1,0 +1,166 @@
+/**
+ * Some histories also sell scarce goods (model-goods.ts). Sales, waiting lists and late payments compete for the same units,
+ * so the clients of all three features start here, and their models judge one recording.
+ *
+ * These histories differ from the others in three ways. The market forgets an ended hold almost at once, so that payments find
+ * their holds in the journal. Wall clocks are corrected regularly, so that sales open. And the usual shoppers act less often,
+ * which keeps the cost of a history.
+ */
+import { seededRandom } from "../../../src/lib/random.ts";
+import type { ItemDefinition } from "../../../src/market/definition/definition.ts";
+import type { Participant, Scene, Simulation } from "../../sim/market/simulated-feature.ts";
+import { watchEntries } from "../../sim/modules/apply.ts";
+import { hasKeys } from "../access/simulation.ts";
+import { holdsEveryMs } from "../holds/simulation.ts";
+import { isLinked } from "../items/locations/simulation.ts";
+import { hasDates } from "../items/simulation.ts";
+import { Checkout, endedHoldTicks } from "./checkout.ts";
+import { AdmissionJudge, admissionSituations } from "./model-admission.ts";
+import { goods } from "./model-goods.ts";
+import { Market, replay } from "./model-market.ts";
+import { OfferJudge, offerSituations, offerWithinTicks } from "./model-offers.ts";
+import { PaymentJudge, paymentSituations } from "./model-payments.ts";
+import { queueJudge, queueSituations } from "./model-queue.ts";
+import { readJudge } from "./model-reads.ts";
+import type { LoggedCommand, Recording } from "./model-recording.ts";
+import { orderOperations } from "./order-operations.ts";
+import { Regulars } from "./regulars.ts";
+import { Seller } from "./seller.ts";
+import { operatorToken, Storefront } from "./storefront.ts";
+
+const situations = [
+  ...queueSituations,
+  ...admissionSituations,
+  ...offerSituations,
+  ...paymentSituations,
+  "a payment's hold was read from the journal",
+] as const;
+type Situation = (typeof situations)[number];
+
+/**
+ * Of the histories without other clients that hold units, which expect that ended holds are remembered, and without sale
+ * dates, whose clocks may be wrong by more than the year for which a queue counts arrivals.
+ */
+const sellingShare = 0.55;
+const sellingSalt = 0x70_616964;
+
+export const sells = (seed: number): boolean =>
+  holdsEveryMs(seed) === undefined &&
+  !isLinked(seed) &&
+  !hasKeys(seed) &&
+  !hasDates(seed) &&
+  seededRandom(seed ^ sellingSalt)() < sellingShare;
+
+const items = Object.entries(goods).map(
+  ([name, { quantity, uses, product, maxPerCustomer }]): ItemDefinition => {
+    const limited = maxPerCustomer === undefined ? {} : { terms: { maxPerCustomer } };
+    const used = Object.entries(uses ?? {}).map(([pool, units]) => ({
+      item: { kind: "name", name: pool } as const,
+      units,
+    }));
+    return {
+      ...{ name, priceMinor: 500, quantity: quantity ?? 0 },
+      ...(product === undefined ? limited : { product: { name: product, ...limited } }),
+      ...(used.length > 0 && { uses: used, hasNoStock: true }),
+    };
+  },
+);
+
+const everyMs = { regular: 500, read: 200, terms: 1_500, clocks: 5_000 } as const;
+/** No further regulars come while so many clients are busy. */
+const runningMax = 40;
+
+export const simulation: Simulation<Situation> = {
+  situations,
+  items: (seed) => (sells(seed) ? items : []),
+  frontendSettings: (seed) => (sells(seed) ? { localToken: operatorToken } : {}),
+  rules: (seed) => (sells(seed) ? { endedHoldTicks } : {}),
+  join: (scene) => (sells(scene.seed) ? new Selling(scene) : {}),
+};
+
+class Selling implements Participant {
+  readonly ownItems = Object.keys(goods);
+  readonly slowsShoppers = 5;
+  readonly #scene: Scene<Situation>;
+  readonly #store: Storefront;
+  readonly #log: LoggedCommand[] = [];
+  #hadTrueClocks = true;
+
+  constructor(scene: Scene<Situation>) {
+    this.#scene = scene;
+    this.#store = new Storefront(scene.clients);
+    watchEntries((commands, first, time) => {
+      const { schedule, replicas } = scene.cluster;
+      this.#hadTrueClocks &&= replicas.every(({ machine }) => machine.wallShiftedAt < 0);
+      for (const command of commands.slice(this.#log.length + 1 - first)) {
+        const logged = {
+          position: this.#log.length + 1,
+          atMs: schedule.now,
+          time,
+          isTick: command.kind === "tick",
+        };
+        this.#log.push(command.kind === "admit" ? { ...logged, thresholds: command.steps } : logged);
+        if (command.kind === "settle-hold" && command.recorded > 0)
+          scene.reached("a payment's hold was read from the journal");
+      }
+    });
+  }
+
+  start(): void {
+    const store = this.#store;
+    const { clients } = store;
+    const { schedule, ports } = clients;
+    const checkout = new Checkout(store, this.#scene);
+    const regulars = new Regulars(store, checkout);
+    const seller = new Seller({ store, checkout, regulars });
+    const repeat = (name: "regular" | "terms", act: () => Promise<void>): void =>
+      clients.repeat(everyMs[name], () => {
+        if (!clients.isBusy && store.running.size < runningMax) void store.run(name, act);
+      });
+    void store.run("seller", async () => {
+      await seller.runSales();
+      // Then every entry that fits has its offer.
+      await clients.http.wait(1_000 * offerWithinTicks);
+    });
+    repeat("regular", () => regulars.shop());
+    repeat("terms", () => seller.changeTerms());
+    clients.repeat(
+      everyMs.read,
+      () => void store.read(schedule.pick(Object.keys(goods)), schedule.pick(ports)),
+    );
+    this.#correctClocks();
+  }
+
+  unfinished(): string | undefined {
+    const { running } = this.#store;
+    return running.size === 0 ? undefined : `still busy: ${[...running].join(", ")}`;
+  }
+
+  async readEverything(): Promise<void> {
+    const { cluster, clients, reached } = this.#scene;
+    const log = [...this.#log];
+    const feed = await this.#store.readFeed();
+    const recording: Recording = {
+      names: cluster.wholeDefinition.items.map(({ name }) => name),
+      ...{ calls: this.#store.calls, log, hadTrueClocks: this.#hadTrueClocks },
+      feed: feed.filter(({ position }) => position <= log.length),
+    };
+    const market = new Market();
+    replay(recording, market, [
+      new AdmissionJudge(market, recording, reached),
+      new OfferJudge(market, recording, reached),
+      new PaymentJudge(market, recording, reached),
+      queueJudge(market, recording, reached),
+      readJudge(market, recording),
+    ]);
+    for (const operation of orderOperations(recording)) clients.record(operation);
+  }
+
+  /** Faults leave wall clocks wrong by days. A sale would not open under such a leader. */
+  #correctClocks(): void {
+    const { schedule, replicas } = this.#scene.cluster;
+    for (const { machine } of replicas)
+      if (machine.wallOffsetMs !== 0) machine.shiftWallClock(-machine.wallOffsetMs);
+    schedule.after(everyMs.clocks, () => this.#correctClocks());
+  }
+}

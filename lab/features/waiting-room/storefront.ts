@@ -1,0 +1,164 @@
+/** The shop's server, through which all clients of the scarce goods call the market. It records every answer for the models. */
+import { assert } from "../../../src/lib/assert.ts";
+import type { Clients } from "../../sim/market/clients.ts";
+import { get } from "../../sim/market/reads.ts";
+import { sent } from "../../sim/market/writes.ts";
+import type { Request } from "../../sim/modules/http.ts";
+import type { Reply } from "../../sim/world/http-client.ts";
+import type { Call, CallOf, Claim, FeedChange, Purchase, Requests } from "./model-recording.ts";
+
+/** That of the subcommands. The market stays open to strangers. */
+export const operatorToken = "the-sellers-token";
+
+const retryMs = 300;
+const hurriedMs = 500;
+
+export const asOperator = (request: Request): Request => ({
+  ...request,
+  headers: { ...request.headers, authorization: `Bearer ${operatorToken}` },
+});
+
+export class Storefront {
+  readonly clients: Clients;
+  /** In the order of their ends. */
+  readonly calls: Call[] = [];
+  /** Descriptions of the clients that have not ended. */
+  readonly running = new Set<string>();
+  #lastNumber = 0;
+
+  constructor(clients: Clients) {
+    this.clients = clients;
+  }
+
+  newName(prefix: string): string {
+    return `${prefix}-${++this.#lastNumber}`;
+  }
+
+  /** The history does not end before the client does. Resolves when it has. */
+  async run(prefix: string, client: (name: string) => Promise<unknown>): Promise<void> {
+    const name = this.newName(prefix);
+    this.running.add(name);
+    await client(name);
+    this.running.delete(name);
+  }
+
+  /** Waits for a random time within the bounds. Once the clients have stopped, everybody hurries. */
+  async pause(mostMs: number, leastMs = 0): Promise<void> {
+    const { clients } = this;
+    let leftMs = leastMs + clients.schedule.random() * (mostMs - leastMs);
+    do {
+      await clients.http.wait(Math.min(leftMs, hurriedMs));
+      leftMs -= hurriedMs;
+    } while (leftMs > 0 && !clients.isStopped);
+  }
+
+  /** Repeats the request under one key until it is answered. `port`: for the first attempt. */
+  async ask<Kind extends keyof Requests>(
+    kind: Kind,
+    asked: Requests[Kind][0],
+    request: Request,
+    port?: number,
+  ): Promise<CallOf<Kind>> {
+    const { clients } = this;
+    const { schedule, ports } = clients;
+    const key = request.method === "GET" || kind === "queue" ? undefined : clients.newKey();
+    const start = schedule.now;
+    for (let to = port ?? schedule.pick(ports); ; to = schedule.pick(ports)) {
+      const outcome = await clients.send(to, request, key);
+      if (outcome.kind === "reply" && ![429, 503, 504].includes(outcome.status))
+        return this.#record(kind, asked, start, outcome);
+      await clients.waitToRetry(schedule.random() * retryMs);
+    }
+  }
+
+  /** Orders the lines, or holds them for so many seconds. */
+  claim(claim: Claim, expiresIn?: number, sign = (request: Request) => request): Promise<CallOf<"claim">> {
+    const asked = { ...claim, reference: this.newName("claim") };
+    return this.ask(
+      "claim",
+      asked,
+      sign(sent("POST", expiresIn ? "/holds" : "/orders", { ...asked, expiresIn })),
+    );
+  }
+
+  /** At most once for each hold. */
+  changeHold(
+    { id, customer = "" }: Purchase,
+    { lines, ticket }: Omit<Claim, "customer">,
+  ): Promise<CallOf<"claim">> {
+    return this.ask(
+      "claim",
+      { customer, lines, ticket, hold: id },
+      sent("PATCH", `/holds/${id}`, { lines, ticket }),
+    );
+  }
+
+  async cancelLater({ number }: Purchase): Promise<void> {
+    await this.pause(2_500);
+    await this.betweenReads(() =>
+      this.ask("cancel", { number }, sent("POST", `/orders/${number}/cancel`, {})),
+    );
+  }
+
+  /** For a request that frees units. Caches then have the slices, and must drop them if an offer takes cake. */
+  async betweenReads(free: () => Promise<unknown>): Promise<void> {
+    const readEverywhere = (): void => {
+      for (const port of this.clients.ports) void this.read("Slice", port);
+    };
+    readEverywhere();
+    await this.clients.http.wait(10);
+    await free();
+    readEverywhere();
+  }
+
+  /** Is not repeated. */
+  async read(name: string, port: number): Promise<void> {
+    const { clients } = this;
+    const start = clients.schedule.now;
+    const reply = await get(clients, port, clients.pathOf(name));
+    if (reply !== undefined) this.#record("read", { name }, start, reply);
+  }
+
+  async readFeed(): Promise<readonly FeedChange[]> {
+    const { clients } = this;
+    const feed: FeedChange[] = [];
+    for (let after = "0"; ; ) {
+      const reply = await get(
+        clients,
+        clients.schedule.pick(clients.ports),
+        `/changes?after=${after}&limit=1000`,
+      );
+      if (reply === undefined) {
+        await this.pause(retryMs);
+        continue;
+      }
+      const { data, next }: { data: FeedChange[]; next: string } = JSON.parse(reply.body);
+      if (data.length === 0) return feed;
+      feed.push(...data);
+      after = next;
+    }
+  }
+
+  #record<Kind extends keyof Requests>(
+    kind: Kind,
+    asked: Requests[Kind][0],
+    start: number,
+    { status, headers, body }: Reply,
+  ): CallOf<Kind> {
+    assert(
+      [200, 403, 404, 409].includes(status),
+      () => `${JSON.stringify(asked)} was answered ${status} ${body}`,
+    );
+    const position = headers.has("bazaar-position") ? Number(headers.get("bazaar-position")) : undefined;
+    const call: CallOf<Kind> = {
+      kind,
+      asked,
+      start,
+      end: this.clients.schedule.now,
+      position,
+      ...JSON.parse(body),
+    };
+    this.calls.push(call as Call);
+    return call;
+  }
+}

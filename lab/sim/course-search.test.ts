@@ -1,0 +1,79 @@
+/**
+ * Runs the published protocol in the simulator, which must find its known violations. That it does so is evidence
+ * that the simulator and the checkers would find such faults in our own system.
+ */
+import assert from "node:assert/strict";
+import { Readable } from "node:stream";
+import { test } from "node:test";
+import type { Recording } from "../check/history.ts";
+import { formatVerdict, verifyHistory } from "../check/main.ts";
+import { firstSeed } from "../check/random-history.test-support.ts";
+import { formatSearch, isAsExpected, type Proof, searchViolations } from "./course-search.ts";
+import { runTasks } from "./runner.ts";
+
+const seconds = 20;
+
+const kindsOf = (proofs: readonly Proof[]) => proofs.map(({ kind }) => kind);
+
+async function verdictOn({ header, operations }: Recording) {
+  const text = [header, ...operations].map((line) => `${JSON.stringify(line)}\n`).join("");
+  return await verifyHistory(Readable.from([text]));
+}
+
+test("the search finds lost orders, doubled orders and stock taken without an order", async (t) => {
+  const from = firstSeed();
+  const options = { from, seeds: 400, seconds, faults: true, workers: 2 };
+  const result = await searchViolations(options);
+  const { proofs, missing, histories, rejected } = result;
+  t.diagnostic(`seeds from ${from}: ${proofs.map((one) => `${one.kind} ${one.histories}`).join(", ")}`);
+  assert.deepEqual(missing, [], `seeds from ${from}`);
+  assert.ok(isAsExpected(result, options));
+  for (const kind of ["lost", "doubled", "unrecorded"] as const) assert.ok(kindsOf(proofs).includes(kind));
+  assert.ok(rejected > 0 && rejected <= histories);
+  for (const { kind, seed, recording } of proofs) {
+    const result = await verdictOn(recording);
+    assert.equal(result.kind, "illegal", `${kind}, seed ${seed}: ${formatVerdict(result)}`);
+  }
+  assert.match(formatSearch(result, options), /VIOLATIONS FOUND, as expected/);
+});
+
+test("a seed gives the same result again, in another process", async () => {
+  const from = firstSeed();
+  const once = async (): Promise<readonly string[]> => {
+    const told: string[] = [];
+    const task = { ms: seconds * 1_000, faults: true, traced: false, log: "course" } as const;
+    await runTasks({
+      tasks: [0, 1, 2, 3].map((i) => ({ ...task, seed: from + i })),
+      workers: 1,
+      answered: (answer) => {
+        told.push(JSON.stringify(answer.kind === "ok" ? answer.verdict : [answer.message, answer.history]));
+        return false;
+      },
+    });
+    return told;
+  };
+  assert.deepEqual(await once(), await once(), `seeds from ${from}`);
+});
+
+test("without faults and concurrency its histories are accepted", async () => {
+  const options = { from: firstSeed(), seeds: 10, seconds, faults: false, workers: 1 };
+  const result = await searchViolations(options);
+  const { histories, rejected, operations, missing } = result;
+  assert.deepEqual({ histories, rejected, missing }, { histories: 10, rejected: 0, missing: [] });
+  assert.ok(operations > 10 * 22, "every order, and more");
+  assert.ok(isAsExpected(result, options));
+});
+
+test("the result is not as expected if a kind is not found, or if a history without faults is rejected", () => {
+  const none = { histories: 1, rejected: 1, operations: 1, proofs: [], realSeconds: 1 };
+  const options = { from: 1, seeds: 1, seconds };
+  const underFaults = { ...options, faults: true };
+  assert.ok(!isAsExpected({ ...none, missing: ["lost"] }, underFaults));
+  assert.match(
+    formatSearch({ ...none, missing: ["lost"] }, underFaults),
+    /NOT FOUND: lost.*\n.*\nINCOMPLETE: no history shows lost/,
+  );
+  const undisturbed = { ...options, faults: false };
+  assert.ok(!isAsExpected({ ...none, missing: [] }, undisturbed));
+  assert.match(formatSearch({ ...none, missing: [] }, undisturbed), /REJECTED, although/);
+});

@@ -1,0 +1,160 @@
+/**
+ * `sim --log course`: runs histories of the published protocol until every expected kind of violation is found.
+ * Reports the smallest history that proves each, and the command that replays it.
+ */
+import type { Recording } from "../check/history.ts";
+import { runTasks } from "./runner.ts";
+import { formatViolation, type ViolationKind, violations } from "./world/course-violations.ts";
+import type { Task, TaskResult } from "./world/task.ts";
+
+export interface ViolationSearchOptions {
+  /** The first seed. */
+  readonly from: number;
+  /** The maximum number of histories. */
+  readonly seeds: number;
+  /** Virtual seconds until the fault phase of a history ends. */
+  readonly seconds: number;
+  /** Without faults every history must be accepted, and all seeds are run. */
+  readonly faults: boolean;
+  readonly workers?: number;
+}
+
+/** A violation that a history proves. */
+export interface Proof {
+  readonly kind: ViolationKind;
+  /** The first seed that proves it. */
+  readonly seed: number;
+  /** Histories that were run until then. */
+  readonly histories: number;
+  /** The command that replays it. */
+  readonly replay: string;
+  readonly recording: Recording;
+}
+
+export interface ViolationSearch {
+  readonly histories: number;
+  /** Histories whose answers no sequential execution explains. */
+  readonly rejected: number;
+  readonly operations: number;
+  readonly proofs: readonly Proof[];
+  /** Expected kinds that were not found. */
+  readonly missing: readonly ViolationKind[];
+  readonly realSeconds: number;
+}
+
+/** The other kinds are reported if they occur. */
+const needed = ["lost", "doubled", "unrecorded"] as const satisfies readonly ViolationKind[];
+
+/** Real time for one history. */
+const historyLimitMs = 120_000;
+
+function replayOf(seed: number, { seconds, faults }: ViolationSearchOptions): string {
+  return `npm run bazaar -- sim --log course --seed ${seed} --seconds ${seconds}${faults ? "" : " --no-faults"}`;
+}
+
+function taskOf(seed: number, { seconds, faults }: ViolationSearchOptions, traced: boolean): Task {
+  return { seed, ms: seconds * 1_000, faults, traced, log: "course" };
+}
+
+function* tasksOf(options: ViolationSearchOptions): Generator<Task> {
+  for (let i = 0; i < options.seeds; i++) yield taskOf(options.from + i, options, false);
+}
+
+/** Rejects if a history ended in an error instead of a verdict. */
+export async function searchViolations(options: ViolationSearchOptions): Promise<ViolationSearch> {
+  const began = performance.now();
+  const { from, faults, workers } = options;
+  const proofs = new Map<ViolationKind, Proof>();
+  const sums = { histories: 0, rejected: 0, operations: 0 };
+  let failure: string | undefined;
+  const answered = (answer: TaskResult): boolean => {
+    const { seed } = answer;
+    sums.histories++;
+    if (answer.kind === "ok") {
+      sums.operations += answer.verdict.operations;
+      return false;
+    }
+    if (answer.violations === undefined) {
+      failure ??= `${replayOf(seed, options)}\n${answer.message}`;
+      return true;
+    }
+    sums.rejected++;
+    sums.operations += answer.history.length;
+    for (const { kind, recording } of answer.violations) {
+      // Workers finish out of order: the lowest seed counts, not the first answer.
+      if ((proofs.get(kind)?.seed ?? Number.POSITIVE_INFINITY) < seed) continue;
+      proofs.set(kind, {
+        kind,
+        seed,
+        histories: seed - from + 1,
+        replay: replayOf(seed, options),
+        recording,
+      });
+    }
+    return needed.every((kind) => proofs.has(kind));
+  };
+  const limits = { limitMs: historyLimitMs, ...(workers !== undefined && { workers }) };
+  await runTasks({ tasks: tasksOf(options), ...limits, answered });
+  if (failure !== undefined) throw new Error(failure);
+  return {
+    ...sums,
+    proofs: kindsOf(violations).flatMap((kind) => proofs.get(kind) ?? []),
+    missing: faults ? needed.filter((kind) => !proofs.has(kind)) : [],
+    realSeconds: (performance.now() - began) / 1_000,
+  };
+}
+
+const kindsOf = <Kind extends string>(table: Readonly<Record<Kind, string>>): readonly Kind[] =>
+  Object.keys(table) as Kind[];
+
+/** Whether the result is as expected: violations with faults, none without. */
+export function isAsExpected(
+  { missing, rejected }: ViolationSearch,
+  { faults }: ViolationSearchOptions,
+): boolean {
+  return faults ? missing.length === 0 : rejected === 0;
+}
+
+/** Run one seed with its trace and print its violations. Returns whether the result is as expected. */
+export async function replayCourse(options: ViolationSearchOptions): Promise<boolean> {
+  let rejected = false;
+  const answered = (answer: TaskResult): boolean => {
+    rejected = answer.kind === "broken";
+    const { seed } = answer;
+    if (answer.kind === "ok") console.log(`seed ${seed}: accepted ${JSON.stringify(answer.verdict)}`);
+    else console.log(`seed ${seed}: REJECTED\n${answer.message}`);
+    return true;
+  };
+  await runTasks({ tasks: [taskOf(options.from, options, true)], workers: 1, answered });
+  return rejected === options.faults;
+}
+
+/** A summary as text. */
+export function formatSearch(result: ViolationSearch, options: ViolationSearchOptions): string {
+  const { histories, rejected, operations, proofs, missing, realSeconds } = result;
+  const told = proofs.map((proof) => {
+    const after = `seed ${proof.seed}, ${ordinal(proof.histories)} history`;
+    return `${formatViolation(proof)}\n    ${after}: ${proof.replay}\n`;
+  });
+  const sums = `${histories} histories, ${operations} operations, ${rejected} histories rejected, ${realSeconds.toFixed(1)} s`;
+  return [
+    ...told,
+    ...missing.map((kind) => `NOT FOUND: ${kind}: ${violations[kind]}`),
+    sums,
+    verdictOf(result, options),
+  ].join("\n");
+}
+
+function verdictOf({ missing, rejected }: ViolationSearch, { faults }: ViolationSearchOptions): string {
+  if (!faults)
+    return rejected === 0
+      ? "Accepted: without faults and concurrency the protocol is correct."
+      : "REJECTED, although there were no faults.";
+  if (missing.length > 0) return `INCOMPLETE: no history shows ${missing.join(", ")}. Try more seeds.`;
+  return "VIOLATIONS FOUND, as expected: the published protocol loses orders, doubles them, and takes stock without an order.";
+}
+
+const ordinal = (n: number): string => {
+  const teen = n % 100 >= 11 && n % 100 <= 13;
+  return `${n}${teen ? "th" : ({ 1: "st", 2: "nd", 3: "rd" }[n % 10] ?? "th")}`;
+};

@@ -1,0 +1,138 @@
+/**
+ * Which faults a history of the market suffers. Many bugs need several faults of one kind in quick succession, which a
+ * uniform choice rarely produces. So most histories have a *theme*: related faults, frequent, and at critical moments.
+ */
+
+import { commonFaults } from "../faults/common-faults.ts";
+import type { FaultProfile } from "../faults/nemesis.ts";
+import type { SimCluster } from "./cluster.ts";
+import type { MarketFaults } from "./market-faults.ts";
+
+type FaultKind = keyof typeof commonFaults | keyof MarketFaults["kinds"];
+
+/** Each history draws one of several values. */
+interface Theme {
+  /** Average interval between faults. */
+  readonly everyMs: readonly number[];
+  /** Probability of a fault after a critical event of a process, and after a client was told the result of its order. */
+  readonly onEvent?: readonly number[];
+  readonly onAnswer?: readonly number[];
+  /** Probability that a fault affects the leader or a front-end, instead of any process. */
+  readonly leader?: readonly number[];
+  readonly frontend?: number;
+  readonly all?: number;
+}
+
+const themes = {
+  /** Promises that were made before data was durable. */
+  durability: {
+    everyMs: [800, 2_000],
+    onEvent: [0, 0.05, 0.3],
+    onAnswer: [0, 0.01, 0.05],
+    leader: [0, 0.5],
+    all: 0.8,
+  },
+  /** Frequent leader changes. */
+  elections: { everyMs: [150, 300, 800], onEvent: [0, 0.05, 0.2], onAnswer: [0, 0.01], leader: [0.3, 0.7] },
+  /** Replicas that have lost data. */
+  losses: { everyMs: [800, 2_000], onEvent: [0, 0.05], onAnswer: [0, 0.02], leader: [0.2, 0.6] },
+  /** Processes with wrong assumptions about time. */
+  time: {
+    everyMs: [150, 400, 1_000],
+    onEvent: [0, 0.1],
+    onAnswer: [0, 0.02],
+    leader: [0.2, 0.5],
+    frontend: 0.4,
+  },
+  /** Planned leadership transfers that some processes learn of late. */
+  transfers: { everyMs: [1_500, 3_000], leader: [0.3], frontend: 0.6 },
+  /** Replicas that were down so long that the other logs do not reach back. */
+  absence: { everyMs: [800, 2_000], leader: [0, 0.4], all: 0.5 },
+  /** Faults that take long, and that others would end too early. */
+  lasting: { everyMs: [5_000, 10_000] },
+} as const satisfies Record<string, Theme>;
+
+/** How often each theme draws each fault, compared to its others. */
+const weights: Readonly<Record<FaultKind, Partial<Record<keyof typeof themes, number>>>> = {
+  kill: { durability: 1, elections: 1, losses: 1, time: 1, transfers: 1 },
+  "kill several": { absence: 1 },
+  "kill all": { absence: 1 },
+  "lose power": { durability: 1, losses: 1, absence: 1 },
+  "lose all power": { durability: 2 },
+  pause: { elections: 1, time: 2 },
+  "stop gracefully": {},
+  "resign under a lease": { time: 2, transfers: 6 },
+  "cut leader from engine": { transfers: 3, lasting: 4 },
+  partition: { elections: 1 },
+  isolate: { elections: 1, losses: 1, time: 1, absence: 1 },
+  "isolate one way": { elections: 1, time: 1 },
+  "delay and isolate": { time: 2 },
+  "delay messages": { elections: 1, time: 2, transfers: 2 },
+  "degrade network": { elections: 1, time: 1 },
+  "reorder messages": { elections: 2, losses: 1 },
+  "hang disk": { durability: 1 },
+  "slow disk": { durability: 1 },
+  "fail sync": { durability: 1 },
+  "fail all syncs": { durability: 1 },
+  "fill disk": { absence: 1 },
+  "flip bit": { losses: 2 },
+  "cut log": { losses: 2 },
+  "lose log": { losses: 1, absence: 1 },
+  "damage database": { absence: 1 },
+  "empty disk": { losses: 1 },
+  "jump clock": {},
+  "break quorum overlap": { durability: 1, losses: 6 },
+  "pause isolated leader": { time: 2, transfers: 3 },
+  "offer stale copy": { lasting: 1 },
+  "lose answers": { lasting: 2 },
+  "interrupt batch": { durability: 1, transfers: 2, absence: 1 },
+};
+
+/** Only for a log on an external engine. */
+const engineFaults: readonly FaultKind[] = ["resign under a lease", "cut leader from engine"];
+
+const themeChance = 0.7;
+
+export interface MarketProfile extends FaultProfile {
+  /** See `Theme`. */
+  readonly onEvent: number;
+  readonly onAnswer: number;
+}
+
+export function drawProfile(cluster: SimCluster, marketFaults: MarketFaults): MarketProfile {
+  const { schedule } = cluster;
+  const faults = { ...commonFaults, ...marketFaults.kinds };
+  const kinds = (Object.keys(weights) as FaultKind[]).filter(
+    (kind) => cluster.hasEngine || !engineFaults.includes(kind),
+  );
+  if (!schedule.chance(themeChance)) {
+    const share = schedule.pick([0.15, 0.4, 1]);
+    const drawn = kinds.filter(() => schedule.chance(share));
+    return {
+      faults: (drawn.length > 0 ? drawn : kinds).map((kind) => faults[kind]),
+      everyMs: schedule.pick([300, 800, 2_000, 5_000]),
+      onEvent: schedule.pick([0, 0, 0.05, 0.3]),
+      onAnswer: 0,
+      all: 0.3,
+    };
+  }
+  const name = schedule.pick(Object.keys(themes) as (keyof typeof themes)[]);
+  const theme: Theme = themes[name];
+  const leaderChance = schedule.pick(theme.leader ?? [0]);
+  const { frontend = 0, all = 0.3 } = theme;
+  return {
+    faults: kinds.flatMap((kind) => Array.from({ length: weights[kind][name] ?? 0 }, () => faults[kind])),
+    everyMs: schedule.pick(theme.everyMs),
+    onEvent: schedule.pick(theme.onEvent ?? [0]),
+    onAnswer: schedule.pick(theme.onAnswer ?? [0]),
+    all,
+    target: () => {
+      const { machines, replicas, frontends } = cluster;
+      const chance = schedule.random();
+      const leader = chance < leaderChance ? replicas.find(({ leads }) => leads)?.machine : undefined;
+      if (leader !== undefined) return leader;
+      const isFrontend = chance >= leaderChance && chance < leaderChance + frontend;
+      return isFrontend ? schedule.pick(frontends).machine : schedule.pick(machines);
+    },
+  };
+}

@@ -1,0 +1,416 @@
+/**
+ * The faults of a whole market, besides those of every system (common-faults.ts): power, disks, clocks, and sequences of
+ * faults that hardly ever occur by chance. Data is destroyed on a minority of the order replicas at a time.
+ */
+
+import { orderTimes } from "../../../src/protocol/request-deadlines.ts";
+import type { Operation } from "../../../src/replication/wal/doubles/crash-files.ts";
+import { commonFaults } from "../faults/common-faults.ts";
+import type { Fault, Nemesis } from "../faults/nemesis.ts";
+import type { Machine } from "../machines/machine.ts";
+import { cutFromEngine } from "../modules/engine.ts";
+import type { SimCluster } from "./cluster.ts";
+import type { OrderReplica } from "./order-replica.ts";
+
+/** Calls that can fail; the most frequent one is listed twice. */
+const failingCalls = [
+  "fdatasync",
+  "fdatasync",
+  "pwrite",
+  "fsync",
+  "syncDirectory",
+  "rename",
+  "open",
+  "pread",
+] as const satisfies readonly Operation[];
+
+/** Destroys data on the disk of a replica whose process is down. */
+type Damage = (replica: OrderReplica, cluster: SimCluster) => void;
+
+const damage = {
+  flipBit: (replica, { schedule, coverage }) => {
+    const place = replica.disk.flipBit(schedule.chance(0.4) ? "last-record" : "middle");
+    if (place === undefined) return;
+    coverage.reached("a bit was flipped in a log");
+    replica.mustRecover = place === "before the end";
+  },
+  cutLog: (replica, { schedule, coverage }) => {
+    if (replica.disk.truncateLog(schedule.between(1, 200))) coverage.reached("a log was cut short");
+  },
+  loseLog: (replica, { coverage }) => {
+    coverage.reached("a log was lost");
+    replica.disk.loseLog();
+  },
+  damageDatabase: (replica, { coverage }) => {
+    coverage.reached("a database was damaged");
+    replica.disk.store.corrupt();
+  },
+  emptyDisk: (replica, { schedule, coverage }) => {
+    coverage.reached("a disk was emptied");
+    replica.disk.loseEverything();
+    // The next incarnation is numbered by the wall clock: test a clock that shows an earlier time than before.
+    if (schedule.chance(0.5)) replica.machine.shiftWallClock(-schedule.random() * 1e6);
+  },
+} satisfies Record<string, Damage>;
+
+const machineOf = ({ machine }: { readonly machine: Machine }): Machine => machine;
+
+/** A batch of so many orders may take several log entries. */
+const manyOrders = 5;
+
+/** Time without any sign of damage until a replica is trusted again. */
+const repairedAfterMs = 3_000;
+const repairPollMs = 500;
+
+/** Something to do when a client sends at least so many orders in one request, and there is a leader. */
+interface WhenSent {
+  readonly orders: number;
+  readonly act: (frontend: Machine, leader: Machine) => void;
+}
+
+export class MarketFaults {
+  readonly #cluster: SimCluster;
+  /** Whether a membership change is in progress. */
+  readonly #isChanging: () => boolean;
+  /** Replicas that may lack acknowledged data. */
+  readonly #damaged = new Set<OrderReplica>();
+  readonly #whenAnswered: (() => void)[] = [];
+  #whenSent: WhenSent | undefined;
+
+  constructor(cluster: SimCluster, isChanging: () => boolean) {
+    this.#cluster = cluster;
+    this.#isChanging = isChanging;
+  }
+
+  /** Whether no replica may have lost data. */
+  get allHealthy(): boolean {
+    return this.#damaged.size === 0;
+  }
+
+  /** Called when a client was told the result of its order. */
+  onAnswer(): void {
+    for (const act of this.#whenAnswered.splice(0)) act();
+  }
+
+  /** Called when a client sends so many orders in one request to this front-end. */
+  onSent(frontend: Machine, orders: number): void {
+    const waiting = this.#whenSent;
+    if (waiting === undefined || orders < waiting.orders) return;
+    const leader = this.#cluster.replicas.find(({ leads }) => leads)?.machine;
+    if (leader === undefined) return;
+    this.#whenSent = undefined;
+    waiting.act(frontend, leader);
+  }
+
+  readonly kinds = {
+    "lose power": (nemesis, machine) => this.#losePower(nemesis, machine),
+
+    "lose all power": (nemesis, machine) => {
+      const { schedule, coverage } = this.#cluster;
+      if (!schedule.chance(nemesis.profile.all)) return this.#losePower(nemesis, machine);
+      coverage.reached("all order machines lost their power at once");
+      this.#loseAllPower(nemesis);
+    },
+
+    "stop gracefully": (nemesis, machine) => this.#stopGracefully(nemesis, machine),
+
+    /**
+     * Against a leader that does not wait for its predecessor's leases. On an external engine, the silence after a crash
+     * outlasts them anyway. So the leader resigns, just after a front-end was cut off that still answers from its cache.
+     */
+    "resign under a lease": (nemesis) => {
+      const { schedule, network, frontends, machines } = this.#cluster;
+      const act = (ordering: Machine, leader: Machine): void =>
+        nemesis.later(0, () => {
+          const others = frontends.map(machineOf).filter((machine) => machine !== ordering);
+          network.partition(others, machines);
+          this.#stopGracefully(nemesis, leader);
+          nemesis.later(600 + schedule.random() * 600, () => network.heal());
+        });
+      this.#whenSent = { orders: 1, act };
+    },
+
+    /**
+     * Against a leader that answers reads without asking the engine whether it still leads. It is isolated with a
+     * front-end, and from the engine too, so it does not hear of its successor.
+     */
+    "cut leader from engine": (nemesis) => {
+      const { schedule, network, replicas, frontends, machines } = this.#cluster;
+      const leader = replicas.find(({ leads }) => leads)?.machine;
+      if (leader === undefined) return;
+      const cutMs = 2_000 + schedule.random() * 1_000;
+      cutFromEngine(leader, cutMs);
+      network.partition([leader, schedule.pick(frontends).machine], machines);
+      nemesis.later(cutMs, () => network.heal());
+    },
+
+    "delay and isolate": (nemesis) => {
+      const { schedule, coverage, network, frontends } = this.#cluster;
+      const { machine } = schedule.pick(frontends);
+      // The last lease that it was granted took long to arrive.
+      coverage.reached("a machine that was slow to reach was cut off");
+      network.slow(machine, 30 + schedule.random() * 170);
+      // An order must wait for that lease to expire.
+      const act = (): void => nemesis.later(0, () => commonFaults.isolate(nemesis, machine));
+      nemesis.later(schedule.random() * 600, () => {
+        this.#whenSent = { orders: 1, act };
+      });
+    },
+
+    "fail sync": (_, machine) => {
+      const { schedule, coverage } = this.#cluster;
+      const replica = this.#replicaAt(machine);
+      coverage.reached("a sync failed");
+      replica.diskFailed = true;
+      if (schedule.chance(0.2)) replica.disk.store.failsToWrite = true;
+      else replica.disk.failNext(schedule.pick(failingCalls));
+    },
+
+    /**
+     * As with shared storage. A log that treats a failed sync as a slow one loses what it does not write again. The next
+     * entry usually rewrites the same sector, so the syncs of an order fail, and the power as soon as that is answered.
+     */
+    "fail all syncs": (nemesis) => {
+      const { coverage, replicas } = this.#cluster;
+      const losePower = (): void => {
+        const failing = replicas.filter(({ disk }) => disk.willFail);
+        if (failing.length * 2 > replicas.length) this.#whenAnswered.push(losePower);
+        else nemesis.later(0, () => this.#loseAllPower(nemesis));
+      };
+      const fail = (): void => {
+        coverage.reached("all syncs failed, and then all power");
+        for (const replica of replicas) {
+          replica.diskFailed = true;
+          replica.disk.failNext("fdatasync");
+        }
+        this.#whenAnswered.push(losePower);
+      };
+      this.#whenSent = { orders: 1, act: () => nemesis.later(0, fail) };
+    },
+
+    "fill disk": (_, machine) => {
+      const { schedule, coverage, replicas } = this.#cluster;
+      coverage.reached("a disk was full");
+      const targets = schedule.chance(0.2) ? [...replicas] : [this.#replicaAt(machine)];
+      for (const { disk } of targets) {
+        disk.setFreeBytes(schedule.pick([0, 10_000, 100_000]));
+        if (schedule.chance(0.5)) disk.store.full = true;
+      }
+      schedule.after(500 + schedule.random() * 5_000, () => {
+        for (const { disk } of targets) disk.recover();
+      });
+    },
+
+    "flip bit": (nemesis, machine) => this.#damageLater(nemesis, machine, damage.flipBit),
+    "cut log": (nemesis, machine) => this.#damageLater(nemesis, machine, damage.cutLog),
+    "lose log": (nemesis, machine) => this.#damageLater(nemesis, machine, damage.loseLog),
+    "damage database": (nemesis, machine) => this.#damageLater(nemesis, machine, damage.damageDatabase),
+    "empty disk": (nemesis, machine) => this.#damageLater(nemesis, machine, damage.emptyDisk),
+
+    "jump clock": (_, machine) => {
+      const { schedule, coverage } = this.#cluster;
+      coverage.reached("a wall clock jumped");
+      machine.shiftWallClock((schedule.random() - 0.5) * schedule.pick([1_000, 1e6, 1e9]));
+    },
+
+    /**
+     * Against everything that relies on overlapping majorities. Some replicas are partitioned and fall behind. Of the
+     * replicas that have the missing entries, one loses data or restarts, the others go down, and the lagging replicas
+     * come back.
+     */
+    "break quorum overlap": (nemesis) => {
+      const { schedule, coverage, network, replicas } = this.#cluster;
+      coverage.reached("some fell behind, and one of those that had not was to forget");
+      const order = new Map(replicas.map((one) => [one, one.leads ? -1 : schedule.random()]));
+      const holding = replicas.toSorted((a, b) => (order.get(a) ?? 0) - (order.get(b) ?? 0));
+      const lagging = holding.splice(1, Math.floor(replicas.length / 2));
+      network.partition(lagging.map(machineOf), replicas.map(machineOf));
+      const togetherMs = schedule.pick([2, 20, 300]);
+      const awayMs = schedule.pick([600, 3_000]) * (0.5 + schedule.random());
+      // The leader or another replica.
+      const faulty = schedule.chance(0.3) ? holding.shift() : holding.pop();
+      // What it acknowledges before it is durable then stays volatile for a while.
+      if (faulty !== undefined && schedule.chance(0.5)) faulty.disk.times.slowness = 20;
+      const strike = (): void => {
+        const soon = (act: () => void): void => nemesis.later(schedule.random() * togetherMs, act);
+        if (faulty !== undefined) soon(() => nemesis.inject(this.#drawLoss(), faulty.machine));
+        for (const { machine } of holding) soon(() => nemesis.kill(machine, awayMs));
+        soon(() => network.heal());
+        nemesis.later(togetherMs, () => faulty?.disk.recover());
+      };
+      nemesis.later(schedule.random() * schedule.pick([100, 600, 2_500]), () => {
+        if (schedule.chance(0.5)) strike();
+        else this.#whenAnswered.push(strike);
+      });
+    },
+
+    /**
+     * Against everything that relies on knowing the leader or the time. The leader and a front-end are isolated
+     * together, and one or both are paused until the others have elected a new leader. After they resume they must not
+     * answer from stale state.
+     */
+    "pause isolated leader": (nemesis) => {
+      const { schedule, coverage, network, replicas, frontends, catalogs, machines } = this.#cluster;
+      const leader = replicas.find(({ leads }) => leads)?.machine;
+      if (leader === undefined) return;
+      coverage.reached("a leader or its front-end slept while others went on");
+      const frontend = schedule.pick(frontends).machine;
+      const apart = catalogs.map(machineOf).filter(() => schedule.chance(0.5));
+      network.partition([leader, frontend, ...apart], machines);
+      const asleepMs = 500 + schedule.random() * schedule.pick([500, 2_000]);
+      for (const machine of schedule.pick([[leader], [frontend], [leader, frontend]]))
+        nemesis.later(schedule.random() * 100, () => nemesis.pause(machine, asleepMs));
+      nemesis.later(asleepMs + schedule.random() * 600, () => network.heal());
+    },
+
+    /**
+     * Against batches that are carried out in part: the leader dies in the middle of one, and so does the front-end, which
+     * would send the rest to the next leader.
+     */
+    "interrupt batch": (nemesis) => {
+      const { schedule, coverage } = this.#cluster;
+      const act = (frontend: Machine, leader: Machine): void =>
+        nemesis.later(schedule.random() * schedule.pick([5, 30, 150]), () => {
+          coverage.reached("a front-end and the leader died during a batch");
+          nemesis.kill(frontend);
+          nemesis.kill(leader);
+        });
+      this.#whenSent = { orders: manyOrders, act };
+    },
+
+    /**
+     * Against everything that relies on an answer. The replicas carry out what a front-end sends, but it hears nothing
+     * of them until after it has given up. Sometimes it still hears the leader, which does not hear the others either,
+     * and resigns.
+     */
+    "lose answers": (nemesis) => {
+      const { schedule, coverage, network, replicas } = this.#cluster;
+      const act = (frontend: Machine, leader: Machine): void => {
+        if (nemesis.isOver) return;
+        coverage.reached("a front-end did not hear for long what became of its orders");
+        const hearsLeader = schedule.chance(0.75);
+        for (const { machine } of replicas) {
+          if (machine === leader && hearsLeader) continue;
+          network.cut(machine, frontend);
+          if (hearsLeader) network.cut(machine, leader);
+        }
+        nemesis.later(orderTimes.deadlineMs + schedule.random() * 4_000, () => network.heal());
+      };
+      this.#whenSent = { orders: 1, act };
+    },
+
+    /**
+     * Against replicas that copy a stale state: one replica is isolated until the others have compacted the log entries
+     * that it lacks. Then another replica loses its database, and can at first reach only the stale one.
+     */
+    "offer stale copy": (nemesis) => {
+      const { schedule, coverage, network, replicas } = this.#cluster;
+      const followers = replicas.filter(({ leads }) => !leads);
+      if (followers.length === replicas.length || followers.length < 2) return;
+      const behind = schedule.pick(followers);
+      const needy = schedule.pick(followers.filter((one) => one !== behind));
+      const all = replicas.map(machineOf);
+      network.partition([behind.machine], all);
+      nemesis.later(2_000 + schedule.random() * 6_000, () => {
+        network.heal();
+        network.partition([behind.machine, needy.machine], all);
+        if (this.#damage(nemesis, needy, damage.damageDatabase, schedule.random() * 300))
+          coverage.reached("a database was lost while another replica was behind");
+        nemesis.later(1_000 + schedule.random() * 4_000, () => network.heal());
+      });
+    },
+  } satisfies Record<string, Fault>;
+
+  /** A fault after which a replica may lack what it acknowledged. It is back soon, before others can help it. */
+  #drawLoss(): Fault {
+    const { schedule } = this.#cluster;
+    const { flipBit, cutLog, loseLog, emptyDisk } = damage;
+    const act = schedule.pick([flipBit, cutLog, cutLog, loseLog, emptyDisk]);
+    const forget: Fault = (nemesis, machine) => {
+      this.#damage(nemesis, this.#replicaAt(machine), act, schedule.random() * 200);
+    };
+    const power = this.kinds["lose power"];
+    return schedule.pick([power, power, forget, forget, forget, commonFaults.kill]);
+  }
+
+  #replicaAt(machine: Machine): OrderReplica {
+    const { replicas, schedule } = this.#cluster;
+    return replicas.find((replica) => replica.machine === machine) ?? schedule.pick(replicas);
+  }
+
+  #stopGracefully(nemesis: Nemesis, machine: Machine): void {
+    const { schedule, coverage } = this.#cluster;
+    const running = this.#cluster.processAt(machine)?.running;
+    if (running === undefined || machine.isPaused) return;
+    coverage.reached("a process was stopped in order and started again");
+    const { generation } = machine;
+    const end = (): void => {
+      if (machine.generation === generation) nemesis.kill(machine);
+    };
+    schedule.runOn(machine, 0, "input", () => void running.stop().then(() => schedule.after(0, end)));
+    // The supervisor also kills a process that does not stop.
+    schedule.after(5_000, end);
+  }
+
+  #losePower(nemesis: Nemesis, machine: Machine): void {
+    if (!machine.hasPower) return;
+    this.#cluster.coverage.reached("a machine lost its power");
+    this.#cluster.losePower(machine);
+    nemesis.restartAfter(machine, 20 + nemesis.durationMs(300, 3_000, 20_000));
+  }
+
+  #loseAllPower(nemesis: Nemesis): void {
+    for (const { machine } of this.#cluster.replicas) this.#losePower(nemesis, machine);
+  }
+
+  /** Sometimes let the store fall behind first, so that data lost from the log exists nowhere on this machine. */
+  #damageLater(nemesis: Nemesis, machine: Machine, act: Damage): void {
+    const { schedule } = this.#cluster;
+    const replica = this.#replicaAt(machine);
+    const { store } = replica.disk;
+    if (!schedule.chance(0.3)) {
+      this.#damage(nemesis, replica, act);
+      return;
+    }
+    store.full = true;
+    schedule.after(schedule.random() * 1_000, () => {
+      store.full = false;
+      if (!nemesis.isOver) this.#damage(nemesis, replica, act);
+    });
+  }
+
+  /** Returns false and does nothing if a majority might then lack acknowledged data. */
+  #damage(
+    nemesis: Nemesis,
+    replica: OrderReplica,
+    act: Damage,
+    downMs = nemesis.durationMs(100, 2_000, 15_000),
+  ): boolean {
+    const { schedule, replicas } = this.#cluster;
+    const lacking = new Set([...this.#damaged, replica]).size;
+    // The replica may have been removed since it was chosen. During a membership change one more replica may soon be
+    // needed.
+    if (!replicas.includes(replica) || this.#isChanging() || lacking * 2 >= replicas.length) return false;
+    this.#damaged.add(replica);
+    this.#awaitRepair(replica, 0);
+    // The process is down meanwhile, because damage is detected at a start.
+    if (schedule.chance(0.5)) this.#cluster.losePower(replica.machine);
+    else this.#cluster.kill(replica.machine);
+    const wasDamaged = replica.mustRecover;
+    replica.mustRecover = false;
+    act(replica, this.#cluster);
+    // New damage may hide earlier damage.
+    if (wasDamaged) replica.mustRecover = false;
+    nemesis.restartAfter(replica.machine, downMs);
+    return true;
+  }
+
+  #awaitRepair(replica: OrderReplica, wholeMs: number): void {
+    this.#cluster.schedule.after(repairPollMs, () => {
+      const status = replica.process.running?.status();
+      const isWhole = status !== undefined && status.state !== "recovering" && status.inDoubt !== true;
+      if (wholeMs >= repairedAfterMs && isWhole) this.#damaged.delete(replica);
+      else this.#awaitRepair(replica, isWhole ? wholeMs + repairPollMs : 0);
+    });
+  }
+}

@@ -1,0 +1,95 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { Operation } from "../../check/history.ts";
+import { type FinalState, findViolations, formatViolation, type LoggedOrder } from "./course-violations.ts";
+
+const initial = [
+  { item: "Lamp", quantity: 100, volume: 0, priceMinor: 5 },
+  { item: "Vase", quantity: 1, volume: 0, priceMinor: 5 },
+];
+const header = { complete: true, positions: false, initial } as const;
+
+let time = 0;
+const after = () => ({ start: ++time, end: ++time });
+const buy = (item: string, quantity: number, number: number): Operation => {
+  return { client: 1, op: "order", ...after(), item, side: "buy", quantity, status: 200, number };
+};
+const read = (item: string, quantity: number, volume: number): Operation => {
+  return { client: 2, op: "read", ...after(), item, status: 200, value: { quantity, volume } };
+};
+const query = (number: number, found?: { item: string; quantity: number }): Operation => {
+  const side = found && ({ side: "buy" } as const);
+  return { client: 1, op: "query", ...after(), number, status: found ? 200 : 404, ...found, ...side };
+};
+const lamp = (number: number, quantity: number): LoggedOrder => ({ number, name: "Lamp", quantity });
+
+function violationsIn(operations: readonly Operation[], finalState: FinalState) {
+  return findViolations({ header, operations }, finalState).map(({ kind, recording }) => [
+    kind,
+    recording.operations.map((one) => operations.indexOf(one)),
+  ]);
+}
+
+test("there is no violation if each order took effect once and is in all logs", () => {
+  const operations = [buy("Lamp", 4, 0), read("Lamp", 96, 4), query(0, { item: "Lamp", quantity: 4 })];
+  const log = [lamp(0, 4)];
+  assert.deepEqual(violationsIn(operations, { logs: [log, log, log], taken: new Map([["Lamp", 4]]) }), []);
+});
+
+test("an order is lost if it was acknowledged and is not found, or its number belongs to another order", () => {
+  const finalState = { logs: [[lamp(0, 4)], [lamp(0, 1)], []], taken: new Map([["Lamp", 5]]) };
+  assert.deepEqual(violationsIn([buy("Lamp", 4, 0), read("Lamp", 96, 4), query(0)], finalState), [
+    ["lost", [0, 2]],
+  ]);
+  const strangers = [buy("Lamp", 4, 0), query(0, { item: "Lamp", quantity: 1 })];
+  assert.deepEqual(violationsIn(strangers, finalState), [["lost", [0, 1]]]);
+});
+
+test("an order is doubled if it is in the logs under two numbers and a client could see that", () => {
+  const log = [lamp(0, 1), lamp(1, 4), lamp(2, 4), lamp(3, 16)];
+  const finalState = { logs: [log, [lamp(0, 1)], log], taken: new Map([["Lamp", 25]]) };
+  const orders = [buy("Lamp", 1, 0), buy("Lamp", 4, 2), buy("Lamp", 16, 3)];
+  assert.deepEqual(violationsIn([...orders, read("Lamp", 75, 25)], finalState), [["doubled", [1, 2, 3]]]);
+  assert.deepEqual(violationsIn(orders, finalState), [], "nobody saw it");
+});
+
+test("no violation is reported if the logs fit both a doubled and an unrecorded order", () => {
+  const finalState = { logs: [[lamp(0, 4)], [lamp(0, 4), lamp(0, 4)], []], taken: new Map([["Lamp", 8]]) };
+  assert.deepEqual(violationsIn([buy("Lamp", 4, 0), read("Lamp", 92, 8)], finalState), []);
+});
+
+test("stock is unrecorded if it was taken more often than all logs together show", () => {
+  const refused: Operation = {
+    client: 1,
+    op: "order",
+    ...after(),
+    item: "Vase",
+    side: "buy",
+    quantity: 1,
+    status: 409,
+    reason: "insufficient-stock",
+    value: { quantity: 0 },
+  };
+  const finalState = { logs: [[], [], []], taken: new Map([["Vase", 1]]) };
+  assert.deepEqual(violationsIn([refused, read("Vase", 0, 1)], finalState), [["unrecorded", [0]]]);
+});
+
+test("a stale read is reported with the order that it does not show, and is no evidence of a doubled order", () => {
+  const log = [lamp(0, 1), lamp(1, 4)];
+  const finalState = { logs: [log, log, log], taken: new Map([["Lamp", 5]]) };
+  const operations = [buy("Lamp", 1, 0), buy("Lamp", 4, 1), read("Lamp", 99, 1)];
+  assert.deepEqual(violationsIn(operations, finalState), [["stale read", [1, 2]]]);
+});
+
+test("two orders with one number are reported with a diagram", () => {
+  const finalState = { logs: [[lamp(0, 1)], [lamp(0, 4)]], taken: new Map([["Lamp", 5]]) };
+  const operations = [buy("Lamp", 1, 0), buy("Lamp", 4, 0)];
+  const violations = findViolations({ header, operations }, finalState);
+  assert.deepEqual(
+    violations.map(({ kind }) => kind),
+    ["one number twice"],
+  );
+  const told = violations.map(formatViolation).join("\n");
+  assert.match(told, /^one number twice: two orders were acknowledged/);
+  assert.match(told, /^ {4}client 1 {2}\|-+A-+\| +\|-+B-+\|$/m);
+});

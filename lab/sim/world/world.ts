@@ -1,0 +1,123 @@
+/**
+ * The simulated world of one history: its time, its network and its handling of uncaught errors. Only one exists at a
+ * time. Production code reaches it through the modules that hooks.ts substitutes for timers, sockets and files.
+ */
+import { assert } from "../../../src/lib/assert.ts";
+import type { Operation } from "../../check/history.ts";
+import { Network } from "../machines/network.ts";
+import { Schedule } from "../machines/schedule.ts";
+import { watchEntries } from "../modules/apply.ts";
+import { enterWorld } from "../modules/clock.ts";
+import { removeEngine } from "../modules/engine.ts";
+import { enterHttp } from "../modules/http.ts";
+import { enterNetwork } from "../modules/net.ts";
+import { unmountAll } from "../modules/replica-disk.ts";
+import { removeTextFiles } from "../modules/text-files.ts";
+import { fatalErrors, ProcessEnded } from "./process.ts";
+import type { Verdict } from "./task.ts";
+
+/** A promise was broken; `history` contains the operations recorded so far. */
+export class PromiseBroken extends Error {
+  override readonly name: string = "PromiseBroken";
+  readonly history: readonly Operation[];
+
+  constructor(message: string, history: readonly Operation[], cause?: unknown) {
+    super(message, { cause });
+    this.history = history;
+  }
+}
+
+export interface HistoryOptions {
+  readonly seed: number;
+  /** Virtual milliseconds until the fault phase ends. */
+  readonly ms: number;
+  readonly faults: boolean;
+  /** Whether an external engine keeps the log. */
+  readonly hasEngine?: boolean;
+  readonly trace?: (line: string) => void;
+}
+
+/** A simulated system with its clients. */
+export interface History {
+  readonly clients: {
+    /** Ordered by end time. */
+    readonly history: readonly Operation[];
+    /** When orders were answered, in virtual milliseconds. */
+    readonly answeredAt: readonly number[];
+  };
+  /** Rejects if a promise was broken. */
+  live(): Promise<void>;
+}
+
+const pollMs = 100;
+
+export class World {
+  readonly schedule: Schedule;
+  readonly network: Network;
+
+  /** Activates the world; `leave` must be called at the end. */
+  constructor(seed: number, trace?: (line: string) => void) {
+    this.schedule = new Schedule(seed, trace);
+    this.network = new Network(this.schedule);
+    enterWorld(this.schedule);
+    enterNetwork(this.network);
+    enterHttp(this.network);
+    process.on("unhandledRejection", this.#rejected);
+  }
+
+  leave(): void {
+    process.off("unhandledRejection", this.#rejected);
+    enterWorld(undefined);
+    enterNetwork(undefined);
+    enterHttp(undefined);
+    watchEntries(undefined);
+    unmountAll();
+    removeEngine();
+    removeTextFiles();
+    fatalErrors.clear();
+  }
+
+  /** Let virtual time pass until the condition holds. Rejects with `status` after `withinMs`. */
+  async until(what: string, withinMs: number, condition: () => boolean, status: () => string): Promise<void> {
+    const { schedule } = this;
+    const end = schedule.now + withinMs;
+    while (!condition()) {
+      assert(schedule.now < end, () => `not reached within ${withinMs} ms: ${what}\n${status()}`);
+      await schedule.run(schedule.now + pollMs);
+    }
+  }
+
+  /** An unhandled rejection would have ended a production process. */
+  readonly #rejected = (error: unknown): void => {
+    if (!(error instanceof ProcessEnded) && !fatalErrors.has(error)) this.schedule.fail(error);
+  };
+}
+
+/** Run one history, in a world of its own. Rejects with `PromiseBroken` if anything was wrong. */
+export async function runHistory(
+  { seed, trace }: HistoryOptions,
+  begin: (world: World) => History,
+): Promise<Verdict> {
+  const world = new World(seed, trace);
+  const { schedule } = world;
+  let clients: History["clients"] = { history: [], answeredAt: [] };
+  try {
+    const history = begin(world);
+    ({ clients } = history);
+    await history.live();
+  } catch (error) {
+    if (error instanceof PromiseBroken) throw error;
+    const message = error instanceof Error ? (error.stack ?? error.message) : String(error);
+    throw new PromiseBroken(message, clients.history, error);
+  } finally {
+    world.leave();
+  }
+  const { history, answeredAt } = clients;
+  return {
+    hash: schedule.hash >>> 0,
+    steps: schedule.steps,
+    operations: history.length,
+    orders: history.filter(({ op, status }) => op === "order" && status === 200).length,
+    gapMs: Math.max(0, ...answeredAt.map((at, i) => at - (answeredAt[i - 1] ?? at))),
+  };
+}

@@ -1,0 +1,14 @@
+import { isQuick } from "../../lib/depth.test-support.ts";
+import { describeStore, type StoreSubject } from "./conformance.test-support.ts";
+import { describeCopying } from "./copying.test-support.ts";
+import { describeErasing } from "./erasing.test-support.ts";
+import { openMemoryStore } from "./memory-store.ts";
+
+const subject: StoreSubject = {
+  open: async () => openMemoryStore(),
+  close: async () => {},
+};
+// In the quick form, the tests of the SQLite store compare it with this one.
+if (!isQuick) describeStore("memory", subject);
+describeCopying("memory", subject);
+if (!isQuick) describeErasing("memory", subject);

@@ -1,0 +1,416 @@
+/**
+ * The in-memory store, for tests, the simulator and short replays. It is the simplest implementation of the contract. It
+ * grows with history, so no replica uses it. Everything appended counts as durable at once.
+ */
+
+import { schema } from "../../app/schema.ts";
+import { assert, present } from "../../lib/assert.ts";
+import { DecodeError } from "../../lib/bytes.ts";
+import { OperatingFailure } from "../../lib/failure.ts";
+import { equalHash, formatHash, type Hash128 } from "../../lib/hash128.ts";
+import {
+  type LogIndex,
+  logIndex,
+  type OrderNumber,
+  type Position,
+  position,
+  type SessionId,
+  type Term,
+  term,
+} from "../../lib/units.ts";
+import type { JournalRow } from "../../market/changes/change.ts";
+import { erasuresIn, journalWithout, withoutCustomer } from "../../market/changes/erased-rows.ts";
+import { changesAsOf, returnsIn } from "../../market/changes/order-changes.ts";
+import type { MarketDefinition } from "../../market/definition/definition.ts";
+import {
+  type PeriodBounds,
+  type RevenueReport,
+  RevenueReportBuilder,
+} from "../../market/revenue/revenue-report.ts";
+import { RevenueSums } from "../../market/revenue/revenue-sums.ts";
+import {
+  type ChangesFilter,
+  type ChangesPage,
+  changesPage,
+  sourcesOfOrder,
+} from "../../market/state/changes-page.ts";
+import { findOrder, orderIndex } from "../../market/state/order-numbers.ts";
+import type { StoredReply } from "../../market/state/reply.ts";
+import type { MarketState, RowChanges } from "../../market/state/state.ts";
+import { allTablesWith } from "../../market/state/state.ts";
+import { KeyedRows } from "../../market/tables/keyed-rows.ts";
+import type { CancellationRow, OrderRow, OrderState, ReturnRow } from "../../market/tables/rows.ts";
+import { itemsTable } from "../../market/tables/rows.ts";
+import { numberAt, skippedOrdersTable } from "../../market/tables/skipped-orders.ts";
+import type { Table } from "../../market/tables/table.ts";
+import { rowsIn } from "../../market/tables/table.ts";
+import type { Counters } from "../../market/values/counters.ts";
+import { matchesFilter, OrdersPageBuilder } from "./orders-page.ts";
+import type {
+  CopyProgress,
+  Digest,
+  IncomingCopy,
+  LoadedState,
+  OrderFilter,
+  OrdersPage,
+  Snapshot,
+  Store,
+} from "./port.ts";
+import { recompute } from "./recompute.ts";
+import {
+  type AppendOnlyRows,
+  type AppendOnlyTable,
+  encodeRange,
+  readRange,
+  rowFormats,
+} from "./row-ranges.ts";
+
+/** Orders examined for one page. Small, so that lists in the simulator take several pages. */
+const ordersScannedMax = 500;
+
+export function openMemoryStore(): Store {
+  return new MemoryStore();
+}
+
+/** The extent of a state: the orders below `nextOrder`, and other rows up to `position`. */
+type Extent = Readonly<Record<"nextOrder" | "position", number>>;
+
+/** The rows of the append-only tables, ascending by number or position. */
+type Tables = { readonly [Table in AppendOnlyTable]: AppendOnlyRows[Table][] };
+
+export class MemoryStore implements Store {
+  #index: LogIndex = logIndex(0);
+  #term: Term = term(0);
+  #copying = false;
+  #definition: MarketDefinition | undefined;
+  #counters: Counters | undefined;
+  readonly #tables = new Map(schema.tables.map((table) => [table.name, new KeyedRows(table)]));
+  readonly #rows: Tables = { orders: [], cancellations: [], journal: [], answers: [] };
+  readonly #cancelled = new Map<OrderNumber, CancellationRow>();
+  readonly #returns = new Map<OrderNumber, ReturnRow[]>();
+  /** The newest answer of each key. */
+  readonly #answers = new Map<string, StoredReply>();
+  readonly #sessionAnswers = new Map<SessionId, Map<number, StoredReply>>();
+
+  get flushed(): LogIndex {
+    return this.#index;
+  }
+
+  get copying(): boolean {
+    return this.#copying;
+  }
+
+  /**
+   * The stored rows themselves. The simulator inspects them, and modifies single rows to test how damage is
+   * detected. It must not add or remove any.
+   */
+  get mutableRows(): {
+    readonly orders: OrderRow[];
+    readonly cancellations: ReadonlyMap<number, CancellationRow>;
+    readonly journal: readonly JournalRow[];
+    readonly counters: Counters | undefined;
+  } {
+    const { orders, journal } = this.#rows;
+    return { orders, cancellations: this.#cancelled, journal, counters: this.#counters };
+  }
+
+  /** Like `mutableRows`, for a table that a feature declares. */
+  rowsOf<Row>({ name }: Table<Row>): KeyedRows<Row> {
+    return present(this.#tables.get(name), name) as KeyedRows<Row>;
+  }
+
+  async load(): Promise<LoadedState> {
+    return { index: this.#index, term: this.#term, state: this.#state(), copying: this.#copying };
+  }
+
+  #state(): MarketState | undefined {
+    if (this.#definition === undefined || this.#counters === undefined) return undefined;
+    return {
+      definition: this.#definition,
+      ...allTablesWith(schema, (table) => this.rowsOf(table).values()),
+      sessionAnswers: this.#openAnswers(),
+      counters: this.#counters,
+    };
+  }
+
+  #openAnswers(): StoredReply[] {
+    return [...this.#sessionAnswers.values()].flatMap((answers) => [...answers.values()]);
+  }
+
+  append(index: LogIndex, of: Term, rows: RowChanges): void {
+    assert(index > this.#index, () => `cannot append entry ${index}: the store is at index ${this.#index}`);
+    assert(!this.#copying, "nothing is appended while a copy is under way");
+    this.#index = index;
+    this.#term = of;
+    this.#counters = rows.counters;
+    if (rows.definition !== undefined) this.#definition = rows.definition;
+    for (const changes of rows.tables) {
+      const table = this.rowsOf(schema.tableNamed(changes.table));
+      for (const key of changes.removed) table.delete(key);
+      for (const row of changes.rows) table.set(row);
+    }
+    const { orders, cancellations } = this.#rows;
+    for (const order of rows.orders) {
+      const next = numberAt(this.rowsOf(skippedOrdersTable).all(), endOf(orders));
+      assert(order.number === next, () => `order ${order.number} is not the next one`);
+      orders.push(order);
+    }
+    for (const row of rows.cancellations) {
+      assert(!this.#cancelled.has(row.order), () => `order ${row.order} is cancelled twice`);
+      cancellations.push(row);
+      this.#cancelled.set(row.order, row);
+    }
+    this.#rows.journal.push(...rows.journal);
+    this.#addReturns(rows.journal);
+    erase(this.#rows, rows.journal);
+    for (const answer of rows.answers) this.#remember(answer);
+    for (const { session, sequence } of rows.forgotten) this.#sessionAnswers.get(session)?.delete(sequence);
+  }
+
+  #remember(answer: StoredReply): void {
+    if (answer.id.kind === "key") {
+      this.#rows.answers.push(answer);
+      this.#answers.set(formatHash(answer.id.key), answer);
+      return;
+    }
+    let answers = this.#sessionAnswers.get(answer.id.session);
+    if (answers === undefined) {
+      answers = new Map();
+      this.#sessionAnswers.set(answer.id.session, answers);
+    }
+    answers.set(answer.id.sequence, answer);
+  }
+
+  async waitForCapacity(): Promise<void> {}
+
+  async flush(): Promise<void> {}
+
+  async order(number: OrderNumber): Promise<OrderState | undefined> {
+    const order = findOrder(this.#rows.orders, number);
+    return order && this.#stateOf(order);
+  }
+
+  #addReturns(journal: readonly JournalRow[]): void {
+    for (const row of returnsIn(journal))
+      this.#returns.set(row.order, [...(this.#returns.get(row.order) ?? []), row]);
+  }
+
+  #stateOf(order: OrderRow): OrderState {
+    const returns = this.#returns.get(order.number);
+    return { order, cancellation: this.#cancelled.get(order.number), ...(returns && { returns }) };
+  }
+
+  async orders(filter: OrderFilter): Promise<OrdersPage> {
+    const { orders } = this.#rows;
+    const page = new OrdersPageBuilder(filter);
+    const { after = -1, before = endOf(orders) } = filter;
+    const [first, end] = [orderIndex(orders, after + 1), orderIndex(orders, before)];
+    for (let i = end - 1; i >= first; i--) {
+      const order = present(orders[i], "an order");
+      if (page.isFull || end - i > ordersScannedMax) return page.partial(order.number + 1);
+      if (matchesFilter(order, filter)) page.add(order, this.#stateOf(order));
+    }
+    return page.complete();
+  }
+
+  async changes(filter: ChangesFilter): Promise<ChangesPage> {
+    const { orders, cancellations, journal } = this.#rows;
+    const isNew = (row: { readonly position: Position }): boolean => row.position > filter.after;
+    let steps = 0;
+    const stateOf = (order: OrderNumber): OrderState =>
+      this.#stateOf(present(findOrder(orders, order), `order ${order}`));
+    return changesPage(
+      schema,
+      filter,
+      filter.order !== undefined
+        ? sourcesOfOrder(stateOf(filter.order), filter.after, (at) =>
+            journal.find((row) => row.position === at),
+          )
+        : {
+            orders: orders.filter(isNew),
+            cancellations: cancellations.filter(isNew),
+            journal: journal.filter(isNew),
+            orderOf: ({ order }) => stateOf(order),
+          },
+      () => ++steps >= ordersScannedMax,
+    );
+  }
+
+  async revenue(bounds: PeriodBounds): Promise<RevenueReport> {
+    const { nextOrder = 0, position: at = position(0) } = this.#counters ?? {};
+    const sums = new RevenueSums();
+    for (const order of this.#rows.orders.filter(({ number }) => number < nextOrder))
+      sums.addState({ order, ...changesAsOf(this.#stateOf(order), at) });
+    const report = new RevenueReportBuilder(bounds);
+    report.add(sums);
+    return report.finish(at, (id) => present(this.rowsOf(itemsTable).get(id), `item ${id}`).name);
+  }
+
+  ordersNumbered(numbers: readonly OrderNumber[]): Promise<readonly (OrderState | undefined)[]> {
+    return Promise.all(numbers.map((number) => this.order(number)));
+  }
+
+  async journalRows(positions: readonly Position[]): Promise<readonly (JournalRow | undefined)[]> {
+    return positions.map((position) => this.#rows.journal.find((row) => row.position === position));
+  }
+
+  async answers(keys: readonly Hash128[]): Promise<readonly (StoredReply | undefined)[]> {
+    return keys.map((key) => this.#answers.get(formatHash(key)));
+  }
+
+  /** The answers to idempotency keys after a position, ascending. */
+  answersAfter(position: number): readonly StoredReply[] {
+    return this.#rows.answers.filter((answer) => answer.position > position);
+  }
+
+  async openSnapshot(): Promise<Snapshot> {
+    this.#refuseWithoutState();
+    const { orders, cancellations, journal, answers } = this.#rows;
+    const tables: Tables = {
+      orders: [...orders],
+      cancellations: [...cancellations],
+      journal: [...journal],
+      answers: [...answers],
+    };
+    const range = <Table extends AppendOnlyTable>(table: Table, cursor: number, maxBytes: number) => {
+      const rows: readonly AppendOnlyRows[Table][] = tables[table];
+      const isMissing = (row: AppendOnlyRows[Table]): boolean =>
+        "number" in row ? row.number >= cursor : row.position > cursor;
+      return encodeRange(rows.filter(isMissing), rowFormats[table].write, maxBytes);
+    };
+    return {
+      index: this.#index,
+      term: this.#term,
+      state: present(this.#state(), "the state"),
+      rows: async (table, cursor, maxBytes) => range(table, cursor, maxBytes),
+      close: async () => {},
+    };
+  }
+
+  #refuseWithoutState(): void {
+    if (this.#copying)
+      throw new OperatingFailure("unavailable", "another replica's state is being copied into the store");
+    if (this.#counters === undefined) throw new OperatingFailure("unavailable", "the store is empty");
+  }
+
+  async beginCopy(): Promise<IncomingCopy> {
+    this.#copying = true;
+    const own: Extent = this.#counters ?? { nextOrder: 0, position: 0 };
+    const { orders, cancellations, journal, answers } = this.#rows;
+    const after = (rows: readonly { readonly position: Position }[]): number =>
+      Math.max(own.position, rows.at(-1)?.position ?? 0);
+    const progress = (): CopyProgress => ({
+      orders: endOf(orders),
+      cancellations: after(cancellations),
+      journal: after(journal),
+      answers: after(answers),
+    });
+    return {
+      get progress() {
+        return progress();
+      },
+      add: async (table, range) => this.#addCopied(table, range, progress()[table]),
+      install: async (index, of, state) => this.#install(index, of, state, own),
+    };
+  }
+
+  #addCopied<Table extends AppendOnlyTable>(table: Table, range: Uint8Array, cursor: number): void {
+    const rows: AppendOnlyRows[Table][] = [];
+    const cancelled = new Map<OrderNumber, CancellationRow>();
+    try {
+      readRange(table, range, cursor, (row) => {
+        rows.push(row);
+        if (!("order" in row)) return;
+        if (this.#cancelled.has(row.order) || cancelled.has(row.order))
+          throw new DecodeError(`order ${row.order} is cancelled twice`);
+        cancelled.set(row.order, row);
+      });
+    } catch (error) {
+      throw error instanceof DecodeError ? refused(error.message) : error;
+    }
+    const own: AppendOnlyRows[Table][] = this.#rows[table];
+    own.push(...rows);
+    if (table === "journal") this.#addReturns(rows as JournalRow[]);
+    for (const [order, row] of cancelled) this.#cancelled.set(order, row);
+  }
+
+  #install(index: LogIndex, of: Term, state: MarketState, own: Extent): void {
+    const { counters } = state;
+    if (counters.position < own.position) throw refused("the state is older than the store's own");
+    this.#removeBeyond(counters);
+    if (endOf(this.#rows.orders) < counters.nextOrder) throw refused("orders are missing");
+    const copied = { orders: [...this.#rows.orders], journal: [...this.#rows.journal] };
+    erase(
+      copied,
+      copied.journal.filter(({ position }) => position > own.position),
+    );
+    const { journal } = copied;
+    const orders = copied.orders.map((order) => this.#stateOf(order));
+    const answers = [...this.#rows.answers];
+    const { computed, stored } = recompute({ state, orders, journal, answers });
+    if (!equalHash(computed, stored)) {
+      this.#removeBeyond(own);
+      throw refused("the rows do not match the state hash");
+    }
+    assert(index >= this.#index, "a store never goes back");
+    for (const [i, order] of copied.orders.entries()) this.#rows.orders[i] = order;
+    for (const [i, row] of journal.entries()) this.#rows.journal[i] = row;
+    this.#copying = false;
+    this.#index = index;
+    this.#term = of;
+    this.#definition = state.definition;
+    this.#counters = counters;
+    for (const table of schema.tables)
+      this.#tables.set(table.name, new KeyedRows(table, rowsIn(state, table)));
+    this.#sessionAnswers.clear();
+    this.#answers.clear();
+    this.#rows.answers.length = 0;
+    for (const answer of [...answers, ...state.sessionAnswers]) this.#remember(answer);
+  }
+
+  #removeBeyond({ nextOrder, position }: Extent): void {
+    const { orders, cancellations, journal, answers } = this.#rows;
+    orders.length = orderIndex(orders, nextOrder);
+    while ((cancellations.at(-1)?.position ?? 0) > position)
+      this.#cancelled.delete(present(cancellations.pop(), "a cancellation").order);
+    for (const rows of [journal, answers]) while ((rows.at(-1)?.position ?? 0) > position) rows.pop();
+    this.#returns.clear();
+    this.#addReturns(journal);
+  }
+
+  async digest(): Promise<Digest> {
+    this.#refuseWithoutState();
+    return recompute({
+      state: present(this.#state(), "the state"),
+      orders: this.#rows.orders.map((order) => this.#stateOf(order)),
+      journal: this.#rows.journal,
+      answers: this.#rows.answers,
+    });
+  }
+
+  async close(): Promise<void> {}
+}
+
+/** One more than the number of the last order. */
+const endOf = (orders: readonly OrderRow[]): number => (orders.at(-1)?.number ?? -1) + 1;
+
+/** Removes customers from the rows, as the newest rows of the journal record it. */
+function erase({ orders, journal }: Pick<Tables, "orders" | "journal">, newest: readonly JournalRow[]): void {
+  for (const erasure of erasuresIn(newest)) {
+    for (const number of erasure.orders)
+      orders[orderIndex(orders, number)] = withoutCustomer(
+        present(findOrder(orders, number), `order ${number}`),
+      );
+    for (const position of erasure.changes) {
+      const index = journal.findIndex((row) => row.position === position);
+      journal[index] = journalWithout(
+        schema,
+        present(journal[index], `the journal at ${position}`),
+        erasure.rows,
+      );
+    }
+  }
+}
+
+const refused = (why: string): OperatingFailure =>
+  new OperatingFailure("wrong-data", `the copy is refused: ${why}`);
