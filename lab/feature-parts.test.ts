@@ -6,7 +6,7 @@ import { featureFolders, loadParts } from "./feature-parts.ts";
 test("each folder has the name of a listed feature, by which the simulator finds it", () => {
   const names: readonly string[] = features.map(({ name }) => name);
   assert.deepEqual(
-    featureFolders().filter((folder) => !names.includes(folder)),
+    [...featureFolders.keys()].filter((folder) => !names.includes(folder)),
     [],
   );
 });

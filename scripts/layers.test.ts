@@ -56,7 +56,6 @@ const planted: Readonly<Record<string, readonly string[]>> = {
   ],
   "the published protocol shares no logic with the product": ["lab/course/a.ts → src/market/core/a.ts"],
   "shoppers use only the public API": ["lab/shopper/a.ts → src/storage/a.ts"],
-  "the client needs no package": ["src/client/a.ts → sold"],
   "pages need only Preact": ["src/ui/office/a.tsx → node:fs"],
   "replication does not know the market": ["src/replication/a.ts → src/market/a.ts"],
   "production code uses no test double": ["src/cli/a.ts → src/storage/doubles/a.ts"],

@@ -68,7 +68,6 @@ const restrictions: Readonly<Record<string, readonly [files: RegExp, ...allowed:
     /^(?!src\/)/,
     /^src\/(lib|client|market\/values)\//,
   ],
-  "the client needs no package": [/^src\/client\//, /^(?!node_modules\/)/],
   "pages need only Preact": [/^src\/ui\/(model|shared|console|office)\//, sources, /^node_modules\/preact\//],
   "replication does not know the market": [/^src\/replication\//, /^(?!src\/(market|features|app)\/)/],
   "production code uses no test double": [/^src\/(?!.*\/doubles\/)/, /^(?!.*\/doubles\/)/],

@@ -37,7 +37,7 @@ export const groups: readonly Group[] = [
   ),
   group(
     "long-unit",
-    /^(src\/storage\/sqlite\/(file\/damage|disk-full|many-items|revenue\/revenue|snapshots)|lab\/sim\/(mutant-hunt|course\/search|modules\/store-threads)|lab\/check\/(minimize|random-histories)|scripts\/layers|.*\/(restore-until|storage-faults|clock-steps|customer-spellings|read-only-view|refill-note|sqlite\/order-history|shopper\/dialects\/dialects)|src\/api\/routes\/(waiting-room\/room|webhooks\/webhooks))\.test/,
+    /^(src\/storage\/sqlite\/(file\/damage|disk-full|many-items|revenue\/revenue|snapshots)|lab\/sim\/(mutant-hunt|course-search|modules\/store-threads)|lab\/check\/(minimize|random-histories)|scripts\/layers|.*\/(restore-until|storage-faults|clock-steps|customer-spellings|read-only-view|refill-note|sqlite\/order-history|shopper\/dialects\/dialects)|src\/api\/routes\/(waiting-room\/room|webhooks\/webhooks))\.test/,
     180_000,
   ),
   {

@@ -1,4 +1,5 @@
 /** The faults of `torture` as data. fault-injector.ts has a function for each action. */
+import type { faultNames } from "../../src/protocol/fault-names.ts";
 
 /** A role in the market, or a resource that all processes share. */
 export type Role = "leader" | "follower" | "front-end" | "catalog";
@@ -114,7 +115,7 @@ export const faultKinds = {
     "leadership transferred to the highest id, and one of the two replicas killed or paused",
     ["leader and follower"],
   ),
-} as const satisfies Record<string, Fault>;
+} as const satisfies Record<(typeof faultNames)[number], Fault>;
 
 export type FaultKind = keyof typeof faultKinds;
 

@@ -9,7 +9,8 @@ import { type Flag, type Flags, shown } from "../../lib/command-line/flags.ts";
 import { config } from "../../lib/command-line/subcommand.ts";
 import { nearest } from "../../lib/nearest.ts";
 import { type Environment, invocationOf } from "./invocation.ts";
-import { type SubcommandSpec, subcommands } from "./subcommand-table.ts";
+import type { SubcommandSpec } from "./subcommand-spec.ts";
+import { subcommands } from "./subcommand-table.ts";
 
 export interface Run {
   readonly kind: "run";

@@ -17,7 +17,7 @@ import {
   type Topic,
   topics,
 } from "../../ui/model/problems.ts";
-import { diskText, rulesNote } from "../subcommands/status.ts";
+import { diskText, rulesNote } from "../output/status-text.ts";
 
 export interface Facts {
   readonly cluster: ClusterStatus;

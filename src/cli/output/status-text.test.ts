@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { latestRules } from "../../app/schema.ts";
 import type { ClusterStatus } from "../../protocol/process.ts";
-import { statusText } from "../subcommands/status.ts";
+import { statusText } from "./status-text.ts";
 
 type Row = ClusterStatus["processes"][number];
 

@@ -28,6 +28,7 @@ import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { EventSorter, EventSummary, progressOf } from "../output/event-summary.ts";
 import { eventParts } from "../output/event-text.ts";
 import { onStopSignals } from "../output/stop-signals.ts";
+import { loadLab } from "../programs/load-lab.ts";
 import { consoleTokenVariable } from "../startup/console-address.ts";
 
 const host = "127.0.0.1";
@@ -87,8 +88,8 @@ async function serveSupervisor(server: Server, live: LiveMarket): Promise<void> 
   await promise;
 }
 
-async function loadLab(data: string, resource: string, live: LiveMarket): Promise<LabRequest> {
-  const { openLab } = await import("../../../lab/console/lab.ts");
+async function attachLab(data: string, resource: string, live: LiveMarket): Promise<LabRequest> {
+  const { openLab } = await (await loadLab()).loadConsole();
   let url = await urlOfRunning(data);
   const lab = openLab(resolve(data), {
     // After a restart, the market has another token, and may have another address.
@@ -160,7 +161,7 @@ export async function run(flags: FlagsOf<"console">): Promise<ExitCode> {
     readEvents,
     metrics: async () => await (await market("metrics", { signal: AbortSignal.timeout(metricsMs) })).text(),
   });
-  const lab = rights.lab ? await loadLab(data, resource, live) : undefined;
+  const lab = rights.lab ? await attachLab(data, resource, live) : undefined;
   const token = process.env[consoleTokenVariable] || randomBytes(16).toString("base64url");
   const server = createConsoleServer({
     token,

@@ -1,6 +1,6 @@
 /**
- * The description of a subcommand of the command line. Its program is the function `run` in `verbs/VERB.ts`, in the folder that
- * describes it: src/cli or that of a feature. Only the program of the subcommand that is used is loaded.
+ * The description of a subcommand of the command line. Its program is the function `run` in `subcommands/NAME.ts`,
+ * in src/cli or lab/cli. Only the program of the subcommand that is used is loaded.
  */
 import { type Flags, text, toggle } from "./flags.ts";
 

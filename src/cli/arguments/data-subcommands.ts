@@ -1,0 +1,104 @@
+import { choice, integer, text, toggle } from "../../lib/command-line/flags.ts";
+import { data, json } from "../../lib/command-line/subcommand.ts";
+import { requestLimits } from "../../market/values/request-limits.ts";
+import { optionalEngineFlag } from "./log-flag.ts";
+import { anyNumber, archiveFlags, replicaCounts, subcommand } from "./subcommand-spec.ts";
+
+export const dataSubcommands = {
+  log: subcommand({
+    summary: "show the log of an order replica (or `leader`), each command with its outcome",
+    operands: ["show", "NAME"],
+    flags: {
+      from: integer("N", [1, anyNumber], "first entry to show", 1),
+      last: integer("N", [1, 1e9], "show the last N committed entries, instead of --from"),
+      limit: integer("N", [1, 1e9], "maximum number of entries", requestLimits.pageMax),
+      uncommitted: toggle(
+        "include entries that are not known to be committed: a leader may still replace them",
+      ),
+      data,
+      json,
+    },
+    notes: ["The replica may be down."],
+  }),
+  export: subcommand({
+    summary:
+      "print all items, orders or movements of stock; or the orders of one order replica (or `leader`)",
+    operands: ["items|orders|movements|NAME"],
+    flags: {
+      from: text("TIME", "only orders and movements from this day or time on, such as 2027-03-01"),
+      to: text("TIME", "only those up to the end of this day, or before this time"),
+      format: choice(["csv", "jsonl"], "format of items, orders and movements (default csv)"),
+      decimal: choice(
+        ["comma", "point"],
+        "comma: items for spreadsheets that expect decimal commas, with semicolons between the cells (default point)",
+      ),
+      through: integer(
+        "POSITION",
+        [0, anyNumber],
+        "for NAME: state of the orders at this position, which is the same on every replica (default: the newest)",
+      ),
+      bom: toggle(
+        "start with a byte order mark, so that spreadsheets recognise UTF-8 (otherwise some show Käse as KÃ¤se)",
+      ),
+      raw: toggle(
+        "for NAME: print texts exactly as clients wrote them (default: put a ' before texts that a spreadsheet would read as a formula)",
+      ),
+      data,
+    },
+    notes: ["A replica may be down if it is named. For the whole market, a majority must run."],
+  }),
+  backup: subcommand({
+    summary: "copy a running market into one file, without stopping orders",
+    operands: ["FILE"],
+    flags: {
+      force: toggle("replace FILE if it exists"),
+      from: text(
+        "NAME",
+        "copy this order replica, also a stopped or failed one, even if others may have more orders: for a market that has lost its majority or its log",
+      ),
+      data,
+    },
+    notes: [
+      "The file has every order that was acknowledged before the backup began. Keep it confidential: it contains customers' data.",
+      "FILE may be - for standard output.",
+    ],
+  }),
+  restore: subcommand({
+    settings: ["log", "join", "orders", "host-name"],
+    summary: "check a backup or an archive, and create a new market from it in an empty data directory",
+    operands: ["FILE|ARCHIVE"],
+    flags: {
+      check: toggle("only check it and show what it contains; exit code 3 if it is damaged"),
+      until: text(
+        "TIME",
+        "restore an archive to this moment, such as 2027-03-01T09:00 in local time, instead of its newest",
+      ),
+      orders: choice(
+        replicaCounts,
+        "number of order replicas (default: as many as the market was created with)",
+      ),
+      log: optionalEngineFlag("external engine that will keep the log, as for `up --log` (default: none)"),
+      "host-name": text("NAME", "name of this host, as for `up`"),
+      data,
+    },
+    notes: ["Start the new market with `up --data DIR`, and the same --log if you gave one."],
+  }),
+  archive: subcommand({
+    summary: "take a full copy for the archive now, or acknowledge its warnings",
+    operands: ["copy|acknowledge"],
+    flags: { data },
+    notes: [
+      "Both concern the archive of this host. `copy` needs a running market, and waits until the copy is verified.",
+    ],
+  }),
+  "archive-upkeep": subcommand({
+    summary: "take a full copy for the archive if one is due, and delete what is too old",
+    flags: {
+      ...archiveFlags,
+      through: integer("INDEX", [0, anyNumber], "entry that it must include", 0),
+      surveyor: text("ID", "identifies the replica since its start or its last gap", ""),
+      data,
+    },
+    internal: true,
+  }),
+} as const;

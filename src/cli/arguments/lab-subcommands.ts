@@ -1,0 +1,164 @@
+import { choice, integer, number, text, texts, toggle } from "../../lib/command-line/flags.ts";
+import { data, json } from "../../lib/command-line/subcommand.ts";
+import { dialectNames } from "../../protocol/dialects.ts";
+import { faultNames } from "../../protocol/fault-names.ts";
+import { anyNumber, replicaCounts, subcommand } from "./subcommand-spec.ts";
+
+export const labSubcommands = {
+  lesson: subcommand({
+    summary: "check whether you have completed a lesson of docs/course; exit code 3 if not",
+    operands: ["[N]"],
+    flags: { data },
+    notes: ["Without a number it lists all lessons and marks those that you have completed."],
+  }),
+  shop: subcommand({
+    summary:
+      "simulate clients that look up items, place orders and verify each one; exit code 3 on a mismatch",
+    flags: {
+      url: text("URL", "address of the market (default: that of the data directory)"),
+      clients: integer("N", [1, 10_000], "concurrent clients", 5),
+      p: number("P", [0, 1], "probability of an order in the modes session and mixed", 0.8),
+      iterations: integer("N", [1, 1e9], "number of rounds of each client (default 100)"),
+      seconds: number("S", [0.1, 1e6], "run for this long instead of --iterations"),
+      rate: number("R", [0.01, 1e6], "rounds per second of all clients together"),
+      seed: integer("N", [0, anyNumber], "seed of the random choices; the same seed repeats them", 1),
+      sides: choice(["buy", "sell", "mix"], "types of order", "mix"),
+      quantity: text("A..B", "range of units in an order", "1..10"),
+      items: text("uniform|zipf|NAME,…", "how items are chosen, or their names", "uniform"),
+      mode: choice(
+        ["session", "mixed", "search", "lookup", "order", "query"],
+        "what a client does in each round",
+        "session",
+      ),
+      dialect: choice(dialectNames, "use the API of this published system"),
+      record: text("FILE", "record all requests and replies for `verify`"),
+      alone: toggle(
+        "mark the recording as complete, because nobody else places orders: `verify` then checks exact values",
+      ),
+      data,
+      json,
+    },
+    notes: [
+      "Modes: `session` looks up an item, and may order it if it is in stock. `mixed` either orders, or looks up or searches. `search`, `lookup` and `order` do only that. `query` places a few orders, then looks them up.",
+      "--record leaves out items that use others. --alone allows for restocks with --data or `--dialect toystore`; with --url alone, the market's rule for them is not known.",
+      "In a `shop` or `private` market it sends the token of its machine. With --url it sends only BAZAAR_TOKEN, which may be the secret of a key with the scope `checkout`.",
+    ],
+  }),
+  rehearse: subcommand({
+    summary: "play a sale on a copy of the market; exit code 3 if a unit or a payment is not accounted for",
+    flags: {
+      market: text("NAME|FILE", "play on a new market, as for `up`, instead of a copy of --data"),
+      sale: text("NAME", "sell the items of this sale (default: of the market's only sale)"),
+      item: texts(
+        "NAME",
+        "sell this item; may be repeated (default: without a sale, the first one in stock)",
+      ),
+      product: texts("NAME", "sell the variants of this product; may be repeated"),
+      units: integer("N", [1, 1_000_000], "stock of each item in the copy (default: as in the market)"),
+      buyers: integer("N", [1, 500_000], "number of buyers; each wants one unit", 2_000),
+      greedy: number("P", [0, 1], "share of buyers who ask early and often, and try to cheat", 0.01),
+      leave: number("P", [0, 1], "share of buyers who leave, before or at their admission", 0.333),
+      "pay-late": number("P", [0, 1], "share of buyers who pay after their hold has expired", 0.05),
+      "pay-twice": number("P", [0, 1], "share of buyers who pay twice", 0.05),
+      "pay-never": number("P", [0, 1], "share of buyers who let their hold expire", 0.05),
+      "waiting-list": number(
+        "P",
+        [0, 1],
+        "share of buyers who join the waiting list if they get nothing",
+        0.05,
+      ),
+      cancel: number(
+        "P",
+        [0, 1],
+        "share of orders that are cancelled in the end, for the waiting list",
+        0.02,
+      ),
+      "admission-seconds": integer(
+        "S",
+        [10, 900],
+        "how long an admission lasts (default: as in the sale; otherwise 10 to 120, by the number of buyers)",
+      ),
+      "hold-seconds": integer("S", [1, 900], "how long a hold or an offer lasts", 10),
+      "buyer-tokens": toggle("let each buyer call with a token of their own, instead of the shop's key"),
+      "no-kill": toggle("do not kill the leader when half of the units are held"),
+      orders: choice(replicaCounts, "number of order replicas", "3"),
+      frontends: integer("N", [1, 8], "number of front-ends", 2),
+      catalogs: integer("N", [0, 8], "number of catalogs", 2),
+      seed: integer("N", [0, anyNumber], "seed for who behaves how", 1),
+      data,
+      json,
+    },
+    notes: [
+      "The market in --data may be running or stopped, and is only read. The copy is temporary, and delivers no webhooks. See docs/rehearsal.md.",
+    ],
+  }),
+  sim: subcommand({
+    summary: "run the whole system in a simulation, from seeds; exit code 3 if a guarantee was violated",
+    flags: {
+      seed: integer("S", [0, anyNumber], "run only this seed, and print every event"),
+      seeds: integer("N", [1, 10_000_000], "number of seeds to run", 100),
+      from: integer("S", [0, anyNumber], "first seed (default: random; with --log course: 1)"),
+      minutes: number("M", [0, 100_000], "run for this many minutes of real time instead of --seeds"),
+      seconds: number(
+        "S",
+        [1, 100_000],
+        "simulated seconds with faults for each seed (default 120; with --log course: 20)",
+      ),
+      "no-faults": toggle("run without faults"),
+      log: choice(
+        ["embedded", "engine", "course"],
+        "which system to run; engine: with the log on an external engine; course: the published protocol, until its known errors were found",
+        "embedded",
+      ),
+      json,
+    },
+    notes: [
+      "With --log course, exit code 0 means that a lost order, a duplicated order and stock taken without an order were found; 3 means that one of them was not.",
+    ],
+  }),
+  verify: subcommand({
+    summary: "check a recorded history for linearizability; exit code 3 if it is not linearizable",
+    operands: ["FILE"],
+    flags: {
+      linearizable: toggle(
+        "search for a sequential order that explains all replies, even in a large history",
+      ),
+      smallest: toggle(
+        "show only the first violation, reduced to as few operations as possible, and draw it",
+      ),
+      json,
+    },
+  }),
+  torture: subcommand({
+    summary: "start a separate market and inject faults under load; exit code 3 on any anomaly",
+    flags: {
+      seconds: number("S", [1, 1e6], "how long faults are injected", 60),
+      faults: text("all|LIST", "names of faults, or prefixes such as kill, separated by commas", "all"),
+      seed: integer("N", [0, anyNumber], "seed for the sequence of faults (default: random, and printed)"),
+      clients: integer("N", [1, 1_000], "concurrent clients", 24),
+      rate: number("R", [1, 1e5], "orders per second", 300),
+      orders: choice(replicaCounts, "number of order replicas", "3"),
+      frontends: integer("N", [1, 8], "number of front-ends", 2),
+      catalogs: integer("N", [0, 8], "number of catalogs", 2),
+      record: text("FILE", "record all requests and replies for `verify`"),
+      json,
+    },
+    notes: [
+      `Faults: ${faultNames.join(", ")}.`,
+      "The same seed gives the same sequence of faults. Their exact timing and targets vary, because the processes are real.",
+      "Some faults need root or tools: strace, libfaketime, mount. Faults that are not possible here are listed and skipped.",
+    ],
+  }),
+  evaluate: subcommand({
+    summary: "repeat the published systems' experiments on a separate market, and write a page with plots",
+    flags: {
+      out: text("DIR", "directory for the page, index.html; its other files stay", "report"),
+      quick: toggle("take less than a minute, with rough figures, instead of up to ten"),
+      json,
+    },
+    notes: [
+      "It measures latency by order probability, the time in each tier, what coherent caches cost, what clients notice when processes are killed, and the hit rate by cache size. The page shows each result beside the published one.",
+      "Exit code 3: a client got an error or a wrong answer, or the databases differed in the end.",
+    ],
+  }),
+} as const;

@@ -1,0 +1,180 @@
+/** The subcommands that start, observe and stop a market. */
+import { httpLimits } from "../../api/http/exchange/limits.ts";
+import { featureSettings } from "../../app/operation.ts";
+import { choice, integer, number, text, texts, toggle } from "../../lib/command-line/flags.ts";
+import { data, json } from "../../lib/command-line/subcommand.ts";
+import { dialectNames } from "../../protocol/dialects.ts";
+import { logLevels } from "../../protocol/log-record.ts";
+import { topics } from "../../protocol/timeline.ts";
+import { engineFlag, logFlag } from "./log-flag.ts";
+import { archiveFlags, portMax, replicaCounts, subcommand } from "./subcommand-spec.ts";
+
+const mebibytesMax = 1024 * 1024;
+
+export const marketSubcommands = {
+  up: subcommand({
+    summary: "start a market, and run until Ctrl-C",
+    settings: "all",
+    flags: {
+      market: text(
+        "NAME|FILE",
+        "stocks, numbered-stocks, toys, books or a file, see docs/market-files.md (default: as in the data directory; for a new one stocks, or the dialect's)",
+      ),
+      dialect: choice(dialectNames, "also serve the API of a published system (docs/published-systems.md)"),
+      port: integer("N", [0, portMax], "public port; 0: any free port", 8_000),
+      host: text("ADDRESS", "address to listen on", "127.0.0.1"),
+      "tls-cert": text("FILE", "speak HTTPS with this certificate and its chain (PEM), see docs/tls.md"),
+      "tls-key": text(
+        "FILE",
+        "the certificate's private key (PEM); both files are read again when they change",
+      ),
+      "keep-alive": integer(
+        "SECONDS",
+        [1, 3_600],
+        "for how long a client's idle connection stays open",
+        httpLimits.keepAliveMs / 1_000,
+      ),
+      "allow-origin": texts(
+        "ORIGIN",
+        "let web pages of this origin, such as https://shop.example, use the API; '*': any origin; may be repeated",
+      ),
+      "guard-sells": toggle("orders of type sell need BAZAAR_TOKEN, or a key that also has the scope stock"),
+      "no-token": toggle("forget the BAZAAR_TOKEN of an earlier start, which otherwise stays in force"),
+      ...Object.fromEntries(featureSettings.map((setting) => [setting.flag, setting])),
+      orders: choice(
+        replicaCounts,
+        "number of order replicas (default: as in the data directory; for a new one 3)",
+      ),
+      log: logFlag(
+        "what replicates the market: embedded, an etcd cluster such as etcd://10.0.0.1:2379,10.0.0.2:2379, PostgreSQL such as postgres://user:password@10.0.0.1,10.0.0.2/database, or course, a published protocol for teaching, UNSAFE: it loses and duplicates orders",
+      ),
+      join: engineFlag(
+        "run a market of other hosts on this one too; the address is that of its --log, and the environment variable BAZAAR_SECRET its secret",
+      ),
+      "create-on": text(
+        "NAME",
+        "with --join: if the engine has no market, the host with this name creates it, and the others wait",
+      ),
+      "host-name": text("NAME", "name of this host among those of the market (default: the machine's)"),
+      "host-address": text(
+        "ADDRESS",
+        "address at which the market's other hosts reach this one (default: the one towards the engine)",
+      ),
+      frontends: integer(
+        "N",
+        [1, 8],
+        "number of front-ends; they share the public port, and each also has one of its own",
+        1,
+      ),
+      catalogs: integer("N", [0, 8], "number of catalogs", 2),
+      cache: integer(
+        "N|off",
+        [0, 100_000],
+        "number of replies that each front-end caches (default: as many as fit into 64 MiB)",
+      ),
+      console: integer(
+        "N|off",
+        [0, portMax],
+        "port of the console on 127.0.0.1, a page that shows the market; if it is taken, any free one (default: 100 above --port)",
+      ),
+      control: toggle("let the console place orders and change items"),
+      lab: toggle("let the console break the market, and run shoppers"),
+      print: choice(
+        ["text", "json"],
+        "json: print the logs of all processes, one object on each line, and open no console",
+        "text",
+      ),
+      "log-level": choice(
+        logLevels,
+        "print only what has at least this level; the access log and the files in logs/ are not filtered",
+        "info",
+      ),
+      "access-log": toggle("print one line of JSON for each request, without secrets or customers"),
+      "log-keep": number(
+        "MIB",
+        [0, mebibytesMax],
+        "size of the log that is kept on disk, so that replicas can catch up after being down",
+        256,
+      ),
+      "log-segment": number("MIB", [0.0625, 1_024], "maximum size of a log file", 64),
+      ...archiveFlags,
+      "auto-restore": toggle(
+        "if the data directory has no market, restore it from --archive; never create one",
+      ),
+      "ignore-archived": texts(
+        "ID",
+        "create or restore a market as if the archive did not have the one with this id; may be repeated",
+      ),
+      data,
+    },
+    notes: [
+      'Each flag --some-flag is also the variable BAZAAR_SOME_FLAG, and the key "some-flag" in the file of --config. A flag overrides a variable, and a variable the file. `config` shows the result.',
+      "--market, --orders, --access, --no-token and --host-name are stored in the data directory (`member` changes the replicas). All other flags may differ at each start.",
+      "If the environment variable BAZAAR_TOKEN is set, requests that change items, cancel orders or list them must send it, or a key, as `Authorization: Bearer TOKEN`. The market stays protected at later starts without the variable, until --no-token.",
+    ],
+  }),
+  status: subcommand({
+    summary: "show all processes, the leader, and how far each replica is",
+    flags: { data, json },
+  }),
+  doctor: subcommand({
+    summary: "check the market before a sale, and say what to do about each finding",
+    flags: { data, json },
+    notes: [
+      "It changes nothing. The exit code is 3 if it finds more than notices, and 1 if a check could not be made.",
+    ],
+  }),
+  config: subcommand({
+    summary: "show the settings in force, and where each comes from",
+    settings: "all",
+    flags: { next: toggle("show and check what `up` would use now, even if the market runs"), data, json },
+    notes: [
+      "If the market runs, these are the settings that it was started with. Secrets and passwords are hidden.",
+      "It also takes the flags of `up`, which imply --next. Exit code 2: `up` would refuse the settings.",
+    ],
+  }),
+  watch: subcommand({
+    summary: "show events of all processes as they happen, such as elections and recoveries",
+    flags: {
+      only: text("LIST", `only these topics, separated by commas: ${topics.join(", ")}`),
+      all: toggle("show every event, without combining frequent ones"),
+      data,
+      json: toggle("print each event as one line of JSON"),
+    },
+    notes: ["Try `kill leader`, `pause`, `cut` or `slow` in another terminal, with `shop` for some load."],
+  }),
+  console: subcommand({
+    summary: "serve a page that shows the market: what is wrong, what happens, orders and stock",
+    flags: {
+      control: toggle("let the page place orders and change items"),
+      lab: toggle("let the page break the market, and run shoppers that verify every answer"),
+      port: integer("N", [0, portMax], "port on 127.0.0.1; 0: any free port", 0),
+      data,
+    },
+    notes: [
+      "`up` prints the address of such a page too. The address contains a token: give it only to people who may see all orders.",
+    ],
+  }),
+  drain: subcommand({
+    summary: "prepare this host for a stop: report not ready, hand over the leadership, and let requests end",
+    flags: {
+      grace: integer("SECONDS", [0, 3_600], "time for load balancers to notice; wait at least this long", 10),
+      timeout: integer(
+        "SECONDS",
+        [0, 3_600],
+        "after that, wait at most this long for requests and the new leader",
+        10,
+      ),
+      undo: toggle("end the draining, as a restart does"),
+      data,
+    },
+    notes: [
+      "Requests that still arrive are served. After a timeout the exit code is 1, and the host goes on draining.",
+    ],
+  }),
+  down: subcommand({
+    summary: "stop the market and all its processes",
+    flags: { data },
+    request: () => ({ verb: "down" }),
+  }),
+} as const;

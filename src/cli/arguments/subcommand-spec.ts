@@ -1,0 +1,32 @@
+import type { ExitCode } from "../../lib/command-line/command-failure.ts";
+import { type Flags, type FlagValues, number, text } from "../../lib/command-line/flags.ts";
+import type { SettingInForce } from "../../lib/command-line/setting.ts";
+import type { Subcommand } from "../../lib/command-line/subcommand.ts";
+import type { ControlRequest } from "../../processes/supervisor/control/control.ts";
+
+export interface SubcommandSpec<Given extends Flags = Flags> extends Subcommand<Given> {
+  /** Run by other subcommands, not by people: left out of `--help`. */
+  readonly internal?: true;
+  /** The request to the supervisor. Such a subcommand has the flag `data`, and no program. */
+  request?(operands: readonly string[], flags: FlagValues<Given>): ControlRequest;
+}
+
+export interface SubcommandProgram {
+  /** `flags` have the type that follows from the subcommand's description. */
+  run(flags: never, operands: readonly string[], settings: readonly SettingInForce[]): Promise<ExitCode>;
+}
+
+/** Lets the compiler infer the types of the flags. */
+export const subcommand = <Given extends Flags>(spec: SubcommandSpec<Given>): SubcommandSpec<Given> => spec;
+
+export const replicaCounts = ["1", "3", "5"] as const;
+export const anyNumber = Number.MAX_SAFE_INTEGER;
+export const portMax = 65_535;
+
+export const archiveFlags = {
+  archive: text(
+    "DIR|URL",
+    "keep a continuous backup in this directory, or in s3://BUCKET/PATH; it has the market's secret, see docs/backups.md",
+  ),
+  "archive-keep": number("DAYS", [0.0001, 3_650], "how far back the archive can be restored", 7),
+};

@@ -1,0 +1,200 @@
+/** Formats a market's status for the terminal. */
+
+import { latestRules } from "../../app/schema.ts";
+import { type LinkRules, noLinkRules } from "../../lib/net/link-faults.ts";
+import { isDiskShort } from "../../processes/supervisor/data-directory/disk-usage.ts";
+import type { ClusterStatus, DiskUsage } from "../../protocol/process.ts";
+import { count } from "../../protocol/process-events.ts";
+import { accessStatus } from "../../ui/model/access-status.ts";
+import { archiveStatus } from "../../ui/model/archive-status.ts";
+import {
+  clockText,
+  distinctCuts,
+  drainingHosts,
+  engineProblems,
+  failedRenewals,
+  pausedIn,
+} from "../../ui/model/problems.ts";
+
+const hashDigitsShown = 8;
+const bytesPerMebibyte = 1024 * 1024;
+
+type ProcessRow = ClusterStatus["processes"][number];
+
+function stateOf(row: ProcessRow, leader: string | null): string {
+  if (row.life !== "ready") return row.life;
+  if (row.draining) return "draining";
+  if (row.name === leader) return "leader *";
+  if (row.membership === "learner") return "learner";
+  if (row.membership === "none") return "not a member";
+  return row.state ?? "ready";
+}
+
+/** The share of cacheable reads that the cache answered. */
+function hitRate({ cache }: ProcessRow): string | undefined {
+  const asked = (cache?.hits ?? 0) + (cache?.misses ?? 0);
+  if (cache === undefined || asked === 0) return undefined;
+  return `${Math.floor((cache.hits * 100) / asked)}% hits`;
+}
+
+type Cell = string | number | undefined;
+type Column = readonly [
+  title: string,
+  align: "padStart" | "padEnd",
+  cell: (row: ProcessRow, leader: string | null) => Cell,
+];
+const nameColumn: Column = ["NAME", "padEnd", ({ name }) => name];
+/** Only for a market on several hosts. */
+const hostColumn: Column = ["HOST", "padEnd", ({ host }) => host ?? "(this one)"];
+const columns: readonly Column[] = [
+  ["ROLE", "padEnd", ({ role }) => role],
+  ["STATE", "padEnd", stateOf],
+  ["PID", "padStart", ({ pid }) => pid ?? undefined],
+  ["PORT", "padStart", ({ port }) => port],
+  ["POSITION", "padStart", ({ position }) => position],
+  ["HASH", "padEnd", ({ stateHash }) => stateHash?.slice(0, hashDigitsShown)],
+  ["ORDERS", "padStart", ({ orders }) => orders],
+  ["CACHE", "padStart", hitRate],
+  ["MEMORY", "padStart", ({ rssBytes }) => rssBytes && `${Math.round(rssBytes / bytesPerMebibyte)} MiB`],
+  ["RESTARTS", "padStart", ({ restarts }) => restarts],
+];
+
+function table({ processes, leader }: ClusterStatus): string {
+  const isOnSeveralHosts = processes.some(({ host }) => host !== undefined);
+  const shown = [nameColumn, ...(isOnSeveralHosts ? [hostColumn] : []), ...columns];
+  const cells = shown.map(([title, align, cellOf]) => {
+    const column = [title, ...processes.map((row) => String(cellOf(row, leader) ?? "-"))];
+    const width = Math.max(...column.map(({ length }) => length));
+    return column.map((cell) => cell[align](width));
+  });
+  const lines = [undefined, ...processes].map((_, i) =>
+    cells
+      .map((column) => column[i])
+      .join("  ")
+      .trimEnd(),
+  );
+  return `${lines.join("\n")}\n`;
+}
+
+/** Problems of a process, as lines below the table. */
+function notes(row: ProcessRow): readonly string[] {
+  const { name, host, failure, state, recovering, inDoubt, diskFull, diskHangsMs } = row;
+  const lines: string[] = [];
+  if (failure !== undefined)
+    lines.push(`${name}${host === undefined ? "" : ` on the host ${host}`} has failed: ${failure}\n`);
+  if (row.crashing !== undefined) lines.push(`${name} keeps crashing: ${row.crashing}\n`);
+  if (state === "recovering") lines.push(`${name} is recovering${recovering ? `: ${recovering}` : ""}\n`);
+  if (inDoubt === true)
+    lines.push(
+      `${name} is in doubt, because the end of its log was damaged: until it has caught up, its vote counts only if all replicas agree\n`,
+    );
+  if (diskFull === true)
+    lines.push(`${name}: the disk is full; it accepts no new entries until there is free space\n`);
+  if (diskHangsMs !== undefined) {
+    const seconds = Math.floor(diskHangsMs / 1_000);
+    const now =
+      state === "leader"
+        ? "no other replica can lead, so orders wait"
+        : "the other replicas continue without it";
+    lines.push(
+      `${name}: the disk has completed no write for ${seconds} s; ${now}. Check the disk and its mount\n`,
+    );
+  }
+  return lines;
+}
+
+/** Which processes must be upgraded before the market adopts the newest rules; empty if it has adopted them. */
+export function rulesNote({ processes, leader }: ClusterStatus): string {
+  const rules = processes.find(({ name }) => name === leader)?.rules;
+  if (rules === undefined || rules >= latestRules) return "";
+  const earlier = processes.filter(({ role, life, knownRules = 1 }) => {
+    return knownRules < latestRules && (role === "order" || life === "ready" || life === "paused");
+  });
+  const names = earlier.map(({ name }) => name).join(", ");
+  const when = names === "" ? "in a moment" : `when these processes run this version too: ${names}`;
+  return `the market still uses rules ${rules}; it adopts rules ${latestRules} ${when}\n`;
+}
+
+/** The links that were cut or slowed on purpose, one line each; a cut in both directions is one line. */
+function linkNotes({ cuts, slows }: LinkRules): readonly string[] {
+  const cutLines = distinctCuts(cuts).map(({ from, to, isOneWay }) =>
+    isOneWay
+      ? `traffic from ${from} to ${to} is blocked\n`
+      : `${from} and ${to} are cut off from each other\n`,
+  );
+  const slowLines = slows.map(({ name, delayMs, loss }) => {
+    const lossy = loss === 0 ? "" : `, with a loss probability of ${loss}`;
+    return `traffic of ${name} is delayed by ${delayMs} ms${lossy}\n`;
+  });
+  return [...cutLines, ...slowLines];
+}
+
+/** What concerns the hosts and the engine, which may be the cause of everything else. */
+function hostNotes({ silentHosts = [], clockOffsets = [], ...cluster }: ClusterStatus): readonly string[] {
+  return [
+    ...engineProblems(cluster).map((words) => `requests to the engine that keeps the log fail: ${words}\n`),
+    ...drainingHosts(cluster).map((host) => `${host} is draining; to end that, run there: drain --undo\n`),
+    ...failedRenewals(cluster).map(([host, why]) => `the certificate of ${host} was not renewed: ${why}\n`),
+    ...silentHosts.map(
+      (host) => `the host ${host} does not answer; if it is gone for good: member remove ${host}\n`,
+    ),
+    ...clockOffsets.map(
+      (offset) => `${clockText(offset)}; set the wrong one, because the leader's clock decides sale dates\n`,
+    ),
+  ];
+}
+
+function accessNotes(cluster: ClusterStatus): readonly string[] {
+  const { kinds, warnings } = accessStatus(cluster);
+  const differing = kinds.length > 1 ? ", depending on the front-end" : "";
+  const lines = kinds.length === 0 ? [] : [`access: ${kinds.join(" or ")}${differing}`, ...warnings];
+  return lines.map((line) => `${line}\n`);
+}
+
+function sizeText(bytes: number): string {
+  const mebibytes = Math.round(bytes / bytesPerMebibyte);
+  return mebibytes < 1024 ? `${mebibytes} MiB` : `${(mebibytes / 1024).toFixed(1)} GiB`;
+}
+
+function forecastText(seconds: number): string {
+  const hours = Math.ceil(seconds / 3_600);
+  if (hours > 365 * 24) return "";
+  const time = hours <= 48 ? count(hours, "hour") : count(Math.round(hours / 24), "day");
+  return `, full in about ${time} at the recent rate`;
+}
+
+export function diskText({ dataBytes, freeBytes, totalBytes, fullInSeconds }: DiskUsage): string {
+  const space = `${sizeText(dataBytes)} of data, ${sizeText(freeBytes)} of ${sizeText(totalBytes)} free`;
+  return space + (fullInSeconds === undefined ? "" : forecastText(fullInSeconds));
+}
+
+function diskNote(disk: DiskUsage): string {
+  const advice = isDiskShort(disk)
+    ? "; free some space or enlarge the disk, because a full one stops orders"
+    : "";
+  return `disk${disk.host === undefined ? "" : ` of ${disk.host}`}: ${diskText(disk)}${advice}\n`;
+}
+
+function archiveNotes(cluster: ClusterStatus): readonly string[] {
+  const { lines, notes } = archiveStatus(cluster);
+  const warnings = notes.map(({ title, meaning, advice }) => `${title}: ${meaning} ${advice}`);
+  return [...lines, ...warnings].map((line) => `${line}\n`);
+}
+
+export function statusText(cluster: ClusterStatus): string {
+  const leadership = cluster.leader === null ? "no leader" : `${cluster.leader} leads`;
+  const term = cluster.engine === "course" ? " (log course: UNSAFE)" : ` in term ${cluster.term}`;
+  const headline = `market ${cluster.market}, ${leadership}${term}`;
+  const links = linkNotes(cluster.links ?? noLinkRules);
+  const below = [
+    ...accessNotes(cluster),
+    ...pausedIn(cluster).map(({ title, meaning, advice }) => `${title}. ${meaning} ${advice}\n`),
+    ...(cluster.disks ?? []).map(diskNote),
+    ...archiveNotes(cluster),
+    ...hostNotes(cluster),
+    ...cluster.processes.flatMap(notes),
+    ...links,
+    rulesNote(cluster),
+  ].join("");
+  return `${headline}\n\n${table(cluster)}${below === "" ? "" : `\n${below}`}`;
+}
