@@ -5,8 +5,6 @@
 
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Renderer } from "../../market/changes/renderer.ts";
-import type { LeasedReads } from "../../processes/frontend/cache/leased-reads.ts";
-import type { AnswerFromCache } from "../../processes/frontend/reads/cached-replies.ts";
 import type { Gate } from "../http/exchange/caller.ts";
 import { openly } from "../http/exchange/caller.ts";
 import {
@@ -19,15 +17,20 @@ import {
 } from "../http/exchange/http-exchange.ts";
 import { readJson } from "../http/exchange/json-body.ts";
 import { describeValue, malformed, type Problem } from "../http/exchange/problem.ts";
+import type { CacheableRead } from "../http/reads/item-read.ts";
 import { isFields } from "../http/schemas/reader.ts";
 import { readSegment, splitUrl, withoutTrailingSlash } from "../http/schemas/url.ts";
 import type { Action, ApiCall, Dialect } from "./dialect.ts";
+
+/** Answers a `GET` of this URL if its reply is cached. Otherwise it does nothing and returns false. */
+export type AnswerFromCache = (url: string, request: IncomingMessage, response: ServerResponse) => boolean;
 
 interface DialectHost extends ExchangeHost {
   readonly resource: string;
   readonly gate: Gate;
   readonly renderer: Renderer;
-  readonly leased: Pick<LeasedReads<unknown, unknown>, "cache">;
+  /** `forget` drops a cached reply, and returns whether there was one. */
+  readonly leased: { readonly cache: { forget(cacheable: CacheableRead): boolean } };
 }
 
 type Answer = Dialect["answers"][keyof Dialect["answers"]];

@@ -1,9 +1,9 @@
 /** Lets a route that lists a table page by page also export all of it, with `format=csv` or `format=jsonl`. */
 
-import { type ExportTable, exportTypes } from "../../processes/frontend/exports/exports.ts";
 import type { Allow } from "./exchange/caller.ts";
 import { operators } from "./exchange/caller.ts";
 import { reject, respondProblem } from "./exchange/http-exchange.ts";
+import { type ExportTable, exportTypes } from "./exports/export-table.ts";
 import { mediaTypes, type Route } from "./route.ts";
 import { time, word } from "./schemas/fields.ts";
 import type { Entries, ValuesOf } from "./schemas/reader.ts";

@@ -1,4 +1,4 @@
-/** What a feature adds to the HTTP API. Its `api/api.ts` exports this as `api`. */
+/** What a feature adds to the HTTP API. Each folder of routes/ exports this as `api`, and routes/index.ts lists them. */
 
 import type { JournalChange } from "../../app/schema.ts";
 import type { Family } from "../../lib/metric.ts";

@@ -1,23 +1,50 @@
-/** What a front-end offers to the routes of features. */
+/**
+ * Everything that routes may use of the process that serves them. The front-end owns the connections, cache, lease,
+ * session and threads. Routes see them only through the interfaces here and in services/.
+ */
 
-import type { Exports } from "../../processes/frontend/exports/exports.ts";
-import type { PageRenderer } from "../../processes/frontend/pages/page-renderer.ts";
-import type { ItemReads } from "../../processes/frontend/reads/item-reads.ts";
 import type { FrontendConfig, ProcessHost } from "../../protocol/process.ts";
-import type { HeldLease, ReadServices } from "./reads/read-services.ts";
+import type { HttpExchange } from "./exchange/http-exchange.ts";
+import type { ExportOptions, ExportTable } from "./exports/export-table.ts";
+import type { ListPage } from "./pages/render-page.ts";
+import type { ItemRead } from "./reads/item-read.ts";
+import type { ReadServices } from "./reads/read-services.ts";
 import type { RowLookups } from "./reads/row-lookups.ts";
+import type { HeldLease } from "./services/read-positions.ts";
 import type { ChangeContext } from "./writes/change-context.ts";
 
 export interface RouteContext extends ChangeContext, ReadServices, Pick<ProcessHost, "emit"> {
-  /** Also has the features' settings; see `settingsOf`. */
+  /** The front-end's configuration, including the features' settings; see `settingsOf`. */
   readonly config: FrontendConfig;
   /** The largest stock that an item may have. */
   readonly maxQuantity: number;
-  /** How many connections of clients this front-end serves. */
+  /** The most client connections that this front-end serves at a time. */
   readonly connectionsMax: number;
-  readonly items: ItemReads;
+  readonly items: ItemReader;
   readonly lease: HeldLease;
   readonly lookups: RowLookups;
-  readonly pages: PageRenderer;
-  readonly exports: Exports;
+  readonly pages: ListRenderer;
+  readonly exports: Exporter;
+}
+
+export interface ItemReader {
+  /**
+   * Reads items from the cache, a catalog or a replica, and calls `read.show`. After a timeout or under overload, it
+   * answers the exchange with an error instead.
+   */
+  read(read: ItemRead): void;
+}
+
+/** Renders long lists without blocking the thread that serves orders. */
+export interface ListRenderer {
+  /** Resolves to the reply's body in UTF-8, or to `undefined` if the rows cannot be decoded or the renderer has failed. */
+  render(page: ListPage): Promise<Uint8Array<ArrayBuffer> | undefined>;
+}
+
+export interface Exporter {
+  /**
+   * Answers the exchange with a whole table, or with an error if too many exports are running or no replica answers. A
+   * failure after the first byte closes the connection, so that the client cannot take a part for the whole file.
+   */
+  send<Options>(exchange: HttpExchange, table: ExportTable<Options>, options: Options & ExportOptions): void;
 }

@@ -239,7 +239,7 @@ export function describeApi(apis: readonly FeatureApi[], { resource, dialect }: 
   );
   for (const { topic, route } of routes) {
     const path = route.path.replace("{items}", resource);
-    // The market's items have this word: see server/router.ts.
+    // The market's items have this word: see processes/frontend/server/router.ts.
     const isTaken = path === route.path && path.split("/")[1] === resource;
     const key = (isTaken ? "/-" : "") + path.replace(/:(\w+)/, "{$1}");
     const made = operation(route, isTaken ? `/own${path}` : path, errorResponses(route, kinds));

@@ -1,4 +1,4 @@
-/** The HTTP side of all listed features. Only front-ends load it, so the list itself cannot import it. */
+/** The routes and views of all features. OpenAPI lists the routes in this order. */
 
 import { schema } from "../../app/schema.ts";
 import { assert } from "../../lib/assert.ts";
@@ -15,6 +15,7 @@ import { api as items } from "./items/api.ts";
 import { api as locations } from "./items/locations-api.ts";
 import { api as products } from "./items/products-api.ts";
 import { api as live } from "./live/api.ts";
+import { api as office } from "./office/api.ts";
 import { api as orders } from "./orders/api.ts";
 import { api as returns } from "./orders/returns-api.ts";
 import { api as reports } from "./reports/api.ts";
@@ -32,6 +33,7 @@ export const featureApis: readonly FeatureApi[] = [
   changes,
   webhooks,
   access,
+  office,
   locations,
   products,
   waitingRoom,
@@ -70,7 +72,7 @@ for (const { name, refusals, replies, changes } of schema.commands) {
     for (const kind of kinds)
       assert(
         described.includes(kind.name),
-        `no api/api.ts has "${kind.name}" in its ${what}; ${name} needs it`,
+        `no API in src/api/routes has "${kind.name}" in its ${what}; ${name} needs it`,
       );
   };
   check("refusals", refusals, Object.keys(views.refusals));

@@ -11,11 +11,11 @@ import type { ChangeRow } from "../../../market/changes/change.ts";
 import { stockSince } from "../../../market/items/item-links.ts";
 import { locationRow } from "../../../market/stock/locations.ts";
 import type { ItemRow, OrderRow, OrderState } from "../../../market/tables/rows.ts";
-import type { ListQuery, ReadResult } from "../../../processes/frontend/backends/read-dispatcher.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
 import { exportLimits } from "../exchange/limits.ts";
 import { readItemRows, readOrders, readRows } from "../reads/decoding.ts";
 import { freshnessAt, type ReadServices } from "../reads/read-services.ts";
+import type { ListQuery, ReadResult } from "../services/replica-client.ts";
 
 /** Times in Unix milliseconds: from `since` on, and before `until`. */
 export interface Period {

@@ -5,10 +5,6 @@ import type { Codec } from "../../../lib/codec.ts";
 import type { ChangeMonitor } from "../../../lib/pacing.ts";
 import type { Position } from "../../../lib/units.ts";
 import type { Renderer } from "../../../market/changes/renderer.ts";
-import type { Replicas } from "../../../processes/frontend/backends/replicas.ts";
-import type { LeasedReads } from "../../../processes/frontend/cache/leased-reads.ts";
-import type { ReplyCache } from "../../../processes/frontend/cache/reply-cache.ts";
-import type { ReadBarriers } from "../../../processes/frontend/reads/read-barriers.ts";
 import type { Freshness } from "../../../protocol/reads/read-request.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
 import type { Restoration } from "../../../protocol/restoration.ts";
@@ -21,26 +17,21 @@ import {
   withPosition,
 } from "../exchange/http-exchange.ts";
 import type { Problem } from "../exchange/problem.ts";
+import type { HeldLease, LeaderBarriers } from "../services/read-positions.ts";
+import type { ReplicaClient } from "../services/replica-client.ts";
 import type { Consistency } from "./consistency.ts";
 import { linearizable, readProblem } from "./consistency.ts";
 import { tryReadRows } from "./decoding.ts";
 
 export interface ReadServices {
-  readonly replicas: Replicas;
-  readonly barriers: ReadBarriers;
+  readonly replicas: ReplicaClient;
+  readonly barriers: LeaderBarriers;
   /** The market's restorations from backups. */
   readonly restorations: readonly Restoration[];
   readonly renderer: Renderer;
   readonly changeMonitor: ChangeMonitor;
   /** Monotonic milliseconds. */
   now(): number;
-}
-
-/** Lets uncached reads skip the leader's barrier while the lease is valid. */
-export interface HeldLease
-  extends Pick<LeasedReads<unknown, unknown>, "whenCurrent" | "whileHeld" | "isAppended"> {
-  /** To be asked only in the turn of the event loop in which `whenCurrent` gives a position. */
-  readonly cache: Pick<ReplyCache<unknown>, "isUnchanged">;
 }
 
 /** Any state, or one that includes this position. */

@@ -14,19 +14,14 @@
 
 import { DecodeError } from "../../../lib/bytes.ts";
 import type { Position } from "../../../lib/units.ts";
-import type { ReadResult } from "../../../processes/frontend/backends/read-dispatcher.ts";
 import type { Query } from "../../../protocol/reads/read-request.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
 import { type HttpExchange, readDeadlineMs } from "../exchange/http-exchange.ts";
 import { queryLimits } from "../exchange/limits.ts";
+import type { HeldLease } from "../services/read-positions.ts";
+import type { ReadResult } from "../services/replica-client.ts";
 import type { Consistency } from "./consistency.ts";
-import {
-  failRead,
-  freshnessAt,
-  freshnessAtBoth,
-  type HeldLease,
-  type ReadServices,
-} from "./read-services.ts";
+import { failRead, freshnessAt, freshnessAtBoth, type ReadServices } from "./read-services.ts";
 
 export interface RowLookup<Row> {
   readonly exchange: HttpExchange;

@@ -4,13 +4,13 @@ import type { Decision, Refusal } from "../../../app/schema.ts";
 import type { ChangeMonitor } from "../../../lib/pacing.ts";
 import type { OrderNumber } from "../../../lib/units.ts";
 import type { Renderer } from "../../../market/changes/renderer.ts";
-import type { Replicas } from "../../../processes/frontend/backends/replicas.ts";
-import type { BatchWindow } from "../../../processes/frontend/writes/batch-window.ts";
-import type { SessionKeeper } from "../../../processes/frontend/writes/session-keeper.ts";
 import type { Freshness } from "../../../protocol/reads/read-request.ts";
 import type { Metrics } from "../exchange/metrics.ts";
 import type { Facts } from "../exchange/problem.ts";
 import type { Entries } from "../schemas/reader.ts";
+import type { BatchScheduler } from "../services/batch-scheduler.ts";
+import type { ReplicaClient } from "../services/replica-client.ts";
+import type { SessionSource } from "../services/sessions.ts";
 import type { IdempotencyKeys } from "./idempotency-keys.ts";
 
 /** How clients are told of a refusal. */
@@ -60,10 +60,10 @@ export type ViewContext = Pick<ChangeContext, "views" | "renderer" | "hasToken">
 };
 
 export interface ChangeContext {
-  readonly replicas: Replicas;
-  readonly batchWindow: BatchWindow;
+  readonly replicas: ReplicaClient;
+  readonly batchWindow: BatchScheduler;
   readonly changeMonitor: ChangeMonitor;
-  readonly sessionKeeper: SessionKeeper;
+  readonly sessionKeeper: SessionSource;
   readonly idempotencyKeys: IdempotencyKeys;
   readonly renderer: Renderer;
   readonly metrics: Metrics;

@@ -7,7 +7,6 @@ import { ByteWriter } from "../../../lib/bytes.ts";
 import type { Position } from "../../../lib/units.ts";
 import { changesAsOf } from "../../../market/changes/order-changes.ts";
 import type { Outcome } from "../../../market/state/reply.ts";
-import type { Settlement } from "../../../processes/frontend/backends/outbox.ts";
 import type { Freshness } from "../../../protocol/reads/read-request.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
 import { type Exchange, respondProblem } from "../exchange/http-exchange.ts";
@@ -21,6 +20,7 @@ import {
   sessionLost,
 } from "../exchange/problem.ts";
 import { tryReadOrder, tryReadReply } from "../reads/decoding.ts";
+import type { SubmissionResult } from "../services/replica-client.ts";
 import type { ChangeContext, RefusalView, ReplyView, ViewContext } from "./change-context.ts";
 import { keyReused, type RequestIdentity } from "./request-identity.ts";
 
@@ -106,7 +106,7 @@ function refusalProblem(context: ChangeContext, { keyChosen }: RequestIdentity, 
 /** Calls `then` exactly once: usually before this returns, later if an order has to be fetched. */
 export function determineResult(
   context: ChangeContext,
-  { outcome, pending }: Settlement<unknown>,
+  { outcome, pending }: SubmissionResult,
   identity: RequestIdentity,
   then: (result: ChangeResult) => void,
 ): void {
@@ -271,7 +271,7 @@ export function countResult(counts: ChangeCounts, { replayed, isEarlier, problem
 }
 
 /**
- * The same for well-formed changes. Without a leader or capacity they count as unavailable, like changes that
+ * Refuses well-formed changes. Without a leader or capacity they count as unavailable, like changes that
  * failed after they were submitted.
  */
 export function rejectChange(

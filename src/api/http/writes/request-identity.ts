@@ -5,7 +5,6 @@
 
 import type { Hash128 } from "../../../lib/hash128.ts";
 import type { RequestId } from "../../../market/values/request-id.ts";
-import type { Session } from "../../../processes/frontend/writes/session.ts";
 import { type Exchange, header } from "../exchange/http-exchange.ts";
 import {
   malformed,
@@ -15,6 +14,7 @@ import {
   starting,
   tooManyRequests,
 } from "../exchange/problem.ts";
+import type { OpenSession } from "../services/sessions.ts";
 import type { ChangeContext } from "./change-context.ts";
 import { buyerKeyId, chosenKeyIds, sessionRequestId } from "./idempotency-keys.ts";
 
@@ -31,7 +31,7 @@ export interface RequestIdentity {
   /** The id of the order at this index. Single requests have only index 0. */
   id(index: number): RequestId;
   /** The session to be told how the request ended. Undefined if the client sent the key. */
-  readonly session?: Session;
+  readonly session?: OpenSession;
   /** The request's first sequence in that session. */
   readonly firstSequence?: number;
 }
@@ -153,6 +153,6 @@ function identityFromKey(
  * A client that comes back with an issued key did not get the reply, and may not get the next one either: the
  * answers are kept. The session must know this now, because an acknowledgement must not overtake the request.
  */
-function keepAnswers(session: Session, first: number, count: number): void {
+function keepAnswers(session: OpenSession, first: number, count: number): void {
   for (let i = 0; i < count; i++) session.keepAnswer(first + i);
 }

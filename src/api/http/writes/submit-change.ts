@@ -1,7 +1,6 @@
 /** The steps that all changes share: read the body, submit a command, answer with the result. */
 
 import { type IdentifiedCommand, schema } from "../../../app/schema.ts";
-import type { OnSettled } from "../../../processes/frontend/backends/replicas.ts";
 import {
   type Exchange,
   type HttpExchange,
@@ -13,6 +12,7 @@ import {
 } from "../exchange/http-exchange.ts";
 import { readJson } from "../exchange/json-body.ts";
 import type { ChangeCounts } from "../exchange/metrics.ts";
+import type { OnSettled } from "../services/replica-client.ts";
 import type { ChangeContext } from "./change-context.ts";
 import {
   type ChangeResult,

@@ -16,10 +16,10 @@ import {
   type KeyRow,
 } from "../../../features/access/tables.ts";
 import type { Described } from "../../../lib/codec.ts";
-import type { Replicas } from "../../../processes/frontend/backends/replicas.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
 import { leaseTimes } from "../../../replication/raft/lease-times.ts";
 import { tryReadRows } from "../../http/reads/decoding.ts";
+import type { ReplicaClient } from "../../http/services/replica-client.ts";
 
 const keysValidMs = 1_000;
 /** Clocks run at rates that differ by a tenth at most. */
@@ -33,7 +33,7 @@ const waitMs = 2_000;
 const waitingMax = 20_000;
 
 export interface CopyHost {
-  readonly replicas: Pick<Replicas, "ask" | "gate" | "rules" | "reached" | "leaderlessMs">;
+  readonly replicas: Pick<ReplicaClient, "ask" | "gate" | "rules" | "reached" | "leaderlessMs">;
   now(): number;
 }
 

@@ -19,7 +19,7 @@ import { array, data, integer, named, reply, string, timestamp, words } from "..
 import type { PathParameter } from "../../http/schemas/url.ts";
 import { parseDigits } from "../../http/schemas/url.ts";
 import { keysOutdatedMs } from "./access-copy.ts";
-import { officeRoutes } from "./caller-route.ts";
+import { callerRoute } from "./caller-route.ts";
 import { keySecret } from "./credentials.ts";
 import { Gatekeeper } from "./gatekeeper.ts";
 import { quotaHeaders } from "./rate-limit.ts";
@@ -159,7 +159,7 @@ export const api = featureApi({
       "POST /keys/:id/resume",
       changingKey("active", "Accept a key again that was restored from a backup."),
     ),
-    ...officeRoutes,
+    callerRoute,
   ],
   replies: {
     "key-added": { show: ({ key }, { idempotencyKeys }) => renderKey(key, keySecret(idempotencyKeys, key)) },

@@ -8,8 +8,6 @@
 
 import { type Position, position } from "../../../lib/units.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
-import type { ListQuery, ReadResult } from "../../../processes/frontend/backends/read-dispatcher.ts";
-import type { PageRenderer } from "../../../processes/frontend/pages/page-renderer.ts";
 import type { Freshness } from "../../../protocol/reads/read-request.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
 import { isLostPosition, type Restoration } from "../../../protocol/restoration.ts";
@@ -28,15 +26,17 @@ import { linearizable } from "../../http/reads/consistency.ts";
 import {
   failRead,
   freshnessAt,
-  type HeldLease,
   type ReadServices,
   uncachedHeaders,
   whenCurrent,
 } from "../../http/reads/read-services.ts";
 import type { Call } from "../../http/route.ts";
+import type { ListRenderer } from "../../http/route-context.ts";
 import { text } from "../../http/schemas/fields.ts";
 import type { ValuesOf } from "../../http/schemas/reader.ts";
 import { digits, parameter } from "../../http/schemas/url.ts";
+import type { HeldLease } from "../../http/services/read-positions.ts";
+import type { ListQuery, ReadResult } from "../../http/services/replica-client.ts";
 
 export const changeFilters = {
   after: parameter(
@@ -69,12 +69,12 @@ interface ChangesRead {
 export class ChangeReads {
   readonly #services: ReadServices;
   readonly #lease: HeldLease;
-  readonly #pages: PageRenderer;
+  readonly #pages: ListRenderer;
   #reading = 0;
   #stopping = false;
   #isDraining = false;
 
-  constructor(services: ReadServices, lease: HeldLease, pages: PageRenderer) {
+  constructor(services: ReadServices, lease: HeldLease, pages: ListRenderer) {
     this.#services = services;
     this.#lease = lease;
     this.#pages = pages;

@@ -6,7 +6,7 @@ import type { ChangeRow } from "../../../market/changes/change.ts";
 import { personalRow } from "../../../market/changes/erased-rows.ts";
 import { returnedMovements } from "../../../market/changes/order-changes.ts";
 import type { StockMovement } from "../../../market/items/item-stock.ts";
-import type { ExportTable } from "../../../processes/frontend/exports/exports.ts";
+import type { ExportTable } from "../../http/exports/export-table.ts";
 import type { Period } from "../../http/exports/table-reads.ts";
 import { attributionOf } from "../../http/pages/render-change-page.ts";
 import { csvLine } from "../../spreadsheets/cells/csv-table.ts";

@@ -15,6 +15,7 @@ import {
   withPosition,
 } from "../../http/exchange/http-exchange.ts";
 import type { ChangeCounter } from "../../http/exchange/metrics.ts";
+import { isOwn, otherCustomer } from "../../http/exchange/own-customer.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { readRows } from "../../http/reads/decoding.ts";
 import { failRead, listBody, readCurrent, uncachedHeaders } from "../../http/reads/read-services.ts";
@@ -24,12 +25,12 @@ import { object, type ValuesOf } from "../../http/schemas/reader.ts";
 import { data, integer, named, page, reply } from "../../http/schemas/replies.ts";
 import { freshness } from "../../http/schemas/url.ts";
 import { explainRefusal } from "../../http/writes/change-result.ts";
+import { randomId } from "../../http/writes/random-id.ts";
 import { ofUnits } from "../items/refusals.ts";
 import { orderCounter } from "../orders/api.ts";
-import { isOwn, otherCustomer } from "../orders/order-privacy.ts";
 import { placedOrder } from "../orders/schemas.ts";
 import { invalidTicket, withAdmission } from "../waiting-room/ticket.ts";
-import { holdLimits, type Limits, longestHold, randomId, secondsWithoutToken } from "./limits.ts";
+import { holdLimits, type Limits, longestHold, secondsWithoutToken } from "./limits.ts";
 import { findRecordedHold } from "./recorded-hold.ts";
 import { withTexts } from "./replayed-hold.ts";
 import {

@@ -1,10 +1,7 @@
-/** What a front-end decides about a new hold: its id, and how long it may last. */
-import { randomBytes } from "node:crypto";
 import { holdRequestLimits } from "../../../features/holds/requests.ts";
 import { holdSettings } from "../../../features/holds/settings.ts";
 import { salesSince } from "../../../features/waiting-room/admission.ts";
 import { settingsOf } from "../../../lib/command-line/setting.ts";
-import type { Hash128 } from "../../../lib/hash128.ts";
 import { operators } from "../../http/exchange/caller.ts";
 import { malformed, type Problem } from "../../http/exchange/problem.ts";
 import type { AnyCall } from "../../http/route.ts";
@@ -38,9 +35,4 @@ export function longestHold({ context, exchange }: AnyCall, limits: Limits, requ
   const refused = exchange.caller.lacks(operators("checkout"));
   if (refused === undefined) return ticksMax;
   return refused.reason === "invalid-token" ? refused : Math.min(ticksMax, secondsWithoutToken);
-}
-
-export function randomId(): Hash128 {
-  const bytes = randomBytes(16);
-  return [bytes.readUInt32LE(0), bytes.readUInt32LE(4), bytes.readUInt32LE(8), bytes.readUInt32LE(12)];
 }

@@ -11,7 +11,6 @@ import { stockSince } from "../../../market/items/item-links.ts";
 import { locationRow } from "../../../market/stock/locations.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { itemsTable } from "../../../market/tables/rows.ts";
-import type { ReadResult } from "../../../processes/frontend/backends/read-dispatcher.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
 import {
   type HttpExchange,
@@ -32,6 +31,7 @@ import type { ValuesOf } from "../../http/schemas/reader.ts";
 import { describe, field, Invalid } from "../../http/schemas/reader.ts";
 import { array, integer, named, reply, string } from "../../http/schemas/replies.ts";
 import { parameter, repeated, toggle } from "../../http/schemas/url.ts";
+import type { ReadResult } from "../../http/services/replica-client.ts";
 import type { FileProblem } from "../../spreadsheets/cells/file-problem.ts";
 import { readNamedColumns } from "../../spreadsheets/columns/named-columns.ts";
 import { openItemFile } from "../../spreadsheets/item-file.ts";

@@ -6,7 +6,7 @@ import { defaultLocation, stockAt } from "../../../market/items/item-stock.ts";
 import { locationRow } from "../../../market/stock/locations.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { decimal } from "../../../market/values/money.ts";
-import type { ExportTable } from "../../../processes/frontend/exports/exports.ts";
+import type { ExportTable } from "../../http/exports/export-table.ts";
 import { type Cell, csvLine } from "../../spreadsheets/cells/csv-table.ts";
 import { describeExported } from "../../spreadsheets/columns/exported-item.ts";
 import { type ItemColumn, itemColumns } from "../../spreadsheets/columns/item-columns.ts";

@@ -6,11 +6,11 @@ import type { ItemOrder, ItemRank } from "../../../market/items/item-ranking.ts"
 import { rankOf } from "../../../market/items/item-ranking.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
-import { renderPage, writeCursor } from "../../../processes/frontend/reads/cached-replies.ts";
-import type { ItemRead } from "../../../processes/frontend/reads/item-reads.ts";
 import { reject, respond, withPosition } from "../../http/exchange/http-exchange.ts";
 import type { Problem } from "../../http/exchange/problem.ts";
 import { describeValue, malformed, unsupported } from "../../http/exchange/problem.ts";
+import { renderItemPage, writeCursor } from "../../http/pages/render-item-page.ts";
+import type { ItemRead } from "../../http/reads/item-read.ts";
 import type { Call } from "../../http/route.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 import { anyText, sku, text, word } from "../../http/schemas/fields.ts";
@@ -55,7 +55,7 @@ export function listItems({
       respond(
         exchange,
         200,
-        renderPage(context.renderer, content, nextOf),
+        renderItemPage(context.renderer, content, nextOf),
         withPosition(headers, content.position),
       ),
   });

@@ -6,10 +6,9 @@ import { ownQuantity, stocksTaken } from "../../../market/items/item-stock.ts";
 import { isRetired } from "../../../market/items/item-table.ts";
 import { type ItemRow, itemsTable } from "../../../market/tables/rows.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
-import type { ReadResult } from "../../../processes/frontend/backends/read-dispatcher.ts";
-import type { Replicas } from "../../../processes/frontend/backends/replicas.ts";
 import type { ItemQuery } from "../../../protocol/reads/read-request.ts";
 import { tryReadRows } from "../../http/reads/decoding.ts";
+import type { ReadResult, ReplicaClient } from "../../http/services/replica-client.ts";
 
 /** What a page watches. */
 export interface Subject {
@@ -29,7 +28,7 @@ export interface Stock {
 
 /** Reads states that include `atLeast`. Undefined: no process answered by the deadline. */
 export async function readStock(
-  replicas: Pick<Replicas, "ask">,
+  replicas: Pick<ReplicaClient, "ask">,
   { kind, name }: Subject,
   atLeast: Position,
   deadlineMs: number,

@@ -1,5 +1,5 @@
 /**
- * Submits a batch's orders in parts, as the window allows (batch-window.ts). Each order has its request id
+ * Submits a batch's orders in parts, as the `BatchScheduler` allows. Each order has its request id
  * from the beginning. So it does not matter how far a batch came when a leader, this process or the client
  * failed: if the batch is sent again with its key, the missing orders are executed, and the others repeat
  * their answers.
@@ -8,8 +8,8 @@
 import { setImmediate } from "node:timers/promises";
 import type { EncodedOrders } from "../../../features/orders/encoded-orders.ts";
 import type { Actor } from "../../../market/changes/actor.ts";
-import type { AdmittedBatch } from "../../../processes/frontend/writes/batch-window.ts";
 import { notSubmitted, renderProblem } from "../../http/exchange/problem.ts";
+import type { AdmittedBatch } from "../../http/services/batch-scheduler.ts";
 import type { ChangeContext } from "../../http/writes/change-context.ts";
 import {
   type ChangeResult,

@@ -1,5 +1,5 @@
 /** The export of all orders. */
-import type { ExportTable } from "../../../processes/frontend/exports/exports.ts";
+import type { ExportTable } from "../../http/exports/export-table.ts";
 import type { Period } from "../../http/exports/table-reads.ts";
 import { parameter, toggle } from "../../http/schemas/url.ts";
 import { csvHeader, csvRows } from "./orders-csv.ts";

@@ -1,6 +1,6 @@
 /**
  * `GET /orders`: lists of orders, linearizable unless they say `consistency=stale`. They are read like a
- * single order (order-reads.ts), with a lease or behind a barrier, but from followers and a few at a time: a
+ * single order (row-lookups.ts), with a lease or behind a barrier, but from followers and a few at a time: a
  * list may be slow, but never delays an order.
  *
  * A page may be short, or empty, although there are more orders, because a replica stops searching after a
@@ -11,8 +11,6 @@
 
 import { type OrderNumber, orderNumber, type Position, position } from "../../../lib/units.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
-import type { ListQuery, ReadResult } from "../../../processes/frontend/backends/read-dispatcher.ts";
-import type { PageRenderer } from "../../../processes/frontend/pages/page-renderer.ts";
 import type { Freshness } from "../../../protocol/reads/read-request.ts";
 import { mayBeReused } from "../../../protocol/restoration.ts";
 import { operators } from "../../http/exchange/caller.ts";
@@ -24,6 +22,7 @@ import {
   withPosition,
 } from "../../http/exchange/http-exchange.ts";
 import { listLimits } from "../../http/exchange/limits.ts";
+import { otherCustomer } from "../../http/exchange/own-customer.ts";
 import { orderLost, unsupported } from "../../http/exchange/problem.ts";
 import { period } from "../../http/exported.ts";
 import { ConcurrencyLimiter } from "../../http/reads/concurrency-limiter.ts";
@@ -33,16 +32,17 @@ import {
   failRead,
   freshnessAt,
   freshnessAtBoth,
-  type HeldLease,
   type ReadServices,
   uncachedHeaders,
   whenReached,
 } from "../../http/reads/read-services.ts";
 import type { Call } from "../../http/route.ts";
+import type { ListRenderer } from "../../http/route-context.ts";
 import { text, word } from "../../http/schemas/fields.ts";
 import type { ValuesOf } from "../../http/schemas/reader.ts";
 import { digits, freshness, limit, parameter } from "../../http/schemas/url.ts";
-import { otherCustomer } from "./order-privacy.ts";
+import type { HeldLease } from "../../http/services/read-positions.ts";
+import type { ListQuery, ReadResult } from "../../http/services/replica-client.ts";
 
 export const orderFilters = {
   name: parameter("Only orders with a line of this item.", text),
@@ -70,9 +70,9 @@ export class OrderLists {
   readonly #services: ReadServices;
   readonly #lease: HeldLease;
   readonly #limiter: ConcurrencyLimiter;
-  readonly #pages: PageRenderer;
+  readonly #pages: ListRenderer;
 
-  constructor(services: ReadServices, lease: HeldLease, pages: PageRenderer) {
+  constructor(services: ReadServices, lease: HeldLease, pages: ListRenderer) {
     this.#services = services;
     this.#lease = lease;
     this.#pages = pages;

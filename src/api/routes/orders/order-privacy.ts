@@ -11,7 +11,6 @@
 import { timingSafeEqual } from "node:crypto";
 import type { OrderNumber } from "../../../lib/units.ts";
 import { operators } from "../../http/exchange/caller.ts";
-import type { Exchange } from "../../http/exchange/http-exchange.ts";
 import { type HttpExchange, header } from "../../http/exchange/http-exchange.ts";
 import { malformed, type Problem, problem } from "../../http/exchange/problem.ts";
 import type { RouteContext } from "../../http/route-context.ts";
@@ -37,18 +36,4 @@ export function maySeeCustomer(
   return (
     timingSafeEqual(Buffer.from(secret), Buffer.from(idempotencyKeys.orderSecret(number))) || wrongSecret
   );
-}
-
-/** A buyer sees only the rows of exactly their own name. Other callers see all. */
-export function isOwn(
-  { caller: { actor } }: Exchange,
-  { customer }: { readonly customer?: string },
-): boolean {
-  return actor?.buyer === undefined || actor.buyer === customer;
-}
-
-/** The error for a buyer who names another customer. */
-export function otherCustomer(exchange: Exchange, customer: string | undefined): Problem | undefined {
-  if (customer === undefined || isOwn(exchange, { customer })) return undefined;
-  return problem("forbidden", "A buyer's customer is the sub of their token. Leave customer out.");
 }

@@ -3,11 +3,12 @@
 import type { OrderNumber } from "../../../lib/units.ts";
 import { withoutCustomer } from "../../../market/changes/erased-rows.ts";
 import { reject, respondData, respondProblem, withPosition } from "../../http/exchange/http-exchange.ts";
+import { isOwn } from "../../http/exchange/own-customer.ts";
 import { orderNotFound } from "../../http/exchange/problem.ts";
 import { readOrders } from "../../http/reads/decoding.ts";
 import { uncachedHeaders } from "../../http/reads/read-services.ts";
 import type { Call } from "../../http/route.ts";
-import { isOwn, maySeeCustomer } from "./order-privacy.ts";
+import { maySeeCustomer } from "./order-privacy.ts";
 
 export function lookUpOrder({
   context,

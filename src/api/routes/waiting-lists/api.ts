@@ -13,6 +13,7 @@ import { requestLimits } from "../../../market/values/request-limits.ts";
 import { openly, operators } from "../../http/exchange/caller.ts";
 import { reject, respond } from "../../http/exchange/http-exchange.ts";
 import type { ChangeCounter } from "../../http/exchange/metrics.ts";
+import { isOwn, otherCustomer } from "../../http/exchange/own-customer.ts";
 import { malformed, problem } from "../../http/exchange/problem.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { listBody, readCurrent } from "../../http/reads/read-services.ts";
@@ -32,10 +33,10 @@ import {
 } from "../../http/schemas/replies.ts";
 import { digits, limit, parameter } from "../../http/schemas/url.ts";
 import { explainRefusal } from "../../http/writes/change-result.ts";
-import { holdLimits, type Limits, longestHold, randomId } from "../holds/limits.ts";
+import { randomId } from "../../http/writes/random-id.ts";
+import { holdLimits, type Limits, longestHold } from "../holds/limits.ts";
 import { expiresIn, holdInPath, shownHold } from "../holds/schemas.ts";
 import { quote } from "../items/refusals.ts";
-import { isOwn, otherCustomer } from "../orders/order-privacy.ts";
 import { secret } from "../orders/schemas.ts";
 
 const entryFields = object("an entry", {

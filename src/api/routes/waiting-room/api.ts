@@ -17,6 +17,7 @@ import {
   withPosition,
 } from "../../http/exchange/http-exchange.ts";
 import type { ChangeCounter } from "../../http/exchange/metrics.ts";
+import { otherCustomer } from "../../http/exchange/own-customer.ts";
 import { malformed, type Problem, problem } from "../../http/exchange/problem.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { linearizable } from "../../http/reads/consistency.ts";
@@ -26,9 +27,8 @@ import { data, page, string, words } from "../../http/schemas/replies.ts";
 import { digits, limit, parameter } from "../../http/schemas/url.ts";
 import type { ViewContext } from "../../http/writes/change-context.ts";
 import { explainRefusal } from "../../http/writes/change-result.ts";
-import { randomId } from "../holds/limits.ts";
+import { randomId } from "../../http/writes/random-id.ts";
 import { quote } from "../items/refusals.ts";
-import { otherCustomer } from "../orders/order-privacy.ts";
 import { Rooms } from "./rooms.ts";
 import type { FoundSales } from "./sale-reads.ts";
 import { newSale, saleInPath, shownPlace, shownSale, visit } from "./schemas.ts";

@@ -11,14 +11,13 @@ import { currentSecret, webhookRow } from "../../../features/webhooks/tables.ts"
 import type { Random } from "../../../lib/random.ts";
 import { type Position, position } from "../../../lib/units.ts";
 import type { Renderer } from "../../../market/changes/renderer.ts";
-import type { ReadResult } from "../../../processes/frontend/backends/read-dispatcher.ts";
-import type { Replicas } from "../../../processes/frontend/backends/replicas.ts";
 import type { ProcessEvent } from "../../../protocol/process.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
 import type { FeatureSample } from "../../http/feature-api.ts";
 import type { ChangePage } from "../../http/pages/render-change-page.ts";
 import { tryReadReply, tryReadRows } from "../../http/reads/decoding.ts";
 import { freshnessAt } from "../../http/reads/read-services.ts";
+import type { ReadResult, ReplicaClient } from "../../http/services/replica-client.ts";
 import type { ConnectionOptions } from "./allowed-connection.ts";
 import { type Attempts, Delivery, type Message } from "./delivery.ts";
 import { webhookLimits } from "./limits.ts";
@@ -28,7 +27,7 @@ import { sign, signingSecrets } from "./signature.ts";
 export interface DeliveriesHost {
   /** This front-end's number. */
   readonly frontend: number;
-  readonly replicas: Pick<Replicas, "ask" | "askList" | "submit" | "admission" | "hasWork">;
+  readonly replicas: Pick<ReplicaClient, "ask" | "askList" | "submit" | "admission" | "hasWork">;
   readonly renderer: Renderer;
   readonly connections: ConnectionOptions;
   /** The secret that the command at this position made. */

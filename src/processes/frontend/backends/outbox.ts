@@ -11,6 +11,7 @@
  */
 
 import { outboxLimits } from "../../../api/http/exchange/limits.ts";
+import type { Admission, Outcome } from "../../../api/http/services/replica-client.ts";
 import { assert } from "../../../lib/assert.ts";
 import { failures } from "../../../lib/failure.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
@@ -34,18 +35,10 @@ export interface PendingSubmission<T> {
   retryMs: number;
 }
 
-export type Outcome =
-  | { readonly kind: "reply"; readonly reply: Uint8Array }
-  /** `unavailable`: certainly not executed. `outcome-unknown`: possibly executed. */
-  | { readonly kind: "failed"; readonly code: "unavailable" | "outcome-unknown" };
-
 export interface Settlement<T> {
   readonly pending: PendingSubmission<T>;
   readonly outcome: Outcome;
 }
-
-/** Whether new orders are accepted. If `full` or `leaderless`, they are refused before anything is sent. */
-export type Admission = "open" | "full" | "leaderless";
 
 /**
  * Sends submissions on a link in one frame. Returns false, and sends nothing, if the link cannot take more

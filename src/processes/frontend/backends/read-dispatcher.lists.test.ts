@@ -2,9 +2,10 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import fc from "fast-check";
 import { queryLimits } from "../../../api/http/exchange/limits.ts";
+import type { ListQuery, OnAnswer } from "../../../api/http/services/replica-client.ts";
 import { position } from "../../../lib/units.ts";
 import { step } from "../testing/steps.test-support.ts";
-import { type ListQuery, type OnAnswer, ReadDispatcher } from "./read-dispatcher.ts";
+import { ReadDispatcher } from "./read-dispatcher.ts";
 
 const orders: ListQuery = { kind: "orders", limit: 10 };
 const items: ListQuery = { kind: "items", after: 0, limit: 10 };

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import fc from "fast-check";
 import { queryLimits } from "../../../api/http/exchange/limits.ts";
+import type { Recipient } from "../../../api/http/services/replica-client.ts";
 import { ByteWriter } from "../../../lib/bytes.ts";
 import { byDepth } from "../../../lib/depth.test-support.ts";
 import { wireLimits } from "../../../lib/net/frame-limits.ts";
@@ -11,7 +12,7 @@ import type { Freshness, Query } from "../../../protocol/reads/read-request.ts";
 import { readRequests } from "../../../protocol/reads/read-request.ts";
 import type { ReadReply } from "../../../protocol/service.ts";
 import { step } from "../testing/steps.test-support.ts";
-import { ReadDispatcher, type Recipient } from "./read-dispatcher.ts";
+import { ReadDispatcher } from "./read-dispatcher.ts";
 
 const item: Query = { kind: "item", item: "FishCo" };
 const order: Query = { kind: "order", number: 1 };

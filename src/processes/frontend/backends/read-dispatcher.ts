@@ -11,34 +11,11 @@
  */
 
 import { queryLimits } from "../../../api/http/exchange/limits.ts";
-import type { FailureCode } from "../../../lib/failure.ts";
+import type { OnAnswer, ReadResult, Recipient } from "../../../api/http/services/replica-client.ts";
 import type { Freshness, Query, ReadRequest } from "../../../protocol/reads/read-request.ts";
 import type { ReadReply } from "../../../protocol/service.ts";
 import { CorrelationTable } from "./correlation-table.ts";
 import { noTimer, type TimerEntry, TimerWheel } from "./timer-wheel.ts";
-
-export type ListQuery = Extract<
-  Query,
-  { kind: "items" | "ranked-items" | "orders" | "changes" | "sales-report" }
->;
-
-export type ReadResult =
-  | Extract<ReadReply, { kind: "rows" }>
-  /** The deadline passed, or too many reads were in flight. */
-  | { readonly kind: "failed"; readonly code: FailureCode };
-
-/**
- * Who may answer:
- * - `leader`: only the leader.
- * - `replica`: any replica.
- * - `catalog`: a catalog, or any replica if no catalog works.
- * - `list`: a catalog if the list is of items, then a follower. The leader comes last, because it has urgent work.
- * - a number: only the process on this link. The read fails as soon as that process cannot answer.
- */
-export type Recipient = "leader" | "replica" | "catalog" | "list" | number;
-
-/** `fromCatalog`: whether a catalog answered, and not a replica. */
-export type OnAnswer = (found: ReadResult, fromCatalog: boolean) => void;
 
 /** Processes that are asked in turn. */
 interface Group {

@@ -7,6 +7,14 @@
 
 import { clockTimes } from "../../../api/http/exchange/limits.ts";
 import { readItemRows } from "../../../api/http/reads/decoding.ts";
+import type {
+  Admission,
+  ListQuery,
+  OnAnswer,
+  OnSettled,
+  Recipient,
+  ReplicaClient,
+} from "../../../api/http/services/replica-client.ts";
 import { latestRules } from "../../../app/schema.ts";
 import { type ByteReader, DecodeError } from "../../../lib/bytes.ts";
 import type { ServiceAddress } from "../../../lib/net/address.ts";
@@ -33,12 +41,9 @@ import {
   serviceFrames,
 } from "../../../protocol/service.ts";
 import { Links, type Peer } from "./links.ts";
-import { type Admission, Outbox, type PendingSubmission, type Settlement } from "./outbox.ts";
-import { type ListQuery, type OnAnswer, ReadDispatcher, type Recipient } from "./read-dispatcher.ts";
+import { Outbox, type PendingSubmission } from "./outbox.ts";
+import { ReadDispatcher } from "./read-dispatcher.ts";
 import { SilenceWatch, silenceTimes } from "./silence.ts";
-
-/** Called with the settlement of a submission. */
-export type OnSettled = (settlement: Settlement<OnSettled>, nowMs: number) => void;
 
 interface Replica extends Peer {
   notice: LeadershipNotice | undefined;
@@ -91,7 +96,7 @@ export interface ReplicasHost {
   restMs(nowMs: number): number;
 }
 
-export class Replicas {
+export class Replicas implements ReplicaClient {
   readonly #host: ReplicasHost;
   readonly #links: Links<Replica>;
   readonly #catalogs: Links<Peer>;
@@ -160,59 +165,46 @@ export class Replicas {
     });
   }
 
-  /** The current leader, if one is known. */
   get leader(): (KnownLeader & { readonly address: ServiceAddress }) | undefined {
     const leader = this.#leader;
     const replica = leader && this.#links.peer(leader.link);
     return leader && replica && { ...leader, address: replica.address };
   }
 
-  /** Whether the leader has said that it commits nothing at present. */
   get isLeaderStalled(): boolean {
     return this.#links.peer(this.#leader?.link ?? 0)?.notice?.stalled === true;
   }
 
-  /** The ids of the replicas that are connected, and have sent something. */
   get reached(): readonly number[] {
     return this.#links.peers.flatMap(({ address, notice }) => (notice === undefined ? [] : address.id));
   }
 
-  /** Milliseconds since a leader was last known. 0 while one is known. */
   get leaderlessMs(): number {
     return this.#leader === undefined ? this.#host.now() - this.#lastLeaderMs : 0;
   }
 
-  /** The market's rules, as its leader reported them. Undefined until a leader has. */
   get rules(): RulesNotice | undefined {
     return this.#rules;
   }
 
-  /** Whether all replicas that are connected, and have sent something, know this version of the protocol. */
   understand(protocol: number): boolean {
     return this.#links.peers.every(
       ({ notice }) => notice === undefined || (notice.protocol ?? 1) >= protocol,
     );
   }
 
-  /** Who is served, by the newest notice of any replica. */
   get gate(): GateNotice {
     return this.#gate;
   }
 
-  /** Whether lines can have several parts, as the leader last reported. */
   get hasParts(): boolean {
     return this.#hasParts;
   }
 
-  /** Whether a feature has work for front-ends without any request, as its leader last reported. */
   get hasWork(): boolean {
     return this.#hasWork;
   }
 
-  /**
-   * Calls `then` when the market's rules are known, usually at once. Also calls it when no leader has been
-   * known for so long that new orders are refused.
-   */
   whenRulesKnown(then: () => void): void {
     if (this.#rules !== undefined || this.leaderlessMs >= orderTimes.leaderlessMs) then();
     else this.#awaitingRules.push(then);
@@ -259,7 +251,6 @@ export class Replicas {
     this.#scheduleFlush();
   }
 
-  /** `onAnswer` is called exactly once, by the deadline at the latest. */
   ask(
     query: Query,
     freshness: Freshness,
@@ -271,7 +262,6 @@ export class Replicas {
     this.#scheduleFlush();
   }
 
-  /** The same for a list, which is more work and has a route of its own. */
   askList(query: ListQuery, freshness: Freshness, deadlineMs: number, onAnswer: OnAnswer): void {
     this.ask(query, freshness, "list", deadlineMs, onAnswer);
   }

@@ -1,12 +1,12 @@
 /** Reads under a lease while claims are open. The test plays the leader's part in claims. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type { CacheableRead } from "../../../api/http/reads/item-read.ts";
 import { itemId, logIndex, position } from "../../../lib/units.ts";
 import type { ItemReference } from "../../../market/items/item-reference.ts";
 import { claimLimits } from "../../../protocol/lease.ts";
 import { leaseTimes } from "../../../replication/raft/lease-times.ts";
 import { LeaseWorld, type Read } from "./leased-reads.test-support.ts";
-import type { CacheableRead } from "./reply-cache.ts";
 
 const link = 1;
 const item = (id: number) => ({ kind: "id", id: itemId(id) }) as const;

@@ -4,12 +4,12 @@
  * appended is invalidated at once, and committed when every lease has acknowledged it or has ended by time.
  */
 import assert from "node:assert/strict";
+import type { CacheableRead, Content } from "../../../api/http/reads/item-read.ts";
 import { itemId, logIndex, position, term } from "../../../lib/units.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import type { Claim, InvalidationScope } from "../../../protocol/lease.ts";
 import { leaseTimes } from "../../../replication/raft/lease-times.ts";
 import { type CacheFill, LeasedReads } from "./leased-reads.ts";
-import type { CacheableRead, Content } from "./reply-cache.ts";
 
 export const ids = [1, 2, 3, 4];
 

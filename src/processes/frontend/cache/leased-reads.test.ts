@@ -6,12 +6,12 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import fc from "fast-check";
 import { cacheLimits } from "../../../api/http/exchange/limits.ts";
+import type { CacheableRead } from "../../../api/http/reads/item-read.ts";
 import { itemId } from "../../../lib/units.ts";
 import type { InvalidationScope } from "../../../protocol/lease.ts";
 import { leaseTimes } from "../../../replication/raft/lease-times.ts";
 import { often, step } from "../testing/steps.test-support.ts";
 import { ids, LeaseWorld, type Read } from "./leased-reads.test-support.ts";
-import type { CacheableRead } from "./reply-cache.ts";
 
 const item = (id: number): CacheableRead => ({ kind: "id", id });
 const touching = (...touched: readonly number[]): InvalidationScope => ({

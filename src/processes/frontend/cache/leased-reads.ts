@@ -23,6 +23,8 @@
  */
 
 import { cacheLimits } from "../../../api/http/exchange/limits.ts";
+import type { CacheableRead, Content } from "../../../api/http/reads/item-read.ts";
+import type { HeldLease } from "../../../api/http/services/read-positions.ts";
 import type { Position } from "../../../lib/units.ts";
 import { claimKeys } from "../../../market/items/claimed-items.ts";
 import type { ItemReference } from "../../../market/items/item-reference.ts";
@@ -38,16 +40,7 @@ import type {
 import { claimLimits } from "../../../protocol/lease.ts";
 import { Claims, type ClaimWaiter } from "./claims.ts";
 import { Lease, type LeaseChange, type LeaseLeader } from "./lease.ts";
-import {
-  type CacheableRead,
-  type CacheKey,
-  type Content,
-  pageKey,
-  ReplyCache,
-  type Slot,
-  type UrlsOf,
-  usesOthers,
-} from "./reply-cache.ts";
+import { type CacheKey, pageKey, ReplyCache, type Slot, type UrlsOf, usesOthers } from "./reply-cache.ts";
 import { type SharedRequest, WaitingReads } from "./waiting-reads.ts";
 
 /** A request to a catalog, or any replica, for a value at or after `minPosition`. */
@@ -99,7 +92,7 @@ function unknownItem(cacheable: CacheableRead): CacheKey {
   return `\0${cacheable.kind === "id" ? cacheable.id : cacheable.kind === "name" ? cacheable.name : ""}`;
 }
 
-export class LeasedReads<Reply, Reader> {
+export class LeasedReads<Reply, Reader> implements HeldLease {
   readonly #host: LeasedReadsHost<Reader>;
   readonly #enabled: boolean;
   readonly #lease = new Lease();
@@ -136,7 +129,6 @@ export class LeasedReads<Reply, Reader> {
     return false;
   }
 
-  /** Whether the leader is known to have appended this position. */
   isAppended(nowMs: number, at: Position): boolean {
     return this.holds(nowMs) && at <= this.cache.acknowledged;
   }
@@ -191,21 +183,12 @@ export class LeasedReads<Reply, Reader> {
     if (request !== undefined) this.#ask(request);
   }
 
-  /**
-   * For a read that began before this clock reading, and bypasses the cache. Calls exactly one of the two functions, now
-   * or within the length of a lease. A state at or after `at` includes everything that anyone was told before the read.
-   */
   whenCurrent(nowMs: number, current: (at: Position) => void, leaseLost: () => void): void {
     const resume = (): void => current(this.cache.acknowledged);
     if (this.holds(nowMs)) this.#afterClaim(nowMs, this.#claims.newest, { resume, leaseLost });
     else leaseLost();
   }
 
-  /**
-   * For a request at the position that `whenCurrent` gives in this turn of the event loop.
-   * The returned function must be called with the answer, once. It calls `answered`, unless the session ended
-   * before: then `leaseLost` was called.
-   */
   whileHeld<Answer extends unknown[]>(
     answered: (...answer: Answer) => void,
     leaseLost: () => void,

@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import fc from "fast-check";
+import type { Content } from "../../../api/http/reads/item-read.ts";
 import { itemId, type Position, position } from "../../../lib/units.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { often, step } from "../testing/steps.test-support.ts";
-import { type CacheKey, type Content, ReplyCache } from "./reply-cache.ts";
+import { type CacheKey, ReplyCache } from "./reply-cache.ts";
 
 function rowOf(id: number, changed: number, topic?: string): ItemRow {
   const row = {

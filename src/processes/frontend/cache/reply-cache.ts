@@ -16,6 +16,8 @@
  * dropped. An invalidation empties the slot but keeps it, so that the values that the leader pushes refill exactly the
  * items that are being read. Pages are not pushed. An invalidation visits only the slots that it empties.
  */
+
+import type { CacheablePage, CacheableRead, Content } from "../../../api/http/reads/item-read.ts";
 import { present } from "../../../lib/assert.ts";
 import type { ItemId, Position } from "../../../lib/units.ts";
 import { position } from "../../../lib/units.ts";
@@ -24,22 +26,6 @@ import { foldName } from "../../../market/values/names.ts";
 import type { InvalidationScope } from "../../../protocol/lease.ts";
 import { LruList, type LruNode, unlinked } from "./lru-list.ts";
 import { contentBytes, slotBytes } from "./reply-size.ts";
-
-/**
- * What can be cached: an item, by its id or by any spelling of its name (in NFC), or the first page of a
- * topic, of a product or of all items.
- */
-export type CacheableRead =
-  | { readonly kind: "id"; readonly id: number }
-  | { readonly kind: "name"; readonly name: string }
-  | CacheablePage;
-
-/** The first page of a list of items, filtered by a topic or by a product, but never by both. */
-interface CacheablePage {
-  readonly kind: "page";
-  readonly topic: string | undefined;
-  readonly product?: string | undefined;
-}
 
 /** An item's id, or a page's key from `pageKey`. */
 export type CacheKey = number | string;
@@ -50,16 +36,6 @@ export const productMark = "\x01";
 /** The cache key of a page. The page of all items has the empty key, which is not a valid topic. */
 export const pageKey = ({ topic = "", product }: CacheablePage): string =>
   product === undefined ? topic : productMark + product;
-
-/**
- * What was read: an item's row or none, or a page's rows; and the position of the state that it was read
- * from.
- */
-export interface Content {
-  readonly position: Position;
-  readonly rows: readonly ItemRow[];
-  readonly more: boolean;
-}
 
 export interface Slot<Reply> extends LruNode<Slot<Reply>> {
   readonly key: CacheKey;

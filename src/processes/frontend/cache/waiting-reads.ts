@@ -9,8 +9,9 @@
  */
 
 import { cacheLimits } from "../../../api/http/exchange/limits.ts";
+import type { CacheableRead } from "../../../api/http/reads/item-read.ts";
 import type { Position } from "../../../lib/units.ts";
-import type { CacheableRead, CacheKey } from "./reply-cache.ts";
+import type { CacheKey } from "./reply-cache.ts";
 
 /** A request to be sent for the readers of one item or page. It is answered with its `number`. */
 export interface SharedRequest {

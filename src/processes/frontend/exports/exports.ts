@@ -16,29 +16,13 @@ import { exportLimits, httpLimits } from "../../../api/http/exchange/limits.ts";
 import { countDuration } from "../../../api/http/exchange/metrics.ts";
 import { readTimedOut, tooManyLists, unsupported } from "../../../api/http/exchange/problem.ts";
 import { isDisconnected } from "../../../api/http/exchange/unread-replies.ts";
+import { type ExportOptions, type ExportTable, exportTypes } from "../../../api/http/exports/export-table.ts";
 import { TableReads, TableUnavailable } from "../../../api/http/exports/table-reads.ts";
 import type { ReadServices } from "../../../api/http/reads/read-services.ts";
+import type { Exporter } from "../../../api/http/route-context.ts";
 import type { ChangeContext } from "../../../api/http/writes/change-context.ts";
-import type { Renderer } from "../../../market/changes/renderer.ts";
 
-export interface ExportOptions {
-  readonly format: "csv" | "jsonl";
-}
-
-/** The text of a table, in pieces. `market`: what identifies the market in exported files. */
-export type ExportTable<Options> = (
-  reads: TableReads,
-  renderer: Renderer,
-  options: Options & ExportOptions,
-  market: string,
-) => AsyncGenerator<string, void>;
-
-export const exportTypes = {
-  csv: "text/csv; charset=utf-8",
-  jsonl: "application/jsonl; charset=utf-8",
-} as const;
-
-export class Exports {
+export class Exports implements Exporter {
   readonly #context: ChangeContext;
   readonly #services: ReadServices;
   readonly #market: string;

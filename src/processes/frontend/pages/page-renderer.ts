@@ -4,6 +4,7 @@
  */
 import type { Worker } from "node:worker_threads";
 import type { ListPage } from "../../../api/http/pages/render-page.ts";
+import type { ListRenderer } from "../../../api/http/route-context.ts";
 import { moduleUrl } from "../../../lib/module-url.ts";
 import { loadThread, startThread } from "../../../lib/threads/start-thread.ts";
 import type { CurrencyFormat, RenderedPage } from "./page-renderer-thread.ts";
@@ -13,7 +14,7 @@ const threadModule = moduleUrl("./page-renderer-thread.ts", import.meta.url);
 /** A page is garbage as soon as it is sent. */
 const threadLimits = { maxYoungGenerationSizeMb: 16, maxOldGenerationSizeMb: 128 } as const;
 
-export class PageRenderer {
+export class PageRenderer implements ListRenderer {
   readonly #format: CurrencyFormat;
   #thread: Worker | undefined;
   /** Callers, in the order in which their pages were sent. */
@@ -24,7 +25,6 @@ export class PageRenderer {
     loadThread(threadModule);
   }
 
-  /** The reply's body in UTF-8. `undefined` if the rows cannot be decoded, or the thread has failed. */
   render(page: ListPage): Promise<RenderedPage> {
     this.#thread ??= this.#start();
     const thread = this.#thread;

@@ -4,16 +4,17 @@
  * `node:http` itself.
  */
 
-import type { IncomingMessage, ServerResponse } from "node:http";
+import type { AnswerFromCache } from "../../../api/dialects/dialect-handler.ts";
 import type { Arrival, Gate, Peer } from "../../../api/http/exchange/caller.ts";
 import { visitors } from "../../../api/http/exchange/caller.ts";
 import { cacheControl, jsonType } from "../../../api/http/exchange/http-exchange.ts";
 import type { Metrics } from "../../../api/http/exchange/metrics.ts";
+import { renderItemPage } from "../../../api/http/pages/render-item-page.ts";
+import type { Content } from "../../../api/http/reads/item-read.ts";
 import { present } from "../../../lib/assert.ts";
 import type { Renderer } from "../../../market/changes/renderer.ts";
-import type { ItemRow } from "../../../market/tables/rows.ts";
 import type { LeasedReads } from "../cache/leased-reads.ts";
-import { type CacheKey, type Content, productMark, type Slot, type UrlsOf } from "../cache/reply-cache.ts";
+import { type CacheKey, productMark, type Slot, type UrlsOf } from "../cache/reply-cache.ts";
 
 /** A complete reply, except for the time that it took and the headers that Node adds. */
 export interface PreparedReply {
@@ -46,22 +47,6 @@ function timing(ms: number): string {
   return timings[Math.round(ms * 1_000)] ?? `frontend;dur=${ms.toFixed(3)}`;
 }
 
-/** The cursor for the page that follows the item with this id. Opaque to clients. */
-export function writeCursor(afterId: number): string {
-  return Buffer.from(`i${afterId}`).toString("base64url");
-}
-
-/** The body of a page. With `more`, the next page begins after the last row. */
-export function renderPage(
-  renderer: Renderer,
-  { rows, more }: Omit<Content, "position">,
-  cursorOf: (last: ItemRow) => string = ({ id }) => writeCursor(id),
-): string {
-  const last = more ? rows.at(-1) : undefined;
-  const next = last === undefined ? "" : `,"next":"${cursorOf(last)}"`;
-  return `{"data":[${rows.map((row) => renderer.item(row)).join(",")}]${next}}`;
-}
-
 function pageQuery(key: string): string {
   if (key.startsWith(productMark)) return `?product=${encodeURIComponent(key.slice(productMark.length))}`;
   return key === "" ? "" : `?topic=${encodeURIComponent(key)}`;
@@ -91,7 +76,7 @@ export interface CacheContext {
 export function prepareReply(renderer: Renderer, slot: Slot<PreparedReply>, content: Content): PreparedReply {
   const single = typeof slot.key === "number";
   const row = single ? present(content.rows[0], "the row of an item that is kept") : undefined;
-  const text = row === undefined ? renderPage(renderer, content) : `{"data":${renderer.item(row)}}`;
+  const text = row === undefined ? renderItemPage(renderer, content) : `{"data":${renderer.item(row)}}`;
   const body = Buffer.from(`${text}\n`).toString("latin1");
   const headers = [
     "x-cache",
@@ -145,9 +130,6 @@ export function createReplyFinder({ leased, renderer, metrics, gate, now }: Cach
     return { reply, timing: timing(tookMs) };
   };
 }
-
-/** Answers a `GET` of this URL if its reply is cached. Otherwise it does nothing and returns false. */
-export type AnswerFromCache = (url: string, request: IncomingMessage, response: ServerResponse) => boolean;
 
 export function createCacheResponder(find: FindCachedReply): AnswerFromCache {
   return (url, request, response) => {

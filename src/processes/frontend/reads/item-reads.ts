@@ -13,16 +13,11 @@
  * the cache includes everything that it had received at that reading.
  */
 
-import {
-  type HttpExchange,
-  readDeadlineMs,
-  serverTiming,
-  type TierTimes,
-} from "../../../api/http/exchange/http-exchange.ts";
+import { readDeadlineMs, serverTiming, type TierTimes } from "../../../api/http/exchange/http-exchange.ts";
 import { listLimits } from "../../../api/http/exchange/limits.ts";
 import { ConcurrencyLimiter } from "../../../api/http/reads/concurrency-limiter.ts";
-import type { Consistency } from "../../../api/http/reads/consistency.ts";
 import { readItemRows } from "../../../api/http/reads/decoding.ts";
+import type { CacheableRead, Content, ItemRead } from "../../../api/http/reads/item-read.ts";
 import {
   ageHeader,
   failRead,
@@ -30,6 +25,8 @@ import {
   type ReadServices,
   whenReached,
 } from "../../../api/http/reads/read-services.ts";
+import type { ItemReader } from "../../../api/http/route-context.ts";
+import type { OnAnswer, ReadResult, Recipient } from "../../../api/http/services/replica-client.ts";
 import { DecodeError } from "../../../lib/bytes.ts";
 import { pacingLimits } from "../../../lib/pacing.ts";
 import type { Position } from "../../../lib/units.ts";
@@ -38,7 +35,7 @@ import { requestLimits } from "../../../market/values/request-limits.ts";
 import type { Acknowledgement, Claim, LeaseRequest } from "../../../protocol/lease.ts";
 import type { Freshness, Query } from "../../../protocol/reads/read-request.ts";
 import { serviceFrames } from "../../../protocol/service.ts";
-import type { OnAnswer, ReadResult, Recipient } from "../backends/read-dispatcher.ts";
+import type { Replicas } from "../backends/replicas.ts";
 import {
   type CacheFill,
   LeasedReads,
@@ -46,35 +43,25 @@ import {
   type LeasedReadsOptions,
   type Source,
 } from "../cache/leased-reads.ts";
-import type { CacheableRead, Content } from "../cache/reply-cache.ts";
 import type { PreparedReply } from "./cached-replies.ts";
 import { cachedUrls } from "./cached-replies.ts";
 
-export interface ItemRead {
-  readonly exchange: HttpExchange;
-  readonly query: Query;
-  /** The rows of a page; 1 for an item. One more is requested, which shows whether there is a next page. */
-  readonly limit: number;
-  /** What the answer is cached as. Undefined: reads of this kind are not cached. */
-  readonly cacheable: CacheableRead | undefined;
-  readonly consistency: Consistency;
-  /** Sends the answer. `headers` are those that every read has. */
-  readonly show: (content: Content, headers: string[]) => void;
-}
+/** Unlike routes, the holder of the lease also sends frames about it. */
+type ItemServices = ReadServices & { readonly replicas: Pick<Replicas, "send"> };
 
 interface CacheOptions extends Pick<LeasedReadsOptions, "entries"> {
   readonly resource: string;
   sessionEnded(session: number): void;
 }
 
-export class ItemReads implements LeasedReadsHost<ItemRead> {
+export class ItemReads implements ItemReader, LeasedReadsHost<ItemRead> {
   readonly leased: LeasedReads<PreparedReply, ItemRead>;
   readonly sessionEnded: (session: number) => void;
-  readonly #services: ReadServices;
+  readonly #services: ItemServices;
   /** For searches and other lists that are not cached. */
   readonly #limiter: ConcurrencyLimiter;
 
-  constructor(services: ReadServices, { entries, resource, sessionEnded }: CacheOptions) {
+  constructor(services: ItemServices, { entries, resource, sessionEnded }: CacheOptions) {
     this.#services = services;
     const limits = { ...listLimits, assumedStepMs: pacingLimits.searchStepMs };
     this.#limiter = new ConcurrencyLimiter(limits, services.changeMonitor);

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { cacheLimits } from "../../../api/http/exchange/limits.ts";
+import type { OnAnswer } from "../../../api/http/services/replica-client.ts";
 import { position } from "../../../lib/units.ts";
-import type { OnAnswer } from "../backends/read-dispatcher.ts";
 import { ReadBarriers } from "./read-barriers.ts";
 
 /** Barriers with a leader that answers when the test says so. */

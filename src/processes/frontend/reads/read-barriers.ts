@@ -4,6 +4,7 @@
  */
 
 import { cacheLimits } from "../../../api/http/exchange/limits.ts";
+import type { LeaderBarriers } from "../../../api/http/services/read-positions.ts";
 import type { Position } from "../../../lib/units.ts";
 import type { Replicas } from "../backends/replicas.ts";
 
@@ -13,7 +14,7 @@ interface Waiter {
   readonly deadlineMs: number;
 }
 
-export class ReadBarriers {
+export class ReadBarriers implements LeaderBarriers {
   readonly #replicas: Pick<Replicas, "ask" | "requestFlush">;
   readonly #now: () => number;
   #waiting: Waiter[] = [];

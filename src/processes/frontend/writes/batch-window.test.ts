@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { batchLimits } from "../../../api/http/exchange/limits.ts";
+import type { AdmittedBatch } from "../../../api/http/services/batch-scheduler.ts";
 import { ChangeMonitor, pacingLimits } from "../../../lib/pacing.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { orderWork } from "../../../market/values/work.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
-import { type AdmittedBatch, BatchWindow, type BatchWindowHost, estimateWork } from "./batch-window.ts";
+import { BatchWindow, type BatchWindowHost, estimateWork } from "./batch-window.ts";
 
 const { windowWork, partWork } = batchLimits;
 type Bodies = ReturnType<BatchWindowHost["waitingBodies"]>;

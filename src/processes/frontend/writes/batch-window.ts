@@ -6,16 +6,11 @@
  */
 import { setImmediate, setTimeout } from "node:timers/promises";
 import { batchLimits } from "../../../api/http/exchange/limits.ts";
+import type { AdmittedBatch, BatchScheduler } from "../../../api/http/services/batch-scheduler.ts";
 import { type ChangeMonitor, Pacer, pacingLimits, type UnfinishedWork } from "../../../lib/pacing.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { orderWork } from "../../../market/values/work.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
-
-/** A batch that has begun and is not answered yet. All its orders must be submitted by its deadline. */
-export interface AdmittedBatch extends UnfinishedWork {
-  /** The work that has no result yet. */
-  unfinishedWork: number;
-}
 
 export interface BatchWindowHost {
   /** Monotonic milliseconds. */
@@ -36,7 +31,7 @@ export function estimateWork(bodyBytes: number): number {
   return Math.min(lines, requestLimits.ordersPerBatch) * orderWork({ lines: [] }) + lines;
 }
 
-export class BatchWindow {
+export class BatchWindow implements BatchScheduler {
   readonly #host: BatchWindowHost;
   readonly #pacer: Pacer;
   /** The whole work of all unanswered batches. */
@@ -54,7 +49,6 @@ export class BatchWindow {
     });
   }
 
-  /** Whether new batches are refused at present. */
   get full(): boolean {
     return this.#admittedWork >= batchLimits.admittedWork;
   }
@@ -64,12 +58,10 @@ export class BatchWindow {
     return this.#admittedWork === 0;
   }
 
-  /** The work of the next part of a batch. */
   get partWork(): number {
     return this.#takesSmallSteps ? batchLimits.partWork / 2 : batchLimits.partWork;
   }
 
-  /** To be awaited between the steps of reading a batch's body, and of sending its reply. */
   readonly pause = (): Promise<void> =>
     this.#takesSmallSteps ? setTimeout(pacingLimits.untimedPauseMs) : setImmediate();
 
@@ -78,7 +70,6 @@ export class BatchWindow {
     return nowMs >= this.#hurriesUntilMs && this.#host.changeMonitor.isContended(nowMs);
   }
 
-  /** A batch begins, whose request came at `startedMs` and waited until `turnMs`. The caller has checked `full`. */
   begin(work: number, startedMs: number, turnMs: number = startedMs): AdmittedBatch {
     const deadlineMs = deadlineOf(startedMs, this.#unansweredMs >= startedMs ? startedMs : turnMs);
     const batch = { work, startedMs, deadlineMs, unfinishedWork: work };
@@ -95,7 +86,6 @@ export class BatchWindow {
     this.#hurriesUntilMs = this.#host.now() + batchLimits.hurryMs;
   }
 
-  /** The market has not answered an order in time. Batches that are waiting for their turn get no extra time then. */
   markUnanswered(): void {
     this.#unansweredMs = this.#host.now();
   }
@@ -105,10 +95,6 @@ export class BatchWindow {
     this.#admittedWork -= batch.work;
   }
 
-  /**
-   * Resolves when a part of a batch may be submitted. All of its work must be given back with `release`, in
-   * any number of steps.
-   */
   reserve(work: number): Promise<void> {
     return new Promise((resolve) => {
       this.#waiting.push({ work, admit: resolve });

@@ -5,6 +5,7 @@
  */
 
 import { tryReadReply } from "../../../api/http/reads/decoding.ts";
+import type { SessionSource } from "../../../api/http/services/sessions.ts";
 import { encodeCommand } from "../../../app/schema.ts";
 import type { SessionId } from "../../../lib/units.ts";
 import type { Replicas } from "../backends/replicas.ts";
@@ -13,7 +14,7 @@ import { Session } from "./session.ts";
 /** The part of `Replicas` that this class needs. */
 type Submitter = Pick<Replicas, "leader" | "submit">;
 
-export class SessionKeeper {
+export class SessionKeeper implements SessionSource {
   readonly #replicas: Submitter;
   readonly #opened: (session: SessionId) => void;
   #session: Session | undefined;
@@ -26,12 +27,10 @@ export class SessionKeeper {
     this.#opened = opened;
   }
 
-  /** Undefined until the first session is open, and between a lost session and the next one. */
   get session(): Session | undefined {
     return this.#session;
   }
 
-  /** The market no longer knows this session. */
   forget(id: SessionId): void {
     if (this.#session?.id === id) this.#session = undefined;
   }

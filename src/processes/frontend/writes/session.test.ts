@@ -3,11 +3,11 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import fc from "fast-check";
 import { sessionLimits } from "../../../api/http/exchange/limits.ts";
+import type { OnSettled } from "../../../api/http/services/replica-client.ts";
 import { decodeCommand, encodeCommand, encodeReply } from "../../../app/schema.ts";
 import { position, sessionId } from "../../../lib/units.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
 import { Outbox } from "../backends/outbox.ts";
-import type { OnSettled } from "../backends/replicas.ts";
 import { Session } from "./session.ts";
 import { SessionKeeper } from "./session-keeper.ts";
 

@@ -8,10 +8,11 @@
  */
 
 import { sessionLimits } from "../../../api/http/exchange/limits.ts";
+import type { OpenSession } from "../../../api/http/services/sessions.ts";
 import type { CommandOf } from "../../../app/schema.ts";
 import type { SessionId } from "../../../lib/units.ts";
 
-export class Session {
+export class Session implements OpenSession {
   readonly id: SessionId;
   #next = 1;
   /** Every sequence below it is finished or open. */
@@ -29,7 +30,6 @@ export class Session {
     this.#acknowledgedMs = nowMs;
   }
 
-  /** Allocates `count` sequences and returns the first. */
   allocate(count = 1): number {
     const first = this.#next;
     this.#next += count;
@@ -41,15 +41,10 @@ export class Session {
     return this.#open.size >= sessionLimits.open;
   }
 
-  /** The answer of this sequence was delivered, or its request was certainly not executed. */
   markDelivered(sequence: number): void {
     if (!this.#open.has(sequence)) this.#end(sequence);
   }
 
-  /**
-   * Keeps the answer, because the client was told that the outcome is unknown, or came back with the key. Has
-   * no effect if the market was already told that the sequence is finished.
-   */
   keepAnswer(sequence: number): void {
     if (sequence >= this.#next || sequence < this.#acknowledgedBelow || this.#open.has(sequence)) return;
     this.#open.add(sequence);

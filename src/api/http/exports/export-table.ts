@@ -1,0 +1,21 @@
+/** The formats of exports, and what a route provides to export a table. */
+
+import type { Renderer } from "../../../market/changes/renderer.ts";
+import type { TableReads } from "./table-reads.ts";
+
+export interface ExportOptions {
+  readonly format: "csv" | "jsonl";
+}
+
+/** The text of a table, in pieces. `market`: what identifies the market in exported files. */
+export type ExportTable<Options> = (
+  reads: TableReads,
+  renderer: Renderer,
+  options: Options & ExportOptions,
+  market: string,
+) => AsyncGenerator<string, void>;
+
+export const exportTypes = {
+  csv: "text/csv; charset=utf-8",
+  jsonl: "application/jsonl; charset=utf-8",
+} as const;

@@ -1,0 +1,21 @@
+/** Renders a page of items as a reply's body. */
+
+import type { Renderer } from "../../../market/changes/renderer.ts";
+import type { ItemRow } from "../../../market/tables/rows.ts";
+import type { Content } from "../reads/item-read.ts";
+
+/** The body of a page. With `more`, the next page begins after the last row. */
+export function renderItemPage(
+  renderer: Renderer,
+  { rows, more }: Omit<Content, "position">,
+  cursorOf: (last: ItemRow) => string = ({ id }) => writeCursor(id),
+): string {
+  const last = more ? rows.at(-1) : undefined;
+  const next = last === undefined ? "" : `,"next":"${cursorOf(last)}"`;
+  return `{"data":[${rows.map((row) => renderer.item(row)).join(",")}]${next}}`;
+}
+
+/** The cursor for the page that follows the item with this id. Opaque to clients. */
+export function writeCursor(afterId: number): string {
+  return Buffer.from(`i${afterId}`).toString("base64url");
+}

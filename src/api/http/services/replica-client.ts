@@ -1,0 +1,86 @@
+/** How routes send commands and queries to the replicas. Times are monotonic milliseconds. */
+
+import type { FailureCode } from "../../../lib/failure.ts";
+import type { ServiceAddress } from "../../../lib/net/address.ts";
+import type { ItemReference } from "../../../market/items/item-reference.ts";
+import type { Freshness, Query } from "../../../protocol/reads/read-request.ts";
+import type { GateNotice, ReadReply, RulesNotice } from "../../../protocol/service.ts";
+
+export type ListQuery = Extract<
+  Query,
+  { kind: "items" | "ranked-items" | "orders" | "changes" | "sales-report" }
+>;
+
+export type ReadResult =
+  | Extract<ReadReply, { kind: "rows" }>
+  /** The deadline passed, or too many reads were in flight. */
+  | { readonly kind: "failed"; readonly code: FailureCode };
+
+/**
+ * Who may answer:
+ * - `leader`: only the leader.
+ * - `replica`: any replica.
+ * - `catalog`: a catalog, or any replica if no catalog works.
+ * - `list`: a catalog if the list is of items, then a follower. The leader comes last, because it has urgent work.
+ * - a number: only the process on this link. The read fails as soon as that process cannot answer.
+ */
+export type Recipient = "leader" | "replica" | "catalog" | "list" | number;
+
+/** `fromCatalog`: whether a catalog answered, and not a replica. */
+export type OnAnswer = (found: ReadResult, fromCatalog: boolean) => void;
+
+export type Outcome =
+  | { readonly kind: "reply"; readonly reply: Uint8Array }
+  /** `unavailable`: certainly not executed. `outcome-unknown`: possibly executed. */
+  | { readonly kind: "failed"; readonly code: "unavailable" | "outcome-unknown" };
+
+/** Whether new orders are accepted. If `full` or `leaderless`, they are refused before anything is sent. */
+export type Admission = "open" | "full" | "leaderless";
+
+/** How the submission of a command ended. */
+export interface SubmissionResult {
+  readonly outcome: Outcome;
+  /** `maybeExecuted`: an attempt ended without a known result, so it may have executed the command. */
+  readonly pending: { readonly maybeExecuted: boolean };
+}
+
+export type OnSettled = (result: SubmissionResult, nowMs: number) => void;
+
+/** Finds the leader, and resends requests after a failover. */
+export interface ReplicaClient {
+  /** The current leader, if one is known. */
+  readonly leader:
+    | { readonly replica: number; readonly term: number; readonly address: ServiceAddress }
+    | undefined;
+  /** Whether the leader has reported that it cannot commit at present. */
+  readonly isLeaderStalled: boolean;
+  /** The time since a leader was last known. 0 while one is known. */
+  readonly leaderlessMs: number;
+  /** The ids of the replicas that are connected and have sent a message. */
+  readonly reached: readonly number[];
+  /** The version of the market's rules. Undefined until a leader has reported it. */
+  readonly rules: RulesNotice | undefined;
+  /** The newest notice of any replica about access control. */
+  readonly gate: GateNotice;
+  /** Whether an order's lines can have several parts, as the leader last reported. */
+  readonly hasParts: boolean;
+  /** Whether a feature has background work for front-ends, as the leader last reported. */
+  readonly hasWork: boolean;
+  /** Whether all replicas in `reached` know this version of the protocol. */
+  understand(protocol: number): boolean;
+  /** Calls `then` once `rules` is known, or once a leader has been missing for so long that orders are refused. */
+  whenRulesKnown(then: () => void): void;
+  /** Whether this many further orders may be submitted now. */
+  admission(nowMs: number, orders: number): Admission;
+  /**
+   * Sends an encoded command to the leader. The caller has checked `admission`. `settled` is called exactly once, by the
+   * deadline for orders. `toClaim`: the items that the command changes, if it names them all.
+   */
+  submit(nowMs: number, command: Uint8Array, settled: OnSettled, toClaim?: readonly ItemReference[]): void;
+  /** Sends a query. `onAnswer` is called exactly once: with rows, or with a failure by the deadline. */
+  ask(query: Query, freshness: Freshness, recipient: Recipient, deadlineMs: number, onAnswer: OnAnswer): void;
+  /** Like `ask`, for an expensive query. Catalogs and followers are preferred to the leader. */
+  askList(query: ListQuery, freshness: Freshness, deadlineMs: number, onAnswer: OnAnswer): void;
+  /** Schedules the sending of queued messages. Several calls share one flush. */
+  requestFlush(): void;
+}

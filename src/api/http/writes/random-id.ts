@@ -1,0 +1,9 @@
+/** Ids that clients cannot guess. The front-end draws them, because the market must be deterministic. */
+
+import { randomBytes } from "node:crypto";
+import type { Hash128 } from "../../../lib/hash128.ts";
+
+export function randomId(): Hash128 {
+  const bytes = randomBytes(16);
+  return [bytes.readUInt32LE(0), bytes.readUInt32LE(4), bytes.readUInt32LE(8), bytes.readUInt32LE(12)];
+}

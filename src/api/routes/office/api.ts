@@ -1,0 +1,40 @@
+/** Serves the back office's page. */
+
+import { readFile } from "node:fs/promises";
+import { accessSince } from "../../../features/access/tables.ts";
+import { programFolder } from "../../../lib/module-url.ts";
+import { everybody } from "../../http/exchange/caller.ts";
+import { respond, respondProblem } from "../../http/exchange/http-exchange.ts";
+import { problem } from "../../http/exchange/problem.ts";
+import { featureApi } from "../../http/feature-api.ts";
+import { route } from "../../http/route.ts";
+import { string } from "../../http/schemas/replies.ts";
+
+/** Made by scripts/office-page.ts. It has its own policy, except what only a header can say. */
+const pageFile = new URL("dist/office.html", programFolder);
+const pageHeaders = ["content-security-policy", "frame-ancestors 'none'", "referrer-policy", "no-referrer"];
+const notBuilt = problem("not-found", "The back office is not installed. In a checkout, run `npm ci`.");
+
+let page: Promise<Buffer> | undefined;
+
+export const api = featureApi({
+  routes: [
+    route("GET /office", {
+      summary: "The back office, for people. The page has no data of its own: they sign in with a key.",
+      allow: everybody,
+      since: accessSince,
+      reply: { "text/html": string },
+      errors: ["not-found"],
+      handle({ exchange }) {
+        page ??= readFile(pageFile);
+        page.then(
+          (html) => respond(exchange, 200, html, [...pageHeaders], "text/html; charset=utf-8"),
+          () => {
+            page = undefined;
+            respondProblem(exchange, notBuilt);
+          },
+        );
+      },
+    }),
+  ],
+});
