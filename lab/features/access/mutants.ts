@@ -52,7 +52,7 @@ export const mutants: MutantTable = {
   },
   "buyer-reads-for-others": {
     rule: "a buyer sees only their own holds and orders",
-    file: "api/routes/orders/order-privacy.ts",
+    file: "api/http/exchange/own-customer.ts",
     from: "actor.buyer === customer",
     to: "customer !== undefined",
   },

@@ -15,7 +15,7 @@ export type CacheableRead =
   | { readonly kind: "name"; readonly name: string }
   | CacheablePage;
 
-/** A page has a topic or a product, not both. */
+/** The first page of a list of items, filtered by a topic or by a product, but never by both. */
 export interface CacheablePage {
   readonly kind: "page";
   readonly topic: string | undefined;

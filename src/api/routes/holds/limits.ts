@@ -1,3 +1,4 @@
+/** How long a new hold may last, and how many units it may have. */
 import { holdRequestLimits } from "../../../features/holds/requests.ts";
 import { holdSettings } from "../../../features/holds/settings.ts";
 import { salesSince } from "../../../features/waiting-room/admission.ts";
