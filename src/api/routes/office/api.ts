@@ -10,7 +10,7 @@ import { featureApi } from "../../http/feature-api.ts";
 import { route } from "../../http/route.ts";
 import { string } from "../../http/schemas/replies.ts";
 
-/** Made by scripts/office-page.ts. It has its own policy, except what only a header can say. */
+/** Made by scripts/pages.ts. It has its own policy, except what only a header can say. */
 const pageFile = new URL("dist/office.html", programFolder);
 const pageHeaders = ["content-security-policy", "frame-ancestors 'none'", "referrer-policy", "no-referrer"];
 const notBuilt = problem("not-found", "The back office is not installed. In a checkout, run `npm ci`.");
