@@ -57,6 +57,7 @@ const planted: Readonly<Record<string, readonly string[]>> = {
   "the published protocol shares no logic with the product": ["lab/course/a.ts → src/market/core/a.ts"],
   "shoppers use only the public API": ["lab/shopper/a.ts → src/storage/a.ts"],
   "pages need only Preact": ["src/ui/office/a.tsx → node:fs"],
+  "the model of the pages needs neither Node nor a package": ["src/ui/model/a.ts → sold"],
   "replication does not know the market": ["src/replication/a.ts → src/market/a.ts"],
   "production code uses no test double": ["src/cli/a.ts → src/storage/doubles/a.ts"],
   "production code reaches the lab only through load-lab.ts": [

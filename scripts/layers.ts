@@ -27,17 +27,14 @@ const ranks: Readonly<Record<string, readonly string[]>> = {
   ],
   "src/features": [
     "customers",
+    "orders",
     "items",
     "imports",
-    "orders",
     "holds",
     "access",
     "waiting-room",
     "waiting-lists",
-    "changes",
     "webhooks",
-    "live",
-    "reports",
   ],
 };
 
@@ -50,6 +47,8 @@ interface Import {
 const sources = /^(src|lab)\//;
 const tests = /\.test(-support)?\.tsx?$/;
 const checkers = /^lab\/(check\/|feature-parts\.ts$|features\/.*\/model[^/]*$)/;
+/** Code for browsers. The build bundles it with Preact, which is therefore a development dependency. */
+const pages = /^src\/ui\/(shared|console|office)\//;
 /** Decisions that must not use a clock, a disk or a socket, not even through another file. */
 const pure = /^src\/(market|features|app|replication\/raft)\//;
 /** Loads the lab on demand, and imports only its type. */
@@ -68,7 +67,8 @@ const restrictions: Readonly<Record<string, readonly [files: RegExp, ...allowed:
     /^(?!src\/)/,
     /^src\/(lib|client|market\/values)\//,
   ],
-  "pages need only Preact": [/^src\/ui\/(model|shared|console|office)\//, sources, /^node_modules\/preact\//],
+  "pages need only Preact": [pages, sources, /^node_modules\/preact\//],
+  "the model of the pages needs neither Node nor a package": [/^src\/ui\/model\//, sources],
   "replication does not know the market": [/^src\/replication\//, /^(?!src\/(market|features|app)\/)/],
   "production code uses no test double": [/^src\/(?!.*\/doubles\/)/, /^(?!.*\/doubles\/)/],
   "production code reaches the lab only through load-lab.ts": [/^src\//, /^(?!lab\/)/],
@@ -134,7 +134,7 @@ function* importViolations({ source: from, dependencies }: IModule): Generator<s
     if (circular) yield violation("no cycles between files", { from, to });
     if (tests.test(from) || (from === labLoader && isType)) continue;
     if (tests.test(to)) yield violation("only tests import tests", { from, to });
-    if (dependencyTypes.includes("npm-dev") && !isType)
+    if (dependencyTypes.includes("npm-dev") && !isType && !pages.test(from))
       yield violation("only tests need development dependencies", { from, to });
     const rules = isType ? restrictions : { ...restrictions, ...valueRestrictions };
     for (const [rule, [files, ...allowed]] of Object.entries(rules))
