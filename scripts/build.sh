@@ -21,8 +21,7 @@ trap 'exit 1' HUP INT TERM
 tsc -p tsconfig.dist.json --outDir "$new"
 tsc -p tsconfig.client.json --noCheck --outDir "$new"
 cp src/ui/manual/reference.html src/ui/manual/manual.css "$new/src/ui/manual/"
-cp src/ui/console/*.css "$new/src/ui/console/"
-node scripts/office-page.ts "$new/office.html"
+node scripts/pages.ts "$new"
 node scripts/bundle.ts "$new/bundles/market"
 
 # A process that starts between the two moves finds no files, so an equal directory stays.

@@ -1,7 +1,9 @@
 /** A real browser for tests, and what counts as an error of a page. */
+
 import assert from "node:assert/strict";
 import type { Browser, Page } from "playwright-core";
 import { findProgram } from "../../scripts/debian-tools.ts";
+import { buildPages } from "../../scripts/pages.ts";
 import { present } from "../../src/lib/assert.ts";
 
 /** Debian's Chromium, because a browser from a registry would not get its security updates. */
@@ -10,7 +12,9 @@ const executablePath = findProgram("chromium");
 /** Why tests in a browser are skipped, if they are. */
 export const withoutChromium = executablePath === undefined && "chromium is not installed";
 
+/** Builds the pages first, so that a test sees the current sources and not those of the last `npm ci`. */
 export async function launchChromium(): Promise<Browser> {
+  await buildPages();
   const { chromium } = await import("playwright-core");
   return await chromium.launch({
     executablePath: present(executablePath, "chromium"),

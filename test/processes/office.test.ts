@@ -7,7 +7,6 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { root } from "../../scripts/check.ts";
-import { writeOfficePage } from "../../scripts/office-page.ts";
 import { makeCertificate, skipWithoutOpenssl } from "../../src/lib/certificate.test-support.ts";
 import { assertAccessible, launchChromium, watchPage, withoutChromium } from "./browser.test-support.ts";
 import { cleanUp, startMarket } from "./market.test-support.ts";
@@ -20,8 +19,6 @@ evil,${evil},Title,Default Title,E-1,shopify,9,0.35,active
 `;
 
 test("a shopkeeper's day", { skip: withoutChromium || skipWithoutOpenssl }, async (t) => {
-  // The page as the sources are now, not as they were at `npm ci`.
-  writeOfficePage(join(root, "dist/office.html"));
   const { cert, key } = makeCertificate(t);
   const market = await startMarket(t, {
     ...{

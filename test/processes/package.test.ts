@@ -167,7 +167,7 @@ if (isFullDepth) {
       readonly devDependencies: Readonly<Record<string, string>>;
     };
     const tools = Object.entries(manifest.devDependencies).filter(([name]) =>
-      /^(typescript|esbuild|@types\/.*)$/.test(name),
+      /^(typescript|esbuild|preact|@types\/.*)$/.test(name),
     );
     const slim = { ...manifest, devDependencies: Object.fromEntries(tools) };
     writeFileSync(join(repository, "package.json"), JSON.stringify(slim));

@@ -83,7 +83,8 @@ test("every screen of the console shows a market without an error, and so does a
   await page.getByRole("link", { name: "FishCo", exact: true }).click();
   await page.getByRole("heading", { name: "FishCo", exact: true }).waitFor();
   await settled();
-  await page.goto(address.replace("/#", `/orders/${number}#`));
+  const reply = await page.goto(address.replace("/#", `/orders/${number}#`));
+  assert.match(reply?.headers()["content-security-policy"] ?? "", /frame-ancestors 'none'/);
   await page.getByText(/appended it to the log, as entry/).waitFor();
 
   await show("Replay");

@@ -141,20 +141,11 @@ test("a saved table keeps its byte order mark", async (t) => {
   assert.equal(text, "\ufeffname\r\nBrötchen\r\n");
 });
 
-test("the page and its modules are served as JavaScript, and no other file", async (t) => {
+test("no file is served by its path", async (t) => {
   const send = await serve(t, []);
-  const { headers, text } = await send("/timeline");
-  assert.match(String(headers["content-security-policy"]), /^default-src 'none'; script-src 'self' 'sha256-/);
-  const [, main = ""] = /type="module" src="([^"]+)"/.exec(text) ?? [];
-  const script = await send(main);
-  assert.equal(script.headers["content-type"], "text/javascript; charset=utf-8");
-  assert.doesNotMatch(script.text, /import type/);
-  assert.match((await send("/packages/preact.js")).text, /export/);
-  for (const path of [
-    "/src/cli/main.ts",
-    "/src/processes/console/access.ts",
-    "/src/console/page/../access.ts",
-    "/package.json",
-  ])
-    assert.equal((await send(path)).status, 404, path);
+  for (const path of ["/src/ui/console/main.tsx", "/dist/office.html", "/../package.json"]) {
+    const { status, headers } = await send(path);
+    assert.equal(status, 404, path);
+    assert.match(headers["content-security-policy"], /^default-src 'none'; .*frame-ancestors 'none'/);
+  }
 });

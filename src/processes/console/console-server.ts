@@ -1,15 +1,14 @@
 /**
- * The HTTP server of the console: the files of the page, one stream of frames for each tab, and requests to the market.
+ * The HTTP server of the console: the page, one stream of frames for each tab, and requests to the market.
  * It changes nothing unless its rights allow that, whatever the page asks for.
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { Frame, Rights } from "../../ui/model/frames.ts";
 import type { MarketRequest } from "../supervisor/control/running-market.ts";
 import { hasToken, isForThisMachine } from "./access.ts";
-import { assetAt, contentPolicy } from "./assets.ts";
 import type { LiveMarket } from "./live-market.ts";
 import { BodyTooLarge, isConsoleCall, passOn, readBody } from "./market-proxy.ts";
-import { selfContained } from "./self-contained.ts";
+import { consolePage, recordingPage } from "./pages.ts";
 
 /** What `--lab` adds: each request is answered with JSON. Throws an `Error` whose message the page shows. */
 export type LabRequest = (path: string, body: unknown) => Promise<unknown>;
@@ -30,6 +29,11 @@ export interface ConsoleServerOptions {
 /** A tab that reads more slowly than this is disconnected, and connects anew. */
 const unsentBytesMax = 8 * 1024 * 1024;
 const aliveEveryMs = 10_000;
+
+/** Each screen has a path of its own. */
+const screenPath = /^(\/sell)?\/[a-z-]*(\/\d+)?$/;
+/** The page adds a policy of its own, which allows only its script and its style. */
+const pagePolicy = "base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
 function answer(response: ServerResponse, status: number, body: unknown): void {
   response.setHeader("content-type", "application/json");
@@ -66,7 +70,7 @@ async function serveApi(
   if (path === "stream") return stream(live, response);
   if (path === "recording") return answer(response, 200, live.recording());
   if (path === "recording-file")
-    return answer(response, 200, { html: await selfContained(live.recording()) });
+    return answer(response, 200, { html: await recordingPage(live.recording()) });
   const [, order] = /^trace\/(\d{1,15})$/.exec(path) ?? [];
   if (order !== undefined) return answer(response, 200, await trace(Number(order)));
   if (path.startsWith("market/")) {
@@ -95,7 +99,7 @@ async function serve(
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {
-  response.setHeader("content-security-policy", contentPolicy);
+  response.setHeader("content-security-policy", `default-src 'none'; ${pagePolicy}`);
   response.setHeader("x-content-type-options", "nosniff");
   response.setHeader("referrer-policy", "no-referrer");
   response.setHeader("cross-origin-resource-policy", "same-origin");
@@ -107,10 +111,12 @@ async function serve(
     const inside = path.slice("/api/".length);
     return await serveApi(options, query === undefined ? inside : `${inside}?${query}`, request, response);
   }
-  const asset = request.method === "GET" ? await assetAt(path) : undefined;
-  if (asset === undefined) return refuse(response, 404, "There is no such page.");
-  response.setHeader("content-type", `${asset.type}; charset=utf-8`);
-  response.end(asset.content);
+  if (request.method !== "GET" || !screenPath.test(path))
+    return refuse(response, 404, "There is no such page.");
+  const html = await consolePage();
+  response.setHeader("content-security-policy", pagePolicy);
+  response.setHeader("content-type", "text/html; charset=utf-8");
+  response.end(html);
 }
 
 /** The server does not listen yet. */

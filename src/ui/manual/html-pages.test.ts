@@ -140,7 +140,7 @@ test("the manual is rendered once for all requests, and again only after a failu
 test("the pages have the console's colours", () => {
   const variables = (path: string): readonly string[] =>
     readFileSync(new URL(path, import.meta.url), "utf8").match(/--[\w-]+: .*;/g) ?? assert.fail(path);
-  const ofConsole = variables("../console/page.css");
+  const ofConsole = variables("../shared/page.css");
   assert.deepEqual(
     variables("./manual.css").filter((variable) => !ofConsole.includes(variable)),
     [],

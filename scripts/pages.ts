@@ -1,0 +1,106 @@
+/**
+ * pages.ts [DIRECTORY]: builds the console, the recording and the back office. Each becomes one HTML file with its script,
+ * its style and its content security policy, so a server only sends a file and needs no compiler.
+ */
+import { hash } from "node:crypto";
+import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { build } from "esbuild";
+import { present } from "../src/lib/assert.ts";
+import { root } from "./check.ts";
+
+interface Page {
+  readonly title: string;
+  readonly script: string;
+  readonly styles: readonly string[];
+  /** Where the page may send requests. */
+  readonly connectSource: "'self'" | "'none'";
+}
+
+const sharedStyle = "src/ui/shared/page.css";
+const consoleStyle = "src/ui/console/console.css";
+const officeStyle = "src/ui/office/office.css";
+
+const pages: Readonly<Record<string, Page>> = {
+  "console.html": {
+    title: "Bazaar console",
+    script: "src/ui/console/main.tsx",
+    styles: [sharedStyle, consoleStyle, officeStyle],
+    connectSource: "'self'",
+  },
+  "recording.html": {
+    title: "Bazaar recording",
+    script: "src/ui/console/recording.tsx",
+    styles: [sharedStyle, consoleStyle],
+    connectSource: "'none'",
+  },
+  "office.html": {
+    title: "Bazaar back office",
+    script: "src/ui/office/main.tsx",
+    styles: [sharedStyle, officeStyle],
+    connectSource: "'self'",
+  },
+};
+
+/** esbuild escapes `</script` and `</style`, so the result can stand in a page. */
+async function bundle(source: string): Promise<string> {
+  const { outputFiles } = await build({
+    absWorkingDir: root,
+    entryPoints: [source],
+    tsconfig: "src/ui/console/tsconfig.json",
+    bundle: true,
+    minify: true,
+    format: "esm",
+    write: false,
+  });
+  return present(outputFiles[0], source).text;
+}
+
+const hashSource = (text: string): string => `'sha256-${hash("sha256", text, "base64")}'`;
+
+async function htmlOf(page: Page): Promise<string> {
+  const script = await bundle(page.script);
+  const style = (await Promise.all(page.styles.map(bundle))).join("");
+  // Nothing is loaded from elsewhere, and no text of the market can become a script.
+  const policy = [
+    "default-src 'none'",
+    `script-src ${hashSource(script)}`,
+    `style-src ${hashSource(style)}`,
+    "img-src data:",
+    `connect-src ${page.connectSource}`,
+    "base-uri 'none'",
+    "form-action 'none'",
+  ].join("; ");
+  const license = readFileSync(join(root, "node_modules/preact/LICENSE"), "utf8");
+  return `<!doctype html>
+<html lang="en">
+<head>
+<meta charset="utf-8">
+<meta http-equiv="Content-Security-Policy" content="${policy}">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+<meta name="robots" content="noindex">
+<title>${page.title}</title>
+<link rel="icon" href="data:,">
+<style>${style}</style>
+<!-- The script includes Preact. ${license}-->
+<script type="module">${script}</script>
+</head>
+<body><noscript>This page needs JavaScript.</noscript></body>
+</html>
+`;
+}
+
+/** Replaces the pages that have changed, each atomically: servers and other tests may be reading them. */
+export async function buildPages(directory: string = join(root, "dist")): Promise<void> {
+  mkdirSync(directory, { recursive: true });
+  for (const [name, page] of Object.entries(pages)) {
+    const file = join(directory, name);
+    const html = await htmlOf(page);
+    if (existsSync(file) && readFileSync(file, "utf8") === html) continue;
+    const temporary = `${file}.${process.pid}.tmp`;
+    writeFileSync(temporary, html);
+    renameSync(temporary, file);
+  }
+}
+
+if (import.meta.main) await buildPages(process.argv[2]);

@@ -1,0 +1,31 @@
+/** Starts the page of a recording, which is part of the same file. */
+import { render } from "preact";
+import type { Recording } from "../model/recording.ts";
+import { emptyView } from "../model/view-state.ts";
+import type { Actions } from "../shared/actions.ts";
+import { Replay } from "./screens/replay-screen.tsx";
+
+const recording = JSON.parse(document.getElementById("recording")?.textContent ?? "{}") as Recording;
+
+/** Nothing can be changed in the past. */
+const nothing = (): Promise<never> => Promise.reject(new Error("This is a recording."));
+const actions: Actions = {
+  go: () => undefined,
+  fault: nothing,
+  market: nothing,
+  ask: nothing,
+  confirmSimulation: () => undefined,
+};
+
+render(
+  <div class="app">
+    <header>
+      <span class="brand">Bazaar</span>recording of {recording.market}
+    </header>
+    <main>
+      <h1>Recording</h1>
+      <Replay recording={recording} state={emptyView} actions={actions} />
+    </main>
+  </div>,
+  document.body,
+);

@@ -1,0 +1,157 @@
+/** The console: its three areas with their screens, and the state of the market in one line. */
+import type { FunctionComponent, JSX } from "preact";
+import { accessStatus } from "../../model/access-status.ts";
+import { problemsOf } from "../../model/problems.ts";
+import type { ViewState } from "../../model/view-state.ts";
+import type { Addresses, Api, MarketApi, Scope } from "../../office/office.ts";
+import { Await } from "../../office/pieces.tsx";
+import { Sell, sellScreenAt, sellScreens } from "../../office/sell.tsx";
+import type { Actions } from "../../shared/actions.ts";
+import { plural } from "../../shared/format.ts";
+import { type Area, Frame } from "../../shared/frame.tsx";
+import { useLoaded } from "../../shared/market-data.ts";
+import { MissingRight, type ScreenProps } from "../../shared/parts.tsx";
+import { BreakScreen } from "./break-screen.tsx";
+import { ClusterScreen } from "./cluster-screen.tsx";
+import { LessonsScreen } from "./lessons-screen.tsx";
+import { OrderScreen } from "./order-screen.tsx";
+import { PromisesScreen } from "./promises-screen.tsx";
+import { ReplayScreen } from "./replay-screen.tsx";
+import { ShopScreen } from "./shop-screen.tsx";
+import { TimelineScreen } from "./timeline-screen.tsx";
+
+interface Screen {
+  readonly path: string;
+  readonly title: string;
+  readonly Page: FunctionComponent<ScreenProps & { readonly detail: string | undefined }>;
+}
+
+const clusterScreens: readonly Screen[] = [
+  { path: "/", title: "Processes", Page: ClusterScreen },
+  { path: "/timeline", title: "Timeline", Page: TimelineScreen },
+  { path: "/orders", title: "Trace an order", Page: OrderScreen },
+  { path: "/replay", title: "Replay", Page: ReplayScreen },
+];
+
+const learnScreens: readonly Screen[] = [
+  { path: "/lessons", title: "Lessons", Page: LessonsScreen },
+  { path: "/break", title: "Break it", Page: BreakScreen },
+  { path: "/promises", title: "Promises", Page: PromisesScreen },
+  { path: "/shop", title: "Two buyers", Page: ShopScreen },
+];
+
+export interface AppProps {
+  readonly state: ViewState;
+  readonly actions: Actions;
+  readonly api: MarketApi;
+  /** With the query. */
+  readonly path: string;
+  /** Whether frames still arrive. */
+  readonly connection: "live" | "lost" | "refused";
+}
+
+function summaryOf(
+  { cluster, ended }: ViewState,
+  connection: AppProps["connection"],
+): readonly [string, string] {
+  if (ended) return ["bad", "The market has stopped"];
+  if (connection === "refused") return ["bad", "This address has no valid token"];
+  if (connection === "lost") return ["bad", "Connecting …"];
+  if (cluster === undefined) return ["odd", "Connecting …"];
+  const problems = problemsOf(cluster);
+  if (problems.length === 0) return ["good", "All is well"];
+  const isCritical = problems.some(({ severity }) => severity === "critical");
+  return isCritical ? ["bad", "Orders wait"] : ["odd", `${plural(problems.length, "thing")} to look at`];
+}
+
+/** The token stays in the fragment. */
+const hrefOf = (path: string): string => path + location.hash;
+
+const sellPath = (place: string): string => `/sell${place.replace(/^\/(?=\?|$)/, "")}`;
+
+/** The place in Sell that a path of the console names, if any. */
+function placeOf(path: string): string | undefined {
+  if (path === "/stock") return "/items";
+  const [, rest] = /^\/sell(?:\/|(?=\?|$))(.*)/.exec(path) ?? [];
+  return rest === undefined ? undefined : `/${rest}`;
+}
+
+/** The console has the operator's token, so its own rights stand for the scopes of a key. */
+const scopesOf = ({ rights }: ViewState): readonly Scope[] =>
+  rights.control ? ["read", "checkout", "stock"] : ["read"];
+
+function LocalSell({ state, actions, api, place }: AppProps & { readonly place: string }): JSX.Element {
+  const loaded = useLoaded("caller", async () => (await api.request<Api["Caller"]>("GET", "caller")).data);
+  const addresses: Addresses = {
+    href: (to) => hrefOf(sellPath(to)),
+    go: (to) => actions.go(sellPath(to)),
+    trace: (order) => hrefOf(`/orders/${order}`),
+  };
+  return (
+    <Await loaded={loaded}>
+      {(caller) => (
+        <>
+          <MissingRight
+            state={state}
+            right="control"
+            text="Open another one that may change orders and items"
+          />
+          <Sell
+            place={place}
+            addresses={addresses}
+            api={api}
+            caller={{ ...caller, scopes: scopesOf(state) }}
+          />
+        </>
+      )}
+    </Await>
+  );
+}
+
+export function App(props: AppProps): JSX.Element {
+  const { state, actions, path, connection } = props;
+  const place = placeOf(path);
+  const [, first = "", detail] = /^\/([a-z-]*)(?:\/(\d+))?/.exec(path) ?? [];
+  const screen =
+    [...clusterScreens, ...learnScreens].find((each) => each.path === `/${first}`) ?? clusterScreens[0];
+  const current = place === undefined ? screen : sellScreenAt(place, scopesOf(state)).screen;
+  const [tone, summary] = summaryOf(state, connection);
+  const kinds = state.cluster === undefined ? [] : accessStatus(state.cluster).kinds;
+  const area = (
+    title: string,
+    screens: readonly Omit<Screen, "Page">[],
+    pathOf = (to: string): string => to,
+  ): Area => ({
+    title,
+    links: screens.map((each) => ({ ...each, href: hrefOf(pathOf(each.path)), isCurrent: each === current })),
+  });
+  // A closed market sells real goods.
+  const isForLearning = state.rights.lab || kinds.includes("open");
+  const areas = [
+    area("Sell", sellScreens(scopesOf(state)), sellPath),
+    area("Cluster", clusterScreens),
+    ...(isForLearning ? [area("Learn", learnScreens)] : []),
+  ];
+  const status = (
+    <>
+      {kinds.length > 0 && <span class="market extra">access: {kinds.join(" or ")}</span>}
+      <span class={`summary ${tone}`} role="status">
+        {summary}
+      </span>
+    </>
+  );
+  return (
+    <Frame market={state.cluster?.market ?? ""} areas={areas} status={status}>
+      {place === undefined ? (
+        screen && (
+          <>
+            <h1>{screen.title}</h1>
+            <screen.Page state={state} actions={actions} detail={detail} />
+          </>
+        )
+      ) : (
+        <LocalSell {...props} place={place} />
+      )}
+    </Frame>
+  );
+}

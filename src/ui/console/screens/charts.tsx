@@ -1,0 +1,130 @@
+/**
+ * Orders a second, latencies and gaps on one time axis, with faults marked. Pointing at a chart freezes all of them, so
+ * that nothing moves while it is read.
+ */
+import type { JSX } from "preact";
+import { useState } from "preact/hooks";
+import { type Mark, marksOf, type Window } from "../../model/chart.ts";
+import type { Sample, ShownEvent } from "../../model/frames.ts";
+import type { ViewState } from "../../model/view-state.ts";
+import { duration, rate, timeOfDay } from "../../shared/format.ts";
+import { Section, Select } from "../../shared/parts.tsx";
+import { Chart } from "./chart.tsx";
+
+const spans = [
+  ["60", "1 minute"],
+  ["300", "5 minutes"],
+  ["600", "10 minutes"],
+] as const;
+
+const markTexts = { fault: "fault", end: "healed", leader: "new leader" } as const;
+/** Marks this close to the pointer are named. */
+const nearShare = 0.012;
+const stepMs = 1_000;
+
+interface Frozen {
+  readonly samples: readonly Sample[];
+  readonly events: readonly ShownEvent[];
+  readonly to: number;
+}
+
+export function Charts({ state }: { readonly state: ViewState }): JSX.Element {
+  const [seconds, setSeconds] = useState<number>(60);
+  const [frozen, setFrozen] = useState<Frozen>();
+  const [pointed, setPointed] = useState<number>();
+  const now: Frozen = {
+    samples: state.samples,
+    events: state.events,
+    to: state.samples.at(-1)?.at ?? state.at,
+  };
+  const { samples: all, events, to } = frozen ?? now;
+  const window: Window = { from: to - seconds * 1_000, to };
+  const isInside = ({ at }: { readonly at: number }): boolean => at >= window.from && at <= window.to;
+  const samples = all.filter(isInside);
+  const marks = marksOf(events.filter(isInside));
+  const point = (at: number | undefined): void => {
+    setPointed(at);
+    if (at === undefined) setFrozen(undefined);
+    else if (frozen === undefined) setFrozen(now);
+  };
+  const onPointer = (event: PointerEvent): void => {
+    const plot = (event.currentTarget as HTMLElement).querySelector(".plot")?.getBoundingClientRect();
+    if (plot === undefined || plot.width === 0) return;
+    const share = Math.min(1, Math.max(0, (event.clientX - plot.left) / plot.width));
+    point(window.from + share * (to - window.from));
+  };
+  const onKey = (event: KeyboardEvent): void => {
+    const steps = { ArrowLeft: -stepMs, ArrowRight: stepMs }[event.key];
+    if (event.key === "Escape") point(undefined);
+    if (steps === undefined) return;
+    event.preventDefault();
+    point(Math.min(to, Math.max(window.from, (pointed ?? to) + steps)));
+  };
+  const near = marks.filter(
+    ({ at }) => pointed !== undefined && Math.abs(at - pointed) < seconds * 1_000 * nearShare,
+  );
+  const common = { samples, marks, window, pointed };
+  return (
+    <Section
+      title="Orders over time"
+      aside={
+        <Select
+          label="Show"
+          value={String(seconds)}
+          options={spans}
+          choose={(value) => setSeconds(Number(value))}
+        />
+      }
+    >
+      <div
+        class="charts"
+        tabIndex={0}
+        role="group"
+        aria-label="Charts. The arrow keys choose a time, Escape goes on."
+        onPointerMove={onPointer}
+        onPointerLeave={() => point(undefined)}
+        onKeyDown={onKey}
+        onBlur={() => point(undefined)}
+      >
+        <Chart
+          {...common}
+          title="Orders a second"
+          lines={[{ name: "", value: (sample) => sample.ordersPerSecond }]}
+          write={rate}
+        />
+        <Chart
+          {...common}
+          title="Clients wait"
+          lines={[
+            { name: "half of them up to", value: (sample) => sample.p50Ms },
+            { name: "99 % up to", value: (sample) => sample.p99Ms },
+          ]}
+          write={duration}
+        />
+        <Chart
+          {...common}
+          title="Longest time without a new order"
+          lines={[{ name: "", value: (sample) => sample.gapMs }]}
+          write={duration}
+        />
+        <div class="axis">
+          <span>{timeOfDay(window.from, false)}</span>
+          <output>
+            {pointed === undefined
+              ? ""
+              : [timeOfDay(pointed, false), ...near.map(({ text }) => text)].join(" · ")}
+          </output>
+          <span>{timeOfDay(window.to, false)}</span>
+        </div>
+      </div>
+      <p class="muted legend">
+        {(["fault", "leader", "end"] as const satisfies readonly Mark["kind"][]).map((kind) => (
+          <span key={kind} class={`key mark-${kind}`}>
+            {markTexts[kind]}
+          </span>
+        ))}
+        Gaps are known only while orders arrive steadily.
+      </p>
+    </Section>
+  );
+}

@@ -1,0 +1,162 @@
+/** What is wrong and what to do about it, then the cluster as a picture and as a table. */
+import type { JSX } from "preact";
+import type { ClusterStatus } from "../../../protocol/process.ts";
+import { type ProcessRow, strengthOf } from "../../model/majority.ts";
+import { type Problem, problemsOf } from "../../model/problems.ts";
+import { duration, formatInteger, memory, rate } from "../../shared/format.ts";
+import { Empty, Remedy, type ScreenProps, Section, Table } from "../../shared/parts.tsx";
+import { Diagram, stateText, toneOf } from "./diagram.tsx";
+
+const severityText = {
+  critical: "Clients notice",
+  warning: "Needs attention",
+  notice: "Ends by itself",
+} as const;
+
+/** Of the past there is nothing to mend. */
+interface Moment {
+  readonly isPast: boolean;
+}
+
+function ProblemRow({
+  problem,
+  isPast,
+  ...props
+}: ScreenProps & Moment & { readonly problem: Problem }): JSX.Element {
+  const { severity, title, meaning, remedy } = problem;
+  return (
+    <li class={`problem ${severity}`}>
+      <span class="tag">{severityText[severity]}</span>
+      <h3>{title}</h3>
+      <p>
+        {meaning}
+        {remedy !== undefined && !isPast && ` ${remedy.advice}`}
+      </p>
+      {remedy?.request !== undefined && !isPast && (
+        <Remedy {...props} request={remedy.request} label="Do it" />
+      )}
+    </li>
+  );
+}
+
+function wellText(cluster: ClusterStatus): string {
+  const { spare } = strengthOf(cluster);
+  const failures =
+    spare === 0
+      ? "No replica may fail."
+      : `${spare === 1 ? "One" : spare} of the replicas may fail, and orders continue.`;
+  return `${cluster.leader} leads in term ${cluster.term}. ${failures}`;
+}
+
+function Problems(props: ScreenProps & Moment & { readonly cluster: ClusterStatus }): JSX.Element {
+  const { state, actions, cluster, isPast } = props;
+  const problems = problemsOf(cluster);
+  if (problems.length === 0)
+    return (
+      <section class="card well" aria-label="What is wrong">
+        <h2>Nothing is wrong</h2>
+        <p>{wellText(cluster)}</p>
+      </section>
+    );
+  return (
+    <Section title="What is wrong">
+      <ul class="problems">
+        {problems.map((problem) => (
+          <ProblemRow key={problem.title} state={state} actions={actions} problem={problem} isPast={isPast} />
+        ))}
+      </ul>
+    </Section>
+  );
+}
+
+function Figures({ state }: ScreenProps): JSX.Element {
+  const last = state.samples.at(-1);
+  const orders = Math.max(0, ...(state.cluster?.processes ?? []).map((row) => row.orders ?? 0));
+  const figure = (label: string, value: string): JSX.Element => (
+    <div key={label}>
+      <dt>{label}</dt>
+      <dd>{value}</dd>
+    </div>
+  );
+  const shown = (value: number | null | undefined, write: (known: number) => string): string =>
+    value === null || value === undefined ? "–" : write(value);
+  return (
+    <dl class="figures">
+      {figure("orders a second", shown(last?.ordersPerSecond, rate))}
+      {figure("half answered within", shown(last?.p50Ms, duration))}
+      {figure("99 % within", shown(last?.p99Ms, duration))}
+      {figure("orders in all", formatInteger(orders))}
+    </dl>
+  );
+}
+
+const columns = ["Process", "State", "Position", "Behind", "Cache hits", "Memory", "Restarts"] as const;
+
+function ProcessTable({ cluster }: { readonly cluster: ClusterStatus }): JSX.Element {
+  const newest = Math.max(0, ...cluster.processes.map(({ position = 0 }) => position));
+  const hits = ({ cache }: ProcessRow): string => {
+    const asked = (cache?.hits ?? 0) + (cache?.misses ?? 0);
+    return cache === undefined || asked === 0 ? "–" : `${Math.floor((cache.hits * 100) / asked)} %`;
+  };
+  const cells = (row: ProcessRow): readonly string[] => [
+    row.position === undefined ? "–" : formatInteger(row.position),
+    row.position === undefined ? "–" : formatInteger(newest - row.position),
+    hits(row),
+    row.rssBytes === undefined ? "–" : memory(row.rssBytes),
+    formatInteger(row.restarts),
+  ];
+  return (
+    <Table
+      label="Table of processes"
+      columns={columns}
+      classes={columns.map((_, i) => (i < 2 ? "" : "number"))}
+    >
+      {cluster.processes.map((row) => (
+        <tr key={row.name}>
+          <th scope="row">{row.name}</th>
+          <td>
+            <span class={`state ${toneOf(row, cluster)}`}>{stateText(row, cluster)}</span>
+          </td>
+          {cells(row).map((cell, i) => (
+            <td key={columns[i + 2]} class="number">
+              {cell}
+            </td>
+          ))}
+        </tr>
+      ))}
+    </Table>
+  );
+}
+
+/** A cluster at one moment. Of the past there are no measurements. */
+export function ClusterView(
+  props: ScreenProps & { readonly cluster: ClusterStatus; readonly isPast?: boolean },
+): JSX.Element {
+  const { state, actions, cluster, isPast = false } = props;
+  const flows = !isPast && (state.samples.at(-1)?.ordersPerSecond ?? 0) > 0;
+  return (
+    <div class="stack">
+      <Problems state={state} actions={actions} cluster={cluster} isPast={isPast} />
+      <Section title="Processes and links">
+        {!isPast && <Figures state={state} actions={actions} />}
+        <Diagram cluster={cluster} flows={flows} />
+      </Section>
+      <Section title="The same as a table">
+        <ProcessTable cluster={cluster} />
+      </Section>
+    </div>
+  );
+}
+
+export function ClusterScreen({ state, actions }: ScreenProps): JSX.Element {
+  // The last status would say that all is well.
+  if (state.ended)
+    return (
+      <Empty>
+        The market does not run. Replay shows its past. To start it:{" "}
+        <code>{state.command.replace("VERB", "up")}</code>
+      </Empty>
+    );
+  if (state.cluster === undefined) return <Empty>Waiting for the market …</Empty>;
+  return <ClusterView state={state} actions={actions} cluster={state.cluster} />;
+}

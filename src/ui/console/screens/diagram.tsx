@@ -1,0 +1,130 @@
+/**
+ * The processes and their links. The lines are drawn in stretched boxes between rows of ordinary text, so the picture
+ * fits any width and the text keeps its size. Screen readers skip it: the table below has the same content.
+ */
+import type { JSX } from "preact";
+import type { ClusterStatus } from "../../../protocol/process.ts";
+import type { ProcessRow } from "../../model/majority.ts";
+import { formatInteger } from "../../shared/format.ts";
+
+export function stateText(row: ProcessRow, { leader, term }: ClusterStatus): string {
+  if (row.life !== "ready") return row.life;
+  if (row.silent) return "no answer";
+  if (row.name === leader) return `leads, term ${term}`;
+  if (row.role !== "order") return "ready";
+  if (row.membership === "learner") return "learns";
+  return row.state === "follower" ? "follows" : (row.state ?? "ready");
+}
+
+/** A word for colours and shapes. */
+export function toneOf(row: ProcessRow, cluster: ClusterStatus): "leader" | "good" | "odd" | "bad" {
+  if (row.life === "paused" || row.life === "down" || row.life === "failed") return "bad";
+  if (row.life === "starting" || row.silent || row.state === "recovering" || row.diskFull) return "odd";
+  return row.name === cluster.leader ? "leader" : "good";
+}
+
+type LinkState = "works" | "slow" | "cut" | "none";
+
+function linkState(a: ProcessRow, b: ProcessRow, { links }: ClusterStatus): LinkState {
+  if (a.life !== "ready" || b.life !== "ready") return "none";
+  const joins = ({ from, to }: { readonly from: string; readonly to: string }): boolean =>
+    (from === a.name && to === b.name) || (from === b.name && to === a.name);
+  if (links?.cuts.some(joins)) return "cut";
+  return links?.slows.some(({ name }) => name === a.name || name === b.name) ? "slow" : "works";
+}
+
+const centre = (i: number, count: number): number => ((i + 0.5) * 100) / count;
+
+/** The share of the newest position that a replica is known to have reached, in percent. */
+function reached({ position = 0 }: ProcessRow, newest: number): number {
+  return (position * 100) / newest;
+}
+
+function Node({
+  row,
+  cluster,
+  newest,
+}: {
+  row: ProcessRow;
+  cluster: ClusterStatus;
+  newest: number;
+}): JSX.Element {
+  const { position } = row;
+  const behind = newest - (position ?? 0);
+  const progress =
+    position === undefined
+      ? ""
+      : behind > 0
+        ? `${formatInteger(behind)} behind`
+        : `at ${formatInteger(newest)}`;
+  // Recordings have no positions.
+  const showsPosition = row.role === "order" && newest > 0;
+  return (
+    <div class={`node ${toneOf(row, cluster)}`}>
+      <b>{row.name}</b>
+      <span>{stateText(row, cluster)}</span>
+      {showsPosition && (
+        <>
+          <span class="bar">
+            <i style={{ width: `${reached(row, newest)}%` }} />
+          </span>
+          <small>{progress || "–"}</small>
+        </>
+      )}
+    </div>
+  );
+}
+
+export function Diagram({ cluster, flows }: { cluster: ClusterStatus; flows: boolean }): JSX.Element {
+  const replicas = cluster.processes.filter(({ role }) => role === "order");
+  const others = cluster.processes
+    .filter(({ role }) => role !== "order")
+    .toSorted((a, b) => b.role.localeCompare(a.role) || a.id - b.id);
+  const newest = Math.max(0, ...replicas.map(({ position = 0 }) => position));
+  const leaderAt = replicas.findIndex(({ name }) => name === cluster.leader);
+  const leader = replicas[leaderAt];
+  const row = (rows: readonly ProcessRow[]): JSX.Element => (
+    <div class="nodes">
+      {rows.map((each) => (
+        <Node key={each.name} row={each} cluster={cluster} newest={newest} />
+      ))}
+    </div>
+  );
+  const toLeader = others.map((other, i) => {
+    if (leader === undefined) return null;
+    const state = linkState(other, leader, cluster);
+    const isMoving = flows && state === "works" && other.role === "frontend";
+    const [from, to] = [centre(i, others.length), centre(leaderAt, replicas.length)];
+    const path = `M${from},0 C${from},50 ${to},50 ${to},100`;
+    return <path key={other.name} d={path} class={`link ${state}${isMoving ? " flows" : ""}`} />;
+  });
+  const between = replicas.flatMap((a, i) =>
+    replicas.slice(i + 1).map((b, j) => {
+      const [from, to] = [centre(i, replicas.length), centre(i + 1 + j, replicas.length)];
+      const depth = 60 + 60 * j;
+      const isMoving = flows && (a === leader || b === leader);
+      const state = linkState(a, b, cluster);
+      const path = `M${from},0 C${from},${depth} ${to},${depth} ${to},0`;
+      return (
+        <path
+          key={a.name + b.name}
+          d={path}
+          class={`link ${state}${isMoving && state === "works" ? " flows" : ""}`}
+        />
+      );
+    }),
+  );
+  const lines = (paths: readonly (JSX.Element | null)[]): JSX.Element => (
+    <svg viewBox="0 0 100 100" preserveAspectRatio="none" aria-hidden="true">
+      {paths}
+    </svg>
+  );
+  return (
+    <div class="diagram" aria-hidden="true">
+      {row(others)}
+      {lines(toLeader)}
+      {row(replicas)}
+      {replicas.length > 1 && lines(between)}
+    </div>
+  );
+}

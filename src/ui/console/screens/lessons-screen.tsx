@@ -1,0 +1,125 @@
+/** Eight lessons: predict what will happen, break something with one button, and see whether you were right. */
+
+import type { JSX } from "preact";
+import { useState } from "preact/hooks";
+import type { LessonProgress } from "../../model/lesson-progress.ts";
+import { useLoaded } from "../../shared/market-data.ts";
+import { ActionButton, MissingRight, type ScreenProps, Section } from "../../shared/parts.tsx";
+import { type LessonText, lessonTexts } from "./lesson-texts.ts";
+
+interface LessonProps extends ScreenProps {
+  readonly lesson: LessonText;
+  readonly number: number;
+  readonly progress: LessonProgress | undefined;
+  readonly reload: () => void;
+}
+
+function Prediction(props: {
+  readonly lesson: LessonText;
+  readonly number: number;
+  readonly predicted: number | undefined;
+  readonly predict: (choice: number) => void;
+  readonly isOver: boolean;
+}): JSX.Element {
+  const { lesson, number, predicted, predict, isOver } = props;
+  return (
+    <fieldset disabled={isOver}>
+      <legend>{lesson.question}</legend>
+      {lesson.choices.map((choice, i) => (
+        <label key={choice} class={isOver && i === lesson.right ? "right" : ""}>
+          <input
+            type="radio"
+            name={`lesson-${number}`}
+            checked={predicted === i}
+            onChange={() => predict(i)}
+          />
+          {choice}
+        </label>
+      ))}
+    </fieldset>
+  );
+}
+
+function Lesson({ state, actions, lesson, number, progress, reload }: LessonProps): JSX.Element {
+  const [predicted, setPredicted] = useState<number>();
+  const [ran, setRan] = useState<LessonProgress>();
+  const run = async (): Promise<void> => {
+    actions.confirmSimulation();
+    const all = (await actions.ask("lab/lesson", { number })) as readonly LessonProgress[];
+    setRan(all[number - 1]);
+    reload();
+  };
+  const again = (): void => {
+    setRan(undefined);
+    setPredicted(undefined);
+  };
+  const isRight = predicted === lesson.right;
+  return (
+    <Section
+      title={`${number}. ${lesson.title}`}
+      aside={progress?.isDone && <span class="verdict good">seen</span>}
+    >
+      <p>{lesson.promise}</p>
+      <p class="attack">{lesson.attack}</p>
+      <Prediction
+        lesson={lesson}
+        number={number}
+        predicted={predicted}
+        predict={setPredicted}
+        isOver={ran !== undefined}
+      />
+      {ran === undefined ? (
+        <div class="remedy">
+          <ActionButton
+            label="Do it"
+            kind="danger"
+            disabled={!state.rights.lab || predicted === undefined}
+            run={run}
+          />
+        </div>
+      ) : (
+        <div role="status">
+          <p class="reason">{isRight ? "You were right." : "It came differently."}</p>
+          <p>{lesson.reason}</p>
+          <ul class="seen">
+            {ran.seen.map((step) => (
+              <li key={step}>{step}</li>
+            ))}
+          </ul>
+          {!ran.isDone && <p class="failure">Not all of it was seen. Try again.</p>}
+          <button type="button" onClick={again}>
+            Once more
+          </button>
+        </div>
+      )}
+      <p class="muted">
+        More: <code>docs/course/{lesson.page}</code>
+      </p>
+    </Section>
+  );
+}
+
+export function LessonsScreen(props: ScreenProps): JSX.Element {
+  const { state, actions } = props;
+  const { data, failure, reload } = useLoaded("lessons", async () => {
+    return state.rights.lab ? ((await actions.ask("lab/lessons")) as readonly LessonProgress[]) : [];
+  });
+  return (
+    <div class="stack">
+      <MissingRight state={state} right="lab" text="Open another one that may break things" />
+      {failure !== "" && <p class="failure">{failure}</p>}
+      <div class="columns lessons">
+        {lessonTexts.map((lesson, i) => (
+          <Lesson
+            {...props}
+            key={lesson.title}
+            lesson={lesson}
+            number={i + 1}
+            progress={data?.[i]}
+            reload={reload}
+          />
+        ))}
+      </div>
+    </div>
+  );
+}

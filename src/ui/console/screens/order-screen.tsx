@@ -1,0 +1,170 @@
+/** One order: where it went, and why it was slow. Without a number it lists the slowest orders that are known. */
+
+import type { JSX } from "preact";
+import { useState } from "preact/hooks";
+import { type OrderTrace, reasonFor, slowMs } from "../../model/trace.ts";
+import { duration, formatInteger, plural, timeOfDay } from "../../shared/format.ts";
+import { money, type Order, useLoaded } from "../../shared/market-data.ts";
+import { Empty, LinkButton, type ScreenProps, Section, Table } from "../../shared/parts.tsx";
+import { eventRows } from "./timeline-screen.tsx";
+
+const listed = 30;
+
+function Search({ actions }: ScreenProps): JSX.Element {
+  const [number, setNumber] = useState("");
+  return (
+    <form
+      class="row"
+      onSubmit={(event) => {
+        event.preventDefault();
+        if (number !== "") actions.go(`/orders/${number}`);
+      }}
+    >
+      <label>
+        Order number
+        <input
+          type="number"
+          min={0}
+          value={number}
+          onInput={(event) => setNumber(event.currentTarget.value)}
+        />
+      </label>
+      <button type="submit">Show</button>
+    </form>
+  );
+}
+
+function Slowest(props: ScreenProps): JSX.Element {
+  const { state, actions } = props;
+  const orders = state.orders.toSorted((a, b) => b.tookMs - a.tookMs).slice(0, listed);
+  return (
+    <Section title="Orders that clients waited for longest" aside={<Search {...props} />}>
+      {orders.length === 0 ? (
+        <Empty>
+          The console knows only clients of its own: buy something under Two buyers, or let shoppers run.
+        </Empty>
+      ) : (
+        <Table label="Orders" columns={["Order", "Waited", "At", "What", "Client"]}>
+          {orders.map(({ number, tookMs, sentAt, item, quantity, by }) => (
+            <tr key={number}>
+              <th scope="row">
+                <LinkButton text={formatInteger(number)} click={() => actions.go(`/orders/${number}`)} />
+              </th>
+              <td class={tookMs > slowMs ? "odd" : ""}>{duration(tookMs)}</td>
+              <td>{timeOfDay(sentAt, false)}</td>
+              <td>
+                {quantity} {item}
+              </td>
+              <td>{by}</td>
+            </tr>
+          ))}
+        </Table>
+      )}
+    </Section>
+  );
+}
+
+interface Step {
+  readonly at: number;
+  readonly text: string;
+}
+
+/** The front-ends that the leader told to drop what the order changed. */
+const leaseText = (holders: readonly string[]): string =>
+  holders.length === 1
+    ? `It told ${holders[0]}, which held a lease, to drop the items from its cache`
+    : `It told ${holders.join(" and ")}, which held leases, to drop the items from their caches`;
+
+/** The way of an order, by time. */
+function stepsOf(trace: OrderTrace, frontends: readonly string[]): readonly Step[] {
+  const { timing, entry, leader, holders, replicas, repeats, cancelled } = trace;
+  const via = frontends.length === 1 ? `, to ${frontends[0]}` : "";
+  const steps: (Step | undefined)[] = [
+    timing && { at: timing.sentAt, text: `${timing.by} sent it${via}` },
+    entry && {
+      at: entry.at,
+      text: `${leader ?? "The leader"} appended it to the log, as entry ${formatInteger(entry.index)} in term ${entry.term}`,
+    },
+    entry && holders.length > 0 ? { at: entry.at, text: leaseText(holders) } : undefined,
+    ...replicas.map(({ process, at }) => ({ at, text: `${process} reported it as on disk and applied` })),
+    timing && {
+      at: timing.sentAt + timing.tookMs,
+      text: `The answer arrived, after ${duration(timing.tookMs)}`,
+    },
+    cancelled && { at: cancelled.at, text: `It was cancelled, in entry ${formatInteger(cancelled.index)}` },
+  ];
+  const known = steps.filter((step) => step !== undefined).toSorted((a, b) => a.at - b.at);
+  if (repeats > 0)
+    known.push({
+      at: 0,
+      text: `The same request came ${plural(repeats, "more time", "more times")}, and got the same answer`,
+    });
+  return known;
+}
+
+function Traced(props: ScreenProps & { readonly number: string }): JSX.Element {
+  const { state, actions, number } = props;
+  const { data, failure } = useLoaded(
+    number,
+    async () => (await actions.ask(`trace/${number}`)) as OrderTrace,
+  );
+  if (data === undefined)
+    return (
+      <Section title={`Order ${number}`} aside={<Search {...props} />}>
+        <Empty>{failure || "Looking for it …"}</Empty>
+      </Section>
+    );
+  const order = data.order as Order;
+  const frontends =
+    state.cluster?.processes.filter(({ role }) => role === "frontend").map(({ name }) => name) ?? [];
+  const lines = order.lines.map(({ quantity, name }) => `${quantity} ${name}`).join(", ");
+  return (
+    <div class="stack">
+      <Section title={`Order ${number}`} aside={<Search {...props} />}>
+        <p>
+          {order.type === "sell" ? "Sold to the market" : "Bought"}: {lines}, for{" "}
+          {money(order.total, order.currency)}. It is {order.status}.
+        </p>
+        <p class="reason">{reasonFor(data)}</p>
+        <p>
+          <LinkButton
+            text="Its customer, lines and history"
+            click={() => actions.go(`/sell/orders/${number}`)}
+          />
+        </p>
+      </Section>
+      <Section title="Where it went">
+        <ol class="steps">
+          {stepsOf(data, frontends).map(({ at, text }) => (
+            <li key={text}>
+              <time>{at === 0 ? "" : timeOfDay(at)}</time>
+              <span>{text}</span>
+            </li>
+          ))}
+        </ol>
+        {data.unknown !== undefined && <p class="muted">{data.unknown}</p>}
+        {data.replicas.length === 0 && (
+          <p class="muted">Nobody watched when it was placed, so it is not known when each replica had it.</p>
+        )}
+        {data.replicas.length > 0 && (
+          <p class="muted">
+            Each replica had the order earlier than shown, because replicas report only now and then. An order
+            is answered when a majority has it on disk.
+          </p>
+        )}
+      </Section>
+      {data.events.length > 0 && (
+        <Section title="What else happened then">
+          <ol class="events flat">{eventRows(data.events)}</ol>
+        </Section>
+      )}
+    </div>
+  );
+}
+
+export function OrderScreen({
+  detail,
+  ...props
+}: ScreenProps & { readonly detail?: string | undefined }): JSX.Element {
+  return detail === undefined ? <Slowest {...props} /> : <Traced {...props} number={detail} />;
+}

@@ -1,0 +1,80 @@
+/** Each promise with its verdict, and of a broken one the smallest history that shows it. */
+import type { JSX } from "preact";
+import { type PromiseName, type PromiseVerdict, promiseNames } from "../../model/frames.ts";
+import { timeOfDay } from "../../shared/format.ts";
+import { type ScreenProps, Section } from "../../shared/parts.tsx";
+import { ShopperControl } from "./shopper-control.tsx";
+
+const texts: Readonly<Record<PromiseName, readonly [string, string]>> = {
+  durable: [
+    "Durable",
+    "An acknowledged order survives the death of every process, and the loss of a minority's disks.",
+  ],
+  "exactly-once": ["Exactly once", "A repeated request with the same key gets the same answer."],
+  "never-oversold": ["Never oversold", "Stock never goes below zero, and every unit is accounted for."],
+  linearizable: ["Linearizable", "Reads and orders behave as if there were one copy, at every front-end."],
+  identical: ["Identical", "Replicas at the same position hold the same state, and prove it with a hash."],
+  available: ["Available", "While a majority of the replicas works, orders continue."],
+  honest: ["Honest", "Every error says whether the request had no effect, or may have had one."],
+};
+
+const verdictTexts = { holds: "holds", "not-judged": "not judged yet", broken: "broken" } as const;
+
+/** Verdicts come every six seconds while the shoppers get answers. */
+const oldMs = 25_000;
+
+interface JudgedProps {
+  readonly promise: PromiseVerdict;
+  /** Unix milliseconds. */
+  readonly now: number;
+  readonly isShopping: boolean;
+}
+
+function Judged({ promise, now, isShopping }: JudgedProps): JSX.Element {
+  const { name, verdict, evidence, judgedAt, history } = promise;
+  const [title, text] = texts[name];
+  const isOld = isShopping && judgedAt !== null && now - judgedAt > oldMs;
+  return (
+    <li class={`promise ${verdict}`}>
+      <div class="row">
+        <h3>{title}</h3>
+        <span class="verdict">{verdictTexts[verdict]}</span>
+      </div>
+      <p>{text}</p>
+      <p class="muted">
+        {evidence}
+        {judgedAt !== null && `, last judged at ${timeOfDay(judgedAt, false)}`}
+      </p>
+      {isOld && <p class="failure">This verdict is old: the shoppers wait for answers from the market.</p>}
+      {history !== undefined && (
+        <details open>
+          <summary>The smallest history that shows it</summary>
+          <pre tabIndex={0}>{history}</pre>
+        </details>
+      )}
+    </li>
+  );
+}
+
+export function PromisesScreen(props: ScreenProps): JSX.Element {
+  const { promises, shoppers, at } = props.state;
+  const isShopping = shoppers?.running === true;
+  const shown =
+    promises.length > 0
+      ? promises
+      : promiseNames.map((name): PromiseVerdict => {
+          return { name, verdict: "not-judged", evidence: "let shoppers run to judge it", judgedAt: null };
+        });
+  return (
+    <div class="stack">
+      <ShopperControl {...props} />
+      <Section title="Seven promises">
+        <ul class="promises">
+          {shown.map((promise) => (
+            <Judged key={promise.name} promise={promise} now={at} isShopping={isShopping} />
+          ))}
+        </ul>
+      </Section>
+    </div>
+  );
+}

@@ -1,0 +1,143 @@
+/** Moves through a market's past, with the same picture of the cluster as live. */
+import type { JSX } from "preact";
+import { useState } from "preact/hooks";
+import { marksOf } from "../../model/chart.ts";
+import { clusterAfter, failuresIn, orderRates, type Recording } from "../../model/recording.ts";
+import { formatInteger, rate, timeOfDay } from "../../shared/format.ts";
+import { useLoaded } from "../../shared/market-data.ts";
+import { ActionButton, Empty, Outdated, type ScreenProps, Section } from "../../shared/parts.tsx";
+import { saveFile } from "../../shared/save-file.ts";
+import { Chart } from "./chart.tsx";
+import { ClusterView } from "./cluster-screen.tsx";
+import { eventRows } from "./timeline-screen.tsx";
+
+const eventsShown = 60;
+
+const dateOf = (at: number): string => new Date(at).toLocaleDateString("en", { dateStyle: "medium" });
+
+/** The market's orders over the whole time, with the chosen one marked. */
+function Orders(props: {
+  readonly recording: Recording;
+  readonly count: Recording["counts"][number];
+}): JSX.Element {
+  const { recording, count } = props;
+  const { at, orders, position } = count;
+  const { events } = recording;
+  const rates = orderRates(recording);
+  const window = { from: events.at(0)?.at ?? 0, to: rates.at(-1)?.at ?? at };
+  return (
+    <Section title="Orders">
+      <p>
+        {formatInteger(orders)} orders until then.
+        {orders === 0 ? "" : ` The last one has position ${formatInteger(position)}.`}
+      </p>
+      <Chart
+        title="Orders a second"
+        lines={[{ name: "", value: (sample) => sample.ordersPerSecond }]}
+        write={rate}
+        samples={rates}
+        everyMs={(recording.orders[1]?.at ?? 0) - (recording.orders[0]?.at ?? 0)}
+        marks={marksOf(events)}
+        window={window}
+        pointed={at}
+      />
+    </Section>
+  );
+}
+
+export function Replay(props: ScreenProps & { readonly recording: Recording }): JSX.Element {
+  const { state, actions, recording } = props;
+  const { events } = recording;
+  const [chosen, setCount] = useState<number>();
+  const count = chosen ?? events.length;
+  const current = events[count - 1];
+  if (current === undefined) return <Empty>The logs have no events.</Empty>;
+  const failures = failuresIn(events).map((place) => place + 1);
+  const before = failures.findLast((place) => place < count);
+  const after = failures.find((place) => place > count);
+  const counted = recording.counts[count - 1];
+  const cluster = clusterAfter(recording, count);
+  return (
+    <div class="stack">
+      <Section title={`${dateOf(current.at)}, ${timeOfDay(current.at)}`}>
+        <input
+          type="range"
+          class="time"
+          min={1}
+          max={events.length}
+          value={count}
+          aria-label="Time"
+          aria-valuetext={timeOfDay(current.at)}
+          onInput={(event) => setCount(event.currentTarget.valueAsNumber)}
+        />
+        <div class="row">
+          {(
+            [
+              ["Failure before", before],
+              ["Next failure", after],
+            ] as const
+          ).map(([label, place]) => (
+            <button
+              key={label}
+              type="button"
+              disabled={place === undefined}
+              onClick={(event) => {
+                setCount(place);
+                // The arrow keys go on from there.
+                event.currentTarget.closest("section")?.querySelector("input")?.focus();
+              }}
+            >
+              {label}
+            </button>
+          ))}
+          <span class="muted">
+            Event {count} of {events.length}. The arrow keys move by one.
+          </span>
+        </div>
+      </Section>
+      {counted !== undefined && recording.orders.length > 1 && (
+        <Orders recording={recording} count={counted} />
+      )}
+      <ClusterView
+        actions={actions}
+        state={{ ...state, rights: { control: false, lab: false } }}
+        cluster={cluster}
+        isPast
+      />
+      <Section title="Events until then">
+        <ol class="events" tabIndex={0} aria-label="Events, newest first">
+          {eventRows(events.slice(Math.max(0, count - eventsShown), count).toReversed())}
+        </ol>
+      </Section>
+    </div>
+  );
+}
+
+export function ReplayScreen(props: ScreenProps): JSX.Element {
+  const { actions } = props;
+  const { data, failure, reload } = useLoaded(
+    "recording",
+    async () => (await actions.ask("recording")) as Recording,
+  );
+  if (data === undefined) return <Empty>{failure || "Reading the logs …"}</Empty>;
+  const save = async (): Promise<void> => {
+    const { html } = (await actions.ask("recording-file")) as { readonly html: string };
+    saveFile(`bazaar-${data.market}.html`, new Blob([html], { type: "text/html" }));
+  };
+  return (
+    <div class="stack">
+      <Outdated failure={failure} />
+      <div class="row">
+        <button type="button" onClick={reload}>
+          Read the logs again
+        </button>
+        <ActionButton label="Save as one file" run={save} />
+        <span class="muted">
+          The file shows this screen anywhere, without Bazaar. It has the number of orders, not their
+          contents.
+        </span>
+      </div>
+      <Replay {...props} recording={data} />
+    </div>
+  );
+}

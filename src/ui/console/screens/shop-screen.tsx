@@ -1,0 +1,224 @@
+/** A storefront with two buyers. They may want the same unit: only one gets it. */
+
+import type { JSX } from "preact";
+import { useState } from "preact/hooks";
+import { type ApiError, plainMessage } from "../../model/plain-message.ts";
+import { duration, formatInteger, plural } from "../../shared/format.ts";
+import {
+  dataOf,
+  type Hold,
+  hasOneStock,
+  type Item,
+  loadItems,
+  money,
+  type Order,
+  useLoaded,
+} from "../../shared/market-data.ts";
+import {
+  ActionButton,
+  Empty,
+  LinkButton,
+  MissingRight,
+  Outdated,
+  type ScreenProps,
+  Section,
+  Select,
+} from "../../shared/parts.tsx";
+import { QueuesNote } from "../../shared/queues-note.tsx";
+
+const refreshMs = 2_000;
+const holdSeconds = 300;
+const resultsShown = 6;
+const triesMax = 5;
+
+interface Result {
+  readonly isGood: boolean;
+  readonly text: string;
+  readonly order?: number;
+}
+
+type Results = Readonly<Record<Buyer, readonly Result[]>>;
+const buyers = ["Ana", "Ben"] as const;
+type Buyer = (typeof buyers)[number];
+
+interface WindowProps extends ScreenProps {
+  readonly buyer: Buyer;
+  readonly item: Item;
+  readonly results: readonly Result[];
+  readonly buy: () => Promise<void>;
+  readonly tell: (result: Result) => void;
+}
+
+function BuyerWindow({ state, actions, buyer, item, results, buy, tell }: WindowProps): JSX.Element {
+  const [hold, setHold] = useState<Hold>();
+  const mayBuy = state.rights.control;
+  const reserve = async (): Promise<void> => {
+    actions.confirmSimulation();
+    const requested = { name: item.name, quantity: 1, expiresIn: holdSeconds, customer: buyer };
+    const reply = await actions.market("POST", "holds", requested);
+    if (reply.status === 200) {
+      setHold(dataOf<Hold>(reply));
+      tell({ isGood: true, text: `reserved for ${holdSeconds / 60} minutes` });
+    } else tell({ isGood: false, text: messageOf(reply.body) });
+  };
+  const pay = async (): Promise<void> => {
+    const reply = await actions.market("POST", `holds/${hold?.id}/confirm`);
+    setHold(undefined);
+    if (reply.status !== 200) return tell({ isGood: false, text: messageOf(reply.body) });
+    const { number } = dataOf<Order>(reply);
+    tell({ isGood: true, text: "paid", order: number });
+  };
+  const letGo = async (): Promise<void> => {
+    await actions.market("DELETE", `holds/${hold?.id}`);
+    setHold(undefined);
+    tell({ isGood: true, text: "gave the unit back" });
+  };
+  return (
+    <section class="card buyer" aria-label={`${buyer}'s window`}>
+      <h2>{buyer}'s window</h2>
+      <p class="price">{money(item.price, item.currency)}</p>
+      <p>{item.quantity === 0 ? "Sold out" : `${formatInteger(item.quantity)} left`}</p>
+      <div class="remedy">
+        {hold === undefined ? (
+          <>
+            <ActionButton key="buy" label="Buy one" kind="primary" disabled={!mayBuy} run={buy} />
+            <ActionButton key="reserve" label="Reserve one" disabled={!mayBuy} run={reserve} />
+          </>
+        ) : (
+          <>
+            <ActionButton key="pay" label="Pay" kind="primary" run={pay} />
+            <ActionButton key="back" label="Give it back" run={letGo} />
+          </>
+        )}
+      </div>
+      <ul class="results" aria-live="polite">
+        {results.map(({ isGood, text, order }, i) => (
+          <li key={results.length - i} class={isGood ? "good" : "bad"}>
+            {text}
+            {order !== undefined && (
+              <>
+                : <LinkButton text={`order ${order}`} click={() => actions.go(`/orders/${order}`)} />
+              </>
+            )}
+          </li>
+        ))}
+      </ul>
+    </section>
+  );
+}
+
+const messageOf = (body: unknown): string =>
+  plainMessage((body as { error?: ApiError } | null)?.error ?? { message: "The market did not answer." });
+
+/** Units that "Leave only one" took out of the stock. */
+interface Removed {
+  readonly id: number;
+  readonly name: string;
+  readonly quantity: number;
+}
+
+export function ShopScreen(props: ScreenProps): JSX.Element {
+  const { state, actions } = props;
+  const { resource, rights } = state;
+  const [chosen, setChosen] = useState<string>();
+  const [removed, setRemoved] = useState<Removed>();
+  const [results, setResults] = useState<Results>({ Ana: [], Ben: [] });
+  const { data: items, failure, reload } = useLoaded(resource, () => loadItems(actions, resource), refreshMs);
+  const item = items?.find(({ name }) => name === chosen) ?? items?.[0];
+  if (item === undefined)
+    return <Empty>{failure || (items === undefined ? "Loading …" : "The market has no items yet.")}</Empty>;
+  const tell = (buyer: Buyer, result: Result): void => {
+    setResults((before) => ({ ...before, [buyer]: [result, ...before[buyer]].slice(0, resultsShown) }));
+    reload();
+  };
+  const buy = async (buyer: Buyer): Promise<void> => {
+    actions.confirmSimulation();
+    const reply = await actions.market("POST", "orders", { name: item.name, quantity: 1, customer: buyer });
+    if (reply.status !== 200) return tell(buyer, { isGood: false, text: messageOf(reply.body) });
+    const { number } = dataOf<Order>(reply);
+    tell(buyer, { isGood: true, text: `bought in ${duration(reply.tookMs)}`, order: number });
+  };
+  const restock = async (id: number, delta: number): Promise<void> => {
+    dataOf(await actions.market("PATCH", `${resource}/${id}`, { delta }));
+    reload();
+  };
+  const leaveOne = async (): Promise<void> => {
+    actions.confirmSimulation();
+    const { id, name } = item;
+    for (let tries = 0; ; tries++) {
+      const current = (await loadItems(actions, resource)).find((each) => each.id === id) ?? item;
+      const quantity = current.quantity - 1;
+      if (quantity === 0) return reload();
+      const reply = await actions.market("PATCH", `${resource}/${id}`, { delta: -quantity });
+      // Somebody has bought some in between.
+      if (reply.status === 409 && tries < triesMax) continue;
+      dataOf(reply);
+      if (quantity > 0) setRemoved({ id, name, quantity });
+      return reload();
+    }
+  };
+  const putBack = async ({ id, quantity }: Removed): Promise<void> => {
+    await restock(id, quantity);
+    setRemoved(undefined);
+  };
+  return (
+    <div class="stack">
+      <Section title="Two buyers, one stock">
+        <Outdated failure={failure} />
+        <MissingRight state={state} right="control" text="Open another one that may buy" />
+        <div class="row">
+          <Select
+            label="Item"
+            value={item.name}
+            options={(items ?? []).map(({ name, quantity }) => [name, `${name} (${quantity})`] as const)}
+            choose={setChosen}
+          />
+          <ActionButton
+            label="Leave only one"
+            disabled={!rights.control || !hasOneStock(item)}
+            run={leaveOne}
+          />
+          {removed !== undefined && (
+            <ActionButton
+              label={`Put ${plural(removed.quantity, "unit")} of ${removed.name} back`}
+              run={() => putBack(removed)}
+            />
+          )}
+          <ActionButton
+            label="Both buy at the same moment"
+            kind="primary"
+            disabled={!rights.control}
+            run={async () => {
+              actions.confirmSimulation();
+              await Promise.all(buyers.map(buy));
+            }}
+          />
+        </div>
+        <p class="muted">
+          {plural(item.quantity, "unit")} of {item.name} left, {formatInteger(item.held)} reserved. Open this
+          page in two windows to compete with somebody else.
+        </p>
+        <QueuesNote actions={actions} item={item} items={items ?? []} />
+        {state.shoppers?.running === true && (
+          <p class="muted">
+            Shoppers buy it too, and sell some back, unless it has a sale or a waiting list. For a fair fight,
+            send them home under Break it.
+          </p>
+        )}
+      </Section>
+      <div class="columns">
+        {buyers.map((buyer) => (
+          <BuyerWindow
+            {...props}
+            key={buyer}
+            buyer={buyer}
+            item={item}
+            results={results[buyer]}
+            buy={() => buy(buyer)}
+            tell={(result) => tell(buyer, result)}
+          />
+        ))}
+      </div>
+    </div>
+  );
+}

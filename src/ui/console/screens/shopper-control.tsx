@@ -1,0 +1,38 @@
+/** Shoppers that buy, sell and verify every answer, at a modest rate. */
+import type { JSX } from "preact";
+import { formatInteger } from "../../shared/format.ts";
+import { ActionButton, Command, type ScreenProps, Section } from "../../shared/parts.tsx";
+
+const usualRate = 20;
+
+export function ShopperControl({ state, actions }: ScreenProps): JSX.Element {
+  const { shoppers, rights, command, notice } = state;
+  const isRunning = shoppers?.running === true;
+  if (!rights.lab)
+    return (
+      <Section title="Shoppers">
+        <p>Let clients shop, and verify every answer:</p>
+        <Command lines={[command.replace("VERB", "shop --rate 20 --seconds 60")]} />
+      </Section>
+    );
+  return (
+    <Section title="Shoppers">
+      <p>
+        {isRunning
+          ? `${formatInteger(shoppers.placed)} orders placed, ${formatInteger(shoppers.judged)} judged, ${formatInteger(shoppers.errors)} unexpected errors.${shoppers.judged === 0 ? " The first verdicts take about ten seconds." : ""}`
+          : "They buy, sell and look up, about 20 times a second, and check every answer."}
+      </p>
+      <div class="remedy">
+        <ActionButton
+          label={isRunning ? "Send them home" : "Let them shop"}
+          kind={isRunning ? "plain" : "primary"}
+          run={async () => {
+            if (!isRunning) actions.confirmSimulation();
+            await actions.ask("lab/shoppers", { rate: isRunning ? 0 : usualRate });
+          }}
+        />
+      </div>
+      {notice !== undefined && <p class="failure">{notice}</p>}
+    </Section>
+  );
+}

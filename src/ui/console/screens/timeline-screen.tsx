@@ -1,0 +1,94 @@
+/** What `watch` tells, newest first, with filters. It stands still while somebody reads further down. */
+import type { JSX } from "preact";
+import { useState } from "preact/hooks";
+import type { ShownEvent } from "../../model/frames.ts";
+import { plural, timeOfDay } from "../../shared/format.ts";
+import { Empty, type ScreenProps, Section, Select } from "../../shared/parts.tsx";
+import { Charts } from "./charts.tsx";
+
+const shownMax = 400;
+/** A list that is scrolled by less than this still shows its newest events. */
+const atTopPixels = 8;
+
+/** The items of a list of events. */
+export function eventRows(events: readonly ShownEvent[]): readonly JSX.Element[] {
+  return events.map(({ at, process, tone, text }) => (
+    <li key={`${at} ${process} ${text}`} class={`event ${tone}`}>
+      <time>{timeOfDay(at)}</time>
+      <b>{process}</b>
+      <span>{text}</span>
+    </li>
+  ));
+}
+
+export function TimelineScreen({ state }: ScreenProps): JSX.Element {
+  const [hidden, setHidden] = useState<ReadonlySet<string>>(new Set());
+  const [process, setProcess] = useState("");
+  const [readUntil, setReadUntil] = useState<number>();
+  const matching = state.events.filter(
+    (event) => !hidden.has(event.topic) && (process === "" || event.process === process),
+  );
+  const shown = matching.filter(({ at }) => readUntil === undefined || at <= readUntil);
+  const newer = matching.length - shown.length;
+  const toggle = (topic: string): void => {
+    const next = new Set(hidden);
+    if (!next.delete(topic)) next.add(topic);
+    setHidden(next);
+  };
+  const onScroll = (event: { readonly currentTarget: HTMLElement }): void => {
+    const isAtTop = event.currentTarget.scrollTop < atTopPixels;
+    if (isAtTop) setReadUntil(undefined);
+    else if (readUntil === undefined) setReadUntil(state.events.at(-1)?.at);
+  };
+  const names = state.cluster?.processes.map(({ name }) => name) ?? [];
+  return (
+    <div class="stack">
+      <Charts state={state} />
+      <Section
+        title="Timeline"
+        aside={
+          <div class="row">
+            {newer > 0 && (
+              <button
+                type="button"
+                onClick={(event) => {
+                  setReadUntil(undefined);
+                  event.currentTarget.closest("section")?.querySelector(".events")?.scrollTo(0, 0);
+                }}
+              >
+                Show {plural(newer, "newer event")}
+              </button>
+            )}
+            <Select
+              label="Process"
+              value={process}
+              options={[["", "all"], ...names.map((name) => [name, name] as const)]}
+              choose={setProcess}
+            />
+          </div>
+        }
+      >
+        <div class="row topics" role="group" aria-label="Topics">
+          {state.topics.map((topic) => (
+            <button
+              key={topic}
+              type="button"
+              class="topic"
+              aria-pressed={!hidden.has(topic)}
+              onClick={() => toggle(topic)}
+            >
+              {topic}
+            </button>
+          ))}
+        </div>
+        {shown.length === 0 ? (
+          <Empty>Nothing has happened yet. An idle market is silent.</Empty>
+        ) : (
+          <ol class="events" tabIndex={0} aria-label="Events, newest first" onScroll={onScroll}>
+            {eventRows(shown.slice(-shownMax).toReversed())}
+          </ol>
+        )}
+      </Section>
+    </div>
+  );
+}

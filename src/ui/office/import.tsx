@@ -1,0 +1,226 @@
+/** Items from a file. Every choice shows anew what would change, until the import is confirmed. */
+import type { JSX, TargetedEvent } from "preact";
+import { useRef, useState } from "preact/hooks";
+import { plainMessage } from "../model/plain-message.ts";
+import { formatInteger, plural } from "../shared/format.ts";
+import { useLoaded } from "../shared/market-data.ts";
+import { ActionButton, Section, Select } from "../shared/parts.tsx";
+import { type Api, Refused, useOffice, useRead } from "./office.ts";
+import { Await, Badge, DescriptionList, Heading, List } from "./pieces.tsx";
+
+type Plan = Api["Imported"];
+type Row = Plan["changes"][number];
+type Choices = Readonly<Record<string, string>>;
+
+/** The columns that every preview offers, with their labels. Others are offered if the file has them. */
+const usualColumns: Choices = {
+  name: "Name",
+  sku: "SKU",
+  price: "Price",
+  quantity: "Units",
+  title: "Title or description",
+  topic: "Topic or category",
+  product: "Variant of",
+  location: "Location",
+};
+/** The market refuses larger ones. */
+const fileBytesMax = 64 * 1024 * 1024;
+const encodings = ["utf-8", "windows-1252", "windows-1250", "windows-1251", "iso-8859-15", "shift_jis"];
+
+function Remarks({ plan }: { readonly plan: Plan }): JSX.Element {
+  const remark = (tone: string, line: number | undefined, message: string): JSX.Element => (
+    <li class={tone}>
+      {line === undefined ? "" : `Line ${line}: `}
+      {plainMessage({ message })}
+    </li>
+  );
+  const more = plan.problemCount + plan.warningCount - plan.problems.length - plan.warnings.length;
+  return (
+    <ul class="remarks">
+      {plan.problems.map(({ line, problem }) => remark("bad", line, problem))}
+      {plan.warnings.map(({ line, warning }) => remark("", line, warning))}
+      {more > 0 && <li>… and {formatInteger(more)} more.</li>}
+    </ul>
+  );
+}
+
+function Preview({ plan, carryOut }: { readonly plan: Plan; carryOut(): Promise<void> }): JSX.Element {
+  const { money } = useOffice();
+  const { added, changed, problemCount, keptStocks } = plan;
+  const value =
+    (name: string, write: (value: number) => string) =>
+    ({ values }: Row) =>
+      typeof values[name] === "number" ? write(values[name]) : "";
+  const isPossible = problemCount === 0 && added + changed > 0;
+  return (
+    <Section
+      title="Preview"
+      aside={
+        <ActionButton
+          label="Import"
+          busyLabel={`Importing ${plural(added + changed, "item")} …`}
+          kind="primary"
+          disabled={!isPossible}
+          run={carryOut}
+        />
+      }
+    >
+      <DescriptionList
+        kind="figures"
+        pairs={[
+          ["New", formatInteger(added)],
+          ["Changed", formatInteger(changed)],
+          ["Unchanged", formatInteger(plan.unchanged)],
+          ["Skipped", plan.skipped > 0 && formatInteger(plan.skipped)],
+          ["Problems", formatInteger(problemCount)],
+        ]}
+      />
+      {problemCount > 0 && (
+        <p role="alert">
+          Nothing can be imported until the problems are mended, in the file or by the choices above.
+        </p>
+      )}
+      {keptStocks > 0 && (
+        <p>The quantities of {plural(keptStocks, "row")} are ignored, because their items exist.</p>
+      )}
+      <Remarks plan={plan} />
+      <List<Row>
+        label="The first changes"
+        rows={plan.changes}
+        empty={problemCount > 0 ? "" : "The file changes nothing."}
+        columns={[
+          ["Item", ({ name }) => name],
+          ["Line", ({ line }) => line, "number extra"],
+          ["Change", ({ kind }) => <Badge status={kind} />, "plain"],
+          ["Price", value("priceMinor", money), "number"],
+          ["Units", value("quantity", formatInteger), "number"],
+        ]}
+      />
+    </Section>
+  );
+}
+
+function FileImport({ file }: { readonly file: File }): JSX.Element {
+  const { request, done, go } = useOffice();
+  const [settings, setSettings] = useState<Choices>({});
+  const [assigned, setAssigned] = useState<Choices>({});
+  const [latest, setLatest] = useState<Pick<Plan, "columns" | "ignoredColumns" | "format">>();
+  const sending = useRef<Promise<unknown>>(Promise.resolve());
+  const { data: locations = [] } = useRead<readonly Api["Location"][]>("locations");
+  const query = new URLSearchParams([
+    ...Object.entries(settings).filter(([, value]) => value !== ""),
+    ...Object.entries(assigned).map(([name, title]) => ["column", `${name}=${title}`]),
+  ]);
+  const send = async (dryRun: boolean): Promise<Plan> => {
+    const path = `items/import?dryRun=${dryRun}${query.size > 0 ? "&" : ""}${query}`;
+    // A front-end reads one file at a time.
+    const reply = sending.current.then(() => request<Plan>("POST", path, file));
+    sending.current = reply.catch(() => {});
+    return (await reply).data;
+  };
+  const preview = useLoaded(`${query}`, async () => {
+    try {
+      const plan = await send(true);
+      setLatest(plan);
+      return plan;
+    } catch (error) {
+      const headings = error instanceof Refused ? error.facts.problems?.[0]?.headings : undefined;
+      if (headings === undefined) throw error;
+      setLatest((before) => before ?? { columns: {}, ignoredColumns: headings, format: "table" });
+      throw new Error(`${(error as Error).message} Choose above which column has what.`);
+    }
+  });
+  const carryOut = async (): Promise<void> => {
+    const { added, changed } = await send(false);
+    done(`${plural(added, "item")} added, ${formatInteger(changed)} changed.`);
+    go("/items");
+  };
+  const setting = (
+    label: string,
+    name: string,
+    options: readonly (readonly [string, string])[],
+  ): JSX.Element => (
+    <Select
+      label={label}
+      options={options}
+      value={settings[name] ?? ""}
+      choose={(value) => setSettings({ ...settings, [name]: value })}
+    />
+  );
+  const { columns = {}, ignoredColumns = [] } = latest ?? {};
+  const same = (texts: readonly string[]) => [...new Set(texts)].map((text) => [text, text] as const);
+  const titles = same([...Object.values(columns), ...ignoredColumns]);
+  const assign = (name: string): JSX.Element => (
+    <Select
+      key={name}
+      label={usualColumns[name] ?? name}
+      value={assigned[name] ?? columns[name] ?? ""}
+      options={[["", "none"], ...titles]}
+      choose={(title) => setAssigned({ ...assigned, [name]: title })}
+    />
+  );
+  return (
+    <div class="stack">
+      <Section
+        title={`Which column of ${file.name} has what`}
+        aside={latest && latest.format !== "table" && `recognised as ${latest.format}`}
+      >
+        {latest && <div class="choices">{Object.keys({ ...usualColumns, ...columns }).map(assign)}</div>}
+        <div class="choices">
+          {setting("Stock of existing items", "setStock", [
+            ["", "keep it"],
+            ["true", "replace it by the file's"],
+          ])}
+          {locations.length > 1 &&
+            setting("Units without a location lie at", "location", [
+              ["", "default"],
+              ...same(locations.slice(1).map(({ name }) => name)),
+            ])}
+          {setting("Numbers", "decimal", [
+            ["", "recognise them"],
+            ["point", "1,234.50"],
+            ["comma", "1.234,50"],
+          ])}
+          {file.name.endsWith(".xlsx") ? (
+            <label>
+              Sheet
+              <input onChange={(event) => setSettings({ ...settings, sheet: event.currentTarget.value })} />
+            </label>
+          ) : (
+            setting("Encoding", "encoding", [["", "recognise it"], ...same(encodings)])
+          )}
+        </div>
+      </Section>
+      <Await loaded={preview}>{(plan) => <Preview plan={plan} carryOut={carryOut} />}</Await>
+    </div>
+  );
+}
+
+export function Import(): JSX.Element {
+  const [chosen, setChosen] = useState<{ readonly file: File | undefined; readonly key: number }>();
+  const choose = async (input: HTMLInputElement): Promise<void> => {
+    const [file] = input.files ?? [];
+    if (file === undefined) return;
+    // A copy, because the user may mend the file meanwhile, and then chooses it again.
+    const copy = file.size > fileBytesMax ? file : new File([await file.arrayBuffer()], file.name);
+    input.value = "";
+    setChosen({ file: copy, key: performance.now() });
+  };
+  const onChange = ({ currentTarget }: TargetedEvent<HTMLInputElement>): void => void choose(currentTarget);
+  return (
+    <div class="stack">
+      <Heading title="Import" />
+      <div class="card">
+        <label>
+          File of items
+          <input type="file" accept=".csv,.tsv,.txt,.xlsx" onChange={onChange} />
+        </label>
+        <p class="muted">
+          A spreadsheet, or an export of Shopify, WooCommerce, Magento, Square, PrestaShop or Vendure. You see
+          what would change before anything does.
+        </p>
+      </div>
+      {chosen?.file && <FileImport file={chosen.file} key={chosen.key} />}
+    </div>
+  );
+}

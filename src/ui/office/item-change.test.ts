@@ -1,0 +1,25 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { changeOf } from "./item-change.ts";
+
+test("what was typed becomes a request, and an emptied field removes its value", () => {
+  const typed = {
+    price: "3,5",
+    options: "size: 42\n\nfit : a: b",
+    uses: "4 x Seat\n2 Euro coin",
+    maxPerOrder: "2",
+  };
+  assert.deepEqual(changeOf({ ...typed, retired: "", product: "" }, 2), {
+    priceMinor: 350,
+    options: { size: "42", fit: "a: b" },
+    uses: [
+      { name: "Seat", units: 4 },
+      { name: "2 Euro coin", units: 1 },
+    ],
+    maxPerOrder: 2,
+    retired: null,
+    product: null,
+  });
+  assert.throws(() => changeOf({ price: "1,234" }, 2), /such as 12\.00/);
+  assert.throws(() => changeOf({ options: "42" }, 2), /with a colon/);
+});

@@ -1,0 +1,80 @@
+/** The fields of items and products. */
+import type { JSX } from "preact";
+import { localTime } from "./days.ts";
+import { Field } from "./forms.tsx";
+import { type Api, useOffice } from "./office.ts";
+
+type Terms = NonNullable<Api["Item"]["productTerms"]>;
+
+export function TermFields({ terms }: { readonly terms: Terms }): JSX.Element {
+  return (
+    <>
+      <Field
+        label="Most units in one order"
+        name="maxPerOrder"
+        type="number"
+        min={1}
+        value={terms.maxPerOrder}
+      />
+      <Field
+        label="Most units for one customer"
+        name="maxPerCustomer"
+        type="number"
+        min={1}
+        value={terms.maxPerCustomer}
+      />
+      <Field
+        label="On sale from"
+        name="availableFrom"
+        type="datetime-local"
+        value={localTime(terms.availableFrom)}
+      />
+      <Field
+        label="On sale until"
+        name="availableUntil"
+        type="datetime-local"
+        value={localTime(terms.availableUntil)}
+      />
+      <Field
+        label="Retired: it cannot be ordered"
+        name="retired"
+        type="checkbox"
+        value={terms.retired ? "on" : ""}
+      />
+    </>
+  );
+}
+
+export function ItemFields({ item }: { readonly item: Partial<Api["Item"]> }): JSX.Element {
+  const { decimals } = useOffice().caller;
+  const price = item.priceMinor === undefined ? "" : (item.priceMinor / 10 ** decimals).toFixed(decimals);
+  const options = Object.entries(item.options ?? {}).map(([name, value]) => `${name}: ${value}`);
+  const uses = item.uses?.map(({ units, name }) => `${units} × ${name}`) ?? [];
+  return (
+    <>
+      <Field label="Name" name="name" value={item.name} required />
+      <Field label="Price" name="price" value={price} required />
+      {item.id === undefined && <Field label="Units in stock" name="quantity" type="number" min={0} />}
+      <Field label="Title" name="title" value={item.title} required={item.title !== undefined} />
+      <Field label="SKU or barcode" name="sku" value={item.sku} required={item.sku !== undefined} />
+      <Field label="Topic" name="topic" value={item.topic} required={item.topic !== undefined} />
+      <Field label="One unit is" name="unit" value={item.unit} hint="Such as g or pair" />
+      <Field label="Variant of the product" name="product" value={item.product} />
+      <Field
+        label="Options"
+        name="options"
+        type="lines"
+        value={options.join("\n")}
+        hint="One on each line, such as “size: 42”"
+      />
+      <Field
+        label="Uses other items"
+        name="uses"
+        type="lines"
+        value={uses.join("\n")}
+        hint="For bundles and shared quotas. One on each line, such as “4 x Seat”"
+      />
+      <TermFields terms={item} />
+    </>
+  );
+}

@@ -1,0 +1,76 @@
+/** Reads the latest changes of an item from the feed. */
+import { formatInteger } from "../shared/format.ts";
+import { type Api, Refused, type Request, withQuery } from "./office.ts";
+
+export interface FeedChange {
+  readonly id: string;
+  readonly position: number;
+  readonly at: string;
+  readonly kind: string;
+  readonly stock: readonly Api["StockMovement"][];
+  readonly by?: Api["Actor"];
+  readonly note?: string;
+  readonly order?: Api["Order"];
+  readonly hold?: Api["Hold"];
+  readonly returned?: Pick<Api["OrderReturn"], "lines" | "restocked"> & { readonly number: number };
+  readonly transfer?: Api["Transfer"];
+}
+
+const shownMax = 50;
+/** The first window has so many positions. One that needs more pages than `pages` is too wide. */
+const search = { positions: 2_000, growth: 4, pages: 4, requests: 60 } as const;
+
+/**
+ * The item's changes up to the position `end`, newest first. The feed reads only forwards, so this goes back window by
+ * window. `isAll`: there are no older ones.
+ */
+export async function latestChanges(
+  request: Request,
+  name: string,
+  end: number,
+): Promise<{ readonly changes: readonly FeedChange[]; readonly isAll: boolean }> {
+  let requests = 0;
+  /** `undefined`: too wide. `from` is lower than asked if a restore has skipped that position. */
+  const readWindow = async (start: number, high: number) => {
+    const found: FeedChange[] = [];
+    let [from, after, pages] = [start, start, 0];
+    for (; after < high; requests++) {
+      if (pages++ === search.pages) return undefined;
+      try {
+        const { data, next } = await request<readonly FeedChange[]>(
+          "GET",
+          withQuery("changes", { name, after, limit: 1_000 }),
+        );
+        found.push(...data.filter(({ position }) => position <= high));
+        after = Number(next) > after ? Number(next) : high;
+      } catch (error) {
+        if (!(error instanceof Refused) || error.facts.next === undefined) throw error;
+        from = after = Number(error.facts.next);
+      }
+    }
+    return { found, from, isQuick: pages === 1 };
+  };
+  const changes: FeedChange[] = [];
+  let [high, width]: [number, number] = [end, search.positions];
+  while (high > 0 && changes.length < shownMax && requests < search.requests) {
+    const start = Math.max(0, high - width);
+    const window = await readWindow(start, high);
+    if (window === undefined) width = Math.ceil((high - start) / search.growth);
+    else {
+      changes.push(...window.found.reverse());
+      high = window.from;
+      width = high < start ? search.positions : width * (window.isQuick ? search.growth : 1);
+    }
+  }
+  return { changes: changes.slice(0, shownMax), isAll: high === 0 && changes.length <= shownMax };
+}
+
+/** A change may move an item in several lines, and at several locations. */
+export function movedUnits(
+  { stock }: Pick<FeedChange, "stock">,
+  item: number,
+  field: "quantity" | "held",
+): string {
+  const units = stock.reduce((sum, each) => sum + (each.id === item ? (each[field] ?? 0) : 0), 0);
+  return units === 0 ? "" : `${units > 0 ? "+" : ""}${formatInteger(units)}`;
+}

@@ -1,0 +1,178 @@
+/** Items, or the variants of one product with the terms that they share. */
+import type { ComponentChildren, JSX } from "preact";
+import { formatInteger } from "../shared/format.ts";
+import { Section } from "../shared/parts.tsx";
+import { when } from "./days.ts";
+import type { Values } from "./form-values.ts";
+import { DialogButton, Filters } from "./forms.tsx";
+import { changeOf } from "./item-change.ts";
+import { ItemFields, TermFields } from "./item-form.tsx";
+import { type Api, useList, useOffice, useRead, withQuery } from "./office.ts";
+import {
+  Await,
+  Badge,
+  DescriptionList,
+  ExportButton,
+  Heading,
+  itemLink,
+  Link,
+  List,
+  Pager,
+  type Pairs,
+} from "./pieces.tsx";
+import { NewSale } from "./sales.tsx";
+
+type Item = Api["Item"];
+
+export const lowStock = 5;
+const pageRows = 50;
+const refreshMs = 10_000;
+
+export const unitsOf = ({ quantity }: Item): ComponentChildren =>
+  quantity === 0 ? (
+    <Badge status="sold out" />
+  ) : (
+    <span class={quantity <= lowStock ? "odd" : ""}>{formatInteger(quantity)}</span>
+  );
+
+export const productLink = (product: string | undefined): ComponentChildren =>
+  product && <Link to={withQuery("/items", { product })}>{product}</Link>;
+
+export const termPairs = (terms: NonNullable<Item["productTerms"]>): Pairs => [
+  ["Most in one order", terms.maxPerOrder],
+  ["Most for one customer", terms.maxPerCustomer],
+  ["On sale from", terms.availableFrom && when(terms.availableFrom)],
+  ["On sale until", terms.availableUntil && when(terms.availableUntil)],
+  ["Retired", terms.retired && "It cannot be ordered"],
+];
+
+function ProductTerms({ name }: { readonly name: string }): JSX.Element {
+  const { request, may } = useOffice();
+  const path = `product-groups/${encodeURIComponent(name)}`;
+  const product = useRead<Api["Product"]>(path);
+  const run = async (_: Values, edited: Values): Promise<string> => {
+    await request("PATCH", path, changeOf(edited, 0));
+    return `The terms of ${name} are saved.`;
+  };
+  const edit = may("stock") && product.data && (
+    <DialogButton label="Edit the terms" submit="Save" run={run}>
+      <TermFields terms={product.data} />
+    </DialogButton>
+  );
+  return (
+    <Section title="Terms of all variants together" aside={edit}>
+      <Await loaded={product}>
+        {(data) => <DescriptionList kind="facts" pairs={[["Variants", data.variants], ...termPairs(data)]} />}
+      </Await>
+    </Section>
+  );
+}
+
+export function ItemList(): JSX.Element {
+  const { query, money, may, request, go, caller } = useOffice();
+  const { q, sku, product, sort, show, after } = Object.fromEntries(query);
+  const shownOnly = { low: { maxQuantity: lowStock }, retired: { retired: "true" } }[show ?? ""];
+  const filters = { q, product, sort, ...shownOnly, limit: pageRows };
+  const list = useList<Item>(
+    (next = after) => withQuery("items", sku ? { sku } : { ...filters, after: next }),
+    pageRows,
+    refreshMs,
+  );
+  const add = async (values: Values): Promise<string> => {
+    const given = Object.fromEntries(Object.entries(values).filter(([, text]) => text !== ""));
+    const body = { ...(given.uses === undefined && { quantity: 0 }), ...changeOf(given, caller.decimals) };
+    const { data } = await request<Item>("POST", "items", body);
+    go(`/items/${data.id}`);
+    return `${data.name} is added.`;
+  };
+  return (
+    <div class="stack">
+      <Heading title={product ?? "Items"}>
+        {may("stock") && (
+          <DialogButton
+            label={product ? "Add a variant" : "Add an item"}
+            submit="Add it"
+            kind="primary"
+            run={add}
+          >
+            <ItemFields item={product ? { product } : {}} />
+          </DialogButton>
+        )}
+        {product ? (
+          <NewSale product={product} />
+        ) : (
+          may("read", "stock") && (
+            <ExportButton label="Export all items" file="items.csv" path="items?format=csv" />
+          )
+        )}
+      </Heading>
+      {product && <ProductTerms name={product} />}
+      <div class="card">
+        {!product && (
+          <Filters
+            path="/items"
+            fields={[
+              { label: "Name or title", name: "q" },
+              { label: "SKU or barcode", name: "sku" },
+              {
+                label: "Show",
+                name: "show",
+                options: [
+                  ["", "all on offer"],
+                  ["low", "running low"],
+                  ["retired", "retired"],
+                ],
+              },
+              {
+                label: "Sort by",
+                name: "sort",
+                options: [
+                  ["", "date added"],
+                  ["name", "name"],
+                  ["stock", "lowest stock"],
+                  ["sales", "most traded"],
+                ],
+              },
+            ]}
+          />
+        )}
+        <Await loaded={list}>
+          {({ rows, next }) => (
+            <>
+              <List<Item>
+                label="Items"
+                rows={rows}
+                empty={
+                  query.size === 0 ? "There are no items yet. Add one, or import a file." : "No item matches."
+                }
+                columns={[
+                  [
+                    "Item",
+                    (item) => (
+                      <>
+                        {itemLink(item)}
+                        {item.title !== item.name && <small>{item.title}</small>}
+                      </>
+                    ),
+                  ],
+                  !product &&
+                    rows.some((item) => item.product) && [
+                      "Product",
+                      (item) => productLink(item.product),
+                      "wraps extra",
+                    ],
+                  rows.some((item) => item.sku) && ["SKU", (item) => item.sku, "wraps extra"],
+                  ["Price", ({ priceMinor }) => money(priceMinor), "number"],
+                  ["Available", unitsOf, "number"],
+                  ["Held", ({ held }) => formatInteger(held), "number extra"],
+                  ["Sold", ({ unitsSold }) => formatInteger(unitsSold), "number extra"],
+                ]}
+              />
+              <Pager path="/items" cursor="after" next={next} />
+            </>
+          )}
+        </Await>
+      </div>
+    </div>
+  );
+}

@@ -1,0 +1,189 @@
+/** One item: its stock at each location, its terms, and its latest movements. */
+import type { JSX } from "preact";
+import { formatInteger, plural } from "../shared/format.ts";
+import { Section } from "../shared/parts.tsx";
+import { noteOf, type Values } from "./form-values.ts";
+import { DialogButton, Field, NoteField } from "./forms.tsx";
+import { changeOf } from "./item-change.ts";
+import { ItemFields } from "./item-form.tsx";
+import { productLink, termPairs, unitsOf } from "./item-list.tsx";
+import { Movements } from "./movements.tsx";
+import { type Api, useOffice, useRead, withQuery } from "./office.ts";
+import { Await, DescriptionList, Heading, itemLink, Link, List } from "./pieces.tsx";
+import { NewSale } from "./sales.tsx";
+
+type Item = Api["Item"];
+type Stock = Api["LocationStock"];
+
+const refreshMs = 5_000;
+
+/** Empty if the item has only what it uses. */
+function ownStocks({ locations, uses, ownQuantity, quantity, held }: Item): readonly Stock[] {
+  const own = uses === undefined ? quantity : ownQuantity;
+  return locations ?? (own === undefined ? [] : [{ name: "default", quantity: own, held }]);
+}
+
+function StockActions({ item }: { readonly item: Item }): JSX.Element {
+  const { request } = useOffice();
+  const { data: locations = [] } = useRead<readonly Api["Location"][]>("locations");
+  const stocks = ownStocks(item);
+  const choice = (label: string, name: string, value = stocks[0]?.name): JSX.Element | false =>
+    locations.length > 1 && (
+      <Field
+        label={label}
+        name={name}
+        value={value}
+        options={locations.map((each) => [each.name, each.name] as const)}
+      />
+    );
+  const change = async (values: Values, body: object): Promise<string> => {
+    const { location } = values;
+    const { data } = await request<Item>("PATCH", `items/${item.id}`, {
+      ...body,
+      location,
+      ...noteOf(values),
+    });
+    return `${item.name} has ${plural(data.quantity, "available unit")} now.`;
+  };
+  const count = (values: Values): Promise<string> => {
+    const { quantity = 0, held = 0 } =
+      stocks.find(({ name }) => name === (values.location ?? "default")) ?? {};
+    return change(values, { onHand: Number(values.units), expected: quantity + held });
+  };
+  const transfer = async ({ from, to, units, ...values }: Values): Promise<string> => {
+    await request("POST", "transfers", {
+      from,
+      to,
+      lines: [{ id: item.id, quantity: Number(units) }],
+      ...noteOf(values),
+    });
+    return `${plural(Number(units), "unit")} moved from ${from} to ${to}.`;
+  };
+  const units = { name: "units", type: "number", required: true } as const;
+  return (
+    <div class="row">
+      <DialogButton
+        label="Add or remove units"
+        submit="Save"
+        run={(values) => change(values, { delta: Number(values.units) })}
+      >
+        <Field {...units} label="Units" hint="10 adds ten, -3 removes three" />
+        {choice("Location", "location")}
+        <NoteField />
+      </DialogButton>
+      <DialogButton label="Count" title="Enter a count" submit="Save" run={count}>
+        <Field {...units} label="Units counted" min={0} hint="Held ones included" />
+        {choice("Location", "location")}
+        <NoteField />
+      </DialogButton>
+      {locations.length > 1 && (
+        <DialogButton label="Transfer" run={transfer}>
+          {choice("From", "from")}
+          {choice("To", "to", locations.find(({ name }) => name !== stocks[0]?.name)?.name)}
+          <Field {...units} label="Units" min={1} />
+          <NoteField />
+        </DialogButton>
+      )}
+    </div>
+  );
+}
+
+function Details({ item }: { readonly item: Item }): JSX.Element {
+  const { money, may } = useOffice();
+  const { name, options = {}, uses } = item;
+  const stocks = ownStocks(item);
+  const lists = { orders: "/orders", holds: "/holds", "waiting list": "/waiting" };
+  return (
+    <div class="stack">
+      <div class="card">
+        <DescriptionList
+          kind="figures"
+          pairs={[
+            ["Price", money(item.priceMinor)],
+            ["Available", unitsOf(item)],
+            ["Held", formatInteger(item.held)],
+            ["Sold", formatInteger(item.unitsSold)],
+          ]}
+        />
+        <DescriptionList
+          kind="facts"
+          pairs={[
+            ["Title", item.title],
+            ["SKU", item.sku],
+            ["Topic", item.topic],
+            ["One unit is", item.unit],
+            ["Variant of", productLink(item.product)],
+            [
+              "Options",
+              Object.entries(options)
+                .map(([option, value]) => `${option}: ${value}`)
+                .join(", "),
+            ],
+            [
+              "Each unit uses",
+              uses?.map((used, i) => [i > 0 && ", ", `${formatInteger(used.units)} × `, itemLink(used)]),
+            ],
+            ...termPairs(item),
+            [
+              "See its",
+              may("read") &&
+                Object.entries(lists).map(([text, path], i) => (
+                  <>
+                    {i > 0 && ", "}
+                    <Link to={withQuery(path, { item: name })}>{text}</Link>
+                  </>
+                )),
+            ],
+          ]}
+        />
+      </div>
+      <Section title="Stock" aside={may("stock") && stocks.length > 0 && <StockActions item={item} />}>
+        <List<Stock>
+          label="Stock"
+          rows={stocks}
+          empty={
+            uses === undefined
+              ? "It has no units anywhere."
+              : "It has no stock of its own, only that of the items which it uses."
+          }
+          columns={[
+            ["Location", (stock) => (stock.sells === false ? `${stock.name} (not for sale)` : stock.name)],
+            ["Free", ({ quantity }) => formatInteger(quantity), "number"],
+            ["Held", ({ held }) => formatInteger(held), "number"],
+          ]}
+        />
+      </Section>
+      {may("read") && <Movements item={item} />}
+    </div>
+  );
+}
+
+export function ItemPage({ id }: { readonly id: string }): JSX.Element {
+  const { request, may, caller } = useOffice();
+  const loaded = useRead<Item>(`items/${id}`, refreshMs);
+  const item = loaded.data;
+  const run = async ({ product = "", options = "" }: Values, edited: Values): Promise<string> => {
+    // The market takes a variant's product and its options only together.
+    const variant = (edited.product ?? edited.options) !== undefined &&
+      product !== "" && { product, options };
+    const { data } = await request<Item>(
+      "PATCH",
+      `items/${id}`,
+      changeOf({ ...edited, ...variant }, caller.decimals),
+    );
+    return `${data.name} is saved.`;
+  };
+  return (
+    <div class="stack">
+      <Heading title={item?.name ?? "Item"}>
+        {item && may("stock") && (
+          <DialogButton label="Edit" title={`Edit ${item.name}`} submit="Save" kind="primary" run={run}>
+            <ItemFields item={item} />
+          </DialogButton>
+        )}
+        {item && <NewSale item={item.name} />}
+      </Heading>
+      <Await loaded={loaded}>{(data) => <Details item={data} />}</Await>
+    </div>
+  );
+}

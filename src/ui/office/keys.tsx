@@ -1,0 +1,166 @@
+/** The keys of staff and programs, and what strangers may do. */
+import type { JSX } from "preact";
+import { useState } from "preact/hooks";
+import { ActionButton, Section } from "../shared/parts.tsx";
+import { when } from "./days.ts";
+import type { Values } from "./form-values.ts";
+import { DialogButton, Field } from "./forms.tsx";
+import { type Api, type Scope, useOffice, useRead } from "./office.ts";
+import { Await, Badge, Heading, List, Secret } from "./pieces.tsx";
+
+type Key = Api["Key"];
+
+const scopes: Readonly<Record<Scope, string>> = {
+  read: "see orders, holds and figures",
+  checkout: "order, return, cancel and release",
+  stock: "change items, import, run sales",
+  admin: "everything, also keys and webhooks",
+};
+
+const kinds: Readonly<Record<Api["Access"]["kind"], string>> = {
+  open: "Open: anybody can order, without paying",
+  shop: "Shop: anybody can see items, but only your shop can order",
+  private: "Private: strangers see nothing",
+};
+
+function Strangers(): JSX.Element {
+  const { request } = useOffice();
+  const access = useRead<Api["Access"]>("access");
+  const run = async ({ kind }: Values): Promise<string> => {
+    await request("PATCH", "access", { kind });
+    return `The access is now ${kind}.`;
+  };
+  const choice = (
+    <Field label="Kind of access" name="kind" value={access.data?.kind} options={Object.entries(kinds)} />
+  );
+  return (
+    <Section
+      title="Without a key"
+      aside={
+        access.data && (
+          <DialogButton label="Change" title="Change the access" run={run}>
+            {choice}
+          </DialogButton>
+        )
+      }
+    >
+      <Await loaded={access}>
+        {({ kind }) => <p class={kind === "open" ? "odd" : ""}>{kinds[kind]}.</p>}
+      </Await>
+    </Section>
+  );
+}
+
+function Revoke({ of, label }: { readonly of: Key; readonly label: string }): JSX.Element {
+  const { request, caller } = useOffice();
+  const run = async (): Promise<string> => {
+    await request("DELETE", `keys/${of.id}`);
+    return `The key ${of.name} (no. ${of.id}) is revoked.`;
+  };
+  return (
+    <DialogButton
+      label={label}
+      title={`Revoke ${of.name} (no. ${of.id})`}
+      submit="Revoke"
+      kind="danger"
+      run={run}
+    >
+      <p>
+        Whoever uses it is locked out at once, and so are the buyers whom it has signed in. This cannot be
+        undone.
+      </p>
+      {of.id === caller.keyId && <p class="failure">You are signed in with this key.</p>}
+    </DialogButton>
+  );
+}
+
+export function Keys(): JSX.Element {
+  const { request, done, caller } = useOffice();
+  const keys = useRead<readonly Key[]>("keys");
+  const [made, setMade] = useState<
+    Key & { readonly secret: string; readonly replaces: number | undefined }
+  >();
+  const add = async (body: Api["NewKey"], replaces?: number): Promise<string> => {
+    const { data } = await request<Key & { secret: string }>("POST", "keys", body);
+    setMade({ ...data, replaces });
+    scrollTo(0, 0);
+    return `The key ${data.name} (no. ${data.id}) is added.`;
+  };
+  const addChosen = async ({ name = "", ...values }: Values): Promise<string> => {
+    const chosen = (Object.keys(scopes) as Scope[]).filter((scope) => values[scope]);
+    if (chosen.length === 0) throw new Error("Choose what the key may do.");
+    return await add({ name, scopes: chosen });
+  };
+  const resume = async ({ id, name }: Key): Promise<void> => {
+    await request("POST", `keys/${id}/resume`, {});
+    done(`The key ${name} (no. ${id}) works again.`);
+  };
+  const actions = (key: Key): JSX.Element | false =>
+    key.status !== "revoked" && (
+      <div class="row">
+        {key.status === "suspended" && <ActionButton label="Resume" run={() => resume(key)} />}
+        <DialogButton
+          label="Rotate"
+          title={`Rotate ${key.name} (no. ${key.id})`}
+          submit="Make the new key"
+          run={() => add({ name: key.name, scopes: key.scopes }, key.id)}
+        >
+          <p>
+            You get a new key with the same name and rights. The old one works until you revoke it, so nothing
+            is interrupted.
+          </p>
+        </DialogButton>
+        <Revoke of={key} label="Revoke" />
+      </div>
+    );
+  const old = keys.data?.find(({ id, status }) => id === made?.replaces && status !== "revoked");
+  return (
+    <div class="stack">
+      <Heading title="Keys">
+        <DialogButton label="Add a key" submit="Add it" kind="primary" run={addChosen}>
+          <Field label="Name" name="name" required hint="The person or program. The history shows it." />
+          {Object.entries(scopes).map(([name, text]) => (
+            <Field key={name} name={name} type="checkbox" label={`${name}: ${text}`} />
+          ))}
+        </DialogButton>
+      </Heading>
+      {made && (
+        <Secret title={`The secret of ${made.name} (no. ${made.id})`} secret={made.secret}>
+          {old && (
+            <div class="remedy">
+              When the new key is in use:
+              <Revoke of={old} label="Revoke the old key" />
+            </div>
+          )}
+        </Secret>
+      )}
+      <div class="card">
+        <Await loaded={keys}>
+          {(all) => (
+            <List<Key>
+              label="Keys"
+              rows={all.toSorted((a, b) => Number(a.status === "revoked") - Number(b.status === "revoked"))}
+              keyOf={({ id }) => id}
+              empty="There are no keys yet. Give each person and each program one of their own."
+              columns={[
+                [
+                  "Key",
+                  ({ name, id }) => (
+                    <>
+                      {name} (no. {id}){id === caller.keyId && <small>yours</small>}
+                    </>
+                  ),
+                ],
+                ["May", (key) => key.scopes.map((scope) => <div key={scope}>{scope}</div>), "plain"],
+                ["Status", ({ status }) => <Badge status={status} />, "plain"],
+                ["Added", ({ addedAt }) => when(addedAt), "extra"],
+                ["Actions", actions, "actions"],
+              ]}
+            />
+          )}
+        </Await>
+      </div>
+      <Strangers />
+    </div>
+  );
+}

@@ -1,0 +1,43 @@
+/** The places where units lie. */
+import type { JSX } from "preact";
+import type { Values } from "./form-values.ts";
+import { DialogButton, Field } from "./forms.tsx";
+import { type Api, useOffice, useRead } from "./office.ts";
+import { Await, Heading, List } from "./pieces.tsx";
+
+export function Locations(): JSX.Element {
+  const { request, may } = useOffice();
+  const locations = useRead<readonly Api["Location"][]>("locations");
+  const run = async ({ name, sells }: Values): Promise<string> => {
+    await request("POST", "locations", { name, sells: sells !== "" });
+    return `${name} is added.`;
+  };
+  return (
+    <div class="stack">
+      <Heading title="Locations">
+        {may("stock") && (
+          <DialogButton label="Add a location" submit="Add it" kind="primary" run={run}>
+            <Field label="Name" name="name" required hint="It cannot be renamed or removed later." />
+            <Field label="Its units are for sale" name="sells" type="checkbox" value="on" />
+          </DialogButton>
+        )}
+      </Heading>
+      <div class="card">
+        <Await loaded={locations}>
+          {(rows) => (
+            <List<Api["Location"]>
+              label="Locations"
+              rows={rows}
+              empty=""
+              columns={[
+                ["Location", ({ name }) => name],
+                ["Its units are", ({ sells }) => (sells ? "for sale" : "not for sale")],
+              ]}
+            />
+          )}
+        </Await>
+        <p class="muted">Count and transfer units on the page of their item.</p>
+      </div>
+    </div>
+  );
+}

@@ -1,0 +1,52 @@
+/** Sends the requests of the area Sell. */
+import { type MarketApi, Refused, type Reply } from "./office.ts";
+
+/** A paused front-end accepts requests and does not answer. Files may take longer. */
+const answerMs = 15_000;
+
+function noAnswer(method: string, path: string, isFile: boolean): Refused {
+  if (method === "GET" || path.includes("dryRun=true"))
+    return new Refused({ reason: "unavailable", message: "" });
+  return new Refused({ reason: isFile ? "import-unknown" : "outcome-unknown", message: "" });
+}
+
+/** `base`: the address of the market's `/api/-/`. `onRefusal` hears of every error that the market answers. */
+export function marketApi(base: string, secret: string, onRefusal?: (status: number) => void): MarketApi {
+  /** The keys of the present attempt, by their requests. */
+  let unsettled: Map<string, string> | undefined;
+  const request = async <Data>(method: string, path: string, body?: object): Promise<Reply<Data>> => {
+    const isFile = body instanceof Blob;
+    const content = isFile || body === undefined ? body : JSON.stringify(body);
+    const headers: Record<string, string> = { authorization: `Bearer ${secret}` };
+    if (body !== undefined) headers["content-type"] = isFile ? "text/csv" : "application/json";
+    const [keys, change] = [unsettled, `${method} ${path} ${content}`];
+    if (method !== "GET" && !isFile) {
+      headers["idempotency-key"] = keys?.get(change) ?? crypto.randomUUID();
+      keys?.set(change, headers["idempotency-key"]);
+    }
+    const isTable = /[?&]format=csv/.test(path);
+    const signal = isFile || isTable ? null : AbortSignal.timeout(answerMs);
+    const { response, answer } = await fetch(base + path, { method, headers, body: content ?? null, signal })
+      .then(async (got) => ({
+        response: got,
+        answer: isTable && got.ok ? { data: await got.blob() } : await got.json(),
+      }))
+      .catch(() => {
+        throw noAnswer(method, path, isFile);
+      });
+    if (response.status < 500 && response.status !== 429) keys?.delete(change);
+    if (response.ok) return { ...answer, position: Number(response.headers.get("bazaar-position")) };
+    onRefusal?.(response.status);
+    if (response.status >= 500 && response.status !== 503) throw noAnswer(method, path, isFile);
+    throw new Refused(answer.error ?? { message: `The server answered with status ${response.status}.` });
+  };
+  return {
+    request,
+    beginAttempt() {
+      unsettled = new Map();
+      return () => {
+        unsettled = undefined;
+      };
+    },
+  };
+}

@@ -1,0 +1,72 @@
+/** The latest changes of an item's stock, each with its reason. */
+
+import type { ComponentChildren, JSX } from "preact";
+import { Section } from "../shared/parts.tsx";
+import { when } from "./days.ts";
+import { type FeedChange, latestChanges, movedUnits } from "./item-history.ts";
+import { type Api, useCurrent, useOffice } from "./office.ts";
+import { Await, actorText, ExportButton, Link, List } from "./pieces.tsx";
+
+const reasons: Readonly<Record<string, string>> = {
+  "order-placed": "Ordered",
+  "order-cancelled": "Cancelled",
+  "units-returned": "Returned",
+  "item-added": "Added",
+  "item-changed": "Stock or details changed",
+  "item-restocked": "Refilled by the market",
+  "hold-made": "Held",
+  "hold-changed": "Hold changed",
+  "hold-extended": "Hold extended",
+  "hold-retaken": "Held again for a late payment",
+  "hold-offered": "Offered to the waiting list",
+};
+
+function reasonOf({ kind, order, hold, returned, transfer, note }: FeedChange): ComponentChildren {
+  const number = (order ?? returned)?.number;
+  const moved = transfer && `Moved from ${transfer.from} to ${transfer.to}`;
+  return (
+    <>
+      {moved ?? (kind === "hold-ended" ? `Hold ${hold?.status}` : (reasons[kind] ?? kind))}
+      {number !== undefined && (
+        <>
+          {" "}
+          <Link to={`/orders/${number}`}>#{number}</Link>
+        </>
+      )}
+      {note && <small>{note}</small>}
+    </>
+  );
+}
+
+export function Movements({ item: { id, name } }: { readonly item: Api["Item"] }): JSX.Element {
+  const { request } = useOffice();
+  const changes = useCurrent(name, async () =>
+    latestChanges(request, name, (await request("GET", `items/${id}`)).position),
+  );
+  const aside = (
+    <ExportButton label="Export those of all items" file="movements.csv" path="changes?format=csv" />
+  );
+  return (
+    <Section title="Latest movements" aside={aside}>
+      <Await loaded={changes}>
+        {({ changes: rows, isAll }) => (
+          <>
+            <List<FeedChange>
+              label="Movements, newest first"
+              rows={rows}
+              empty={isAll ? "Nothing has moved since the market was created." : "Nothing has moved lately."}
+              columns={[
+                ["What", reasonOf],
+                ["When", ({ at }) => when(at)],
+                ["Who", ({ by }) => actorText(by), "wraps extra"],
+                ["Available", (change) => movedUnits(change, id, "quantity"), "number"],
+                ["Held", (change) => movedUnits(change, id, "held"), "number extra"],
+              ]}
+            />
+            {!isAll && <p class="muted">Older movements are in the export.</p>}
+          </>
+        )}
+      </Await>
+    </Section>
+  );
+}

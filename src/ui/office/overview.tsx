@@ -1,0 +1,175 @@
+/** Revenue, orders and units of any days, what sells best, and what runs low. */
+import type { JSX } from "preact";
+import { useState } from "preact/hooks";
+import { formatInteger } from "../shared/format.ts";
+import { Section } from "../shared/parts.tsx";
+import { addDays, isDay, periodOf, timeZone, today } from "./days.ts";
+import { Filters } from "./forms.tsx";
+import { lowStock, unitsOf } from "./item-list.tsx";
+import { type Api, useOffice, useRead, withQuery } from "./office.ts";
+import { Await, ExportButton, Heading, itemLink, Link, List } from "./pieces.tsx";
+
+interface Sums {
+  readonly revenueMinor: number;
+  readonly orders: number;
+  readonly units: number;
+}
+type Period = Sums & { readonly since: string };
+interface Report {
+  readonly total: Sums & { readonly returnedMinor: number };
+  readonly periods: readonly Period[];
+  readonly bestSellers: readonly (Omit<Sums, "orders"> & { readonly id: number; readonly name: string })[];
+}
+
+const refreshMs = 15_000;
+const lowShown = 10;
+/** The first and the last day, counted from today. */
+const presets = { Today: [0, 0], Yesterday: [-1, -1], "7 days": [-6, 0], "30 days": [-29, 0] } as const;
+
+/** A sum, above a bar for each period. The pointer or the arrow keys choose a bar to read. */
+function Bars(props: {
+  readonly title: string;
+  readonly field: keyof Sums;
+  readonly report: Report;
+  write(value: number): string;
+  nameOf(period: Period): string;
+}): JSX.Element {
+  const { title, field, report, write, nameOf } = props;
+  const { periods } = report;
+  const [chosen, setChosen] = useState<number>();
+  const max = periods.reduce((most, period) => Math.max(most, period[field]), 1);
+  const highest = periods.findIndex((period) => period[field] === max);
+  const at = Math.min(chosen ?? Math.max(0, highest), periods.length - 1);
+  const [first, last, period] = [periods[0], periods.at(-1), periods[at]];
+  const reading = period && `${nameOf(period)}: ${write(period[field])}`;
+  const onKeyDown = (event: KeyboardEvent): void => {
+    const step = { ArrowLeft: -1, ArrowRight: 1 }[event.key];
+    if (step !== undefined) setChosen(Math.max(0, at + step));
+  };
+  return (
+    <section class="card sum" aria-label={title}>
+      <h2>{title}</h2>
+      <p class="amount">{write(report.total[field])}</p>
+      <div
+        class="bars"
+        tabIndex={0}
+        role="slider"
+        aria-valuenow={at}
+        aria-valuemax={periods.length - 1}
+        aria-label={`${title} over time`}
+        aria-valuetext={reading}
+        onKeyDown={onKeyDown}
+      >
+        {periods.map((each, i) => (
+          <span key={each.since} class={i === at ? "chosen" : ""} onPointerEnter={() => setChosen(i)}>
+            <i style={{ height: `${(100 * each[field]) / max}%` }} />
+          </span>
+        ))}
+      </div>
+      <div class="ends">
+        <span>{first && nameOf(first)}</span>
+        <b>{(chosen !== undefined || highest >= 0) && reading}</b>
+        <span>{last && nameOf(last)}</span>
+      </div>
+    </section>
+  );
+}
+
+export function Overview(): JSX.Element {
+  const { query, money } = useOffice();
+  const [from = "", to = ""] = ["from", "to"]
+    .map((name) => {
+      const given = query.get(name) ?? query.get("from");
+      // A preset is kept as such, so that its bookmark moves with the date.
+      const days = presets[(query.get("days") ?? "Today") as keyof typeof presets] ?? presets.Today;
+      return isDay(given) ? given : addDays(today(), days[name === "from" ? 0 : 1]);
+    })
+    .sort();
+  const by = from === to ? "hour" : "day";
+  const report = useRead<Report>(withQuery("reports/sales", { from, to, timeZone, by }), refreshMs);
+  const low = useRead<readonly Api["Item"][]>(
+    `items?sort=stock&maxQuantity=${lowStock}&limit=${lowShown}`,
+    refreshMs,
+  );
+  const names = new Intl.DateTimeFormat(
+    undefined,
+    by === "hour" ? { timeStyle: "short" } : { month: "short", day: "numeric" },
+  );
+  const nameOf = ({ since }: Period): string => names.format(new Date(since));
+  const chosen = query.has("from") ? undefined : (query.get("days") ?? "Today");
+  const table = withQuery("orders", { format: "csv", revenue: "true", ...periodOf(from, to) });
+  return (
+    <div class="stack">
+      <Heading title="Overview">
+        <ExportButton label="Export these orders" file={`orders-${from}-${to}.csv`} path={table} />
+      </Heading>
+      <div class="period">
+        <div class="tabs">
+          {Object.keys(presets).map((days) => (
+            <Link key={days} to={withQuery("/", { days })} isCurrent={days === chosen}>
+              {days}
+            </Link>
+          ))}
+        </div>
+        <Filters
+          path="/"
+          submit="Show"
+          fields={[
+            { label: "From", name: "from", type: "date", value: from, required: true },
+            { label: "To", name: "to", type: "date", value: to, required: true },
+          ]}
+        />
+      </div>
+      <Await loaded={report}>
+        {(data) => (
+          <>
+            <div class="columns sums" key={from + to}>
+              <Bars title="Revenue" field="revenueMinor" report={data} write={money} nameOf={nameOf} />
+              <Bars title="Orders" field="orders" report={data} write={formatInteger} nameOf={nameOf} />
+              <Bars title="Units" field="units" report={data} write={formatInteger} nameOf={nameOf} />
+            </div>
+            <p class="muted">
+              Days in {timeZone}. Cancellations and returns of these orders, {money(data.total.returnedMinor)}{" "}
+              so far, are taken off, also in the export's column “revenue”.{" "}
+              <Link to={withQuery("/orders", { from, to })}>List these orders</Link>
+            </p>
+          </>
+        )}
+      </Await>
+      <div class="columns">
+        <Section title="Best sellers">
+          <Await loaded={report}>
+            {({ bestSellers }) => (
+              <List<Report["bestSellers"][number]>
+                label="Best sellers"
+                rows={bestSellers}
+                empty="Nothing was sold on these days."
+                columns={[
+                  ["Item", itemLink],
+                  ["Units", ({ units }) => formatInteger(units), "number"],
+                  ["Revenue", ({ revenueMinor }) => money(revenueMinor), "number"],
+                ]}
+              />
+            )}
+          </Await>
+        </Section>
+        <Section title="Running low" aside={<Link to="/items?show=low&sort=stock">All that run low</Link>}>
+          <Await loaded={low}>
+            {(rows) => (
+              <List<Api["Item"]>
+                label="Running low"
+                rows={rows}
+                empty={`Every item has more than ${lowStock} units.`}
+                columns={[
+                  ["Item", itemLink],
+                  ["Available", unitsOf, "number"],
+                  ["Held", ({ held }) => formatInteger(held), "number"],
+                ]}
+              />
+            )}
+          </Await>
+        </Section>
+      </div>
+    </div>
+  );
+}

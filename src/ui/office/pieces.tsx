@@ -1,0 +1,205 @@
+/** Small parts of the screens of Sell. */
+import type { ComponentChildren, JSX } from "preact";
+import type { Loaded } from "../shared/market-data.ts";
+import { ActionButton, Empty, Outdated, Table } from "../shared/parts.tsx";
+import { saveFile } from "../shared/save-file.ts";
+import { type Api, type Rows, useOffice, withQuery } from "./office.ts";
+
+export function Link(props: {
+  readonly to: string;
+  readonly isCurrent?: boolean;
+  readonly children?: ComponentChildren;
+}): JSX.Element {
+  const href = useOffice().href(props.to);
+  return (
+    <a href={href} aria-current={props.isCurrent ? "true" : undefined}>
+      {props.children}
+    </a>
+  );
+}
+
+/** An address that is too long for its cell breaks before the `@`. */
+const breakable = (text: string): ComponentChildren =>
+  text.split(/(?=@)/).map((part, i) => (
+    <>
+      {i > 0 && <wbr />}
+      {part}
+    </>
+  ));
+
+export const customerLink = (customer: string | undefined, path = "/orders"): ComponentChildren =>
+  customer === undefined ? "–" : <Link to={withQuery(path, { customer })}>{breakable(customer)}</Link>;
+
+export const itemLink = ({ id, name }: { readonly id: number; readonly name: string }): JSX.Element => (
+  <Link to={`/items/${id}`}>{name}</Link>
+);
+
+/** Renders loaded data with the function that is its child. Until then it shows that the data is loading, or why loading failed. */
+export function Await<Data>(props: {
+  readonly loaded: Loaded<Data>;
+  readonly children?: (data: Data) => ComponentChildren;
+}): JSX.Element {
+  const { data, failure, reload } = props.loaded;
+  if (data !== undefined)
+    return (
+      <>
+        <Outdated failure={failure} />
+        {props.children?.(data)}
+      </>
+    );
+  if (failure === "")
+    return (
+      <p class="empty" aria-busy="true">
+        Loading …
+      </p>
+    );
+  return (
+    <div class="row empty">
+      <p class="failure" role="alert">
+        {failure}
+      </p>
+      <button type="button" onClick={reload}>
+        Try again
+      </button>
+    </div>
+  );
+}
+
+/** `number` aligns it at its end. `extra` hides it on a phone. */
+export type Column<Row> =
+  | readonly [title: string, cell: (row: Row) => ComponentChildren, kind?: string]
+  | false;
+
+/** The first column names the row. `keyOf` keeps an open dialog with its row while rows come and go. */
+export function List<Row>(props: {
+  readonly label: string;
+  readonly rows: readonly Row[];
+  readonly columns: readonly Column<Row>[];
+  readonly empty: string;
+  readonly keyOf?: (row: Row) => string | number;
+}): JSX.Element {
+  const { label, rows, empty, keyOf } = props;
+  if (rows.length === 0) return <Empty>{empty}</Empty>;
+  const columns = props.columns.filter((column) => column !== false);
+  const classes = columns.map(([, , kind = "wraps"]) => kind);
+  return (
+    <Table label={label} columns={columns.map(([title]) => title)} classes={classes}>
+      {rows.map((row, i) => (
+        <tr key={keyOf?.(row) ?? i}>
+          {columns.map(([title, cell], j) =>
+            j === 0 ? (
+              <th key={title} class={classes[j]} scope="row">
+                {cell(row)}
+              </th>
+            ) : (
+              <td key={title} class={classes[j]}>
+                {cell(row)}
+              </td>
+            ),
+          )}
+        </tr>
+      ))}
+    </Table>
+  );
+}
+
+/** `cursor`: the parameter of the address that has the list's `next`. */
+export function Pager(
+  props: Pick<Rows<unknown>, "next"> & { readonly path: string; readonly cursor: string },
+): JSX.Element {
+  const { path, cursor, next } = props;
+  const { query } = useOffice();
+  const at = (value: typeof next): string =>
+    withQuery(path, { ...Object.fromEntries(query), [cursor]: value });
+  return (
+    <div class="row pager">
+      {query.has(cursor) && <Link to={at(undefined)}>First page</Link>}
+      {next !== undefined && <Link to={at(next)}>Next page</Link>}
+    </div>
+  );
+}
+
+export type Pairs = readonly (readonly [name: string, value: ComponentChildren])[];
+
+/** Names with their values. Pairs without a value are left out. `figures` shows them large, side by side. */
+export function DescriptionList({
+  kind,
+  pairs,
+}: {
+  readonly kind: "figures" | "facts";
+  readonly pairs: Pairs;
+}): JSX.Element {
+  const known = pairs.filter(([, value]) => value !== undefined && value !== false && value !== "");
+  return (
+    <dl class={kind}>
+      {known.map(([name, value]) => (
+        <div key={name}>
+          <dt>{name}</dt>
+          <dd>{value}</dd>
+        </div>
+      ))}
+    </dl>
+  );
+}
+
+const tones: Readonly<Record<string, string>> = {
+  ...{ placed: "good", active: "good", open: "good", added: "good" },
+  ...{ paused: "odd", suspended: "odd", failing: "odd", returned: "odd", "partly returned": "odd" },
+  ...{ failed: "bad", "sold out": "bad" },
+};
+
+export const Badge = ({ status }: { readonly status: string }): JSX.Element => (
+  <span class={`badge ${tones[status] ?? ""}`}>{status}</span>
+);
+
+/** The screen's title. The children are its buttons. */
+export const Heading = (props: {
+  readonly title: string;
+  readonly children?: ComponentChildren;
+}): JSX.Element => (
+  <div class="heading">
+    <h1>{props.title}</h1>
+    <div class="row">{props.children}</div>
+  </div>
+);
+
+export function actorText(by: Api["Actor"] | undefined): string {
+  if (by === undefined) return "–";
+  return by.buyer === undefined ? ({ local: "this machine" }[by.key] ?? by.key) : `the buyer ${by.buyer}`;
+}
+
+/** `path`: of a table in the API. */
+export function ExportButton(props: {
+  readonly label: string;
+  readonly file: string;
+  readonly path: string;
+}): JSX.Element {
+  const { request } = useOffice();
+  const run = async (): Promise<void> => saveFile(props.file, (await request<Blob>("GET", props.path)).data);
+  return <ActionButton label={props.label} run={run} />;
+}
+
+/** A secret that the market tells only once. */
+export function Secret(props: {
+  readonly title: string;
+  readonly secret: string;
+  readonly children?: ComponentChildren;
+}): JSX.Element {
+  const { title, secret, children } = props;
+  const { done } = useOffice();
+  const copy = async (): Promise<void> => {
+    await navigator.clipboard.writeText(secret);
+    done("The secret was copied.");
+  };
+  return (
+    <section class="card well" aria-label="New secret">
+      <h2>{title}</h2>
+      <p>Copy it now. It is not shown again.</p>
+      <div class="remedy">
+        <code class="command">{secret}</code>
+        <ActionButton label="Copy" run={copy} />
+      </div>
+      {children}
+    </section>
+  );
+}

@@ -1,0 +1,219 @@
+/** Sales with a waiting room: the list, a new one, and one as it runs. */
+import type { JSX } from "preact";
+import { formatInteger } from "../shared/format.ts";
+import { ActionButton, Section } from "../shared/parts.tsx";
+import { when } from "./days.ts";
+import { linesOf, type Values } from "./form-values.ts";
+import { DialogButton, Field } from "./forms.tsx";
+import { type Api, useCurrent, useOffice, useRead, withQuery } from "./office.ts";
+import { Await, Badge, DescriptionList, Heading, itemLink, Link, List } from "./pieces.tsx";
+
+type Sale = Api["Sale"];
+type Item = Api["Item"];
+
+const refreshMs = { sale: 1_000, items: 3_000, list: 5_000 } as const;
+/** Each of a sale's items and products takes a request. */
+const namesRead = 20;
+
+interface SaleOf {
+  readonly item?: string;
+  readonly product?: string;
+}
+
+export function NewSale({ item, product }: SaleOf): JSX.Element | null {
+  const { request, may, go } = useOffice();
+  const run = async (values: Values): Promise<string> => {
+    const { name, opensAt, seconds } = values;
+    const [items, products] = [linesOf(values.items), linesOf(values.products)];
+    if (items.length + products.length === 0) throw new Error("Name at least one item or product.");
+    await request("POST", "sales", {
+      ...{ name, admissionSeconds: Number(seconds) },
+      ...(items.length > 0 && { items }),
+      ...(products.length > 0 && { products }),
+      ...(opensAt && { opensAt: new Date(opensAt).toISOString() }),
+    });
+    go(withQuery("/sales", { name }));
+    return `The sale ${name} is created.`;
+  };
+  if (!may("stock")) return null;
+  return (
+    <DialogButton
+      label="Open a sale"
+      submit="Create the sale"
+      run={run}
+      {...((item ?? product) === undefined && { kind: "primary" })}
+    >
+      <p>
+        From now on, buyers of these items wait in a queue, and are let in as units are free. Prices stay as
+        they are. Your shop's website must support the queue, or nobody can buy them.
+      </p>
+      <Field label="Name of the sale" name="name" required />
+      <Field label="Opens at" name="opensAt" type="datetime-local" hint="Empty: now" />
+      <Field
+        label="Items"
+        name="items"
+        type="lines"
+        value={item}
+        hint="One name on each line. An item's page fills this in for you."
+      />
+      <Field
+        label="Products"
+        name="products"
+        type="lines"
+        value={product}
+        hint="Each with all its variants"
+      />
+      <Field
+        label="Seconds to order, once it is a buyer's turn"
+        name="seconds"
+        type="number"
+        value={120}
+        min={10}
+        max={900}
+        required
+      />
+    </DialogButton>
+  );
+}
+
+function SaleItems({ sale: { items, products } }: { readonly sale: Sale }): JSX.Element {
+  const { request } = useOffice();
+  const paths = [
+    ...items.map((name) => `items/${encodeURIComponent(name)}`),
+    ...products.map((product) => withQuery("items", { product })),
+  ];
+  const load = async (): Promise<readonly Item[]> => {
+    const replies = paths.slice(0, namesRead).map((path) => request<Item | Item[]>("GET", path));
+    const all = (await Promise.all(replies)).flatMap(({ data }) => data);
+    return [...new Map(all.map((item) => [item.id, item])).values()];
+  };
+  const loaded = useCurrent(paths.join(), load, refreshMs.items);
+  return (
+    <Section
+      title="Its items"
+      aside={paths.length > namesRead && `the first ${namesRead} of ${paths.length}`}
+    >
+      <Await loaded={loaded}>
+        {(rows) => (
+          <List<Item>
+            label="Items of the sale"
+            rows={rows}
+            empty="It has no items."
+            columns={[
+              ["Item", itemLink],
+              ["Available", ({ quantity }) => formatInteger(quantity), "number"],
+              ["Held", ({ held }) => formatInteger(held), "number"],
+              ["Sold", ({ unitsSold }) => formatInteger(unitsSold), "number"],
+            ]}
+          />
+        )}
+      </Await>
+    </Section>
+  );
+}
+
+function SalePage({ name }: { readonly name: string }): JSX.Element {
+  const { request, may, done } = useOffice();
+  const path = `sales/${encodeURIComponent(name)}`;
+  const loaded = useRead<Sale>(path, refreshMs.sale);
+  const isRunning = may("stock") && (loaded.data?.status ?? "ended") !== "ended";
+  const change = async (verb: string): Promise<string> => {
+    const { data } = await request<Sale>("POST", `${path}/${verb}`, {});
+    return `The sale ${name} is ${data.status}.`;
+  };
+  const [label, verb] = loaded.data?.status === "paused" ? ["Resume", "resume"] : ["Pause", "pause"];
+  const known = (count: number | undefined): string | undefined =>
+    count === undefined ? undefined : formatInteger(count);
+  return (
+    <div class="stack">
+      <Heading title={name}>
+        {isRunning && <ActionButton label={label} run={async () => done(await change(verb))} />}
+        {isRunning && (
+          <DialogButton label="End the sale" kind="danger" run={() => change("end")}>
+            <p>The queue is dissolved, and anybody can buy what is left. An ended sale cannot be resumed.</p>
+          </DialogButton>
+        )}
+      </Heading>
+      <Await loaded={loaded}>
+        {(sale) => (
+          <>
+            <div class="card">
+              <DescriptionList
+                kind="figures"
+                pairs={[
+                  ["Buyers waiting", known(sale.waiting)],
+                  ["Admitted so far", known(sale.admitted)],
+                  ["Have bought or hold", known(sale.buyers)],
+                  ["Units held", known(sale.held)],
+                  ["Units available", known(sale.available)],
+                ]}
+              />
+              <DescriptionList
+                kind="facts"
+                pairs={[
+                  [
+                    "Status",
+                    <>
+                      <Badge status={sale.status} />
+                      {sale.status === "paused" && " Nobody more is admitted, and nobody loses their place."}
+                    </>,
+                  ],
+                  ["Opening", when(sale.opensAt)],
+                  ["An admission lasts", `${sale.admissionSeconds} seconds`],
+                ]}
+              />
+            </div>
+            <SaleItems sale={sale} />
+          </>
+        )}
+      </Await>
+    </div>
+  );
+}
+
+function SaleList(): JSX.Element {
+  const sales = useRead<readonly Sale[]>("sales?limit=1000", refreshMs.list);
+  return (
+    <div class="stack">
+      <Heading title="Sales">
+        <NewSale />
+      </Heading>
+      <p class="muted">
+        A sale puts a fair queue before scarce items. For a price or a selling period, edit the item.
+      </p>
+      <div class="card">
+        <Await loaded={sales}>
+          {(all) => (
+            <List<Sale>
+              label="Sales"
+              rows={all.toReversed()}
+              empty="There is no sale yet."
+              columns={[
+                // A name that was used again leads to its newest sale.
+                [
+                  "Sale",
+                  (sale) =>
+                    sale === all.findLast(({ name }) => name === sale.name) ? (
+                      <Link to={withQuery("/sales", { name: sale.name })}>{sale.name}</Link>
+                    ) : (
+                      sale.name
+                    ),
+                ],
+                ["Status", ({ status }) => <Badge status={status} />, "plain"],
+                ["Opening", ({ opensAt }) => when(opensAt), "extra"],
+                ["Of", ({ items, products }) => [...products, ...items].join(", "), "wraps extra"],
+                ["Buyers", ({ buyers }) => formatInteger(buyers), "number"],
+              ]}
+            />
+          )}
+        </Await>
+      </div>
+    </div>
+  );
+}
+
+export function Sales(): JSX.Element {
+  const name = useOffice().query.get("name");
+  if (name === null) return <SaleList />;
+  return <SalePage name={name} />;
+}

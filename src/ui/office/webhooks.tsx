@@ -1,0 +1,99 @@
+/** The addresses that get every change, and how their deliveries go. */
+import type { JSX } from "preact";
+import { useState } from "preact/hooks";
+import { ActionButton } from "../shared/parts.tsx";
+import { when } from "./days.ts";
+import { DialogButton, Field } from "./forms.tsx";
+import { type Api, useOffice, useRead } from "./office.ts";
+import { Await, Badge, Heading, List, Secret } from "./pieces.tsx";
+
+type Webhook = Api["Webhook"];
+type WithSecret = Webhook & { readonly secret: string };
+
+const refreshMs = 5_000;
+
+const networkErrors: Readonly<Record<string, string>> = {
+  ECONNREFUSED: "nothing listens at this address",
+  ECONNRESET: "the receiver has cut the connection",
+  ENOTFOUND: "the address's name is unknown",
+};
+
+export function Webhooks(): JSX.Element {
+  const { request, done } = useOffice();
+  const webhooks = useRead<readonly Webhook[]>("webhooks", refreshMs);
+  const [made, setMade] = useState<WithSecret>();
+  const getSecret = async (path: string, body: object, message: string): Promise<string> => {
+    setMade((await request<WithSecret>("POST", path, body)).data);
+    return message;
+  };
+  const actions = ({ id, url, status }: Webhook): JSX.Element => {
+    const resume = async (): Promise<void> => {
+      await request("POST", `webhooks/${id}/resume`, {});
+      done("The deliveries are tried again.");
+    };
+    const remove = async (): Promise<string> => {
+      await request("DELETE", `webhooks/${id}`);
+      return "The webhook is removed.";
+    };
+    return (
+      <div class="row">
+        {status !== "active" && <ActionButton label="Try now" run={resume} />}
+        <DialogButton
+          label="New secret"
+          submit="Make it"
+          run={() => getSecret(`webhooks/${id}/rotate`, {}, "The webhook has a new secret.")}
+        >
+          <p>The present secret signs too for another day. Give the new one to {url} before then.</p>
+        </DialogButton>
+        <DialogButton label="Remove" kind="danger" run={remove}>
+          <p>Nothing more is sent to {url}.</p>
+        </DialogButton>
+      </div>
+    );
+  };
+  return (
+    <div class="stack">
+      <Heading title="Webhooks">
+        <DialogButton
+          label="Add a webhook"
+          submit="Add it"
+          kind="primary"
+          run={({ url }) => getSecret("webhooks", { url }, "The webhook is added.")}
+        >
+          <Field label="Address" name="url" type="url" required hint="It gets every change from now on." />
+        </DialogButton>
+      </Heading>
+      {made && <Secret title={`The secret that signs for ${made.url}`} secret={made.secret} />}
+      <div class="card">
+        <Await loaded={webhooks}>
+          {(rows) => (
+            <List<Webhook>
+              label="Webhooks"
+              rows={rows}
+              keyOf={({ id }) => id}
+              empty="There is no webhook yet. A webhook tells a program of yours about every order and change."
+              columns={[
+                [
+                  "Address",
+                  ({ url, error, failingSince }) => (
+                    <>
+                      {url}
+                      {error && (
+                        <small class="bad">
+                          Last error: {networkErrors[error] ?? error}.
+                          {failingSince && ` Failing since ${when(failingSince)}.`}
+                        </small>
+                      )}
+                    </>
+                  ),
+                ],
+                ["Status", ({ status }) => <Badge status={status} />, "plain"],
+                ["Actions", actions, "actions"],
+              ]}
+            />
+          )}
+        </Await>
+      </div>
+    </div>
+  );
+}

@@ -1,0 +1,68 @@
+/** What surrounds every screen: a header, and the way to the other screens. On a phone, that is behind a button. */
+import type { ComponentChildren, JSX } from "preact";
+import { useEffect, useState } from "preact/hooks";
+
+export interface Area {
+  readonly title: string;
+  readonly links: readonly { readonly href: string; readonly title: string; readonly isCurrent: boolean }[];
+}
+
+export function Frame(props: {
+  readonly market: string;
+  readonly areas: readonly Area[];
+  /** The rest of the header. */
+  readonly status: ComponentChildren;
+  readonly children?: ComponentChildren;
+}): JSX.Element {
+  const { market, areas, status, children } = props;
+  const [isOpen, setOpen] = useState(false);
+  const current = areas.flatMap(({ links }) => links).find(({ isCurrent }) => isCurrent);
+  const title = [current?.title, market, "Bazaar"].filter(Boolean).join(" · ");
+  useEffect(() => {
+    document.title = title;
+  }, [title]);
+  return (
+    <div class="app framed">
+      {/* biome-ignore lint/a11y/useValidAnchor: screen readers expect a link here. */}
+      <a class="skip" href="#main" onClick={skip}>
+        Skip to the content
+      </a>
+      <header>
+        <button type="button" class="menu" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
+          Menu
+        </button>
+        <span class="brand">Bazaar</span>
+        <span class="market">{market}</span>
+        {status}
+      </header>
+      {/* biome-ignore lint/a11y/useKeyWithClickEvents: the clicks come from links, also by keyboard. */}
+      <nav aria-label="Screens" class={isOpen ? "open" : ""} onClick={() => setOpen(false)}>
+        {areas.map((area) => (
+          <div key={area.title} role="group" aria-label={area.title}>
+            {areas.length > 1 && <span aria-hidden="true">{area.title}</span>}
+            {area.links.map((link) => (
+              <a key={link.title} href={link.href} aria-current={link.isCurrent ? "page" : undefined}>
+                {link.title}
+              </a>
+            ))}
+          </div>
+        ))}
+      </nav>
+      <main id="main" tabIndex={-1}>
+        {children}
+      </main>
+    </div>
+  );
+}
+
+/** The fragment of the address is in use, so the link must not change it. */
+function skip(event: MouseEvent): void {
+  event.preventDefault();
+  document.getElementById("main")?.focus();
+}
+
+/** To be called when another screen is shown. */
+export function startAtTop(): void {
+  scrollTo(0, 0);
+  document.getElementById("main")?.focus({ preventScroll: true });
+}

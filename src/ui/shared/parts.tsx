@@ -1,0 +1,178 @@
+/** Small parts that several screens share. */
+
+import type { ComponentChildren, JSX } from "preact";
+import { useState } from "preact/hooks";
+import { commandLines, type FaultRequest } from "../model/faults.ts";
+import type { Rights } from "../model/frames.ts";
+import type { ViewState } from "../model/view-state.ts";
+import type { Actions } from "./actions.ts";
+
+/** What every screen gets. */
+export interface ScreenProps {
+  readonly state: ViewState;
+  readonly actions: Actions;
+}
+
+export function Section(props: {
+  readonly title: string;
+  readonly aside?: ComponentChildren;
+  readonly children?: ComponentChildren;
+}): JSX.Element {
+  return (
+    <section class="card" aria-label={props.title}>
+      <div class="card-head">
+        <h2>{props.title}</h2>
+        {props.aside}
+      </div>
+      {props.children}
+    </section>
+  );
+}
+
+/** Lines for a shell. */
+export function Command({ lines }: { readonly lines: readonly string[] }): JSX.Element {
+  return <code class="command">{lines.join("\n")}</code>;
+}
+
+/** A button for something that takes a moment: shows that it is under way, and why it failed. */
+export function ActionButton(props: {
+  readonly label: string;
+  /** Instead of the label, for what may take long. */
+  readonly busyLabel?: string;
+  readonly run: () => Promise<unknown>;
+  readonly kind?: "danger" | "primary" | "plain";
+  readonly disabled?: boolean;
+  readonly describedBy?: string;
+}): JSX.Element {
+  const [busy, setBusy] = useState(false);
+  const [failure, setFailure] = useState("");
+  const run = (): void => {
+    setBusy(true);
+    setFailure("");
+    props.run().then(
+      () => setBusy(false),
+      (error: unknown) => {
+        setBusy(false);
+        setFailure(error instanceof Error ? error.message : String(error));
+      },
+    );
+  };
+  return (
+    <span class="action">
+      <button
+        type="button"
+        class={props.kind ?? "plain"}
+        disabled={busy || props.disabled === true}
+        aria-describedby={props.describedBy}
+        onClick={run}
+      >
+        {(busy && props.busyLabel) || props.label}
+      </button>
+      {failure !== "" && (
+        <span class="failure" role="alert">
+          {failure}
+        </span>
+      )}
+    </span>
+  );
+}
+
+/** How to carry out a request: by a click if the console may, and in any case by a command. */
+export function Remedy(
+  props: ScreenProps & { readonly request: FaultRequest; readonly label: string },
+): JSX.Element {
+  const { state, actions, request, label } = props;
+  return (
+    <div class="remedy">
+      {state.rights.lab && <ActionButton label={label} kind="primary" run={() => actions.fault(request)} />}
+      <Command lines={commandLines(request, state)} />
+    </div>
+  );
+}
+
+/** A choice between texts, with its label. `options`: each with its value. */
+export function Select(props: {
+  readonly label: string;
+  readonly value: string;
+  readonly options: readonly (readonly [value: string, text: string])[];
+  readonly choose: (value: string) => void;
+}): JSX.Element {
+  const { label, value, options, choose } = props;
+  return (
+    <label>
+      {label}
+      <select value={value} onChange={(event) => choose(event.currentTarget.value)}>
+        {options.map(([each, text]) => (
+          <option key={each} value={each}>
+            {text}
+          </option>
+        ))}
+      </select>
+    </label>
+  );
+}
+
+/** A table that scrolls on its own. `children`: its rows. */
+export function Table(props: {
+  readonly label: string;
+  readonly columns: readonly string[];
+  /** Of each column's heading. `number` aligns it at its end. */
+  readonly classes?: readonly string[];
+  readonly children?: ComponentChildren;
+}): JSX.Element {
+  const { label, columns, classes, children } = props;
+  const head = columns.map((name, i) => (
+    <th key={name} scope="col" class={classes?.[i]}>
+      {name}
+    </th>
+  ));
+  return (
+    <div class="scroll" tabIndex={0} role="group" aria-label={label}>
+      <table>
+        <thead>
+          <tr>{head}</tr>
+        </thead>
+        <tbody>{children}</tbody>
+      </table>
+    </div>
+  );
+}
+
+/** Says that the data below could not be read again. `failure`: why; empty: it is current. */
+export function Outdated({ failure }: { readonly failure: string }): JSX.Element | null {
+  return failure === "" ? null : (
+    <p class="failure" role="alert">
+      Not up to date: {failure}
+    </p>
+  );
+}
+
+export function Empty({ children }: { readonly children?: ComponentChildren }): JSX.Element {
+  return <p class="empty">{children}</p>;
+}
+
+/** Tells how to open a console with this right, unless this one has it. `text` leads up to the command. */
+export function MissingRight(props: {
+  readonly state: ViewState;
+  readonly right: keyof Rights;
+  readonly text: string;
+}): JSX.Element | null {
+  const { state, right, text } = props;
+  if (state.rights[right]) return null;
+  const command = state.command.replace("VERB", `console --${right}`);
+  return (
+    <p class="hint">
+      This console only shows. {text}: <code>{command}</code>
+    </p>
+  );
+}
+
+/** A button that looks like a link. */
+export function LinkButton(props: { readonly text: string; readonly click: () => void }): JSX.Element {
+  const { text, click } = props;
+  return (
+    <button type="button" class="link-button" onClick={click}>
+      {text}
+    </button>
+  );
+}
