@@ -1,9 +1,8 @@
 /**
  * The features of a market. Add a new one at the end: their order decides in which order they act at a tick, and how a
- * state is encoded.
+ * state is encoded. A folder may have several descriptors, so that each keeps its position.
  */
 import { access } from "../features/access/feature.ts";
-import { changes } from "../features/changes/feature.ts";
 import { customers } from "../features/customers/feature.ts";
 import { holds } from "../features/holds/feature.ts";
 import { payments } from "../features/holds/payments.ts";
@@ -11,13 +10,14 @@ import { imports } from "../features/imports/feature.ts";
 import { items } from "../features/items/feature.ts";
 import { locations } from "../features/items/locations.ts";
 import { products } from "../features/items/products.ts";
-import { live } from "../features/live/feature.ts";
 import { orders } from "../features/orders/feature.ts";
 import { returns } from "../features/orders/returns.ts";
-import { reports } from "../features/reports/feature.ts";
 import { waitingLists } from "../features/waiting-lists/feature.ts";
-import { sales } from "../features/waiting-room/feature.ts";
+import { unitsAwaited } from "../features/waiting-lists/offers.ts";
+import { waitingRoom } from "../features/waiting-room/feature.ts";
 import { webhooks } from "../features/webhooks/feature.ts";
+
+export const sales = waitingRoom(unitsAwaited);
 
 export const features = [
   items,
@@ -26,7 +26,6 @@ export const features = [
   holds,
   customers,
   imports,
-  changes,
   webhooks,
   access,
   locations,
@@ -34,6 +33,4 @@ export const features = [
   sales,
   waitingLists,
   payments,
-  live,
-  reports,
 ] as const;

@@ -5,8 +5,7 @@
 
 import { ByteReader, ByteWriter, DecodeError } from "../lib/bytes.ts";
 import { type Codec, integer, type ValueOf } from "../lib/codec.ts";
-import type { Actor } from "../market/changes/actor.ts";
-import { type acted, actorsSince } from "../market/changes/actor.ts";
+import type { Actor, acted } from "../market/changes/actor.ts";
 import type { ChangeRow } from "../market/changes/change.ts";
 import { type ApplyResult, applyBatch, type Batch } from "../market/core/apply.ts";
 import type { AnyCommand } from "../market/core/command.ts";
@@ -25,17 +24,18 @@ import type { MarketState } from "../market/state/state.ts";
 import type { StoredRows } from "../market/state/stored-rows.ts";
 import type { RequestId } from "../market/values/request-id.ts";
 import { requestIdText } from "../market/values/request-id.ts";
+import { accessSince } from "../market/versions.ts";
 import { features } from "./features.ts";
+import { policies } from "./policies.ts";
 
-export const schema: Schema = assemble(features);
+export const schema: Schema = assemble(features, policies);
 export const { latestRules, rulesOf } = schema;
 
 export const knowsRules = (version: number): boolean => version >= 1 && version <= latestRules;
 
 type Listed = (typeof features)[number];
 type Commands = Listed["commands"][number];
-type Guards = Extract<Listed, { readonly guards: unknown }>["guards"];
-type ValuesOf<T> = T extends unknown ? T[keyof T] : never;
+type Policies = (typeof policies.commands)[Command["kind"]][number];
 type Ticking = Extract<Listed, { readonly tick: unknown }>["tick"];
 
 export type Command = (KernelCommand | ValueOf<Commands>) & { readonly by?: Actor };
@@ -43,7 +43,7 @@ export type CommandOf<Kind extends Command["kind"]> = Extract<Command, { readonl
 /** The commands whose answers are remembered. */
 export type IdentifiedCommand = Extract<Command, { readonly id: RequestId }>;
 export type Refusal =
-  | OneOf<(Commands | ValuesOf<Guards>)["refusals"]>
+  | OneOf<(Commands | Policies)["refusals"]>
   | ValueOf<Extract<Listed, { readonly gate: unknown }>["gate"]["refusal"]>;
 /** What a feature's command answers. */
 export type Decision = OneOf<Commands["replies"]> | Refused<Refusal>;
@@ -69,7 +69,7 @@ export function requiredRules(command: AnyCommand): number {
   const { since } = schema.kindOf(command);
   return Math.max(
     typeof since === "number" ? since : since(command),
-    command.by === undefined ? 1 : actorsSince,
+    command.by === undefined ? 1 : accessSince,
   );
 }
 

@@ -4,11 +4,19 @@
  * A replica that lost its database replays the log, including entries that are years old, and must reach the same
  * state as its peers. So existing rules are never edited. A change is a new version, which takes effect at the
  * command that adopts it (`adopt-rules`). The kernel and each feature have a set of rules; a market has all of them in
- * one object.
+ * one object. versions.ts lists the versions.
  *
  * A rule that is the same in all versions may be plain code. To change one, first add it to a set.
  */
 import { keyLifetimeTicks } from "./values/idempotency-key-lifetime.ts";
+import {
+  batchKeysSince,
+  customerKeysSince,
+  journalSince,
+  largeMarketsSince,
+  rewindSince,
+  stockSince,
+} from "./versions.ts";
 
 export interface RuleSet<T extends object = object> {
   /** Under version 1. */
@@ -62,12 +70,12 @@ export const kernelRules = ruleSet(
     erasesNotesOfCommands: false,
   },
   {
-    2: { cleansReferencedNames: true, keysCoverBatches: true },
-    3: { itemsMax: 1_000_000 },
-    4: { keepsJournal: true },
-    5: { clockStepMsMax: 30_000 },
-    7: { reportsHeldUnits: true, erasesNotesOfCommands: true },
-    9: {},
+    [batchKeysSince]: { cleansReferencedNames: true, keysCoverBatches: true },
+    [largeMarketsSince]: { itemsMax: 1_000_000 },
+    [journalSince]: { keepsJournal: true },
+    [customerKeysSince]: { clockStepMsMax: 30_000 },
+    [stockSince]: { reportsHeldUnits: true, erasesNotesOfCommands: true },
+    [rewindSince]: {},
   },
 );
 

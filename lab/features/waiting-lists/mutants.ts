@@ -4,7 +4,7 @@ import { assertions, type MutantTable, ofScarceGoods } from "../../sim/mutant.ts
 export const mutants: MutantTable = ofScarceGoods({
   "offers-wait-for-the-tick": {
     rule: "an offer is made by the command that frees its units",
-    file: "features/waiting-lists/feature.ts",
+    file: "features/waiting-lists/policies.ts",
     from: "if (items.length > 0) makeOffers(transaction, items);",
     to: "",
   },
@@ -22,7 +22,7 @@ export const mutants: MutantTable = ofScarceGoods({
   },
   "buyers-overtake-the-list": {
     rule: "units are withheld while an entry fits them",
-    file: "features/waiting-lists/feature.ts",
+    file: "features/waiting-lists/policies.ts",
     from: "indexOf(market, entriesTable).byItem.size > 0",
     to: "false",
   },
@@ -34,7 +34,7 @@ export const mutants: MutantTable = ofScarceGoods({
   },
   "offer-not-announced": {
     rule: "caches drop every stock from which an offer takes",
-    file: "features/waiting-lists/feature.ts",
+    file: "features/waiting-lists/policies.ts",
     from: "if (!writeSet.all) for (const { id } of awaitedItems(market, items))",
     to: "for (const { id } of [])",
     without: assertions.writeSet,

@@ -1,7 +1,7 @@
 /** Random commands about sales. Most sales are of an item that other commands seldom need. */
 import fc from "fast-check";
+import type { sales } from "../../../src/app/features.ts";
 import type { CommandOf } from "../../../src/app/schema.ts";
-import type { sales } from "../../../src/features/waiting-room/feature.ts";
 import { position } from "../../../src/lib/units.ts";
 import { type CommandGenerator, requestId } from "../generator.test-support.ts";
 

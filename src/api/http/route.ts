@@ -8,7 +8,7 @@ import type { Command, Refusal } from "../../app/schema.ts";
 import { type IdentifiedCommand, requiredRules } from "../../app/schema.ts";
 import { present } from "../../lib/assert.ts";
 import type { Actor } from "../../market/changes/actor.ts";
-import { actorsSince } from "../../market/changes/actor.ts";
+import { accessSince } from "../../market/versions.ts";
 import type { Allow } from "./exchange/caller.ts";
 import { type Exchange, type HttpExchange, reject } from "./exchange/http-exchange.ts";
 import { readJson } from "./exchange/json-body.ts";
@@ -203,7 +203,7 @@ export function actorOf(
   note?: string,
 ): Actor | undefined {
   if (note !== undefined) return { ...actor, note };
-  return (replicas.rules?.version ?? 1) >= actorsSince ? actor : undefined;
+  return (replicas.rules?.version ?? 1) >= accessSince ? actor : undefined;
 }
 
 /** The field `note` of a change of stock. */

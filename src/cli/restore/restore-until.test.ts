@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { truncateSync } from "node:fs";
 import { test } from "node:test";
+import { sales } from "../../app/features.ts";
 import { findItem, named, order, tick, underKey } from "../../app/fixture.test-support.ts";
 import { type Command, latestRules } from "../../app/schema.ts";
 import { entriesTable } from "../../features/waiting-lists/tables.ts";
-import { sales } from "../../features/waiting-room/feature.ts";
 import { factsOf, salesTable } from "../../features/waiting-room/tables.ts";
 import type { Hash128 } from "../../lib/hash128.ts";
 import { itemId, orderNumber, position } from "../../lib/units.ts";

@@ -8,7 +8,8 @@ import { indexOf, type Market } from "../../market/state/market.ts";
 import { putRow, removeRows, type Transaction } from "../../market/state/transaction.ts";
 import { type TableIndex, table } from "../../market/tables/table.ts";
 import { commandPosition, existingItemId, orderFields } from "../../market/values/field-codecs.ts";
-import { accessOf, accessSince } from "./tables.ts";
+import { accessSince } from "../../market/versions.ts";
+import { accessOf } from "./tables.ts";
 
 /** When it is reached, the buyer is forgotten whose last hold is the oldest. */
 const buyersMax = 200_000;

@@ -3,13 +3,15 @@
 import type { ValueOf } from "../../lib/codec.ts";
 import type { Hash128 } from "../../lib/hash128.ts";
 import type { ItemId } from "../../lib/units.ts";
-import type { Guard } from "../../market/core/feature.ts";
+import type { AnyCommand } from "../../market/core/command.ts";
+import type { Policy } from "../../market/core/policy.ts";
 import { stricterTerms } from "../../market/items/item-terms.ts";
 import { indexOf, itemWithId, type Market, resolveItem } from "../../market/state/market.ts";
 import type { OneOf } from "../../market/state/reply.ts";
 import type { Transaction } from "../../market/state/transaction.ts";
 import { partsOf } from "../../market/tables/order-line.ts";
 import type { holds } from "../holds/feature.ts";
+import { inactiveRefusals } from "../holds/replies.ts";
 import { currentHold } from "../holds/rules.ts";
 import { type HoldRow, holdsTable, partialTick } from "../holds/tables.ts";
 import { saleEndedRefusals } from "../orders/replies.ts";
@@ -20,6 +22,7 @@ import { accessOf } from "./tables.ts";
 type HoldCommand<Kind> = Extract<OneOf<typeof holds.commands>, { readonly kind: Kind }>;
 type Limited = ValueOf<typeof buyerLimit>;
 
+const [holdNotFound] = inactiveRefusals;
 const notFound = { reason: "hold-not-found" } as const;
 
 /** The limits are 0 in an open market. */
@@ -140,7 +143,8 @@ function saleEnded(market: Market, { lines }: HoldRow): OneOf<typeof saleEndedRe
   return undefined;
 }
 
-const making: Guard<HoldCommand<"hold">, typeof buyerLimit> = {
+/** Limits the units that a buyer holds, and shortens the hold to the time that the buyer has left for its items. */
+export const buyerLimits: Policy<HoldCommand<"hold">, typeof buyerLimit> = {
   refusals: [buyerLimit],
   decide(transaction, command, decide) {
     const { market, actor: { buyer } = {} } = transaction;
@@ -157,8 +161,12 @@ const making: Guard<HoldCommand<"hold">, typeof buyerLimit> = {
   },
 };
 
-const extending: Guard<HoldCommand<"extend-hold">, typeof buyerLimit | (typeof saleEndedRefusals)[number]> = {
-  refusals: [buyerLimit, ...saleEndedRefusals],
+/** A buyer extends only their own hold, while its items are on sale, and within their time limit. */
+export const ownerAndLimitsOnExtension: Policy<
+  HoldCommand<"extend-hold">,
+  typeof holdNotFound | typeof buyerLimit | (typeof saleEndedRefusals)[number]
+> = {
+  refusals: [holdNotFound, buyerLimit, ...saleEndedRefusals],
   decide(transaction, command, decide) {
     const { market, actor: { buyer } = {} } = transaction;
     if (buyer === undefined) return decide(command);
@@ -186,8 +194,12 @@ function timeRefusal(
   return typeof granted === "number" ? undefined : granted;
 }
 
-const changing: Guard<HoldCommand<"change-hold">, typeof buyerLimit> = {
-  refusals: [buyerLimit],
+/** A buyer changes only their own hold, within their limits of units and time. */
+export const ownerAndLimitsOnChange: Policy<
+  HoldCommand<"change-hold">,
+  typeof holdNotFound | typeof buyerLimit
+> = {
+  refusals: [holdNotFound, buyerLimit],
   decide(transaction, command, decide) {
     const { market, actor: { buyer } = {} } = transaction;
     if (buyer !== undefined && currentHold(market, command.hold)?.customer !== buyer) return notFound;
@@ -208,8 +220,9 @@ const changing: Guard<HoldCommand<"change-hold">, typeof buyerLimit> = {
   },
 };
 
-const ending: Guard<HoldCommand<"release-hold" | "confirm-hold">, never> = {
-  refusals: [],
+/** A buyer ends only their own hold. The time that it has not used is credited to the buyer. */
+export const ownerOnly: Policy<AnyCommand & { readonly hold: Hash128 }, typeof holdNotFound> = {
+  refusals: [holdNotFound],
   decide(transaction, command, decide) {
     const { market, actor: { buyer } = {} } = transaction;
     if (buyer !== undefined && currentHold(market, command.hold)?.customer !== buyer) return notFound;
@@ -218,12 +231,4 @@ const ending: Guard<HoldCommand<"release-hold" | "confirm-hold">, never> = {
     if (hold !== undefined && "kind" in result) refund(transaction, hold);
     return result;
   },
-};
-
-export const buyerGuards = {
-  hold: making,
-  "change-hold": changing,
-  "extend-hold": extending,
-  "release-hold": ending,
-  "confirm-hold": ending,
 };

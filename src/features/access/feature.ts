@@ -16,8 +16,8 @@ import { type Market, rowsOf } from "../../market/state/market.ts";
 import { putRow, recordChange, removeRows, type Transaction } from "../../market/state/transaction.ts";
 import { hash } from "../../market/values/field-codecs.ts";
 import { smallWork } from "../../market/values/work.ts";
+import { accessSince } from "../../market/versions.ts";
 import { buyersTable, forgetIdleBuyers } from "./buyer-holds.ts";
-import { buyerGuards } from "./buyer-rules.ts";
 import { accessEvents, accessSettings, accessSubcommands } from "./operation.ts";
 import {
   accessChanged,
@@ -36,7 +36,6 @@ import {
   accessKinds,
   accessOf,
   accessRow,
-  accessSince,
   accessTable,
   type KeyRow,
   keyFacts,
@@ -209,7 +208,6 @@ export const access = {
   tables: [accessTable, keysTable, buyersTable],
   commands: [addKey, changeKey, setAccess, startAccess],
   queries: [accessQuery],
-  guards: buyerGuards,
   subcommands: accessSubcommands,
   settings: accessSettings,
   events: accessEvents,

@@ -4,8 +4,7 @@ import type { Position } from "../../lib/units.ts";
 import { type Market, rowsOf } from "../../market/state/market.ts";
 import { table } from "../../market/tables/table.ts";
 import { commandPosition, hash, text } from "../../market/values/field-codecs.ts";
-
-export const accessSince = 6;
+import { accessSince } from "../../market/versions.ts";
 
 /** From the most open to the strictest. */
 export const accessKinds = ["open", "shop", "private"] as const;

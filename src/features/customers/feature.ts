@@ -8,6 +8,7 @@ import type { Feature } from "../../market/core/feature.ts";
 import { text } from "../../market/values/field-codecs.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
 import { workPerTurn } from "../../market/values/work.ts";
+import { journalSince } from "../../market/versions.ts";
 import { forgetCustomer } from "./forget-customer.ts";
 import {
   customerRules,
@@ -22,7 +23,7 @@ import { customerSubcommands } from "./subcommands.ts";
 const forget = command({
   kind: "forget-customer",
   code: 19,
-  since: 4,
+  since: journalSince,
   from: "frontend",
   body: {
     customer: text("a customer"),

@@ -2,7 +2,6 @@
 
 import { integer, record } from "../../lib/codec.ts";
 import type { ItemId, Position } from "../../lib/units.ts";
-import { stockSince } from "../../market/items/item-links.ts";
 import { variantsOf } from "../../market/items/item-table.ts";
 import type { StoredTerms } from "../../market/items/item-terms.ts";
 import { ruleSet } from "../../market/rules.ts";
@@ -15,6 +14,7 @@ import { type Table, table } from "../../market/tables/table.ts";
 import { customerKey } from "../../market/values/customer-key.ts";
 import { existingItemId, text } from "../../market/values/field-codecs.ts";
 import { foldName } from "../../market/values/names.ts";
+import { customerKeysSince, journalSince, stockSince } from "../../market/versions.ts";
 
 export const customerRules = ruleSet(
   {
@@ -25,7 +25,13 @@ export const customerRules = ruleSet(
     /** Whether limits and erasure compare customers by their keys (market/values/customer-key.ts). Otherwise the exact text. */
     comparesCustomerKeys: false,
   },
-  { 5: { purchaseCountsMax: 1_000_000, purchaseCountsKept: 900_000, comparesCustomerKeys: true } },
+  {
+    [customerKeysSince]: {
+      purchaseCountsMax: 1_000_000,
+      purchaseCountsKept: 900_000,
+      comparesCustomerKeys: true,
+    },
+  },
 );
 
 const countFields = {
@@ -44,7 +50,7 @@ export const productPurchasesTable = table({
 
 export const purchasesTable = table({
   name: "purchases",
-  since: 4,
+  since: journalSince,
   code: 9,
   row: record("a customer's purchases", { item: existingItemId, ...countFields }),
   key: ["item", "customer"],

@@ -7,12 +7,12 @@ import { allItemsAffected, command, noItems, nothing } from "../../market/core/c
 import type { Feature } from "../../market/core/feature.ts";
 import { query } from "../../market/core/query.ts";
 import type { WriteSet } from "../../market/core/write-set.ts";
-import { stockSince } from "../../market/items/item-links.ts";
 import { indexOf, type Market } from "../../market/state/market.ts";
 import { unknownItem } from "../../market/stock/stock-refusals.ts";
 import { partsOf } from "../../market/tables/order-line.ts";
 import { hash } from "../../market/values/field-codecs.ts";
 import { orderWork, unknownLinesWork, workPerTurn } from "../../market/values/work.ts";
+import { journalSince, stockSince } from "../../market/versions.ts";
 import { affectsLines, describeLines, linesSince, shapeProblem, stockWork } from "../orders/order-request.ts";
 import { lineRefusals, placedReply } from "../orders/replies.ts";
 import { changeHold } from "./change-hold.ts";
@@ -45,7 +45,7 @@ import { holdFilter, selectHolds } from "./select-holds.ts";
 import { holdSettings } from "./settings.ts";
 import { holdRow, holdsTable, sizeOf } from "./tables.ts";
 
-const common = { since: 4, from: "client", loads: nothing, work: unknownLinesWork } as const;
+const common = { since: journalSince, from: "client", loads: nothing, work: unknownLinesWork } as const;
 
 /** If more lines expire at once, it is cheaper to drop all cached items than to list them. */
 const expiredLinesMax = 2_000;
@@ -77,7 +77,7 @@ const make = command({
   ...common,
   kind: "hold",
   code: 12,
-  since: (request) => Math.max(linesSince(request, 4), lengthSince(request)),
+  since: (request) => Math.max(linesSince(request, journalSince), lengthSince(request)),
   body: holdBody,
   problem: shapeProblem,
   affects(request, writeSet) {
@@ -98,7 +98,7 @@ const confirm = command({
   ...common,
   kind: "confirm-hold",
   code: 13,
-  since: ({ version, totalMinor }) => ((version ?? totalMinor) === undefined ? 4 : stockSince),
+  since: ({ version, totalMinor }) => ((version ?? totalMinor) === undefined ? journalSince : stockSince),
   body: confirmationBody,
   affects(request, writeSet) {
     affectsHeld(request, writeSet);

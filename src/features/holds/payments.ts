@@ -8,21 +8,20 @@
 import { type RecordOf, varint } from "../../lib/codec.ts";
 import type { OrderNumber, Position } from "../../lib/units.ts";
 import { orderPlaced } from "../../market/changes/order-changes.ts";
-import { command, outsideBody } from "../../market/core/command.ts";
+import { type AnyCommand, command, outsideBody } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
+import type { Policy } from "../../market/core/policy.ts";
 import { hasKey } from "../../market/state/changes-page.ts";
-import { indexOf } from "../../market/state/market.ts";
-import { refusal, reply, transient } from "../../market/state/reply.ts";
+import { indexOf, type Market } from "../../market/state/market.ts";
+import { type AnyRefusal, refusal, reply, transient } from "../../market/state/reply.ts";
 import { journalRow, type Transaction } from "../../market/state/transaction.ts";
 import { tradeLine } from "../../market/stock/ledger.ts";
 import { text } from "../../market/values/field-codecs.ts";
 import { unknownLinesWork } from "../../market/values/work.ts";
-import { buyerGuards } from "../access/buyer-rules.ts";
+import { salesSince } from "../../market/versions.ts";
 import { countLines } from "../customers/purchases.ts";
 import { addOrder, selectLines } from "../orders/place-order.ts";
 import { placedReply } from "../orders/replies.ts";
-import { withheldRefusal } from "../waiting-lists/offers.ts";
-import { salesSince } from "../waiting-room/admission.ts";
 import { affectsHeld, heldWork } from "./feature.ts";
 import { finalRefund, keepRefund, refundDue } from "./refunds.ts";
 import {
@@ -30,13 +29,14 @@ import {
   holdChange,
   holdChanged,
   holdEnded,
+  holdIn,
   inactiveRefusals,
   keyedByHold,
 } from "./replies.ts";
 import { confirmationBody, holdRules } from "./requests.ts";
 import { expireHold, orderHeld, storeEnded, versionRefusal } from "./rules.ts";
 import { type HoldEnd, type HoldRow, holdsTable } from "./tables.ts";
-import { takenLines } from "./taking-guards.ts";
+import { type TakenLine, takenLines } from "./taking-policies.ts";
 
 /** For how long after its end a hold can be taken again: 30 days. */
 const retakeTicks = 30 * 24 * 60 * 60;
@@ -49,6 +49,23 @@ const settlementBody = {
   recorded: outsideBody(varint<Position>()),
 };
 export type Settlement = RecordOf<typeof settlementBody>;
+
+/** Returns the reason why a late payment may not take these units, if there is one. */
+export type RetakeCheck = (market: Market, lines: readonly TakenLine[]) => AnyRefusal | undefined;
+type CheckedSettlement = AnyCommand & Settlement & { readonly retakeCheck?: RetakeCheck };
+
+/**
+ * A policy whose check runs only if the hold has ended and its units must be taken again. The command runs the check,
+ * because it must record a refusal as a refund that is due.
+ */
+export const beforeRetake = (check: RetakeCheck): Policy<CheckedSettlement> => ({
+  refusals: [],
+  decide: (_, request, decide) =>
+    decide({
+      ...request,
+      retakeCheck: (market, lines) => request.retakeCheck?.(market, lines) ?? check(market, lines),
+    }),
+});
 
 const holdRetaken = keyedByHold(holdChange("hold-retaken", 120, 0));
 
@@ -69,19 +86,24 @@ function recordedHold(
       ? []
       : (journalRow(transaction, recorded)?.entries ?? []);
   const found = changes.findLast((each) => hasKey(market.schema, each, id));
-  return found && Reflect.get(found, "hold");
+  return found && holdIn(found);
 }
 
 const settled = (hold: HoldRow, reference: string | undefined): HoldRow =>
   reference === undefined ? hold : { ...hold, marks: { ...hold.marks, isSettled: true } };
 
 /** Takes the units again, at the hold's prices. The order, or else the hold, gets the payment's reference. */
-function retake(transaction: Transaction, hold: HoldRow, ended: HoldEnd, reference: string | undefined) {
+function retake(
+  transaction: Transaction,
+  hold: HoldRow,
+  ended: HoldEnd,
+  { reference, retakeCheck }: CheckedSettlement,
+) {
   const { market, at } = transaction;
   const paid = reference === undefined ? hold : { ...hold, reference };
   const requested = hold.lines.map(({ id, quantity }) => ({ item: { kind: "id", id } as const, quantity }));
   const selected =
-    withheldRefusal(market, takenLines(market, requested), () => true) ??
+    retakeCheck?.(market, takenLines(market, requested)) ??
     selectLines(market, "buy", { ...hold, lines: requested });
   // The new position and tick keep the hold in memory, like one that has just ended.
   const end = { ...ended, position: market.position, tick: market.ticks };
@@ -154,7 +176,7 @@ const settle = command({
     if (hold.marks?.refundCause !== undefined)
       return { reason: "refund-due", cause: hold.marks.refundCause } as const;
     if (market.ticks - end.tick > retakeTicks) return { reason: "hold-not-found" } as const;
-    return retake(transaction, hold, end, reference);
+    return retake(transaction, hold, end, request);
   },
   describe: ({ hold }) => `confirm or retake ${describeHold(hold)}`,
 });
@@ -165,5 +187,4 @@ export const payments = {
   commands: [settle, keepRefund],
   queries: [],
   rewind: { final: [finalRefund] },
-  guards: { "settle-hold": buyerGuards["confirm-hold"] },
 } as const satisfies Feature;

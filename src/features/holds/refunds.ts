@@ -1,16 +1,13 @@
 /** A refund that is due is final: the shop has paid the money back. So a restore to an earlier moment keeps it. */
 import type { ValueOf } from "../../lib/codec.ts";
-import { equalHash } from "../../lib/hash128.ts";
 import { ticks } from "../../lib/units.ts";
 import { change } from "../../market/changes/change.ts";
 import { allItemsAffected, command, nothing } from "../../market/core/command.ts";
 import type { FinalChange } from "../../market/core/feature.ts";
-import { indexOf, rowsOf } from "../../market/state/market.ts";
+import { indexOf } from "../../market/state/market.ts";
 import { workPerTurn } from "../../market/values/work.ts";
-import { drop as dropEntry } from "../waiting-lists/feature.ts";
-import { listLeft } from "../waiting-lists/replies.ts";
-import { entriesTable } from "../waiting-lists/tables.ts";
-import { describeHold, holdEnded, keyedByHold, showHold } from "./replies.ts";
+import { rewindSince } from "../../market/versions.ts";
+import { describeHold, holdEnded, holdIn, keyedByHold, showHold } from "./replies.ts";
 import { expireHold, storeEnded } from "./rules.ts";
 import { type HoldEnd, type HoldRow, holdRow, holdsTable } from "./tables.ts";
 
@@ -35,7 +32,7 @@ const hasOutcome = (hold: HoldRow | undefined): boolean =>
 export const keepRefund = command({
   kind: "keep-refund",
   code: 127,
-  since: 9,
+  since: rewindSince,
   from: "leader",
   /** The hold as the dropped `refund-due` shows it. */
   body: { refunded: holdRow },
@@ -48,15 +45,12 @@ export const keepRefund = command({
   work: workPerTurn,
   replies: [],
   refusals: [],
-  changes: [holdEnded, listLeft, refundDue],
+  changes: [holdEnded, refundDue],
   decide(transaction, { refunded }) {
     const { market } = transaction;
     const known = indexOf(market, holdsTable).find(refunded.hold);
     if (hasOutcome(known)) return;
     if (known !== undefined && known.end === undefined) expireHold(transaction, known);
-    // An offer has the id and the position of its entry, which would be offered under that id again.
-    const waiting = rowsOf(market, entriesTable).get(refunded.position);
-    if (waiting !== undefined && equalHash(waiting.hold, refunded.hold)) dropEntry(transaction, waiting);
     // No row may be newer than the market. The hold's ticks move together, so that its `expiresAt` stays.
     const { extended } = refunded;
     const ahead = Math.max(0, refunded.tick - market.ticks);
@@ -74,7 +68,5 @@ export const keepRefund = command({
 export const finalRefund: FinalChange<ValueOf<typeof refundDue>> = {
   change: refundDue,
   keep: ({ hold }, own) =>
-    own.some((each) => hasOutcome(Reflect.get(each, "hold")))
-      ? undefined
-      : { kind: keepRefund.name, refunded: hold },
+    own.some((each) => hasOutcome(holdIn(each))) ? undefined : { kind: keepRefund.name, refunded: hold },
 };

@@ -4,7 +4,7 @@ import { varint } from "../../lib/codec.ts";
 import type { Hash128 } from "../../lib/hash128.ts";
 import { formatHash } from "../../lib/hash128.ts";
 import type { OrderNumber } from "../../lib/units.ts";
-import { type ChangeKind, change, type ShownChange } from "../../market/changes/change.ts";
+import { type AnyChange, type ChangeKind, change, type ShownChange } from "../../market/changes/change.ts";
 import type { Renderer } from "../../market/changes/renderer.ts";
 import type { StockMovement } from "../../market/items/item-stock.ts";
 import { refusal, reply } from "../../market/state/reply.ts";
@@ -137,3 +137,6 @@ export const inactiveRefusals = [
   refusal("hold-released", 14, {}),
   refusal("hold-confirmed", 15, { order: varint<OrderNumber>() }, ({ order }) => `${order}`),
 ] as const;
+
+/** The hold that a change shows, if any. */
+export const holdIn = ({ hold }: AnyChange & { readonly hold?: HoldRow }): HoldRow | undefined => hold;

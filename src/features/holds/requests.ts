@@ -4,8 +4,8 @@ import { integer, optional, varint } from "../../lib/codec.ts";
 import { outsideBody } from "../../market/core/command.ts";
 import { ruleSet } from "../../market/rules.ts";
 import { hash, orderFields } from "../../market/values/field-codecs.ts";
+import { journalSince, salesSince } from "../../market/versions.ts";
 import { linesBody, requestedLines } from "../orders/order-request.ts";
-import { salesSince } from "../waiting-room/admission.ts";
 
 /** Entries of existing logs are validated against these, so they may rise but never fall. */
 export const holdRequestLimits = {
@@ -52,7 +52,7 @@ export const changeBody = {
 
 /** The first version of the rules that allows these lengths. */
 export const lengthSince = (request: { readonly ticks: number; readonly ticksMax: number }): number =>
-  Math.max(request.ticks, request.ticksMax) > holdRequestLimits.ticksByDefault ? salesSince : 4;
+  Math.max(request.ticks, request.ticksMax) > holdRequestLimits.ticksByDefault ? salesSince : journalSince;
 
 /** Holds the units for at least `ticks` from now, but not for longer than `ticksMax` since the hold was made. */
 export const extensionBody = { hold: hash, ticks, ticksMax };
@@ -69,5 +69,5 @@ export const holdRules = ruleSet(
     /** The same for a command that releases many holds. */
     releasedLinesPerCommand: 2_000,
   },
-  { 4: { activeHoldLinesMax: 100_000 } },
+  { [journalSince]: { activeHoldLinesMax: 100_000 } },
 );

@@ -13,6 +13,7 @@ import type { TableIndex } from "../../market/tables/table.ts";
 import { table } from "../../market/tables/table.ts";
 import { customerKey } from "../../market/values/customer-key.ts";
 import { commandPosition, hash, orderFields, text } from "../../market/values/field-codecs.ts";
+import { journalSince } from "../../market/versions.ts";
 import { sourcing } from "../orders/order-request.ts";
 
 const holdEnd = checked(
@@ -143,7 +144,7 @@ class HoldIndex implements TableIndex<HoldRow> {
 
 export const holdsTable = table({
   name: "holds",
-  since: 4,
+  since: journalSince,
   code: 5,
   row: holdRow,
   key: ["position"],

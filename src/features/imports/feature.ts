@@ -7,6 +7,7 @@ import { query } from "../../market/core/query.ts";
 import { indexOf } from "../../market/state/market.ts";
 import { hash } from "../../market/values/field-codecs.ts";
 import { workPerTurn } from "../../market/values/work.ts";
+import { journalSince } from "../../market/versions.ts";
 import { locationAdded } from "../items/add-location.ts";
 import { itemAdded, itemChanged } from "../items/changes.ts";
 import { decodeImportRows, importRows, rulesOfRows } from "./import-rows.ts";
@@ -22,7 +23,7 @@ import {
 import { importSubcommands } from "./subcommands.ts";
 import { importerTable, partsTable } from "./tables.ts";
 
-const common = { since: 4, loads: nothing, replies: [importReply] } as const;
+const common = { since: journalSince, loads: nothing, replies: [importReply] } as const;
 
 /** Decoding and checking so many bytes of an import's rows counts as one unit of work. */
 const bytesPerWork = 10;

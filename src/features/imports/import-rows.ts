@@ -16,10 +16,11 @@ import {
 import type { ItemId } from "../../lib/units.ts";
 import { hasStockFields } from "../../market/definition/definition.ts";
 import { itemDefinition, locationFields } from "../../market/definition/definition-codec.ts";
-import { hasRepeatedName, stockSince } from "../../market/items/item-links.ts";
+import { hasRepeatedName } from "../../market/items/item-links.ts";
 import { defaultLocation, perLocation } from "../../market/items/item-stock.ts";
 import type { OneOf } from "../../market/state/reply.ts";
 import { ownBytes } from "../../market/values/field-codecs.ts";
+import { stockSince } from "../../market/versions.ts";
 import { editFields, type ItemEdit, linkFields } from "../items/edit-fields.ts";
 import { stockChangeFields } from "../items/stock-changes.ts";
 

@@ -19,12 +19,14 @@ import type { OneOf } from "../../market/state/reply.ts";
 import { refusal, reply } from "../../market/state/reply.ts";
 import type { Transaction } from "../../market/state/transaction.ts";
 import { putRow, removeRows } from "../../market/state/transaction.ts";
+import { journalSince } from "../../market/versions.ts";
 import { addLocation } from "../items/add-location.ts";
 import { addItem, additionRefusal, applyEdit, editRefusal } from "../items/rules.ts";
+import { importInProgress } from "./import-lock.ts";
 import { additionsOf, decodeImportRows, type ImportRow, importRow } from "./import-rows.ts";
 import { Reserved } from "./reserved.ts";
 import { rowRefusal, rowRefusals } from "./staging-refusal.ts";
-import { importerTable, importInProgress, isImporting, partsTable } from "./tables.ts";
+import { importerTable, isImporting, partsTable } from "./tables.ts";
 
 export const importRules = ruleSet(
   {
@@ -40,7 +42,7 @@ export const importRules = ruleSet(
     importRemovalCharactersMax: 2_000_000,
     importCharactersPerCommand: 100_000,
   },
-  { 4: { importBytesMax: 64 * 1024 * 1024 } },
+  { [journalSince]: { importBytesMax: 64 * 1024 * 1024 } },
 );
 
 /** `parts`: how many parts are staged, or still to be carried out. */

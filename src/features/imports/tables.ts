@@ -7,13 +7,13 @@ import type { Described } from "../../lib/codec.ts";
 import { integer, record, varint } from "../../lib/codec.ts";
 import { formatHash } from "../../lib/hash128.ts";
 import type { Ticks } from "../../lib/units.ts";
-import { actor, actorsSince } from "../../market/changes/actor.ts";
+import { actor } from "../../market/changes/actor.ts";
 import type { Market } from "../../market/state/market.ts";
 import { rowsOf } from "../../market/state/market.ts";
-import { refusal } from "../../market/state/reply.ts";
 import type { TableIndex } from "../../market/tables/table.ts";
 import { table } from "../../market/tables/table.ts";
 import { commandPosition, hash } from "../../market/values/field-codecs.ts";
+import { accessSince, journalSince } from "../../market/versions.ts";
 import { decodeImportRows, importRows } from "./import-rows.ts";
 import { Reserved } from "./reserved.ts";
 
@@ -57,7 +57,7 @@ const bytesPerRow = 100;
 
 export const partsTable = table({
   name: "staged_parts",
-  since: 4,
+  since: journalSince,
   code: 7,
   row: partRow,
   key: ["position"],
@@ -77,13 +77,10 @@ export const partsTable = table({
 /** Who has made the accepted import, while it is carried out. */
 export const importerTable = table({
   name: "importer",
-  since: actorsSince,
+  since: accessSince,
   code: 15,
   row: record("who imports", { id: integer(1, 1, "the row's id"), by: actor }),
   key: ["id"],
 });
 
 export const isImporting = (market: Market): boolean => rowsOf(market, partsTable).size > 0;
-
-/** Items cannot be edited until the import in progress has ended. */
-export const importInProgress = refusal("import-in-progress", 30, {});

@@ -1,24 +1,22 @@
 /** Items are added, edited, counted and restocked. Their table is in the kernel, because its ledger moves their units. */
 
-import type { RecordOf, ValueOf } from "../../lib/codec.ts";
+import type { RecordOf } from "../../lib/codec.ts";
 import { integer, optional, record, signed, varint } from "../../lib/codec.ts";
 import { command, nothing } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
 import type { WriteSet } from "../../market/core/write-set.ts";
 import { hasStockFields } from "../../market/definition/definition.ts";
 import { itemDefinition } from "../../market/definition/definition-codec.ts";
-import { stockSince } from "../../market/items/item-links.ts";
 import type { ItemReference } from "../../market/items/item-reference.ts";
 import { describeReference, itemReference, referenceText } from "../../market/items/item-reference.ts";
 import { defaultLocation, locationName, stockAt } from "../../market/items/item-stock.ts";
-import type { Market } from "../../market/state/market.ts";
 import { resolveItem } from "../../market/state/market.ts";
 import type { Transaction } from "../../market/state/transaction.ts";
 import { findLocation } from "../../market/stock/locations.ts";
 import { itemText, price } from "../../market/values/field-codecs.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
 import { smallWork } from "../../market/values/work.ts";
-import { importInProgress, isImporting } from "../imports/tables.ts";
+import { journalSince, stockSince } from "../../market/versions.ts";
 import {
   addedReply,
   additionRefusals,
@@ -36,15 +34,11 @@ import { skipItems } from "./skip-items.ts";
 
 const common = { from: "client", loads: nothing, work: smallWork } as const;
 
-/** No other command may edit items while an import is in progress. */
-const lockRefusal = (market: Market): ValueOf<typeof importInProgress> | undefined =>
-  isImporting(market) ? { reason: "import-in-progress" } : undefined;
-
 const add = command({
   ...common,
   kind: "add-item",
   code: 2,
-  since: ({ item }) => (hasStockFields(item) ? stockSince : item.terms === undefined ? 1 : 4),
+  since: ({ item }) => (hasStockFields(item) ? stockSince : item.terms === undefined ? 1 : journalSince),
   body: { item: itemDefinition },
   work: ({ item }) => smallWork + 3 * (item.stocks?.length ?? 0),
   affects(_, writeSet) {
@@ -52,10 +46,9 @@ const add = command({
     writeSet.forecast.additions++;
   },
   replies: [addedReply],
-  refusals: [...additionRefusals, importInProgress],
+  refusals: additionRefusals,
   changes: [itemAdded],
   decide: (transaction, { item }) =>
-    lockRefusal(transaction.market) ??
     additionRefusal(transaction.market, item) ??
     ({ kind: "item-added", item: addItem(transaction, item) } as const),
   describe: ({ item }) => `add item ${item.name}`,
@@ -80,8 +73,6 @@ function affectsEdited({ item, texts = {}, terms, product, uses }: EditRequest, 
 
 function decideEdit(transaction: Transaction, request: EditRequest) {
   const { market } = transaction;
-  const locked = lockRefusal(market);
-  if (locked !== undefined) return locked;
   const item = resolveItem(market, request.item);
   if (item === undefined) return { reason: "item-not-found", item: referenceText(request.item) } as const;
   const { count, location: named = defaultLocation, delta: given, ...others } = request;
@@ -134,7 +125,7 @@ function describeEdit({
 const editing = {
   ...common,
   replies: [changedReply],
-  refusals: [...editRefusals, stockChanged, importInProgress],
+  refusals: [...editRefusals, stockChanged],
   changes: [itemChanged],
 } as const;
 
@@ -143,7 +134,7 @@ const edit = command({
   kind: "edit-item",
   code: 17,
   since: ({ product, uses, location }) =>
-    product === undefined && (uses ?? location) === undefined ? 4 : stockSince,
+    product === undefined && (uses ?? location) === undefined ? journalSince : stockSince,
   later: { code: 55, body: { ...linkFields, location: optional(4, locationName) } },
   body: {
     item: itemReference(1, 2),

@@ -6,27 +6,32 @@ import { command, noItems, nothing } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
 import { query } from "../../market/core/query.ts";
 import { locationFields } from "../../market/definition/definition-codec.ts";
-import { hasRepeatedName, stockSince } from "../../market/items/item-links.ts";
+import { hasRepeatedName } from "../../market/items/item-links.ts";
 import { describeReference, itemReference, referenceText } from "../../market/items/item-reference.ts";
 import { locationName } from "../../market/items/item-stock.ts";
 import { type Item, resolveItem } from "../../market/state/market.ts";
 import { reply } from "../../market/state/reply.ts";
 import { recordChange } from "../../market/state/transaction.ts";
-import { allLocations, findLocation, locationRow, locationsTable } from "../../market/stock/locations.ts";
+import {
+  allLocations,
+  findLocation,
+  locationRow,
+  locationsTable,
+  movementAt,
+} from "../../market/stock/locations.ts";
 import { unknownItem } from "../../market/stock/stock-refusals.ts";
 import { existingItemId, itemName } from "../../market/values/field-codecs.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
 import { orderWork, smallWork } from "../../market/values/work.ts";
-import { importInProgress, isImporting } from "../imports/tables.ts";
+import { stockSince } from "../../market/versions.ts";
 import { stockWork } from "../orders/order-request.ts";
 import { addLocation, locationAdded, locationRefusal, locationRefusals } from "./add-location.ts";
-import { changeStocks, movementAt, stockChangeRefusal, stockChangeRefusals } from "./stock-changes.ts";
+import { changeStocks, stockChangeRefusal, stockChangeRefusals } from "./stock-changes.ts";
 
 const { linesPerOrder, stockMax } = requestLimits;
 
 /** An import relies on the locations and stocks that it has checked, so both commands are refused during one. */
 const common = { since: stockSince, from: "client", loads: nothing } as const;
-const locked = { reason: "import-in-progress" } as const;
 
 const add = command({
   ...common,
@@ -44,10 +49,9 @@ const add = command({
       describe: ({ location }) => `location ${location.id}`,
     }),
   ],
-  refusals: [...locationRefusals, importInProgress],
+  refusals: locationRefusals,
   changes: [locationAdded],
   decide(transaction, request) {
-    if (isImporting(transaction.market)) return locked;
     return (
       locationRefusal(transaction.market, request.name) ??
       ({ kind: "location", location: addLocation(transaction, request) } as const)
@@ -112,11 +116,10 @@ const transfer = command({
       describe: () => "transferred",
     }),
   ],
-  refusals: [...stockChangeRefusals, unknownItem, importInProgress],
+  refusals: [...stockChangeRefusals, unknownItem],
   changes: [transferred],
   decide(transaction, request) {
     const { market } = transaction;
-    if (isImporting(market)) return locked;
     const [from, to] = [findLocation(market, request.from), findLocation(market, request.to)];
     if (from === undefined || to === undefined)
       return {

@@ -10,7 +10,7 @@ import { shownTerms } from "../../market/changes/renderer.ts";
 import { allItemsAffected, command, nothing } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
 import { query } from "../../market/core/query.ts";
-import { productName, stockSince } from "../../market/items/item-links.ts";
+import { productName } from "../../market/items/item-links.ts";
 import { variantsOf } from "../../market/items/item-table.ts";
 import { changedTerms, storedTerms, termsChange } from "../../market/items/item-terms.ts";
 import type { Market } from "../../market/state/market.ts";
@@ -18,7 +18,7 @@ import { refusal, reply } from "../../market/state/reply.ts";
 import { recordChange, recordItemChange } from "../../market/state/transaction.ts";
 import { changeLinks } from "../../market/stock/link-items.ts";
 import { workPerTurn } from "../../market/values/work.ts";
-import { importInProgress, isImporting } from "../imports/tables.ts";
+import { stockSince } from "../../market/versions.ts";
 
 export const productRow = record("a product", {
   name: productName,
@@ -70,11 +70,10 @@ const edit = command({
       describe: ({ product }) => `${product.variants} variants`,
     }),
   ],
-  refusals: [unknownProduct, importInProgress],
+  refusals: [unknownProduct],
   changes: [productChanged],
   decide(transaction, { product: name, terms: changed }) {
     const { market } = transaction;
-    if (isImporting(market)) return { reason: "import-in-progress" } as const;
     for (const variant of variantsOf(market, name)) {
       const { terms: before, ...link } = variant.links?.product ?? { name, options: [] };
       const terms = changedTerms(before, changed, market.position);

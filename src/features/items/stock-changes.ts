@@ -1,6 +1,5 @@
 /** Changes of an item's units at its locations, other than by trades. */
 import { type Described, record, signed } from "../../lib/codec.ts";
-import type { ItemId } from "../../lib/units.ts";
 import {
   defaultLocation,
   locationName,
@@ -12,7 +11,7 @@ import type { Item, Market } from "../../market/state/market.ts";
 import type { OneOf } from "../../market/state/reply.ts";
 import type { Transaction } from "../../market/state/transaction.ts";
 import { maxStock, moveUnits, stockRefusal } from "../../market/stock/ledger.ts";
-import { findLocation, type Location } from "../../market/stock/locations.ts";
+import { findLocation, type Location, movementAt } from "../../market/stock/locations.ts";
 import { noOwnStock, outOfRange, stockRefusals, unknownLocation } from "../../market/stock/stock-refusals.ts";
 import type { ItemRow } from "../../market/tables/rows.ts";
 
@@ -73,17 +72,6 @@ export function changeStocks(transaction: Transaction, item: Item, changes: Stoc
     moveUnits(transaction, item, "supply", "free", delta, location);
     return { location, delta };
   });
-}
-
-export function movementAt(
-  id: ItemId,
-  { name: location, sells }: Omit<Location, "id">,
-  units: number,
-): StockMovement {
-  if (location === defaultLocation) return { id, quantity: units, held: 0 };
-  return sells
-    ? { id, quantity: units, held: 0, location }
-    : { id, quantity: 0, held: 0, location, aside: units };
 }
 
 /** `item`: after the changes. */

@@ -3,7 +3,6 @@
 import type { Described, RecordOf } from "../../lib/codec.ts";
 import { flag, list, optional, record, varint } from "../../lib/codec.ts";
 import type { WriteSet } from "../../market/core/write-set.ts";
-import { stockSince } from "../../market/items/item-links.ts";
 import { describeReference, itemReference } from "../../market/items/item-reference.ts";
 import { locationName, perLocation } from "../../market/items/item-stock.ts";
 import { ruleSet } from "../../market/rules.ts";
@@ -12,7 +11,8 @@ import { hasParts } from "../../market/stock/locations.ts";
 import { orderFields, quantity } from "../../market/values/field-codecs.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
 import { placesPerWork, workPerPart } from "../../market/values/work.ts";
-import { admission, salesSince } from "../waiting-room/admission.ts";
+import { batchKeysSince, salesSince, stockSince } from "../../market/versions.ts";
+import { admission } from "./admission.ts";
 
 const line = record("a line", {
   item: itemReference(1, 4),
@@ -97,5 +97,5 @@ export const orderRules = ruleSet(
     /** Whether orders store an item's canonical name. Otherwise they store the caller's spelling. */
     ordersUseCanonicalNames: false,
   },
-  { 2: { cancellationMayExceedMaximum: true, ordersUseCanonicalNames: true } },
+  { [batchKeysSince]: { cancellationMayExceedMaximum: true, ordersUseCanonicalNames: true } },
 );

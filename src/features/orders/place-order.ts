@@ -25,7 +25,10 @@ import { type Basket, termsRefusal } from "./terms-refusal.ts";
 
 type Refusal = OneOf<typeof lineRefusals>;
 
-/** If several reasons for a refusal apply, the order of the checks decides, then the order of the lines. */
+/**
+ * Decides an order that has passed the policies of `place` in app/policies.ts, such as those of waiting lists and sales.
+ * If several reasons for a refusal apply, the order of the checks decides, then the order of the lines.
+ */
 export function placeOrder(transaction: Transaction, request: OrderRequest): Placed | Refusal {
   const { side, customer } = request;
   const lines = selectLines(transaction.market, side, request);

@@ -10,21 +10,20 @@ import type { OrderNumber } from "../../lib/units.ts";
 import { remainingUnits, unitsReturned } from "../../market/changes/order-changes.ts";
 import { command } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
-import { stockSince } from "../../market/items/item-links.ts";
 import { defaultLocation, locationName } from "../../market/items/item-stock.ts";
 import { itemWithId } from "../../market/state/market.ts";
 import { refusal } from "../../market/state/reply.ts";
 import { recordReturn, type Transaction } from "../../market/state/transaction.ts";
 import { moveLine, moveUnits } from "../../market/stock/ledger.ts";
-import { findLocation, type Location } from "../../market/stock/locations.ts";
+import { findLocation, type Location, movementAt } from "../../market/stock/locations.ts";
 import { ofUnits, outOfRange, unknownLocation } from "../../market/stock/stock-refusals.ts";
 import { isPlainLine, type OrderLine, partsOf, sliceLine } from "../../market/tables/order-line.ts";
 import type { ReturnRow } from "../../market/tables/rows.ts";
 import { lineIndex, quantity } from "../../market/values/field-codecs.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
 import { unknownLinesWork } from "../../market/values/work.ts";
+import { journalSince, stockSince } from "../../market/versions.ts";
 import { countLines } from "../customers/purchases.ts";
-import { movementAt } from "../items/stock-changes.ts";
 import { reversibleOrder } from "./cancel-order.ts";
 import { returnedReply, reversalRefusals } from "./replies.ts";
 
@@ -65,7 +64,7 @@ function takeBack(
 const returnUnits = command({
   kind: "return-units",
   code: 18,
-  since: ({ location }) => (location === undefined ? 4 : stockSince),
+  since: ({ location }) => (location === undefined ? journalSince : stockSince),
   from: "client",
   body: {
     order: varint<OrderNumber>(),

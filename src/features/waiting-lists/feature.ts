@@ -1,8 +1,7 @@
 /** A customer asks for a sold-out item, and gets an offer when units come back. offers.ts makes them. */
-import { list, type RecordOf } from "../../lib/codec.ts";
-import { type AnyCommand, command, noItems, nothing, outsideBody } from "../../market/core/command.ts";
-import type { Feature, Guard } from "../../market/core/feature.ts";
-import type { WriteSet } from "../../market/core/write-set.ts";
+import { list } from "../../lib/codec.ts";
+import { command, noItems, nothing, outsideBody } from "../../market/core/command.ts";
+import type { Feature } from "../../market/core/feature.ts";
 import { describeReference, itemReference, referenceText } from "../../market/items/item-reference.ts";
 import { availableUnits, stocksTaken } from "../../market/items/item-stock.ts";
 import {
@@ -14,23 +13,21 @@ import {
   rowsOf,
 } from "../../market/state/market.ts";
 import { putRow, recordChange, removeRows, type Transaction } from "../../market/state/transaction.ts";
-import { stockRefusals, unknownItem } from "../../market/stock/stock-refusals.ts";
+import { unknownItem } from "../../market/stock/stock-refusals.ts";
 import { partsOf } from "../../market/tables/order-line.ts";
 import type { Mutable } from "../../market/tables/rows.ts";
 import { existingItemId, hash, orderFields, text } from "../../market/values/field-codecs.ts";
 import { smallWork, unknownLinesWork, workPerTurn } from "../../market/values/work.ts";
+import { salesSince } from "../../market/versions.ts";
 import { unitsRefusal } from "../access/buyer-rules.ts";
 import { buyerLimit } from "../access/replies.ts";
 import { describeHold } from "../holds/replies.ts";
-import type { extensionBody } from "../holds/requests.ts";
-import { holdsTable, partialTick } from "../holds/tables.ts";
-import { takingGuards } from "../holds/taking-guards.ts";
+import { holdsTable } from "../holds/tables.ts";
 import { setOrderTexts } from "../orders/place-order.ts";
 import { termsRefusals } from "../orders/replies.ts";
 import { termsRefusal } from "../orders/terms-refusal.ts";
-import { salesSince } from "../waiting-room/admission.ts";
 import { isQueuedFor } from "../waiting-room/gate.ts";
-import { awaitedItems, itemsWithOffersDue, makeOffers, withheldRefusal } from "./offers.ts";
+import { itemsWithOffersDue, makeOffers, withheldRefusal } from "./offers.ts";
 import { entriesOf, findEntry, listQueries, placeOf } from "./queries.ts";
 import { entryNotFound, entryReply, holdOffered, joinRefusals, listJoined, listLeft } from "./replies.ts";
 import { listSettings } from "./settings.ts";
@@ -178,51 +175,12 @@ const offer = command({
   describe: ({ items }) => `make offers of items ${items.join(", ")}`,
 });
 
-/** Others wait, so a buyer cannot make an offer last longer. */
-const extending: Guard<AnyCommand & RecordOf<typeof extensionBody>, never> = {
-  refusals: [],
-  decide({ market, actor }, request, decide) {
-    const hold = actor?.buyer === undefined ? undefined : indexOf(market, holdsTable).find(request.hold);
-    return decide(
-      hold?.marks?.isOffer ? { ...request, ticksMax: hold.expires - hold.tick - partialTick } : request,
-    );
-  },
-};
-
-/** An offer takes from all stocks of its item, and is a hold that expires. */
-function affectsOffers(writeSet: WriteSet): void {
-  const { market, forecast, items } = writeSet;
-  forecast.shortestTimer = Math.min(
-    forecast.shortestTimer,
-    indexOf(market, entriesTable).shortestTicks + partialTick,
-  );
-  if (items.size > 0 && writeSet.isPending("relinks")) writeSet.all = true;
-  if (!writeSet.all) for (const { id } of awaitedItems(market, items)) writeSet.addItem({ kind: "id", id });
-}
-
 export const waitingLists = {
   name: "waiting-lists",
   tables: [entriesTable],
   commands: [join, leave, offer],
   queries: listQueries,
   settings: listSettings,
-  guards: {
-    "extend-hold": extending,
-    ...takingGuards({
-      refusals: [stockRefusals[0]],
-      applies: (market) => indexOf(market, entriesTable).byItem.size > 0,
-      decide: ({ market }, { lines }, decide) =>
-        withheldRefusal(market, lines, (item) => !isQueuedFor(market, item)) ?? decide(),
-    }),
-  },
-  onStockReleased: {
-    changes: [holdOffered],
-    affects: affectsOffers,
-    run(transaction, freed) {
-      const items = awaitedItems(transaction.market, freed);
-      if (items.length > 0) makeOffers(transaction, items);
-    },
-  },
   tick: {
     changes: [listLeft],
     affects: noItems,

@@ -18,9 +18,10 @@ import { countLines } from "../customers/purchases.ts";
 import { holdRules } from "../holds/requests.ts";
 import { storeHold } from "../holds/rules.ts";
 import { type HoldRow, holdsTable, partialTick, sizeOf } from "../holds/tables.ts";
-import type { TakenLine } from "../holds/taking-guards.ts";
+import type { TakenLine } from "../holds/taking-policies.ts";
 import { selectLines, setOrderTexts, totalOf } from "../orders/place-order.ts";
 import { isQueuedFor } from "../waiting-room/gate.ts";
+import { type Goods, itemsOf } from "../waiting-room/stock.ts";
 import { holdOffered } from "./replies.ts";
 import { countThrough, type EntryRow, entriesTable, listLimits } from "./tables.ts";
 
@@ -166,4 +167,18 @@ export function withheldRefusal(
     };
   }
   return undefined;
+}
+
+/** At most so many of a sale's free units would go to waiting lists, if no queue came first. */
+export function unitsAwaited(market: Market, sale: Goods): number {
+  const { byItem } = indexOf(market, entriesTable);
+  if (byItem.size === 0) return 0;
+  const stocks = new Set(itemsOf(market, sale).flatMap((item) => stocksTaken(item).map(({ id }) => id)));
+  let sum = 0;
+  for (const item of awaitedItems(market, stocks)) {
+    const groups = [...(byItem.get(item.id) ?? [])];
+    const wanted = groups.reduce((units, [quantity, entries]) => units + quantity * entries.length, 0);
+    sum += Math.min(wanted, availableUnits(market.items, item));
+  }
+  return sum;
 }

@@ -12,8 +12,8 @@ import {
   itemName,
   orderFields,
 } from "../../market/values/field-codecs.ts";
+import { salesSince } from "../../market/versions.ts";
 import { holdRequestLimits } from "../holds/requests.ts";
-import { salesSince } from "../waiting-room/admission.ts";
 
 export const listLimits = {
   entries: 100_000,

@@ -1,6 +1,6 @@
 /**
  * A sale puts a waiting room before some items. Waiting buyers are not on the log: front-ends sign their tickets
- * (api/routes/waiting-room/ticket.ts), the leader logs up to which rank they are admitted (pace.ts), and guards compare the two (gate.ts).
+ * (api/routes/waiting-room/ticket.ts), the leader logs up to which rank they are admitted (pace.ts), and policies compare the two (gate.ts).
  *
  * Each front-end remembers who has asked lately (api/routes/waiting-room/room.ts), and reports their ranks to the leader (census.ts). A buyer who
  * stops asking counts as gone, but keeps their place. The leader passes as many present buyers as there are free units, less
@@ -19,14 +19,14 @@ import { unknownItem } from "../../market/stock/stock-refusals.ts";
 import { itemName } from "../../market/values/field-codecs.ts";
 import { foldName } from "../../market/values/names.ts";
 import { unknownLinesWork, workPerTurn } from "../../market/values/work.ts";
+import { salesSince } from "../../market/versions.ts";
 import { partialTick } from "../holds/tables.ts";
 import { unknownProduct } from "../items/products.ts";
-import { salesSince } from "./admission.ts";
-import { saleGuards, salesTaken } from "./gate.ts";
+import { salesTaken } from "./gate.ts";
 import { nextSteps, step } from "./pace.ts";
 import { saleQueries } from "./queries.ts";
 import { changeRefusals, creationRefusals, saleChanged, saleReply } from "./replies.ts";
-import { itemsOf } from "./stock.ts";
+import { itemsOf, type UnitsAwaited } from "./stock.ts";
 import { saleSubcommands } from "./subcommands.ts";
 import {
   factsOf,
@@ -171,62 +171,64 @@ const change = command({
 });
 
 /** The leader decided it on an earlier state, so a step may come too late. */
-const admit = command({
-  ...common,
-  kind: "admit",
-  code: 102,
-  from: "leader",
-  body: { steps: list(step, 1, saleLimits.running, "a number of sales") },
-  propose(market) {
-    const steps = nextSteps(market);
-    return steps.length === 0 ? undefined : { steps };
-  },
-  work: ({ steps }) => unknownLinesWork * steps.length,
-  replies: [],
-  refusals: [],
-  changes: [],
-  decide(transaction, { steps }) {
-    const { market } = transaction;
-    for (const { sale: id, below, count, hasQueue, frontends } of steps) {
-      const sale = rowsOf(market, salesTable).get(id);
-      if (sale === undefined || sale.state === "ended") continue;
-      const rises = sale.state === "running" && market.time >= sale.opensAt && below > thresholdOf(sale);
-      const expires = ticks(market.ticks + sale.admissionSeconds + partialTick);
-      // Of the waves that have expired, the last one tells who has missed their admission.
-      const kept = sale.waves.slice(
-        Math.max(
-          0,
-          sale.waves.findLastIndex((wave) => wave.expires <= market.ticks),
-        ),
-      );
-      const raised = rises && { waves: [...kept, { below, expires }], admitted: sale.admitted + count };
-      putRow(transaction, salesTable, { ...sale, ...raised, hasQueue, frontends });
-    }
-  },
-  describe: ({ steps }) =>
-    steps
-      .map(({ sale, below, count, hasQueue, frontends }) =>
-        count > 0
-          ? `sale ${sale}: admit ${count}, ranks below ${below}`
-          : `sale ${sale}: ${hasQueue ? "a queue" : "no queue"}, front-ends reporting: ${frontends.length}`,
-      )
-      .join("; "),
-});
+const admit = (unitsAwaited: UnitsAwaited) =>
+  command({
+    ...common,
+    kind: "admit",
+    code: 102,
+    from: "leader",
+    body: { steps: list(step, 1, saleLimits.running, "a number of sales") },
+    propose(market) {
+      const steps = nextSteps(market, unitsAwaited);
+      return steps.length === 0 ? undefined : { steps };
+    },
+    work: ({ steps }) => unknownLinesWork * steps.length,
+    replies: [],
+    refusals: [],
+    changes: [],
+    decide(transaction, { steps }) {
+      const { market } = transaction;
+      for (const { sale: id, below, count, hasQueue, frontends } of steps) {
+        const sale = rowsOf(market, salesTable).get(id);
+        if (sale === undefined || sale.state === "ended") continue;
+        const rises = sale.state === "running" && market.time >= sale.opensAt && below > thresholdOf(sale);
+        const expires = ticks(market.ticks + sale.admissionSeconds + partialTick);
+        // Of the waves that have expired, the last one tells who has missed their admission.
+        const kept = sale.waves.slice(
+          Math.max(
+            0,
+            sale.waves.findLastIndex((wave) => wave.expires <= market.ticks),
+          ),
+        );
+        const raised = rises && { waves: [...kept, { below, expires }], admitted: sale.admitted + count };
+        putRow(transaction, salesTable, { ...sale, ...raised, hasQueue, frontends });
+      }
+    },
+    describe: ({ steps }) =>
+      steps
+        .map(({ sale, below, count, hasQueue, frontends }) =>
+          count > 0
+            ? `sale ${sale}: admit ${count}, ranks below ${below}`
+            : `sale ${sale}: ${hasQueue ? "a queue" : "no queue"}, front-ends reporting: ${frontends.length}`,
+        )
+        .join("; "),
+  });
 
-export const sales = {
-  name: "sales",
-  tables: [salesTable, usesTable],
-  commands: [create, change, admit],
-  queries: saleQueries,
-  guards: saleGuards,
-  subcommands: saleSubcommands,
-  paused: (market) =>
-    rowsOf(market, salesTable)
-      .all(isPaused)
-      .map(({ name, state }) => ({
-        ...(state === "paused" && { severity: "notice" as const }),
-        title: `The sale ${name} is paused`,
-        meaning: `${state === "suspended" ? "A restore has paused it. " : ""}No further buyers are admitted.`,
-        advice: `Run \`bazaar sale resume ${shellWord(name)}\`, or \`bazaar sale end ${shellWord(name)}\`.`,
-      })),
-} as const satisfies Feature;
+/** `unitsAwaited` is a parameter because waiting lists, which supply it, build on this feature. */
+export const waitingRoom = (unitsAwaited: UnitsAwaited) =>
+  ({
+    name: "sales",
+    tables: [salesTable, usesTable],
+    commands: [create, change, admit(unitsAwaited)],
+    queries: saleQueries,
+    subcommands: saleSubcommands,
+    paused: (market) =>
+      rowsOf(market, salesTable)
+        .all(isPaused)
+        .map(({ name, state }) => ({
+          ...(state === "paused" && { severity: "notice" as const }),
+          title: `The sale ${name} is paused`,
+          meaning: `${state === "suspended" ? "A restore has paused it. " : ""}No further buyers are admitted.`,
+          advice: `Run \`bazaar sale resume ${shellWord(name)}\`, or \`bazaar sale end ${shellWord(name)}\`.`,
+        })),
+  }) as const satisfies Feature;

@@ -7,7 +7,7 @@ import { putRow, type Transaction } from "../../market/state/transaction.ts";
 import { outOfRange } from "../../market/stock/stock-refusals.ts";
 import { isSameCustomer } from "../../market/values/customer-key.ts";
 import { keysTable } from "../access/tables.ts";
-import { type TakenLine, type Taking, takenLines, takingGuards } from "../holds/taking-guards.ts";
+import { type TakenLine, type Taking, takenLines, takingPolicies } from "../holds/taking-policies.ts";
 import { arrivalAt, clockLagMs, rankOf } from "./admission.ts";
 import {
   isPaused,
@@ -75,7 +75,10 @@ function verdictOf(
   return typeof standing === "number" ? "admitted" : standing;
 }
 
-export const saleGuards = takingGuards<typeof notAdmitted | typeof outOfRange>({
+/** A sale's units need an admission, which is spent if the command succeeds. */
+export const { making: saleAdmission, changing: saleAdmissionOnChange } = takingPolicies<
+  typeof notAdmitted | typeof outOfRange
+>({
   refusals: [notAdmitted, outOfRange],
   applies: (market) => indexOf(market, salesTable).byName.size > 0,
   decide(transaction, taking, decide) {

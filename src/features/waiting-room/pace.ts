@@ -7,7 +7,7 @@ import { hintsOf, indexOf, type Market } from "../../market/state/market.ts";
 import { commandPosition } from "../../market/values/field-codecs.ts";
 import { arrivalAt, clockLagMs, rankOf } from "./admission.ts";
 import { type Census, countBelow, mergeCensuses } from "./census.ts";
-import { stockOf, unitsAwaited, unitsOnSale } from "./stock.ts";
+import { stockOf, type UnitsAwaited, unitsOnSale } from "./stock.ts";
 import {
   factsOf,
   frontendIds,
@@ -122,7 +122,7 @@ function countSettled({ time }: Market, { opensAt }: SaleRow, ranks: readonly nu
   return countBefore(time + 2 * clockLagMs) > settled ? settled : ranks.length;
 }
 
-function nextStep(market: Market, sale: SaleRow): Step | undefined {
+function nextStep(market: Market, sale: SaleRow, unitsAwaited: UnitsAwaited): Step | undefined {
   const { ticks, time } = market;
   const watch = watchOf(market, sale);
   const reports = [...watch.reports];
@@ -167,9 +167,9 @@ function nextStep(market: Market, sale: SaleRow): Step | undefined {
 }
 
 /** Called at every tick while this replica leads. */
-export function nextSteps(market: Market): readonly Step[] {
+export function nextSteps(market: Market, unitsAwaited: UnitsAwaited): readonly Step[] {
   const watches = hintsOf(market, newWatches);
   const running = [...indexOf(market, salesTable).byName.values()];
   for (const id of watches.keys()) if (!running.some((sale) => sale.id === id)) watches.delete(id);
-  return running.flatMap((sale) => nextStep(market, sale) ?? []);
+  return running.flatMap((sale) => nextStep(market, sale, unitsAwaited) ?? []);
 }

@@ -13,7 +13,11 @@ export const statusOf = (
   state !== "running" ? state : time < opensAt ? "scheduled" : "open";
 
 /** The sale as the API's JSON. */
-export function renderSale(sale: SaleFacts, time: number, more: object = {}): string {
+export function renderSale(
+  sale: SaleFacts,
+  time: number,
+  more: Readonly<Record<string, unknown>> = {},
+): string {
   const { name, items, products, opensAt, admissionSeconds, seedHash, admitted, buyers } = sale;
   return JSON.stringify({
     ...{ name, status: statusOf(sale, time), items: items.map((item) => item.name), products },

@@ -1,15 +1,13 @@
 /** How many units a sale has left. A stock that several of its items share counts once. */
 import type { ItemId } from "../../lib/units.ts";
-import { availableUnits, stocksTaken } from "../../market/items/item-stock.ts";
+import { stocksTaken } from "../../market/items/item-stock.ts";
 import { isOnSale, variantsOf } from "../../market/items/item-table.ts";
 import { stricterTerms } from "../../market/items/item-terms.ts";
 import { type Item, indexOf, itemWithId, type Market } from "../../market/state/market.ts";
 import { holdsTable } from "../holds/tables.ts";
-import { awaitedItems } from "../waiting-lists/offers.ts";
-import { entriesTable } from "../waiting-lists/tables.ts";
 import type { SaleRow } from "./tables.ts";
 
-type Goods = Pick<SaleRow, "items" | "products">;
+export type Goods = Pick<SaleRow, "items" | "products">;
 
 export function itemsOf(market: Market, { items, products }: Goods): readonly Item[] {
   const variants = products.flatMap((name) => variantsOf(market, name));
@@ -58,16 +56,5 @@ export function stockOf(market: Market, sale: Goods): { readonly available: numb
   return { available, held: Math.max(0, all - available) };
 }
 
-/** At most so many of the free units would go to waiting lists, if no queue came first. */
-export function unitsAwaited(market: Market, sale: Goods): number {
-  const { byItem } = indexOf(market, entriesTable);
-  if (byItem.size === 0) return 0;
-  const stocks = new Set(itemsOf(market, sale).flatMap((item) => stocksTaken(item).map(({ id }) => id)));
-  let sum = 0;
-  for (const item of awaitedItems(market, stocks)) {
-    const groups = [...(byItem.get(item.id) ?? [])];
-    const wanted = groups.reduce((units, [quantity, entries]) => units + quantity * entries.length, 0);
-    sum += Math.min(wanted, availableUnits(market.items, item));
-  }
-  return sum;
-}
+/** How many of a sale's free units would go to others if no queue came first. */
+export type UnitsAwaited = (market: Market, sale: Goods) => number;

@@ -15,7 +15,7 @@ import { type Item, indexOf, type Market, rowsOf } from "../../market/state/mark
 import { type TableIndex, table } from "../../market/tables/table.ts";
 import { commandPosition, existingItemId, hash, itemName, text } from "../../market/values/field-codecs.ts";
 import { foldName } from "../../market/values/names.ts";
-import { salesSince } from "./admission.ts";
+import { salesSince } from "../../market/versions.ts";
 
 export const saleLimits = {
   /** Sales that have not ended. */

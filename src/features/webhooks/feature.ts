@@ -12,6 +12,7 @@ import { type Market, rowsOf } from "../../market/state/market.ts";
 import { refusal, reply } from "../../market/state/reply.ts";
 import { putRow, removeRows } from "../../market/state/transaction.ts";
 import { smallWork } from "../../market/values/work.ts";
+import { accessSince, journalSince } from "../../market/versions.ts";
 import { webhookEvents } from "./events.ts";
 import { overlapSeconds } from "./overlap.ts";
 import { endClaims, recordReport, webhookReport } from "./reports.ts";
@@ -35,7 +36,13 @@ const webhookReply = <const Kind extends string>(kind: Kind, code: number) =>
     describe: ({ webhook }) => `webhook ${webhook.id}`,
   });
 
-const common = { since: 4, loads: nothing, affects: noItems, work: smallWork, changes: [] } as const;
+const common = {
+  since: journalSince,
+  loads: nothing,
+  affects: noItems,
+  work: smallWork,
+  changes: [],
+} as const;
 
 /** The receiver gets every change after this command. */
 const add = command({
@@ -96,7 +103,7 @@ const resume = command({
 /** Replaces the secret. Only the one that it replaces overlaps, so an overlap that is still running ends. */
 const rotate = command({
   ...ofExisting,
-  since: 6,
+  since: accessSince,
   kind: "rotate-webhook",
   code: 40,
   body: {

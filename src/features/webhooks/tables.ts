@@ -5,6 +5,7 @@ import type { Position, Ticks } from "../../lib/units.ts";
 import { ruleSet } from "../../market/rules.ts";
 import { table } from "../../market/tables/table.ts";
 import { commandPosition, text } from "../../market/values/field-codecs.ts";
+import { journalSince } from "../../market/versions.ts";
 
 export const webhookRules = ruleSet(
   {
@@ -14,7 +15,7 @@ export const webhookRules = ruleSet(
     /** For how long a change is tried again before its webhook has failed. */
     webhookRetryTicks: 3 * 24 * 60 * 60,
   },
-  { 4: { webhooksMax: 20 } },
+  { [journalSince]: { webhooksMax: 20 } },
 );
 
 /** In the form that the URL standard gives it. */
@@ -64,7 +65,7 @@ export const currentSecret = ({ id, rotation }: WebhookRow): Position => rotatio
 
 export const webhooksTable = table({
   name: "webhooks",
-  since: 4,
+  since: journalSince,
   code: 8,
   row: webhookRow,
   key: ["id"],

@@ -7,9 +7,6 @@ import { type Codec, type Described, flag, optional, record, varint } from "../.
 import { commandPosition, orderFields, text } from "../values/field-codecs.ts";
 import { change } from "./change.ts";
 
-/** The first version of the rules whose commands may have an actor. */
-export const actorsSince = 6;
-
 /** `id` is 0 for a credential that the market does not store. */
 const actingKey = record("a key", { id: varint(), name: text("a key's name") });
 

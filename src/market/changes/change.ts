@@ -53,9 +53,12 @@ export interface ChangeKind<T = AnyChange> extends Member<T>, ChangeBehaviour<T>
 type Tagged<Kind, F> = Flat<{ readonly kind: Kind } & RecordOf<F>>;
 
 export function change<const Kind extends string, F extends AnyFields>(
-  description: { readonly kind: Kind; readonly code: number; readonly fields: F } & ChangeBehaviour<
-    Tagged<Kind, F>
-  >,
+  description: {
+    readonly kind: Kind;
+    readonly code: number;
+    readonly fields: F;
+    readonly personal: NoInfer<keyof F> | undefined;
+  } & ChangeBehaviour<Tagged<Kind, F>>,
 ): ChangeKind<Tagged<Kind, F>> {
   const { kind, code, fields, ...behaviour } = description;
   return { ...(member("kind", kind, code, fields) as Member<never>), ...behaviour };

@@ -53,9 +53,15 @@ export interface PersonalFields {
   personalField(change: AnyChange): string | undefined;
 }
 
+/** The row in the field that the description of a change or reply declares as `personal`. */
+export const personalRowAt = <Field extends string>(
+  of: { readonly kind: string },
+  field: Field,
+): PersonalRow => (of as Record<Field, PersonalRow>)[field];
+
 export function personalRow(schema: PersonalFields, of: AnyChange): PersonalRow | undefined {
   const field = schema.personalField(of);
-  return field === undefined ? undefined : Reflect.get(of, field);
+  return field === undefined ? undefined : personalRowAt(of, field);
 }
 
 /** The row of the journal without the texts of the personal rows at these positions. */

@@ -7,14 +7,14 @@
  * throws, because a replica that has diverged must stop.
  */
 
-import { assert } from "../../lib/assert.ts";
+import { assert, present } from "../../lib/assert.ts";
 import type { ValueOf } from "../../lib/codec.ts";
 import type { Hash128 } from "../../lib/hash128.ts";
 import type { ItemId, OrderNumber } from "../../lib/units.ts";
 import { position } from "../../lib/units.ts";
 import type { Actor } from "../changes/actor.ts";
 import { acted } from "../changes/actor.ts";
-import { withoutCustomer } from "../changes/erased-rows.ts";
+import { personalRowAt, withoutCustomer } from "../changes/erased-rows.ts";
 import type { StockMovement } from "../items/item-stock.ts";
 import type { Market } from "../state/market.ts";
 import type { AnyReply, Outcome, Refused, StoredReply } from "../state/reply.ts";
@@ -127,7 +127,7 @@ function decide(schema: Schema, transaction: Transaction, command: AnyCommand): 
   const cancellations = transaction.cancellations.size;
   const movements = transaction.movements.length;
   transaction.actor = command.by;
-  const result = (kind.decide(transaction, command) ?? { kind: "done" }) as object;
+  const result = kind.decide(transaction, command) ?? { kind: "done" };
   if (
     transaction.actor !== undefined &&
     (hasRows(transaction) || transaction.cancellations.size > cancellations)
@@ -140,14 +140,13 @@ function decide(schema: Schema, transaction: Transaction, command: AnyCommand): 
 }
 
 /** `from`: the current command's first movement. */
-function runOnStockReleased({ features }: Schema, transaction: Transaction, from: number): void {
+function runOnStockReleased({ onStockReleased }: Schema, transaction: Transaction, from: number): void {
   let freed: Set<ItemId> | undefined;
   for (let i = from; i < transaction.movements.length; i++) {
     const { id, quantity } = transaction.movements[i] as StockMovement;
     if (quantity > 0) freed = (freed ?? new Set<ItemId>()).add(id);
   }
-  if (freed !== undefined)
-    for (const { onStockReleased } of features) onStockReleased?.run(transaction, freed);
+  if (freed !== undefined) for (const handler of onStockReleased) handler.run(transaction, freed);
 }
 
 /** Whether the current command has placed an order, or recorded a change in the journal. */
@@ -202,10 +201,13 @@ function makeAnswer(
   return { id, body, tick: market.ticks, position: market.position, outcome: outcomeOf(schema, reply) };
 }
 
-function outcomeOf(schema: Schema, reply: AnyReply): Outcome {
+function outcomeOf(
+  schema: Schema,
+  reply: AnyReply & { readonly order?: { readonly number: OrderNumber } },
+): Outcome {
   const { remembered: kind, personal } = schema.kindOfReply(reply);
   assert(kind !== "never", () => `a request cannot be answered with ${reply.kind}, which is not remembered`);
-  if (kind !== "reply") return { kind, number: Reflect.get(reply, "order").number };
+  if (kind !== "reply") return { kind, number: present(reply.order, "the reply's order").number };
   if (personal === undefined) return { kind, reply };
-  return { kind, reply: { ...reply, [personal]: withoutCustomer(Reflect.get(reply, personal)) } };
+  return { kind, reply: { ...reply, [personal]: withoutCustomer(personalRowAt(reply, personal)) } };
 }

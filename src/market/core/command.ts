@@ -19,7 +19,7 @@ import type { Actor } from "../changes/actor.ts";
 import type { AnyChange, ChangeKind } from "../changes/change.ts";
 import type { ItemReference } from "../items/item-reference.ts";
 import type { Market } from "../state/market.ts";
-import type { AnyRefusal, AnyReply, RefusalKind, ReplyKind } from "../state/reply.ts";
+import type { AnyDecision, AnyRefusal, AnyReply, RefusalKind, ReplyKind } from "../state/reply.ts";
 import type { Loads } from "../state/stored-rows.ts";
 import type { Transaction } from "../state/transaction.ts";
 import { type RequestId, requestId } from "../values/request-id.ts";
@@ -95,10 +95,10 @@ export interface CommandKind<
   readonly from: Sender;
   /** Writes only what belongs to the body. */
   readonly body: Member<C>;
-  decide(transaction: Transaction, command: C): unknown;
+  decide(transaction: Transaction, command: C): AnyDecision | undefined;
   workIn?(market: Market, command: C): number;
   due?(market: Market): number;
-  propose?(market: Market): object | undefined;
+  propose?(market: Market): Readonly<Record<string, unknown>> | undefined;
 }
 
 const outside = new WeakSet<Codec<unknown>>();
@@ -139,7 +139,8 @@ export function command<
     const valid = problem === undefined ? base : { ...base, codec: checked(base.codec, problem) };
     return (more === undefined ? valid : later(valid, more.code, more.body)) as Member<never>;
   };
-  return { ...behaviour, ...encoding(fields), body: encoding(Object.fromEntries(bodyOnly)) };
+  const decide = behaviour.decide as CommandKind<unknown>["decide"];
+  return { ...behaviour, decide, ...encoding(fields), body: encoding(Object.fromEntries(bodyOnly)) };
 }
 
 const noLoads: Loads = {};

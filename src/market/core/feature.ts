@@ -3,7 +3,6 @@
 import type { Settings } from "../../lib/command-line/setting.ts";
 import type { Subcommand } from "../../lib/command-line/subcommand.ts";
 import type { EventKinds } from "../../lib/event.ts";
-import type { ItemId } from "../../lib/units.ts";
 import type { AnyChange, ChangeKind } from "../changes/change.ts";
 import type { RuleSet, Rules } from "../rules.ts";
 import type { Market } from "../state/market.ts";
@@ -13,13 +12,6 @@ import type { Table } from "../tables/table.ts";
 import type { AnyCommand, CommandKind } from "./command.ts";
 import type { QueryKind } from "./query.ts";
 import type { WriteSet } from "./write-set.ts";
-
-/** Decides a command of an earlier feature instead of it. It may refuse, or call `decide` with the command or a changed one. */
-export interface Guard<C = AnyCommand, Refusals = RefusalKind> {
-  /** Those that it adds. */
-  readonly refusals: readonly Refusals[];
-  decide(transaction: Transaction, command: C, decide: (command: C) => object): object;
-}
 
 /** Who is served. One feature decides that. */
 export interface GateRules {
@@ -50,15 +42,13 @@ interface PausedNote extends Readonly<Record<"title" | "meaning" | "advice", str
 }
 
 export interface Feature {
-  /** That of its folder. */
+  /** Names the feature in `status`, and its folder in lab/features/. */
   readonly name: string;
   readonly rules?: RuleSet;
   readonly tables: readonly Table[];
   readonly commands: readonly CommandKind[];
   readonly queries: readonly QueryKind[];
-  /** By the kind of command. */
-  readonly guards?: Readonly<Record<string, Guard>>;
-  /** Its subcommands of the command line, by their names. The program of each is `verbs/NAME.ts` in the feature's folder. */
+  /** Its subcommands of the command line, by their names. */
   readonly subcommands?: Readonly<Record<string, Subcommand>>;
   /** Its flags of `up`. */
   readonly settings?: Settings;
@@ -69,13 +59,6 @@ export interface Feature {
     readonly changes: readonly ChangeKind[];
     affects(writeSet: WriteSet): void;
     run(transaction: Transaction): void;
-  };
-  /** What it adds to every command that frees units, at the same position. `items` have gained free units. */
-  readonly onStockReleased?: {
-    readonly changes: readonly ChangeKind[];
-    /** Called before and after the commands of a log entry. */
-    affects(writeSet: WriteSet): void;
-    run(transaction: Transaction, items: ReadonlySet<ItemId>): void;
   };
   /** Called when the market has adopted newer rules. `before`: those that it had. */
   adopted?(transaction: Transaction, before: Rules): void;

@@ -43,13 +43,14 @@ const notes = featureOf("notes", {
   queries: [queryOf("notes", 50)],
   gauges: { bazaar_notes: gauge },
 });
-const schema = assemble([notes]);
+const noPolicies = { commands: {}, onStockReleased: [] };
+const schema = assemble([notes], noPolicies);
 
 /** A second feature with one command. */
 const commanding = (more: Partial<CommandKind>): Partial<Feature> => ({
   commands: [commandOf("other", 51, more)],
 });
-const assembleWith = (parts: Partial<Feature>) => assemble([notes, featureOf("others", parts)]);
+const assembleWith = (parts: Partial<Feature>) => assemble([notes, featureOf("others", parts)], noPolicies);
 
 function bytesOf<T>(codec: Codec<T>, value: T): Uint8Array {
   const writer = new ByteWriter(64);

@@ -30,6 +30,7 @@ import { answerId } from "../values/request-id.ts";
 import type { AnyCommand, CommandKind } from "./command.ts";
 import type { Feature, GateRules } from "./feature.ts";
 import { kernelCommands } from "./kernel-commands.ts";
+import { type AnyPolicyTable, type StockReleaseHandler, withPolicies } from "./policy.ts";
 import type { QueryKind } from "./query.ts";
 
 export interface Schema extends StateSchema {
@@ -41,6 +42,7 @@ export interface Schema extends StateSchema {
   readonly reply: Codec<AnyReply>;
   kindOf(command: AnyCommand): CommandKind;
   kindOfReply(reply: AnyReply): ReplyKind;
+  readonly onStockReleased: readonly StockReleaseHandler[];
   readonly gate: GateRules | undefined;
   /** Whether it is a refusal that is not remembered. */
   isTransient(reply: AnyReply): boolean;
@@ -198,19 +200,8 @@ function assertDistinct(
   }
 }
 
-function guarded(kind: CommandKind, { guards }: Feature): CommandKind {
-  const guard = guards?.[kind.name];
-  if (guard === undefined) return kind;
-  return {
-    ...kind,
-    refusals: [...kind.refusals, ...guard.refusals],
-    decide: (transaction, command) =>
-      guard.decide(transaction, command, (passed) => kind.decide(transaction, passed) as object),
-  };
-}
-
 /** Throws if two descriptions have the same name or code. */
-export function assemble(features: readonly Feature[]): Schema {
+export function assemble(features: readonly Feature[], policies: AnyPolicyTable): Schema {
   const latestRules = latestRulesOf(features);
   const ruleSets = [kernelRules, ...features.flatMap(({ rules }) => rules ?? [])];
   const versions = ruleVersions(ruleSets, latestRules);
@@ -222,8 +213,8 @@ export function assemble(features: readonly Feature[]): Schema {
   union("a query", byKind, queries);
   const commands: readonly CommandKind[] = [
     ...kernelCommands(features, latestRules),
-    ...features.flatMap((each) => each.commands).map((kind) => features.reduce(guarded, kind)),
-  ];
+    ...features.flatMap((each) => each.commands),
+  ].map((kind: CommandKind) => withPolicies(kind, policies));
   assert(
     commands.every(({ code, other }) => code !== actorCode && other?.code !== actorCode),
     `a command: the code ${actorCode} is taken`,
@@ -265,11 +256,13 @@ export function assemble(features: readonly Feature[]): Schema {
       return scratch.hash();
     },
     gate,
+    onStockReleased: policies.onStockReleased,
     ...replyParts(commands, gate),
     ...changeParts(
       [
         ...commands,
-        ...features.flatMap(({ tick, onStockReleased }) => [tick ?? [], onStockReleased ?? []].flat()),
+        ...features.flatMap(({ tick }) => tick ?? []),
+        ...policies.onStockReleased,
         { changes: [acted] },
       ].flatMap((each) => each.changes),
     ),

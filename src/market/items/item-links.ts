@@ -7,9 +7,6 @@ import { requestLimits } from "../values/request-limits.ts";
 import { itemReference } from "./item-reference.ts";
 import { itemTerms, storedTerms } from "./item-terms.ts";
 
-/** The first version of the rules that has products, `uses`, locations and changes of a hold's lines. */
-export const stockSince = 7;
-
 const { optionsPerItem, usesPerItem, quantityMax } = requestLimits;
 
 /** Names compare without the case of A–Z. */

@@ -28,6 +28,9 @@ export interface AnyRefusal {
   readonly reason: string;
 }
 
+/** The result of deciding a command: a reply that has no position yet, or a refusal. */
+export type AnyDecision = Omit<AnyReply, "position"> | AnyRefusal;
+
 interface ReplyBehaviour<T> {
   /**
    * What is kept for a repeated request. `order` and `cancellation`: only the number of the reply's `order`, which was placed,
@@ -45,9 +48,12 @@ export interface ReplyKind<T = AnyReply> extends Member<T>, ReplyBehaviour<T> {}
 type ReplyOf<Kind, F> = Flat<{ readonly kind: Kind; readonly position: Position } & RecordOf<F>>;
 
 export function reply<const Kind extends string, F extends AnyFields>(
-  description: { readonly kind: Kind; readonly code: number; readonly fields: F } & ReplyBehaviour<
-    ReplyOf<Kind, F>
-  >,
+  description: {
+    readonly kind: Kind;
+    readonly code: number;
+    readonly fields: F;
+    readonly personal?: NoInfer<keyof F>;
+  } & ReplyBehaviour<ReplyOf<Kind, F>>,
 ): ReplyKind<ReplyOf<Kind, F>> {
   const { kind, code, fields, ...behaviour } = description;
   return {
@@ -75,11 +81,10 @@ export function refusal<const Reason extends string, F extends AnyFields>(
 }
 
 /** A refusal that has gained optional fields after a release (see `later` in codec.ts). */
-export function laterRefusal<T extends object, F extends Readonly<Record<string, OptionalCodec<unknown>>>>(
-  kind: RefusalKind<T>,
-  code: number,
-  fields: F,
-): RefusalKind<Flat<T & RecordOf<F>>> {
+export function laterRefusal<
+  T extends AnyRefusal,
+  F extends Readonly<Record<string, OptionalCodec<unknown>>>,
+>(kind: RefusalKind<T>, code: number, fields: F): RefusalKind<Flat<T & RecordOf<F>>> {
   return later(kind, code, fields);
 }
 

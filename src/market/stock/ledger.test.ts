@@ -44,7 +44,7 @@ test("the feed of changes shows what the ledger has moved, for every command", (
         assert.deepEqual(net(changes.flatMap(schema.movements)), net(movements), command.kind);
         const declared = [
           schema.kindOf(command),
-          ...schema.features.map(({ onStockReleased }) => onStockReleased),
+          ...schema.onStockReleased,
           ...(command.kind === "tick" ? schema.features.map(({ tick }) => tick) : []),
         ];
         const kinds = declared.flatMap((each) => each?.changes ?? []).map(({ name }) => name);

@@ -1,12 +1,13 @@
 /** The market's locations. The kernel has their table, because the ledger moves units between them. */
 import { type Described, flag, integer, record } from "../../lib/codec.ts";
-import { stockSince } from "../items/item-links.ts";
-import { defaultLocation, locationName } from "../items/item-stock.ts";
+import type { ItemId } from "../../lib/units.ts";
+import { defaultLocation, locationName, type StockMovement } from "../items/item-stock.ts";
 import { indexOf, type Market, rowsOf } from "../state/market.ts";
 import { putRow, type Transaction } from "../state/transaction.ts";
 import { type TableIndex, table } from "../tables/table.ts";
 import { foldName } from "../values/names.ts";
 import { requestLimits } from "../values/request-limits.ts";
+import { stockSince } from "../versions.ts";
 
 export const locationRow = record("a location", {
   /** They count the locations in the order of their creation. `default` has 0, and no row. */
@@ -66,3 +67,15 @@ export function createLocation(transaction: Transaction, { name, sells }: Omit<L
 /** Whether a new line can have several parts (order-line.ts): an item uses others, or there are locations. */
 export const hasParts = (market: Market): boolean =>
   market.users.size > 0 || rowsOf(market, locationsTable).size > 0;
+
+/** The movement that adds `units` to an item's stock at a location. */
+export function movementAt(
+  id: ItemId,
+  { name: location, sells }: Omit<Location, "id">,
+  units: number,
+): StockMovement {
+  if (location === defaultLocation) return { id, quantity: units, held: 0 };
+  return sells
+    ? { id, quantity: units, held: 0, location }
+    : { id, quantity: 0, held: 0, location, aside: units };
+}

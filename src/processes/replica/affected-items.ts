@@ -60,9 +60,9 @@ export function writeSetOf<C extends AnyCommand>(
 ): WriteSet {
   let current: C | undefined;
   const writeSet = new WriteSet(market, earlier, () => current && itemsOfOrder(current));
-  for (const { onStockReleased } of schema.features) onStockReleased?.affects(writeSet);
+  for (const handler of schema.onStockReleased) handler.affects(writeSet);
   for (current of commands) schema.kindOf(current).affects(current, writeSet);
-  for (const { onStockReleased } of schema.features) onStockReleased?.affects(writeSet);
+  for (const handler of schema.onStockReleased) handler.affects(writeSet);
   return writeSet;
 }
 

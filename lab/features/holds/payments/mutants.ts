@@ -24,9 +24,9 @@ export const mutants: MutantTable = ofScarceGoods({
   },
   "payment-overtakes-the-list": {
     rule: "a late payment passes over nobody on a waiting list",
-    file,
-    from: "takenLines(market, requested), () => true)",
-    to: "takenLines(market, requested), () => false)",
+    file: "features/waiting-lists/policies.ts",
+    from: "lines, () => true)",
+    to: "lines, () => false)",
   },
   "oldest-row-of-the-journal": {
     rule: "a forgotten hold is read as it was last stored",

@@ -11,11 +11,11 @@ import {
   type AccessKind,
   type AccessRow,
   accessKinds,
-  accessSince,
   defaultAccess,
   type KeyRow,
 } from "../../../features/access/tables.ts";
 import type { Described } from "../../../lib/codec.ts";
+import { accessSince } from "../../../market/versions.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
 import { leaseTimes } from "../../../replication/raft/lease-times.ts";
 import { tryReadRows } from "../../http/reads/decoding.ts";

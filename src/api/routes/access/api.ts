@@ -3,9 +3,10 @@
 import { randomFillSync } from "node:crypto";
 import { accessState } from "../../../features/access/feature.ts";
 import { renderAccess, renderKey } from "../../../features/access/replies.ts";
-import { accessKinds, accessSince, keysMax, limitMax, scopes } from "../../../features/access/tables.ts";
+import { accessKinds, keysMax, limitMax, scopes } from "../../../features/access/tables.ts";
 import type { Position } from "../../../lib/units.ts";
 import { position } from "../../../lib/units.ts";
+import { accessSince } from "../../../market/versions.ts";
 import type { Allow } from "../../http/exchange/caller.ts";
 import type { ChangeCounter } from "../../http/exchange/metrics.ts";
 import { commonKinds, describeValue, malformed } from "../../http/exchange/problem.ts";

@@ -1,8 +1,9 @@
 /** Tells a client what its key permits. The back office asks this when somebody signs in. */
 
-import { accessSince, scopes } from "../../../features/access/tables.ts";
+import { scopes } from "../../../features/access/tables.ts";
 import { marketDecimals } from "../../../market/definition/currency.ts";
 import type { MarketDefinition } from "../../../market/definition/definition.ts";
+import { accessSince } from "../../../market/versions.ts";
 import { respondData } from "../../http/exchange/http-exchange.ts";
 import { route } from "../../http/route.ts";
 import { array, data, integer, named, reply, string, words } from "../../http/schemas/replies.ts";

@@ -2,9 +2,10 @@
 
 import { accessSettings } from "../../../features/access/operation.ts";
 import type { AccessKind } from "../../../features/access/tables.ts";
-import { accessKinds, accessSince } from "../../../features/access/tables.ts";
+import { accessKinds } from "../../../features/access/tables.ts";
 import { settingsOf } from "../../../lib/command-line/setting.ts";
 import { systemCode } from "../../../lib/failure.ts";
+import { accessSince } from "../../../market/versions.ts";
 import type { Background, FeatureSample } from "../../http/feature-api.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 import { submitCommand } from "../../http/writes/submit-command.ts";

@@ -2,10 +2,9 @@
 
 import { renderHold } from "../../../features/holds/replies.ts";
 import { type HoldRow, holdRow } from "../../../features/holds/tables.ts";
-import { salesSince } from "../../../features/waiting-room/admission.ts";
 import type { Hash128 } from "../../../lib/hash128.ts";
-import { stockSince } from "../../../market/items/item-links.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
+import { salesSince, stockSince } from "../../../market/versions.ts";
 import { openly, operators } from "../../http/exchange/caller.ts";
 import {
   reject,

@@ -1,8 +1,8 @@
 /** How long a new hold may last, and how many units it may have. */
 import { holdRequestLimits } from "../../../features/holds/requests.ts";
 import { holdSettings } from "../../../features/holds/settings.ts";
-import { salesSince } from "../../../features/waiting-room/admission.ts";
 import { settingsOf } from "../../../lib/command-line/setting.ts";
+import { salesSince } from "../../../market/versions.ts";
 import { operators } from "../../http/exchange/caller.ts";
 import { malformed, type Problem } from "../../http/exchange/problem.ts";
 import type { AnyCall } from "../../http/route.ts";

@@ -2,8 +2,8 @@
 
 import type { Settlement } from "../../../features/holds/payments.ts";
 import { holdRow } from "../../../features/holds/tables.ts";
-import { salesSince } from "../../../features/waiting-room/admission.ts";
 import { position } from "../../../lib/units.ts";
+import { salesSince } from "../../../market/versions.ts";
 import { readDeadlineMs, reject, respondProblem, runStep } from "../../http/exchange/http-exchange.ts";
 import { problem, unsupported } from "../../http/exchange/problem.ts";
 import { tryReadRows } from "../../http/reads/decoding.ts";

@@ -6,11 +6,10 @@
 import { setImmediate } from "node:timers/promises";
 import { latestRules, rulesOf } from "../../../app/schema.ts";
 import type { Position } from "../../../lib/units.ts";
-import { actorsSince } from "../../../market/changes/actor.ts";
-import { stockSince } from "../../../market/items/item-links.ts";
 import { locationRow } from "../../../market/stock/locations.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { itemsTable } from "../../../market/tables/rows.ts";
+import { accessSince, stockSince } from "../../../market/versions.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
 import {
   type HttpExchange,
@@ -101,7 +100,7 @@ export class ItemImports {
     const early =
       options.note === undefined
         ? undefined
-        : unsupported(this.#context.replicas.rules, actorsSince, "notes");
+        : unsupported(this.#context.replicas.rules, accessSince, "notes");
     if (early !== undefined) return respondProblem(exchange, early);
     if (this.#isBusy) return respondProblem(exchange, busy);
     this.#isBusy = true;

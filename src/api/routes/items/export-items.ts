@@ -1,11 +1,11 @@
 /** The export of all items, which can be edited and imported again. */
 
 import { boolean } from "../../../lib/codec.ts";
-import { stockSince } from "../../../market/items/item-links.ts";
 import { defaultLocation, stockAt } from "../../../market/items/item-stock.ts";
 import { locationRow } from "../../../market/stock/locations.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { decimal } from "../../../market/values/money.ts";
+import { stockSince } from "../../../market/versions.ts";
 import type { ExportTable } from "../../http/exports/export-table.ts";
 import { type Cell, csvLine } from "../../spreadsheets/cells/csv-table.ts";
 import { describeExported } from "../../spreadsheets/columns/exported-item.ts";

@@ -1,11 +1,11 @@
 /** `GET /<resource>`: lists of items by id, name, stock or sales, of those that run low, and of retired ones. */
 
 import { itemId } from "../../../lib/units.ts";
-import { stockSince } from "../../../market/items/item-links.ts";
 import type { ItemOrder, ItemRank } from "../../../market/items/item-ranking.ts";
 import { rankOf } from "../../../market/items/item-ranking.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
+import { stockSince } from "../../../market/versions.ts";
 import { reject, respond, withPosition } from "../../http/exchange/http-exchange.ts";
 import type { Problem } from "../../http/exchange/problem.ts";
 import { describeValue, malformed, unsupported } from "../../http/exchange/problem.ts";

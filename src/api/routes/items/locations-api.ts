@@ -2,9 +2,10 @@
 
 import { renderLocation } from "../../../features/items/add-location.ts";
 import { renderTransfer } from "../../../features/items/locations.ts";
-import { hasRepeatedName, stockSince } from "../../../market/items/item-links.ts";
+import { hasRepeatedName } from "../../../market/items/item-links.ts";
 import { locationRow } from "../../../market/stock/locations.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
+import { stockSince } from "../../../market/versions.ts";
 import { operators, visitors } from "../../http/exchange/caller.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { readCurrent } from "../../http/reads/read-services.ts";

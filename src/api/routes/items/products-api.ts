@@ -1,7 +1,7 @@
 /** Products over HTTP. Their path is not `/products`, which is what some markets call their items. */
 
 import { productRow, renderProduct } from "../../../features/items/products.ts";
-import { stockSince } from "../../../market/items/item-links.ts";
+import { stockSince } from "../../../market/versions.ts";
 import { operators, visitors } from "../../http/exchange/caller.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { readCurrent } from "../../http/reads/read-services.ts";

@@ -1,6 +1,6 @@
 /** Live stock over HTTP, as server-sent events. */
 
-import { stockSince } from "../../../market/items/item-links.ts";
+import { stockSince } from "../../../market/versions.ts";
 import { visitors } from "../../http/exchange/caller.ts";
 import { reject } from "../../http/exchange/http-exchange.ts";
 import { malformed } from "../../http/exchange/problem.ts";

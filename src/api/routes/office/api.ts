@@ -1,8 +1,8 @@
 /** Serves the back office's page. */
 
 import { readFile } from "node:fs/promises";
-import { accessSince } from "../../../features/access/tables.ts";
 import { programFolder } from "../../../lib/module-url.ts";
+import { accessSince } from "../../../market/versions.ts";
 import { everybody } from "../../http/exchange/caller.ts";
 import { respond, respondProblem } from "../../http/exchange/http-exchange.ts";
 import { problem } from "../../http/exchange/problem.ts";

@@ -1,7 +1,7 @@
 /** Which orders a front-end accepts, one by one or in batches. */
 
 import type { OrderRequest } from "../../../features/orders/order-request.ts";
-import { stockSince } from "../../../market/items/item-links.ts";
+import { stockSince } from "../../../market/versions.ts";
 import { operators } from "../../http/exchange/caller.ts";
 import type { Exchange } from "../../http/exchange/http-exchange.ts";
 import { type Problem, problem, unsupported } from "../../http/exchange/problem.ts";

@@ -1,11 +1,11 @@
 /** Sales and their queues over HTTP. */
 
-import { salesSince } from "../../../features/waiting-room/admission.ts";
 import type { SaleView } from "../../../features/waiting-room/queries.ts";
 import { renderSale } from "../../../features/waiting-room/replies.ts";
 import { type SaleFacts, saleLimits } from "../../../features/waiting-room/tables.ts";
 import { customerKey } from "../../../market/values/customer-key.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
+import { salesSince } from "../../../market/versions.ts";
 import { openly, operators, visitors } from "../../http/exchange/caller.ts";
 import {
   type Exchange,
@@ -45,7 +45,12 @@ const noNews = problem(
 );
 const notTheirs = problem(invalidTicket, "This is another customer's ticket. Join the queue without it.");
 
-function show({ idempotencyKeys }: ViewContext, sale: SaleFacts, time: number, more: object = {}): string {
+function show(
+  { idempotencyKeys }: ViewContext,
+  sale: SaleFacts,
+  time: number,
+  more: Readonly<Record<string, unknown>> = {},
+): string {
   const isDrawn = sale.state === "ended" || time >= sale.opensAt + seedAfterMs;
   return renderSale(sale, time, { ...(isDrawn && { seed: seedOf(idempotencyKeys, sale.nonce) }), ...more });
 }

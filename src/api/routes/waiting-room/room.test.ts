@@ -1,9 +1,9 @@
 /** Whole sales in virtual time: the rooms of two front-ends, the leader's pace and the rules, without a network. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { sales } from "../../../app/features.ts";
 import { goods, inSession, named, openShop } from "../../../app/fixture.test-support.ts";
 import { apply, proposedWithTick, schema } from "../../../app/schema.ts";
-import { sales } from "../../../features/waiting-room/feature.ts";
 import { thresholdOf } from "../../../features/waiting-room/tables.ts";
 import { seededRandom } from "../../../lib/random.ts";
 import { StoredRowCache } from "../../../market/state/stored-rows.ts";

@@ -3,7 +3,8 @@
  * remembers who is still there. Losing it loses no place, because places are in the tickets.
  */
 import { randomInt } from "node:crypto";
-import { type Admission, arrivalAt, arrivalFrom, rankOf } from "../../../features/waiting-room/admission.ts";
+import type { Admission } from "../../../features/orders/admission.ts";
+import { arrivalAt, arrivalFrom, rankOf } from "../../../features/waiting-room/admission.ts";
 import { type Census, takeCensus, waitingAhead } from "../../../features/waiting-room/census.ts";
 import { longestPause } from "../../../features/waiting-room/pace.ts";
 import type { SaleView } from "../../../features/waiting-room/queries.ts";

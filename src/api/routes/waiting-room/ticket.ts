@@ -3,8 +3,10 @@
  * front-end can check it, and none stores it. It does not show the customer's lot.
  */
 import { createHmac, hash, timingSafeEqual } from "node:crypto";
-import { type Admission, lotDigits, salesSince } from "../../../features/waiting-room/admission.ts";
+import type { Admission } from "../../../features/orders/admission.ts";
+import { lotDigits } from "../../../features/waiting-room/admission.ts";
 import { formatHash, type Hash128, parseHash } from "../../../lib/hash128.ts";
+import { salesSince } from "../../../market/versions.ts";
 import { type ErrorKind, type Problem, problem, unsupported } from "../../http/exchange/problem.ts";
 import type { RouteContext } from "../../http/route-context.ts";
 import { describe, field, mustBe, optional } from "../../http/schemas/reader.ts";

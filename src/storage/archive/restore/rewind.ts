@@ -6,12 +6,12 @@
 import { type Command, readChangeRow, requiredRules, schema } from "../../../app/schema.ts";
 import { assert } from "../../../lib/assert.ts";
 import { type Position, position } from "../../../lib/units.ts";
-import { actorsSince } from "../../../market/changes/actor.ts";
 import type { AnyChange } from "../../../market/changes/change.ts";
 import { personalRow, withoutCustomer } from "../../../market/changes/erased-rows.ts";
 import type { AnyCommand } from "../../../market/core/command.ts";
 import type { ChangesFilter } from "../../../market/state/changes-page.ts";
 import type { Market } from "../../../market/state/market.ts";
+import { accessSince } from "../../../market/versions.ts";
 import type { Store } from "../../store/port.ts";
 import { decodeRange } from "../../store/row-ranges.ts";
 import { laterEntries } from "./later-entries.ts";
@@ -123,7 +123,7 @@ const changesOf = (rows: Uint8Array): readonly AnyChange[] =>
 /** Makes them the first commands of the restored market. */
 export async function protect(restored: Replayed, commands: readonly AnyCommand[]): Promise<void> {
   if (commands.length === 0) return;
-  const version = commands.reduce((most, command) => Math.max(most, requiredRules(command)), actorsSince);
+  const version = commands.reduce((most, command) => Math.max(most, requiredRules(command)), accessSince);
   // The moment's own time, so that no sale date passes by this.
   const at = restored.atMs;
   if (version > restored.market.rules.version)

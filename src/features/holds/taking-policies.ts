@@ -1,9 +1,10 @@
-/** One guard for all commands by which a client takes free units: purchases, holds, and changes of a hold's lines. */
-import type { RecordOf } from "../../lib/codec.ts";
+/** Turns one check into policies for all commands by which a client takes free units: purchases, holds, and changes of a hold's lines. */
+import type { RecordOf, ValueOf } from "../../lib/codec.ts";
 import type { ItemId } from "../../lib/units.ts";
 import type { AnyCommand } from "../../market/core/command.ts";
-import type { Guard } from "../../market/core/feature.ts";
+import type { Policy } from "../../market/core/policy.ts";
 import { type Item, type Market, resolveItem } from "../../market/state/market.ts";
+import type { AnyDecision } from "../../market/state/reply.ts";
 import type { Transaction } from "../../market/state/transaction.ts";
 import type { LinesRequest, OrderRequest } from "../orders/order-request.ts";
 import type { changeBody } from "./requests.ts";
@@ -28,11 +29,15 @@ export interface Taking {
   readonly requested: LinesRequest["lines"];
 }
 
-export interface TakingGuard<Refusals> {
+interface TakingCheck<Refusals> {
   readonly refusals: readonly Refusals[];
   /** Asked first, so that a market without the feature pays nothing for it. */
   applies(market: Market): boolean;
-  decide(transaction: Transaction, taking: Taking, decide: () => object): object;
+  decide<Decision extends AnyDecision>(
+    transaction: Transaction,
+    taking: Taking,
+    decide: () => Decision,
+  ): Decision | ValueOf<Refusals>;
 }
 
 export function takenLines(
@@ -51,21 +56,21 @@ export function takenLines(
   });
 }
 
-export function takingGuards<Refusals>({ refusals, applies, decide: guard }: TakingGuard<Refusals>) {
-  const making: Guard<AnyCommand & LinesRequest & Partial<Pick<OrderRequest, "side">>, Refusals> = {
+export function takingPolicies<Refusals>({ refusals, applies, decide: check }: TakingCheck<Refusals>) {
+  const making: Policy<AnyCommand & LinesRequest & Partial<Pick<OrderRequest, "side">>, Refusals> = {
     refusals,
     decide(transaction, command, decide) {
       if (command.side === "sell" || !applies(transaction.market)) return decide(command);
       const lines = takenLines(transaction.market, command.lines);
       const customer = transaction.actor?.buyer ?? command.customer;
-      return guard(
+      return check(
         transaction,
         { admission: command.admission, lines, customer, requested: command.lines },
         () => decide(command),
       );
     },
   };
-  const changing: Guard<AnyCommand & RecordOf<typeof changeBody>, Refusals> = {
+  const changing: Policy<AnyCommand & RecordOf<typeof changeBody>, Refusals> = {
     refusals,
     decide(transaction, command, decide) {
       const { market, actor: { buyer } = {} } = transaction;
@@ -74,7 +79,7 @@ export function takingGuards<Refusals>({ refusals, applies, decide: guard }: Tak
       if (hold === undefined || "reason" in hold || (buyer !== undefined && buyer !== hold.customer))
         return decide(command);
       const lines = takenLines(market, command.lines, hold);
-      return guard(
+      return check(
         transaction,
         {
           admission: command.admission,
@@ -87,5 +92,5 @@ export function takingGuards<Refusals>({ refusals, applies, decide: guard }: Tak
       );
     },
   };
-  return { place: making, hold: making, "change-hold": changing };
+  return { making, changing };
 }

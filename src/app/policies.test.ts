@@ -1,0 +1,25 @@
+/** `tsc` checks the planted mistakes: it fails if a line that expects an error has none. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { ownerOnly } from "../features/access/buyer-rules.ts";
+import type { AnyCommand } from "../market/core/command.ts";
+import type { Policy } from "../market/core/policy.ts";
+import { type MarketPolicies, policies } from "./policies.ts";
+import { schema } from "./schema.ts";
+
+type Table = MarketPolicies["commands"];
+const { "release-hold": release, ...others } = policies.commands;
+
+({ ...others, "release-hold": release }) satisfies Table;
+// @ts-expect-error: a command has no entry.
+others satisfies Table;
+// @ts-expect-error: a command is misspelt.
+({ ...policies.commands, "relaese-hold": release }) satisfies Table;
+// @ts-expect-error: the policy needs a field that the command lacks.
+({ ...policies.commands, cancel: [ownerOnly] }) satisfies Table;
+// @ts-expect-error: the policy has not declared its refusal.
+({ refusals: [], decide: () => ({ reason: "hold-not-found" }) }) satisfies Policy<AnyCommand>;
+
+test("the table of policies lists exactly the market's commands", () => {
+  assert.deepEqual(Object.keys(policies.commands).sort(), schema.commands.map(({ name }) => name).sort());
+});

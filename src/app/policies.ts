@@ -1,0 +1,103 @@
+/**
+ * The checks that features add to each other's commands, and what follows when stock is released.
+ *
+ * A command passes these steps in order (market/core/apply.ts):
+ * 1. The gate refuses a missing or revoked key (features/access/feature.ts).
+ * 2. A repeated request gets its stored reply.
+ * 3. The command's policies below run from left to right. The first refusal is the reply.
+ * 4. The command's own `decide` runs. For orders and holds it checks stock, prices, sale dates and limits per customer
+ *    (`selectLines` in features/orders/place-order.ts), and for holds their length and number (features/holds/rules.ts).
+ * 5. If the command has freed units, `onStockReleased` runs.
+ *
+ * Replicas replay old logs through this table. So keep the order of a list, and let a new policy of a released command
+ * act only from a new version of the rules (market/versions.ts).
+ */
+import {
+  buyerLimits,
+  ownerAndLimitsOnChange,
+  ownerAndLimitsOnExtension,
+  ownerOnly,
+} from "../features/access/buyer-rules.ts";
+import { beforeRetake } from "../features/holds/payments.ts";
+import { importLock } from "../features/imports/import-lock.ts";
+import {
+  dropRefundedEntry,
+  offerDeadline,
+  offerToWaitingLists,
+  waitingListPriority,
+  waitingListPriorityOnChange,
+  waitingListsFirst,
+} from "../features/waiting-lists/policies.ts";
+import { saleAdmission, saleAdmissionOnChange } from "../features/waiting-room/gate.ts";
+import type { KernelCommand } from "../market/core/kernel-commands.ts";
+import type { PolicyTable } from "../market/core/policy.ts";
+import type { OneOf } from "../market/state/reply.ts";
+import type { features } from "./features.ts";
+
+export type MarketPolicies = PolicyTable<KernelCommand | OneOf<(typeof features)[number]["commands"]>>;
+
+export const policies = {
+  commands: {
+    // Orders
+    place: [waitingListPriority, saleAdmission],
+    cancel: [],
+    "return-units": [],
+    "skip-orders": [],
+
+    // Holds
+    hold: [waitingListPriority, saleAdmission, buyerLimits],
+    "change-hold": [waitingListPriorityOnChange, saleAdmissionOnChange, ownerAndLimitsOnChange],
+    "extend-hold": [offerDeadline, ownerAndLimitsOnExtension],
+    "confirm-hold": [ownerOnly],
+    "release-hold": [ownerOnly],
+    "settle-hold": [ownerOnly, beforeRetake(waitingListsFirst)],
+    "keep-refund": [dropRefundedEntry],
+    "release-holds": [],
+    "expire-holds": [],
+
+    // Items and imports
+    "add-item": [importLock],
+    "edit-item": [importLock],
+    "change-item": [importLock],
+    "edit-product": [importLock],
+    "add-location": [importLock],
+    transfer: [importLock],
+    "skip-items": [],
+    "stage-import": [],
+    "commit-import": [],
+    "apply-import": [],
+
+    // Waiting lists. They check terms and buyers' limits themselves, at joining and for each offer.
+    "join-waiting-list": [],
+    "leave-waiting-list": [],
+    "make-offers": [],
+
+    // The waiting room
+    "create-sale": [],
+    "change-sale": [],
+    admit: [],
+
+    // Customers and access
+    "forget-customer": [],
+    "add-key": [],
+    "change-key": [],
+    "set-access": [],
+    "start-access": [],
+
+    // Webhooks
+    "add-webhook": [],
+    "remove-webhook": [],
+    "resume-webhook": [],
+    "rotate-webhook": [],
+    "report-webhooks": [],
+
+    // The kernel
+    found: [],
+    "found-items": [],
+    "adopt-rules": [],
+    "open-session": [],
+    acknowledge: [],
+    tick: [],
+  },
+  onStockReleased: [offerToWaitingLists],
+} as const satisfies MarketPolicies;

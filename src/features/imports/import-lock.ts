@@ -1,0 +1,13 @@
+/** An import's rows are validated before they are carried out, so no other command may edit items in between. */
+import type { AnyCommand } from "../../market/core/command.ts";
+import type { Policy } from "../../market/core/policy.ts";
+import { refusal } from "../../market/state/reply.ts";
+import { isImporting } from "./tables.ts";
+
+export const importInProgress = refusal("import-in-progress", 30, {});
+
+export const importLock: Policy<AnyCommand, typeof importInProgress> = {
+  refusals: [importInProgress],
+  decide: ({ market }, command, decide) =>
+    isImporting(market) ? { reason: "import-in-progress" } : decide(command),
+};

@@ -1,0 +1,74 @@
+/** How waiting lists affect the commands of other features. */
+import type { RecordOf, ValueOf } from "../../lib/codec.ts";
+import { equalHash } from "../../lib/hash128.ts";
+import type { AnyCommand } from "../../market/core/command.ts";
+import type { Policy, StockReleaseHandler } from "../../market/core/policy.ts";
+import type { WriteSet } from "../../market/core/write-set.ts";
+import { indexOf, rowsOf } from "../../market/state/market.ts";
+import { stockRefusals } from "../../market/stock/stock-refusals.ts";
+import type { RetakeCheck } from "../holds/payments.ts";
+import type { keepRefund } from "../holds/refunds.ts";
+import type { extensionBody } from "../holds/requests.ts";
+import { holdsTable, partialTick } from "../holds/tables.ts";
+import { takingPolicies } from "../holds/taking-policies.ts";
+import { isQueuedFor } from "../waiting-room/gate.ts";
+import { drop } from "./feature.ts";
+import { awaitedItems, makeOffers, withheldRefusal } from "./offers.ts";
+import { holdOffered, listLeft } from "./replies.ts";
+import { entriesTable } from "./tables.ts";
+
+/** Withholds the units for which an entry waits, unless a sale's queue comes first. */
+export const { making: waitingListPriority, changing: waitingListPriorityOnChange } = takingPolicies<
+  (typeof stockRefusals)[0]
+>({
+  refusals: [stockRefusals[0]],
+  applies: (market) => indexOf(market, entriesTable).byItem.size > 0,
+  decide: ({ market }, { lines }, decide) =>
+    withheldRefusal(market, lines, (item) => !isQueuedFor(market, item)) ?? decide(),
+});
+
+/** A late payment has no place in a sale's queue, so every waiting list comes before it. */
+export const waitingListsFirst: RetakeCheck = (market, lines) => withheldRefusal(market, lines, () => true);
+
+/** An offer has the id and the position of its entry, which a restored market would offer under that id again. */
+export const dropRefundedEntry: Policy<ValueOf<typeof keepRefund>> = {
+  refusals: [],
+  changes: [listLeft],
+  decide(transaction, command, decide) {
+    const { position, hold } = command.refunded;
+    const waiting = rowsOf(transaction.market, entriesTable).get(position);
+    if (waiting !== undefined && equalHash(waiting.hold, hold)) drop(transaction, waiting);
+    return decide(command);
+  },
+};
+
+/** Others wait, so a buyer cannot make an offer last longer. */
+export const offerDeadline: Policy<AnyCommand & RecordOf<typeof extensionBody>> = {
+  refusals: [],
+  decide({ market, actor }, request, decide) {
+    const hold = actor?.buyer === undefined ? undefined : indexOf(market, holdsTable).find(request.hold);
+    return decide(
+      hold?.marks?.isOffer ? { ...request, ticksMax: hold.expires - hold.tick - partialTick } : request,
+    );
+  },
+};
+
+/** An offer takes from all stocks of its item, and is a hold that expires. */
+function affectsOffers(writeSet: WriteSet): void {
+  const { market, forecast, items } = writeSet;
+  forecast.shortestTimer = Math.min(
+    forecast.shortestTimer,
+    indexOf(market, entriesTable).shortestTicks + partialTick,
+  );
+  if (items.size > 0 && writeSet.isPending("relinks")) writeSet.all = true;
+  if (!writeSet.all) for (const { id } of awaitedItems(market, items)) writeSet.addItem({ kind: "id", id });
+}
+
+export const offerToWaitingLists: StockReleaseHandler = {
+  changes: [holdOffered],
+  affects: affectsOffers,
+  run(transaction, freed) {
+    const items = awaitedItems(transaction.market, freed);
+    if (items.length > 0) makeOffers(transaction, items);
+  },
+};

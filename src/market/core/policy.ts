@@ -1,0 +1,69 @@
+/** Policies let one feature restrict the commands of another. app/policies.ts assigns them to commands. */
+import type { ValueOf } from "../../lib/codec.ts";
+import type { ItemId } from "../../lib/units.ts";
+import type { ChangeKind } from "../changes/change.ts";
+import type { AnyDecision, RefusalKind } from "../state/reply.ts";
+import type { Transaction } from "../state/transaction.ts";
+import type { AnyCommand, CommandKind } from "./command.ts";
+import type { WriteSet } from "./write-set.ts";
+
+/** A check that runs before a command is decided. `C` has the fields of the command that it needs. */
+export interface Policy<C extends AnyCommand, Refusals = never> {
+  readonly refusals: readonly Refusals[];
+  /** The changes that the policy itself records. */
+  readonly changes?: readonly ChangeKind[];
+  /**
+   * Refuses without any change, or calls `decide` once and returns its result. That call runs the remaining policies and
+   * the command, and may be given an amended copy of the command.
+   */
+  readonly decide: <Decision extends AnyDecision>(
+    transaction: Transaction,
+    command: C,
+    decide: (command: C) => Decision,
+  ) => Decision | ValueOf<Refusals>;
+}
+
+/** Any policy that accepts the command `C`. */
+interface PolicyFor<C> extends Omit<Policy<AnyCommand, RefusalKind>, "decide"> {
+  readonly decide: (
+    transaction: Transaction,
+    command: C,
+    decide: (command: AnyCommand) => AnyDecision,
+  ) => AnyDecision;
+}
+
+/** Runs after every command that frees units, at the same position of the log. */
+export interface StockReleaseHandler {
+  readonly changes: readonly ChangeKind[];
+  /** Adds the items that `run` may change. Called before and after the commands of a log entry. */
+  affects(writeSet: WriteSet): void;
+  /** `items` have gained free units. */
+  run(transaction: Transaction, items: ReadonlySet<ItemId>): void;
+}
+
+/** The policies of every command in the union `C`. Each list runs from first to last. */
+export interface PolicyTable<C extends AnyCommand = AnyCommand> {
+  readonly commands: { readonly [Each in C as Each["kind"]]: readonly PolicyFor<Each>[] };
+  readonly onStockReleased: readonly StockReleaseHandler[];
+}
+
+/** A table of any commands, for the kernel, which does not know their types. */
+export interface AnyPolicyTable extends Omit<PolicyTable, "commands"> {
+  readonly commands: Readonly<Record<string, readonly PolicyFor<never>[]>>;
+}
+
+function withPolicy(inner: CommandKind, policy: PolicyFor<AnyCommand>): CommandKind {
+  return {
+    ...inner,
+    refusals: [...inner.refusals, ...policy.refusals],
+    changes: [...inner.changes, ...(policy.changes ?? [])],
+    decide: (transaction, command) =>
+      policy.decide(transaction, command, (passed) => inner.decide(transaction, passed) ?? { kind: "done" }),
+  };
+}
+
+/** Wraps a command in its policies, the first one outermost. */
+export function withPolicies(kind: CommandKind, table: AnyPolicyTable): CommandKind {
+  const policies = (table.commands[kind.name] ?? []) as readonly PolicyFor<AnyCommand>[];
+  return policies.reduceRight(withPolicy, kind);
+}

@@ -1,0 +1,33 @@
+/**
+ * The versions of the rules, and what each brought. Commands and tables name one as their `since`, and rule sets as the
+ * key of a change (rules.ts). A released version never changes.
+ *
+ * Version 1 has items, orders, cancellations, sessions and idempotency keys.
+ */
+
+/** A batch has one idempotency key. Item names are normalised. A cancellation may exceed an item's maximum stock. */
+export const batchKeysSince = 2;
+
+/** A market may have 1,000,000 items. */
+export const largeMarketsSince = 3;
+
+/** The journal of changes, holds, returns, terms of sale, stocktakes, imports, erasure of customers, and webhooks. */
+export const journalSince = 4;
+
+/**
+ * Customers are compared by their normalised text. Purchase counts of ended sales make room for new ones. The market's
+ * time follows a clock that steps back by 30 seconds or more.
+ */
+export const customerKeysSince = 5;
+
+/** API keys, buyers and their limits, the actor of a command, and rotation of webhook secrets. */
+export const accessSince = 6;
+
+/** Products, items that use other items, locations, and changes of a hold's lines. */
+export const stockSince = 7;
+
+/** Sales with a waiting room, waiting lists, late payments, and holds of more than a day. */
+export const salesSince = 8;
+
+/** A restore to an earlier moment keeps refunds, and reuses no order number or item id. */
+export const rewindSince = 9;
