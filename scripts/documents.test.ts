@@ -5,7 +5,6 @@ import { dirname, join, normalize } from "node:path";
 import { test } from "node:test";
 import { contentsPath, parseContents } from "../src/ui/manual/contents.ts";
 import { root } from "./check.ts";
-import { layers } from "./layers.ts";
 
 const paths = globSync(["*.md", "docs/**/*.md"], { cwd: root });
 const read = (path: string): string => readFileSync(join(root, path), "utf8");
@@ -57,12 +56,34 @@ test("every path of the repository that a document names exists", () => {
   assert.deepEqual(missing, []);
 });
 
-test("the page about code layers has a row for every layer", () => {
-  const page = read("docs/design/code-layers.md");
-  const rows = Array.from(page.matchAll(/^\| `(?:src\/)?([\w/<>]+)` \|/gm), ([, name]) =>
-    name?.replace("<name>", "NAME"),
-  );
-  // The folders of a front-end, and those for a layer's tests alone, are explained with their layer.
-  const expected = Object.keys(layers).filter((name) => !/^frontend\/|\/testing$/.test(name));
-  assert.deepEqual(rows.toSorted(), expected.toSorted());
+test("each step of an order links to code, and the linked files declare those functions", () => {
+  const [, section = ""] = /^## An order in .*\n([\s\S]*?)^## /m.exec(read("ARCHITECTURE.md")) ?? [];
+  const steps = section.split(/^\d+\. /m).slice(1);
+  assert.equal(steps.length, 7);
+  for (const step of steps) {
+    const links = [...step.matchAll(/\[`(?:(\w+)\.)?(#?\w+)`\]\(([^)]+)\)/g)];
+    assert(links.length > 0, `no function is linked in: ${step}`);
+    for (const [link, owner, name, file = ""] of links) {
+      const declaration =
+        owner === undefined
+          ? `^export (async )?(function|const) ${name}\\b`
+          : `^export class ${owner}\\b.*^  (async )?${name}\\(`;
+      assert(new RegExp(declaration, "ms").test(read(file)), `${link} is not declared there`);
+    }
+  }
+});
+
+test("the source tree shows existing folders, and either all or none of a folder's subfolders", () => {
+  const [, tree = ""] = /^```text\n(src\/.*?)^```/ms.exec(read("ARCHITECTURE.md")) ?? [];
+  let ancestors: readonly string[] = [];
+  const shown = Array.from(tree.matchAll(/^( *)([\w-]+)\//gm), ([, indent = "", name = ""]) => {
+    ancestors = [...ancestors.slice(0, indent.length / 2), name];
+    return ancestors.join("/");
+  });
+  assert(shown.includes("src/lib"));
+  for (const [parent, folders] of Map.groupBy(shown, dirname)) {
+    // The root also has folders that are not in the repository, such as a market's data.
+    const existing = globSync(parent === "." ? folders : `${parent}/*/`, { cwd: root });
+    assert.deepEqual(folders.toSorted(), existing.toSorted());
+  }
 });

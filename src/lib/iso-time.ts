@@ -10,7 +10,7 @@ export const isoTimeMax = 253_402_300_799_999;
 export const isoTimeAdvice =
   "must be a time with its offset from UTC, such as 2027-03-01T09:00:00Z or 2027-03-01T10:00+01:00";
 
-/** Parses an ISO 8601 time into Unix milliseconds; `undefined` if it is invalid. A time of day needs an offset from UTC. */
+/** Parses an ISO 8601 time into Unix milliseconds; `undefined` if it is invalid. A time must state its offset from UTC. */
 export function parseIsoTime(text: string): number | undefined {
   const [, day, time, hours = "+00", minutes = "00"] = pattern.exec(text) ?? [];
   if (day === undefined) return undefined;

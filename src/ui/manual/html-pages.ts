@@ -25,6 +25,18 @@ export interface ShownMarket {
   readonly supervisor: Pick<ProcessHost, "cluster"> | undefined;
 }
 
+/** Addresses that a released manual had, and the pages that have their content now. */
+const movedPages: ReadonlyMap<string, string> = new Map([
+  ["/HACKING.md", "CONTRIBUTING.md"],
+  ["/docs/design/code-layers.md", "../../ARCHITECTURE.md#the-source-tree"],
+]);
+
+function movedPage(target: string): Page {
+  const html = `<!doctype html><html lang="en"><title>Moved · Bazaar</title>
+<meta http-equiv="refresh" content="0; url=${target}"><p>This page has ${link(target, "moved")}.</p></html>`;
+  return { html, policy: pagePolicy };
+}
+
 const threadLimits = { maxYoungGenerationSizeMb: 16, maxOldGenerationSizeMb: 128 } as const;
 
 /** In the thread that serves orders, rendering would delay them by tenths of a second. */
@@ -61,6 +73,8 @@ export function createHtmlPages(render = renderInThread): HtmlPages {
         // The server treats `/api/` as `/api`, but a browser resolves relative links differently for the two.
         return { html: await startPage(market, sections, path === "/" ? "" : "/"), policy: pagePolicy };
       }
+      const target = movedPages.get(path);
+      if (target !== undefined) return movedPage(target);
       const html = /\.\w+$/.test(path) ? (await manual()).pages.get(path.slice(1)) : undefined;
       return html && { html, policy: pagePolicy };
     },
