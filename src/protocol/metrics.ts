@@ -1,6 +1,6 @@
 /**
  * The table of all metrics, with the names, types and help texts for Prometheus. Processes send only names and values
- * to the supervisor. A front-end collects them there and formats the page `/metrics` (frontend/http/metrics-page.ts).
+ * to the supervisor. A front-end collects them there and formats the page `/metrics` (frontend/server/metrics-page.ts).
  *
  * Names follow the conventions of Prometheus: base units, the unit as suffix, and `_total` for counters.
  */

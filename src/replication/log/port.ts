@@ -3,7 +3,7 @@
  * a group of processes agrees. It follows the shared log of Delos (Balakrishnan et al., OSDI 2020): its users
  * know indexes, fences, barriers and leadership, but nothing about the consensus protocol.
  *
- * Every adapter proves the following contract with the conformance suite in `conformance.ts`. An entry is
+ * Every adapter proves the following contract with the conformance suite in `conformance.test-support.ts`. An entry is
  * *delivered* when `committed` returns it.
  *
  * 1. *Agreement*: no two members deliver different entries at the same index.

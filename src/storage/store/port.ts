@@ -2,7 +2,7 @@
  * The interface to a replica's stored rows. The store lags behind the log: it always holds the complete state at
  * some log index, written in one transaction. After a restart, the replica replays the log from there.
  *
- * Every adapter must pass the conformance suite in `conformance.ts`. The contract:
+ * Every adapter must pass the conformance suite in `conformance.test-support.ts`. The contract:
  *
  * 1. `append` takes effect in memory at once: every read that begins after it sees its rows, whether or not they
  *    are on disk.
