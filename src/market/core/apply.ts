@@ -46,12 +46,12 @@ export interface Batch<Command = AnyCommand> {
 }
 
 export interface ApplyResult<Reply = AnyReply> {
-  /** One per command, in order. */
+  /** One reply for each command, in order. */
   readonly replies: readonly Reply[];
   readonly rows: RowChanges;
   /** Each changed item once, in its state after the entry. */
   readonly items: readonly ItemRow[];
-  /** What the ledger has moved, in order. */
+  /** The stock movements that the ledger has recorded, in order. */
   readonly movements: readonly StockMovement[];
 }
 
@@ -139,7 +139,7 @@ function decide(schema: Schema, transaction: Transaction, command: AnyCommand): 
   return reply;
 }
 
-/** `from`: the current command's first movement. */
+/** Runs the `onStockReleased` handlers if the current command freed units. `from` is the index of its first movement. */
 function runOnStockReleased({ onStockReleased }: Schema, transaction: Transaction, from: number): void {
   let freed: Set<ItemId> | undefined;
   for (let i = from; i < transaction.movements.length; i++) {
@@ -154,7 +154,10 @@ function hasRows({ market: { position }, orders, journal }: Transaction): boolea
   return orders.at(-1)?.position === position || journal.at(-1)?.position === position;
 }
 
-/** A note is erased with the customer of `order`, which the command is about, or with the one that the command names. */
+/**
+ * Records who sent the command. The record's note is erased with the customer of `order`, or with the customer that the
+ * command names.
+ */
 function recordActor(
   transaction: Transaction,
   { key, buyer, note: reference }: Actor,

@@ -40,19 +40,22 @@ type Sender = "client" | "frontend" | "leader";
 type WithoutPosition<Reply> = Reply extends unknown ? Omit<Reply, "position"> : never;
 
 interface Behaviour<C, Replies, Refusals, Changes> {
-  /** The first version of the rules that has it. It enters the log only when the market has adopted that version. */
+  /** The version of the rules that introduced the command. The command enters the log only once the market has adopted it. */
   readonly since: number | { of(command: C): number }["of"];
   /** The stored rows that `decide` reads. */
   loads(command: C): Loads;
-  /** Adds the items that it may change, and what later commands must expect of it. */
+  /** Adds to the write set the items that the command may change, and the effects that later commands must expect. */
   affects(command: C, writeSet: WriteSet): void;
-  /** The items for its front-end to claim (docs/design/caches.md), if it names all that it usually changes. */
+  /**
+   * The items that the front-end claims (docs/design/caches.md). Only for a command that names all the items it usually
+   * changes.
+   */
   claims?(command: C): readonly ItemReference[];
-  /** See work.ts. */
+  /** The estimated cost of applying the command (market/values/work.ts). */
   readonly work: number | { of(command: C): number }["of"];
   readonly replies: readonly Replies[];
   readonly refusals: readonly Refusals[];
-  /** What it may show in the feed of changes. */
+  /** The kinds of changes that the command may add to the feed. */
   readonly changes: readonly Changes[];
   /**
    * Changes the market, or refuses without any change. It must be deterministic: no clock, no random numbers, no I/O.
@@ -62,22 +65,25 @@ interface Behaviour<C, Replies, Refusals, Changes> {
     transaction: Transaction,
     command: C,
   ): NoInfer<[Replies] extends [never] ? void : WithoutPosition<ValueOf<Replies>> | ValueOf<Refusals>>;
-  /** Its line in `log show`. */
+  /** The command's line in `log show`. */
   describe(command: C): string;
 }
 
 interface Description<Kind, From, Body, Later, C> {
   readonly kind: Kind;
-  /** Its first byte. */
+  /** The first byte of the command's encoding. */
   readonly code: number;
   readonly from: From;
-  /** What was requested. Its hash tells whether two requests with the same id are the same request. */
+  /** The fields of the request. Their hash tells whether two requests with the same id are the same request. */
   readonly body: Body;
-  /** For fields that are added after a release, if `body` has no flag for them (see `later` in codec.ts). */
+  /** A second encoding, for fields that are added after a release if `body` has no flag for them (see `later` in codec.ts). */
   readonly later?: { readonly code: number; readonly body: Later };
-  /** What is wrong with a command whose fields are valid one by one. Reading refuses it. */
+  /** Validates the fields in combination. Decoding fails if this returns a message. */
   problem?(command: C): string | undefined;
-  /** Work besides `work` that only the market tells, such as that for used items. The leader keeps entries small by it. */
+  /**
+   * Additional work that depends on the market's state, such as that for used items. The leader counts it when it fills an
+   * entry.
+   */
   workIn?(market: Market, command: C): number;
   /** For a command without a body: how many of them the leader proposes after a tick. */
   due?(market: Market): number;
@@ -93,7 +99,7 @@ export interface CommandKind<
 > extends Member<C>,
     Omit<Behaviour<C, Replies, Refusals, Changes>, "decide"> {
   readonly from: Sender;
-  /** Writes only what belongs to the body. */
+  /** The encoding of the command's body alone. */
   readonly body: Member<C>;
   decide(transaction: Transaction, command: C): AnyDecision | undefined;
   workIn?(market: Market, command: C): number;
@@ -103,7 +109,10 @@ export interface CommandKind<
 
 const outside = new WeakSet<Codec<unknown>>();
 
-/** For a field that a repeated request need not repeat, such as a random id, or a limit that the operator may change. */
+/**
+ * Excludes a field from the body's hash, so that a retry may differ in it: a random id, or a limit that the operator may
+ * change.
+ */
 export function outsideBody<T>(codec: Codec<T>): Codec<T> {
   const marked = { ...codec };
   outside.add(marked);
@@ -145,10 +154,10 @@ export function command<
 
 const noLoads: Loads = {};
 
-/** For `loads`. */
+/** The `loads` of a command that reads no stored rows. */
 export const nothing = (): Loads => noLoads;
 
-/** For `affects`. */
+/** The `affects` of a command that changes no items. */
 export const noItems = (): void => {};
 
 export function allItemsAffected(_: unknown, writeSet: WriteSet): void {

@@ -13,19 +13,22 @@ import type { AnyCommand, CommandKind } from "./command.ts";
 import type { QueryKind } from "./query.ts";
 import type { WriteSet } from "./write-set.ts";
 
-/** Who is served. One feature decides that. */
+/** The market's access control. Only one feature may define it. */
 export interface GateRules {
   /** What replicas tell front-ends and catalogs with every leadership notice. */
   state(market: Market): {
     /** The position at which anything about the gate last changed; 0: never. */
     readonly changed: number;
-    /** How strict it is, from 0. */
+    /** The strictness of the gate, from 0 for an open market. */
     readonly level: number;
     /** Replicas and catalogs serve no front-end that knows only older rules. */
     readonly rules: number;
   };
   readonly refusal: RefusalKind;
-  /** Asked before an earlier answer is looked up. Otherwise the command gets the refusal, which is not remembered. */
+  /**
+   * Whether the command may proceed; checked before its stored reply is looked up. If not, it gets `refusal`, which is not
+   * stored.
+   */
   admits(market: Market, command: AnyCommand): boolean;
 }
 
@@ -37,7 +40,7 @@ export interface FinalChange<T = AnyChange> {
 }
 
 interface PausedNote extends Readonly<Record<"title" | "meaning" | "advice", string>> {
-  /** For a pause that the operator may have intended. Otherwise it is a warning, which fails `doctor`. */
+  /** Set if the operator may have intended the pause. Otherwise the note is a warning, which fails `doctor`. */
   readonly severity?: "notice";
 }
 
@@ -48,36 +51,36 @@ export interface Feature {
   readonly tables: readonly Table[];
   readonly commands: readonly CommandKind[];
   readonly queries: readonly QueryKind[];
-  /** Its subcommands of the command line, by their names. */
+  /** The feature's subcommands, keyed by name. */
   readonly subcommands?: Readonly<Record<string, Subcommand>>;
-  /** Its flags of `up`. */
+  /** The flags that the feature adds to `up`. */
   readonly settings?: Settings;
-  /** What its front-end code reports to `watch` and the logs, by the kind of event. */
+  /** The events that the feature's front-end code reports to `watch` and the logs, keyed by kind. */
   readonly events?: EventKinds;
-  /** What it does at every tick, like a command of its own. It runs under all versions of the rules. */
+  /** The feature's periodic work, done at every tick. It runs under all versions of the rules. */
   readonly tick?: {
     readonly changes: readonly ChangeKind[];
     affects(writeSet: WriteSet): void;
     run(transaction: Transaction): void;
   };
-  /** Called when the market has adopted newer rules. `before`: those that it had. */
+  /** Called when the market has adopted newer rules. `before` is the previous rules. */
   adopted?(transaction: Transaction, before: Rules): void;
   /**
    * What must not be undone when a market is restored to an earlier moment. All return commands that the restored market
    * begins with; they need no id. `market` is the state at that moment.
    */
   readonly rewind?: {
-    /** Compares with the newest state. */
+    /** Returns the commands that carry over what must survive from the `newest` state. */
     carryOver?(market: Market, newest: Market): readonly AnyCommand[];
-    /** Called with each command that came after the moment. */
+    /** Called with each command after the restored moment. Returns a command that repeats it, if it must survive. */
     repeat?(market: Market, later: AnyCommand): AnyCommand | undefined;
     readonly final?: readonly FinalChange[];
   };
-  /** What waits until an operator resumes it, such as after a restore. `status` and `doctor` show it. */
+  /** The activities that wait for an operator to resume them, such as after a restore. `status` and `doctor` show them. */
   paused?(market: Market): readonly PausedNote[];
   /** Metrics of order replicas, by their names. */
   readonly gauges?: Readonly<Record<string, { readonly help: string; of(market: Market): number }>>;
   readonly gate?: GateRules;
-  /** Whether front-ends have work to do for it without any request. The leader tells them. */
+  /** Whether the feature has background work for front-ends. The leader passes this on to them. */
   needsFrontends?(market: Market): boolean;
 }

@@ -15,7 +15,7 @@ import type { Feature } from "./feature.ts";
 import { acknowledge, closeIdleSessions, openSession } from "./sessions.ts";
 import type { WriteSet } from "./write-set.ts";
 
-/** Decoding an item's texts, checking its name, and hashing and storing its row. */
+/** The work of creating one item: decoding its texts, checking its name, and hashing and storing its row. */
 const workPerItem = 5;
 
 const common = { since: 1, loads: nothing, replies: [], refusals: [], changes: [] } as const;
@@ -71,7 +71,10 @@ export function kernelCommands(features: readonly Feature[], latestRules: number
       },
       describe: ({ after, items }) => `create items ${after + 1} to ${after + items.length}`,
     }),
-    /** Every replica must know the version. A new leader may repeat the command, which then changes nothing. */
+    /**
+     * Adopts a version of the rules that every replica knows. A new leader may repeat the command, which then changes
+     * nothing.
+     */
     command({
       ...common,
       kind: "adopt-rules",

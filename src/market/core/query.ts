@@ -11,7 +11,7 @@ import type { Market } from "../state/market.ts";
 
 interface QueryBehaviour<Query, Row> {
   readonly row: Codec<Row>;
-  /** The rows must fit into one reply. */
+  /** Runs the query. The returned rows must fit into one reply. */
   run(market: Market, query: Query): readonly Row[];
 }
 
@@ -21,7 +21,7 @@ export interface QueryKind<Query = { readonly kind: string }, Row = unknown>
 
 type QueryOf<Kind, F> = Flat<{ readonly kind: Kind } & RecordOf<F>>;
 
-/** Send it only to a market that has adopted the feature's rules: older replicas cannot read it. */
+/** Declares a query. Send it only to a market that has adopted the feature's rules: older replicas cannot decode it. */
 export function query<const Kind extends string, F extends AnyFields, Row>(
   description: { readonly kind: Kind; readonly code: number; readonly fields: F } & QueryBehaviour<
     QueryOf<Kind, F>,

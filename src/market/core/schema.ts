@@ -37,14 +37,14 @@ export interface Schema extends StateSchema {
   readonly features: readonly Feature[];
   readonly commands: readonly CommandKind[];
   readonly queries: readonly QueryKind[];
-  /** Self-delimiting. Reading throws `DecodeError` for anything that `apply` cannot process. */
+  /** The self-delimiting codec of all commands. Reading throws `DecodeError` for anything that `apply` cannot process. */
   readonly command: Codec<AnyCommand>;
   readonly reply: Codec<AnyReply>;
   kindOf(command: AnyCommand): CommandKind;
   kindOfReply(reply: AnyReply): ReplyKind;
   readonly onStockReleased: readonly StockReleaseHandler[];
   readonly gate: GateRules | undefined;
-  /** Whether it is a refusal that is not remembered. */
+  /** Whether the reply is a refusal that is not stored for retries. */
   isTransient(reply: AnyReply): boolean;
   /** The hash of what the client requested. */
   bodyHash(command: AnyCommand): Hash128;
@@ -168,7 +168,7 @@ function changeParts(
   };
 }
 
-/** The hashes of orders, answers, cancellations and the journal begin with these. */
+/** The codes that begin the hashed bytes of orders, stored replies, cancellations and journal rows. */
 const appendOnlyCodes = [2, 3, 4, 6];
 
 /** A `MarketState` has these fields beside one for each table. */
@@ -200,7 +200,7 @@ function assertDistinct(
   }
 }
 
-/** Throws if two descriptions have the same name or code. */
+/** Combines features and policies into a schema. Throws if two descriptions have the same name or code. */
 export function assemble(features: readonly Feature[], policies: AnyPolicyTable): Schema {
   const latestRules = latestRulesOf(features);
   const ruleSets = [kernelRules, ...features.flatMap(({ rules }) => rules ?? [])];

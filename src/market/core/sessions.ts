@@ -11,7 +11,7 @@ import type { Transaction } from "../state/transaction.ts";
 import { closeSession, forgetInSession, recordSessionChange } from "../state/transaction.ts";
 import type { SessionRow } from "../tables/rows.ts";
 
-/** The session's id is the command's position. */
+/** Opens a session, and returns its id, which is the command's position. */
 export function openSession(transaction: Transaction): SessionId {
   const { market } = transaction;
   if (market.sessions.size >= market.rules.sessionsMax) closeLongestIdle(transaction);

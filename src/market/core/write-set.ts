@@ -8,18 +8,18 @@ import { lookUpByCleanName, lookUpItem } from "../items/item-table.ts";
 import type { Market } from "../state/market.ts";
 import { newOrderNumber } from "../state/order-numbers.ts";
 
-/** What commands will do that are appended and not yet applied. The market does not show their effects yet. */
+/** The possible effects of commands that are appended but not yet applied to the market. */
 export interface Forecast {
   ticks: number;
-  /** Commands that may add items, or give an item a sku. */
+  /** The number of commands that may add items, or give an item a sku. */
   additions: number;
-  /** Commands that may rename an item. */
+  /** The number of commands that may rename an item. */
   renames: number;
-  /** Commands after which a change of one item may change others than now, such as a change of its `uses`. */
+  /** The number of commands that may change which items depend on each other, for example by editing `uses`. */
   relinks: number;
   /** Reservations whose items these commands may replace, each by the first word of its id. */
   readonly revised: number[];
-  /** Commands that may create an order. */
+  /** The number of commands that may create an order. */
   orders: number;
   /** The ticks until the first timer that these commands set moves units, as an expiry does; infinite if they set none. */
   shortestTimer: number;
@@ -41,9 +41,9 @@ export function sumForecasts(forecasts: Iterable<Readonly<Forecast>>): Forecast 
 }
 
 export class WriteSet {
-  /** Before the entry, and before the other unapplied ones. */
+  /** The market's applied state, without this entry and the other unapplied ones. */
   readonly market: Market;
-  /** Of this entry's commands so far. */
+  /** The forecast for the commands of this entry that were added so far. */
   readonly forecast: Forecast = sumForecasts([]);
   readonly items = new Set<ItemId>();
   /** Whether lists of items may change, and which items exist. */
@@ -53,7 +53,7 @@ export class WriteSet {
   readonly #earlier: Readonly<Forecast>;
   readonly #itemsOfOrder: (order: OrderNumber) => readonly ItemId[] | undefined;
 
-  /** `itemsOfOrder` returns `undefined` if they are unknown. */
+  /** `itemsOfOrder` returns `undefined` if the order's items are unknown. */
   constructor(
     market: Market,
     earlier: Forecast,
@@ -69,7 +69,7 @@ export class WriteSet {
     return this.market.ticks + this.#earlier.ticks + this.forecast.ticks;
   }
 
-  /** Of all unapplied commands before the current one. */
+  /** The shortest timer that any unapplied command before the current one sets, in ticks. */
   get shortestTimer(): number {
     return Math.min(this.#earlier.shortestTimer, this.forecast.shortestTimer);
   }
@@ -103,7 +103,7 @@ export class WriteSet {
     if (item?.links?.uses !== undefined) for (const { id } of item.links.uses) this.items.add(id);
   }
 
-  /** The order must be the first that the command loads. */
+  /** Adds the items of an order, which must be the first order that the command loads. */
   addItemsOfOrder(order: OrderNumber): void {
     // No such order can exist yet, so the command changes nothing.
     if (order >= newOrderNumber(this.market) + this.#earlier.orders + this.forecast.orders) return;
