@@ -157,3 +157,14 @@ test("strangers see the manual of a shop but not its processes, and nothing of a
   for (const path of ["/", "/docs/client.md"])
     assert.equal((await open(hidden.url + path)).status, 401, path);
 });
+
+test("the old address of a moved page leads to its content", async () => {
+  for (const [path, heading] of [
+    ["/HACKING.md", /id="add-a-feature"/],
+    ["/docs/design/code-layers.md", /id="the-source-tree"/],
+  ] as const) {
+    const old = await open(path);
+    const [, target = ""] = /"refresh" content="0; url=([^"]+)"/.exec(await old.text()) ?? [];
+    assert.match(await (await open(new URL(target, old.url).href)).text(), heading);
+  }
+});
