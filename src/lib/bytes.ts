@@ -229,11 +229,13 @@ export class ByteReader {
     }
   }
 
-  /** Skips the next byte if it has this value. */
-  skipIf(value: number): boolean {
-    const isNext = this.#offset < this.#end && this.#bytes[this.#offset] === value;
-    if (isNext) this.#offset++;
-    return isNext;
+  /** Skips the next `count` bytes if all have this value. */
+  skipIf(value: number, count = 1): boolean {
+    const end = this.#offset + count;
+    if (end > this.#end) return false;
+    for (let i = this.#offset; i < end; i++) if (this.#bytes[i] !== value) return false;
+    this.#offset = end;
+    return true;
   }
 
   u8(): number {

@@ -4,6 +4,7 @@ import { ByteReader, ByteWriter, DecodeError } from "./bytes.ts";
 import {
   type Codec,
   either,
+  extendedRecord,
   integer,
   later,
   list,
@@ -23,6 +24,9 @@ const parcel = record("a parcel", {
   stops: optional(4, list(varint(), 1, 3, "a number of stops")),
   tip: optional(8, signed(16)),
 });
+
+const wide = record("a label", { row: optional(1, varint()), shelf: optional(512, varint()) });
+const insured = extendedRecord(parcel, 2, { worth: optional(1, varint()) });
 
 const sent = later(member("kind", "sent", 7, { parcel }), 8, { note: optional(1, string) });
 const event = union("an event", ({ kind }) => kind, [sent, member("kind", "lost", 9, {})]);
@@ -54,6 +58,10 @@ for (const [what, codec, value, bytes] of [
     [8, 0, 5, 3, 1, 1, 97],
   ],
   ["a member without fields", event, { kind: "lost" }, [9]],
+  ["a record that needs one of its two bytes of flags", wide, { row: 4 }, [1, 4]],
+  ["a record that needs both bytes of flags", wide, { row: 4, shelf: 6 }, [129, 2, 4, 6]],
+  ["a record without its extension", insured, { grams: 5, size: "small", balance: 3 }, [0, 5, 3]],
+  ["an extended record", insured, { grams: 5, size: "small", balance: 3, worth: 9 }, [0, 0, 1, 9, 0, 5, 3]],
 ] as [string, Codec<unknown>, unknown, number[]][]) {
   test(`${what} has one encoding`, () => {
     assert.deepEqual(encode(codec, value), bytes);
@@ -63,6 +71,9 @@ for (const [what, codec, value, bytes] of [
 
 for (const [what, codec, bytes] of [
   ["unknown flags", parcel, [32, 5, 3]],
+  ["an empty second byte of flags", wide, [128, 0]],
+  ["unknown flags in the second byte", wide, [128, 1]],
+  ["an empty extension", insured, [0, 0, 0, 0, 5, 3]],
   ["a number out of its range", parcel, [0, 0, 3]],
   ["a negative zero", parcel, [2, 5, 0]],
   ["the sign of an absent number", parcel, [16, 5, 3, 1]],
@@ -77,7 +88,8 @@ for (const [what, codec, bytes] of [
 
 test("flags and codes that would be lost or confused are refused when they are described", () => {
   const number = varint();
-  assert.throws(() => record("x", { a: optional(256, number) }), /a has a flag above 128/);
+  assert.throws(() => record("x", { a: optional(65_536, number) }), /a has a flag above 32768/);
+  assert.throws(() => record("x", { a: optional(128, number), b: optional(256, number) }), /128 to be free/);
   assert.throws(
     () => record("x", { a: optional(2, number), b: signed(2) }),
     /b has the flag 2 of another field/,

@@ -3,7 +3,7 @@
  * `record("an item", { id: varint(), name: string, title: optional(1, string) })`. The value's type follows from it.
  *
  * An encoding never changes, because it is on disk or sent to older programs. A record that has flags can gain optional
- * fields behind unused ones. The last free flag should go to a nested record, which has eight of its own.
+ * fields behind unused ones. Leave the flag 128 free: it announces a second byte, with the flags 256 to 32768.
  */
 import { assert } from "./assert.ts";
 import { type ByteReader, type ByteWriter, DecodeError } from "./bytes.ts";
@@ -280,20 +280,35 @@ function generate<T>(codecs: readonly Codec<unknown>[], source: string, helpers:
   return new Function(...names, `return { ${source} };`)(...codecs, ...Object.values(helpers));
 }
 
+/** In a record that has flags above 128, this flag announces a second byte of flags. */
+const secondByte = 128;
+
+function writeWideFlags(writer: ByteWriter, flags: number): void {
+  if (flags > 0xff) writer.u8((flags & 0xff) | secondByte);
+  writer.u8(flags > 0xff ? flags >> 8 : flags);
+}
+
+function readWideFlags(reader: ByteReader): number {
+  const low = reader.u8();
+  if (low < secondByte) return low;
+  const high = reader.u8();
+  if (high === 0) throw new DecodeError("an empty second byte of flags");
+  return (high << 8) | (low - secondByte);
+}
+
 /** An object. If any of its fields uses flags, they are combined in a first byte. */
 export function record<F extends AnyFields>(what: string, fields: F): Codec<RecordOf<F>> {
   const codecs = Object.values(fields);
   let known = 0;
   for (const [name, { flags = 0 }] of Object.entries(fields)) {
-    assert(
-      flags <= 0xff,
-      `${what}: ${name} has a flag above 128. Nest further fields in a record, or use \`later\`.`,
-    );
+    assert(flags <= 0xffff, `${what}: ${name} has a flag above 32768. Nest further fields in a record.`);
     assert((known & flags) === 0, `${what}: ${name} has the flag ${known & flags} of another field`);
     known |= flags;
   }
+  const isWide = known > 0xff;
+  assert(!isWide || (known & secondByte) === 0, `${what}: flags above 128 need the flag 128 to be free`);
   const readFlags = (reader: ByteReader): number => {
-    const flags = reader.u8();
+    const flags = isWide ? readWideFlags(reader) : reader.u8();
     if (flags & ~known) throw new DecodeError(`${what} has unknown flags ${flags}`);
     return flags;
   };
@@ -322,7 +337,7 @@ export function record<F extends AnyFields>(what: string, fields: F): Codec<Reco
   return generate(
     codecs,
     `write(writer, value) {
-      ${known === 0 ? "" : `writer.u8(${flagsOf.join(" | ")});`}
+      ${known === 0 ? "" : `${isWide ? "writeWideFlags(writer, " : "writer.u8("}${flagsOf.join(" | ")});`}
       ${writes.join("\n")}
     },
     read(reader) {
@@ -333,7 +348,39 @@ export function record<F extends AnyFields>(what: string, fields: F): Codec<Reco
       return value;
     },
     fields`,
-    { readFlags, fields },
+    { readFlags, writeWideFlags, fields },
+  );
+}
+
+/**
+ * Adds optional fields to a released record that has no free flag. A value that has any of them begins with `zeros` zero
+ * bytes, with which no encoding of `base` may begin. Other values keep their bytes.
+ */
+export function extendedRecord<T extends object, F extends Readonly<Record<string, OptionalCodec<unknown>>>>(
+  base: Codec<T>,
+  zeros: number,
+  fields: F,
+): Codec<Flat<T & RecordOf<F>>> {
+  const isExtended = Object.keys(fields)
+    .map((name) => `value.${name} !== undefined`)
+    .join(" || ");
+  return generate(
+    [base, record("an extension", fields)],
+    `write(writer, value) {
+      if (${isExtended}) {
+        ${"writer.u8(0);".repeat(zeros)}
+        codec1.write(writer, value);
+      }
+      codec0.write(writer, value);
+    },
+    read(reader) {
+      if (!reader.skipIf(0, ${zeros})) return codec0.read(reader);
+      const value = codec1.read(reader);
+      if (!(${isExtended})) throw new DecodeError("an empty extension");
+      return Object.assign(codec0.read(reader), value);
+    },
+    fields`,
+    { DecodeError, fields: { ...base.fields, ...fields } },
   );
 }
 
