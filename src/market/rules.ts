@@ -12,9 +12,9 @@ import { keyLifetimeTicks } from "./values/idempotency-key-lifetime.ts";
 import {
   batchKeysSince,
   customerKeysSince,
+  integritySince,
   journalSince,
   largeMarketsSince,
-  rewindSince,
   stockSince,
 } from "./versions.ts";
 
@@ -75,7 +75,7 @@ export const kernelRules = ruleSet(
     [journalSince]: { keepsJournal: true },
     [customerKeysSince]: { clockStepMsMax: 30_000 },
     [stockSince]: { reportsHeldUnits: true, erasesNotesOfCommands: true },
-    [rewindSince]: {},
+    [integritySince]: {},
   },
 );
 

@@ -30,4 +30,4 @@ export const stockSince = 7;
 export const salesSince = 8;
 
 /** A restore to an earlier moment keeps refunds, and reuses no order number or item id. */
-export const rewindSince = 9;
+export const integritySince = 9;

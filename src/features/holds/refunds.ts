@@ -6,7 +6,7 @@ import { allItemsAffected, command, nothing } from "../../market/core/command.ts
 import type { FinalChange } from "../../market/core/feature.ts";
 import { indexOf } from "../../market/state/market.ts";
 import { workPerTurn } from "../../market/values/work.ts";
-import { rewindSince } from "../../market/versions.ts";
+import { integritySince } from "../../market/versions.ts";
 import { describeHold, holdEnded, holdIn, keyedByHold, showHold } from "./replies.ts";
 import { expireHold, storeEnded } from "./rules.ts";
 import { type HoldEnd, type HoldRow, holdRow, holdsTable } from "./tables.ts";
@@ -32,7 +32,7 @@ const hasOutcome = (hold: HoldRow | undefined): boolean =>
 export const keepRefund = command({
   kind: "keep-refund",
   code: 127,
-  since: rewindSince,
+  since: integritySince,
   from: "leader",
   /** The hold as the dropped `refund-due` shows it. */
   body: { refunded: holdRow },

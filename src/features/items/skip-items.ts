@@ -6,14 +6,14 @@ import { integer } from "../../lib/codec.ts";
 import { allItemsAffected, command, nothing } from "../../market/core/command.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
 import { workPerTurn } from "../../market/values/work.ts";
-import { rewindSince } from "../../market/versions.ts";
+import { integritySince } from "../../market/versions.ts";
 import { itemAdded } from "./changes.ts";
 import { addItem } from "./rules.ts";
 
 export const skipItems = command({
   kind: "skip-items",
   code: 126,
-  since: rewindSince,
+  since: integritySince,
   from: "leader",
   /** The highest id that no new item may get. */
   body: { through: integer(1, requestLimits.itemsMax, "an item's id") },

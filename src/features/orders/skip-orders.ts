@@ -6,12 +6,12 @@ import { newOrderNumber } from "../../market/state/order-numbers.ts";
 import { putRow } from "../../market/state/transaction.ts";
 import { skippedOrdersTable } from "../../market/tables/skipped-orders.ts";
 import { smallWork } from "../../market/values/work.ts";
-import { rewindSince } from "../../market/versions.ts";
+import { integritySince } from "../../market/versions.ts";
 
 export const skipOrders = command({
   kind: "skip-orders",
   code: 125,
-  since: rewindSince,
+  since: integritySince,
   from: "leader",
   /** The lowest number that a new order may get. */
   body: { next: varint<OrderNumber>() },

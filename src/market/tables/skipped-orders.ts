@@ -6,7 +6,7 @@
  */
 import { checked, type Described, record, varint } from "../../lib/codec.ts";
 import type { OrderNumber } from "../../lib/units.ts";
-import { rewindSince } from "../versions.ts";
+import { integritySince } from "../versions.ts";
 import { table } from "./table.ts";
 
 /** The numbers from `first` up to, but not including, `next`. */
@@ -19,7 +19,7 @@ export type SkippedRange = Described<typeof skippedRange>;
 /** Each restore adds one row at most. */
 export const skippedOrdersTable = table({
   name: "skipped_orders",
-  since: rewindSince,
+  since: integritySince,
   code: 125,
   row: skippedRange,
   key: ["first"],
