@@ -32,6 +32,9 @@ export interface ArchiveSurvey {
   readonly gaps: readonly { readonly fromMs: number; readonly toMs: number }[];
 }
 
+/** Gaps and damage. They outlast a repair, until the retention period has passed. */
+export type ArchiveLosses = Pick<ArchiveSurvey, "gaps"> & { readonly damaged: readonly string[] };
+
 /** A problem that is reported to the operator even after the archive works again. */
 export interface ArchiveWarning {
   /** The rest of a sentence that begins with "The archive ". */
@@ -49,6 +52,8 @@ export interface ArchiveStatus extends Partial<ArchiveSurvey> {
   readonly problem?: string;
   /** The warnings that no operator has acknowledged on this host. */
   readonly warnings?: readonly ArchiveWarning[];
+  /** The losses that an operator has acknowledged on this host. */
+  readonly acknowledged?: ArchiveLosses;
 }
 
 /** Merges the replicas' views of the archive. The latest survey wins; surveys by version 0.3 have no time. */

@@ -28,6 +28,14 @@ test("`archive copy` repairs a truncated segment, and a vanished folder awaits `
   assert.match(after.stdout, /items, 2 orders/);
   assert.doesNotMatch(after.stderr, /archive copy/);
   assert.match((await market.run("status")).stdout, /damaged file: log\/.* newest state does not need it/);
+  assert.match(after.stdout, /^after a gap from/m);
+  assert.match((await market.run("doctor")).stdout, /^warning +archive: The archive has a damaged file/m);
+  await succeed(market, "archive", "acknowledge");
+  await archiveOf(market, ({ acknowledged }) => acknowledged !== undefined);
+  assert.match(
+    (await market.run("doctor")).stdout,
+    /notice +archive: The archive has a gap.*notice +archive: The archive has a damaged file/s,
+  );
 
   await market.stop();
   rmSync(join(archive, market.cluster), { recursive: true });

@@ -107,7 +107,10 @@ test("orders go on while the archive is missing, and it becomes whole again", as
   renameSync(archive, `${archive}.away`);
   await sell();
   await archiveOf(market, ({ problem }) => problem);
-  assert.match((await market.run("status")).stdout, /^The archive is not written: ENOENT/m);
+  assert.match(
+    (await market.run("status")).stdout,
+    /^The archive is not written: .* does not exist: mount its volume/m,
+  );
   assert.match((await market.run("doctor")).stdout, /The archive is not written/);
   assert.equal(await metric(market.url, "bazaar_archive_failing"), 1);
   assert.doesNotMatch((await call(`${market.url}/cluster`)).body, /archive/);

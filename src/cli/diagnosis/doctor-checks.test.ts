@@ -13,6 +13,8 @@ const disks = [disk, { ...disk, host: "b" }];
 
 const archive = { location: "/archive", lagMs: 900, isRestorable: true, fullCopyAtMs: 1, gaps: [] };
 
+const acknowledged = { gaps: [{ fromMs: 0, toMs: 1 }], damaged: ["a"] };
+
 /** With a sound archive, unless `changes` say otherwise. */
 const clusterOf: typeof plainCluster = (changes = {}, others = {}) => {
   const replicas = [1, 2, 3].map((id) => [`order-${id}`, { archive, ...changes[`order-${id}`] }]);
@@ -109,6 +111,15 @@ test("each fault is found once, under its topic", () => {
     [archivedAs({ isRestorable: undefined as never }), "notice archive: The archive is being examined"],
     [archivedAs({ isRestorable: false, fullCopyAtMs: 0 }, [1])],
     [archivedAs({ gaps: [{ fromMs: 0, toMs: 1 }] }), "warning archive: The archive has a gap"],
+    [archivedAs({ acknowledged, gaps: acknowledged.gaps }), "notice archive: The archive has a gap"],
+    [archivedAs({ acknowledged, gaps: [{ fromMs: 0, toMs: 2 }] }), "warning archive: The archive has a gap"],
+    [archivedAs({ acknowledged, damaged: "a" }), "notice archive: The archive has a damaged file"],
+    [archivedAs({ acknowledged, damaged: "b" }), "warning archive: The archive has a damaged file"],
+    [
+      archivedAs({ acknowledged, damaged: "a", isRestorable: false }),
+      "warning archive: The archive has a damaged file",
+      "warning archive: The archive cannot be restored yet",
+    ],
     [writes(990, 10)],
     [writes(0, 999)],
     [writes(989, 11), "warning disks: frontend-1 writes the log slowly"],

@@ -50,7 +50,7 @@ export interface RestoreOutput {
   readonly progress: RestoreProgress;
 }
 
-type SourceFlags = Pick<FlagsOf<"restore">, "until" | "data">;
+type SourceFlags = Pick<FlagsOf<"restore">, "until" | "data"> & { readonly check?: boolean };
 
 export const fullDiskNotice =
   (directory: string) =>
@@ -114,7 +114,7 @@ const copyAdvice =
 
 async function archiveSource(
   location: string,
-  { until, data }: SourceFlags,
+  { until, data, check }: SourceFlags,
   { print, say, progress }: RestoreOutput,
 ): Promise<RestoreSource> {
   const warn = (line: string): void => say(`Warning: ${line}`);
@@ -128,7 +128,11 @@ async function archiveSource(
     scratch: join(directory, "newest.tmp"),
     onFull: fullDiskNotice(directory),
   };
-  for (const [i, { fromMs, toMs }] of spansOf(archive.inventory).entries())
+  // Only a check reads every object, and so knows the gaps that damage causes.
+  const damaged = check ? await damageIn(archive) : undefined;
+  const copies = archive.inventory.copies.filter(({ folder }) => !damaged?.has(folder));
+  const segments = archive.inventory.segments.filter(({ key }) => !damaged?.has(key));
+  for (const [i, { fromMs, toMs }] of spansOf({ ...archive.inventory, copies, segments }).entries())
     print(`${i === 0 ? "archive    " : "after a gap"} from ${isoTime(fromMs)} to ${isoTime(toMs)}\n`);
   /** A new full copy repairs the newest state, but no past moment. */
   const adviseCopy = (error: unknown): never => {
@@ -147,7 +151,10 @@ async function archiveSource(
   return {
     origin,
     async check() {
-      const damage = [...(await damageIn(archive)), ...(current === undefined ? ["market.json"] : [])];
+      const damage = [
+        ...(damaged ?? (await damageIn(archive))).values(),
+        ...(current === undefined ? ["market.json"] : []),
+      ];
       for (const line of damage) print(`damaged     ${line}\n`);
       const scratch = await mkdtemp(join(tmpdir(), "bazaar-check-"));
       const trial = { ...restore, scratch, onFull: refuseFullDisk(scratch) };

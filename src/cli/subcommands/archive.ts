@@ -8,9 +8,11 @@ import {
   usageFailure,
 } from "../../lib/command-line/command-failure.ts";
 import { shown } from "../../lib/command-line/flags.ts";
-import { askStatus } from "../../processes/supervisor/control/control-client.ts";
+import { isoTime } from "../../lib/iso-time.ts";
+import { askStatus, NotRunning } from "../../processes/supervisor/control/control-client.ts";
+import type { ArchiveStatus } from "../../protocol/archive.ts";
 import { isCopyRequested, requestCopy } from "../../storage/archive/shipping/copy-request.ts";
-import { notesIn, standingWarnings } from "../../storage/archive/shipping/local-notes.ts";
+import { acknowledgeLosses, notesIn, standingWarnings } from "../../storage/archive/shipping/local-notes.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { readOrigin } from "../restore/backup-origin.ts";
 
@@ -43,13 +45,18 @@ async function copy(data: string): Promise<void> {
   process.stdout.write("The archive has a new full copy.\n");
 }
 
-/** Throws if no replica of this host can take a copy. */
-async function archiveProblem(data: string): Promise<string | undefined> {
+/** What the replicas of this host report. */
+async function ownReports(data: string): Promise<readonly ArchiveStatus[]> {
   const own = (await askStatus(data)).processes.filter(
     ({ host, life }) => host === undefined && life === "ready",
   );
   // A replica of version 0.3 reports no warnings, and would never see the request.
-  const reports = own.flatMap(({ archive }) => (archive?.warnings === undefined ? [] : archive));
+  return own.flatMap(({ archive }) => (archive?.warnings === undefined ? [] : archive));
+}
+
+/** Throws if no replica of this host can take a copy. */
+async function archiveProblem(data: string): Promise<string | undefined> {
+  const reports = await ownReports(data);
   if (reports.length > 0) return reports.find(({ problem }) => problem !== undefined)?.problem;
   throw new CommandFailure(
     exitCodes.failure,
@@ -67,5 +74,23 @@ async function acknowledge(data: string): Promise<void> {
     await notes.delete(key);
     process.stdout.write(`acknowledged: The archive ${title}. ${meaning}\n`);
   }
-  if (warnings.size === 0) process.stdout.write("This host has no warning to acknowledge.\n");
+  const losses = await acknowledgeReportedLosses(data);
+  for (const loss of losses) process.stdout.write(`acknowledged: The archive has ${loss}.\n`);
+  if (warnings.size + losses.size === 0) process.stdout.write("This host has no warning to acknowledge.\n");
+}
+
+/** Returns a description of each loss. */
+async function acknowledgeReportedLosses(data: string): Promise<ReadonlySet<string>> {
+  const reports = await ownReports(data).catch((error: unknown) => {
+    if (!(error instanceof NotRunning)) throw error;
+    process.stderr.write("Gaps and damaged files can be acknowledged only while the market runs.\n");
+    return [];
+  });
+  const gaps = reports.flatMap((report) => report.gaps ?? []);
+  const damaged = reports.flatMap((report) => report.damaged ?? []);
+  if (gaps.length + damaged.length > 0) await acknowledgeLosses(notesIn(data), { gaps, damaged });
+  return new Set([
+    ...gaps.map(({ fromMs, toMs }) => `a gap between ${isoTime(fromMs)} and ${isoTime(toMs)}`),
+    ...damaged.map((key) => `a damaged file: ${key}`),
+  ]);
 }

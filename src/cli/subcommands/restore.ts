@@ -50,7 +50,9 @@ async function createMarket(
   }
   const log = flags.log === undefined ? "" : " --log URL";
   const start = `restored to ${directory}; start it with \`bazaar up --data ${flags.data}${log}\`\n`;
-  process.stdout.write(asInvoked(start, process.env));
+  const settings =
+    "Settings are not restored. If it replaces the old market, add the flags that you gave that one, such as --archive and --port.\n";
+  process.stdout.write(asInvoked(start, process.env) + settings);
 }
 
 /** Throws `CommandFailure` if the log belongs to a market already. */

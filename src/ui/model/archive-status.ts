@@ -11,35 +11,52 @@ export interface ArchiveNote {
   readonly severity?: "notice";
 }
 
+/** A gap or a damaged file cannot be undone, so it is only a notice once the operator knows of it. */
+function lossAdvice(advice: string, isAcknowledged = false): Pick<ArchiveNote, "advice" | "severity"> {
+  return isAcknowledged
+    ? {
+        advice: "This is acknowledged, and is shown until the archive deletes that period.",
+        severity: "notice",
+      }
+    : { advice: thenAcknowledge(advice) };
+}
+
+const thenAcknowledge = (advice: string): string => `${advice} Then run \`bazaar archive acknowledge\`.`;
+
 function notesOf(
   name: string,
-  { lagMs, problem, isRestorable, damaged, gaps = [], warnings = [] }: ArchiveStatus,
+  { lagMs, problem, isRestorable, damaged, gaps = [], warnings = [], acknowledged }: ArchiveStatus,
 ): ArchiveNote[] {
   const notes: ArchiveNote[] = gaps.map(({ fromMs, toMs }) => ({
     title: `${name} has a gap`,
     meaning: `Moments between ${isoTime(fromMs)} and ${isoTime(toMs)} cannot be restored.`,
-    advice:
+    ...lossAdvice(
       damaged === undefined
         ? "To ride out longer failures of the archive, raise --log-keep."
-        : "Later moments are not affected.",
+        : "Later moments are not affected. Check the storage.",
+      acknowledged?.gaps.some((gap) => gap.fromMs <= fromMs && toMs <= gap.toMs),
+    ),
   }));
   for (const { title, meaning, advice } of warnings)
     notes.push({
       title: `${name} ${title}`,
       meaning,
-      advice: `${advice} Then run \`bazaar archive acknowledge\`.`,
+      advice: thenAcknowledge(advice),
     });
   if (damaged !== undefined) {
     notes.push({
       title: `${name} has a damaged file`,
       meaning: `${damaged} cannot be read.${isRestorable ? " The newest state does not need it." : ""}`,
-      advice: "Check the storage. `bazaar restore ARCHIVE --check` lists all damage.",
+      ...lossAdvice(
+        "Check the storage. `bazaar restore ARCHIVE --check` lists all damage.",
+        isRestorable && acknowledged?.damaged.includes(damaged),
+      ),
     });
   }
   const lack = `It lacks the last ${Math.round(lagMs / 1_000)} s. Orders do not wait for it.`;
   if (problem !== undefined) {
     const meaning = `${problem.replace(/\.$/, "")}. ${lack}`;
-    notes.push({ title: `${name} is not written`, meaning, advice: "It catches up once that is mended." });
+    notes.push({ title: `${name} is not written`, meaning, advice: "It catches up once that is fixed." });
   } else if (lagMs > lagMaxMs)
     notes.push({ title: `${name} is behind`, meaning: lack, advice: "Check the speed of its storage." });
   else if (isRestorable === undefined) {

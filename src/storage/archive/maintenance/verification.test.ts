@@ -239,7 +239,7 @@ test("a check and a restore tell pruning from loss", async (t) => {
   const before = await takeInventory(objects);
   await passDays();
   assert.ok(!objects.stored.has(before.segments[0]?.key ?? assert.fail()));
-  assert.deepEqual(await damageIn({ objects, inventory: before }), []);
+  assert.deepEqual(await damageIn({ objects, inventory: before }), new Map());
 
   const said: string[] = [];
   const overtaken: MemoryObjects = Object.create(objects);
@@ -257,5 +257,5 @@ test("a check and a restore tell pruning from loss", async (t) => {
   const inventory = await takeInventory(objects);
   const { key } = inventory.segments.at(-1) ?? assert.fail();
   await objects.delete(key);
-  assert.deepEqual(await damageIn({ objects, inventory }), [`${key} is missing`]);
+  assert.deepEqual(await damageIn({ objects, inventory }), new Map([[key, `${key} is missing`]]));
 });

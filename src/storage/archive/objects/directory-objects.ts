@@ -101,14 +101,18 @@ export class DirectoryObjects implements Objects {
     }
   }
 
-  /** If the root is missing where it could not have been created, the failure says so. */
+  /** If the root is missing, the failure says what to do. */
   async #requireRoot(): Promise<void> {
     try {
       await stat(this.#root);
     } catch (error) {
+      if (systemCode(error) !== "ENOENT") failed(error);
       const parent = dirname(this.#root);
       const code = await access(parent, constants.W_OK).catch(systemCode);
-      if (systemCode(error) !== "ENOENT" || (code !== "EROFS" && code !== "EACCES")) failed(error);
+      if (code !== "EROFS" && code !== "EACCES") {
+        const message = `${this.#root} does not exist: mount its volume, or create the directory if the volume is new`;
+        throw new ArchiveFailure(message, error, true);
+      }
       const advice =
         code === "EROFS"
           ? "mount it writable; under systemd, add it to ReadWritePaths"

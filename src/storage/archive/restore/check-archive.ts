@@ -4,17 +4,20 @@ import { Pruned } from "../maintenance/pruned.ts";
 import { readSegments } from "../maintenance/read-segments.ts";
 import type { ArchivedMarket } from "./replay.ts";
 
-/** One sentence for each damaged object; none for one that is pruned meanwhile. Throws `ArchiveFailure` if the storage fails. */
-export async function damageIn({ objects, inventory }: ArchivedMarket): Promise<readonly string[]> {
-  const found: string[] = [];
+/**
+ * One sentence for each damaged object, by its key or its copy's folder; none for one that is pruned meanwhile. Throws
+ * `ArchiveFailure` if the storage fails.
+ */
+export async function damageIn({ objects, inventory }: ArchivedMarket): Promise<ReadonlyMap<string, string>> {
+  const found = new Map<string, string>();
   for (const copy of inventory.copies) {
     const damage = await damageOfCopy(objects, copy).catch(ignorePruning);
-    if (damage !== undefined) found.push(`${copy.folder}: ${damage}`);
+    if (damage !== undefined) found.set(copy.folder, `${copy.folder}: ${damage}`);
   }
   for (let next = 0; ; ) {
     try {
       for await (const read of readSegments(objects, inventory.segments.slice(next))) {
-        if ("damage" in read) found.push(read.damage);
+        if ("damage" in read) found.set(read.segment.key, read.damage);
         next++;
       }
       return found;

@@ -1,13 +1,14 @@
 /** The archive's part in an order replica: it joins the shipper, the upkeep and the host's notes, and reports on them. */
 import {
   type ArchiveConfig,
+  type ArchiveLosses,
   type ArchiveStatus,
   type ArchiveWarning,
   lagMaxMs,
 } from "../../../protocol/archive.ts";
 import type { MarketObjects } from "../objects/objects.ts";
 import { isCopyRequested } from "./copy-request.ts";
-import { readNote, standingWarnings, writeNote } from "./local-notes.ts";
+import { acknowledgedLosses, readNote, standingWarnings, writeNote } from "./local-notes.ts";
 import { Shipper, type ShipperHost } from "./shipper.ts";
 import { type UpkeepRunner, UpkeepSchedule } from "./upkeep-schedule.ts";
 
@@ -41,6 +42,7 @@ export class Archiver {
   readonly #lagResumed: Promise<void>;
   #notedLag: Lag | undefined;
   #warnings: ReadonlyMap<string, ArchiveWarning> = new Map();
+  #acknowledged: ArchiveLosses | undefined;
   #notesDueMs = 0;
   #wasFailing = false;
   #knownDamage: string | undefined;
@@ -69,6 +71,7 @@ export class Archiver {
       lagMs: Math.round(this.shipper.lagMs),
       ...this.#upkeep.survey,
       warnings: [...this.#warnings.values()],
+      ...(this.#acknowledged && { acknowledged: this.#acknowledged }),
       ...(problem !== undefined && { problem }),
     };
   }
@@ -97,6 +100,7 @@ export class Archiver {
       this.#warnings = await standingWarnings(notes);
       for (const [key, { title, meaning, advice }] of this.#warnings)
         if (!known.has(key)) this.#host.warn(`The archive ${title}. ${meaning} ${advice}`);
+      this.#acknowledged = await acknowledgedLosses(notes);
       this.#upkeep.setCopyRequested(await isCopyRequested(notes));
       await this.#noteLag(this.shipper.problem === undefined ? lagMaxMs : 0);
     } catch {

@@ -2,11 +2,12 @@
  * What a host remembers about its archive: small JSON files in the data directory, which its processes share. They
  * survive a restart, and the loss of the archive.
  */
-import type { ArchiveWarning } from "../../../protocol/archive.ts";
+import type { ArchiveLosses, ArchiveWarning } from "../../../protocol/archive.ts";
 import { DirectoryObjects } from "../objects/directory-objects.ts";
 import { ArchiveFailure, keysOf, type MarketObjects, within } from "../objects/objects.ts";
 
 const warningsFolder = "warnings/";
+const lossesKey = "acknowledged-losses.json";
 
 export const notesIn = (data: string): MarketObjects => within(new DirectoryObjects(data), "archive-notes/");
 
@@ -28,6 +29,13 @@ export async function readNote<Note>(notes: MarketObjects, key: string): Promise
 
 export const writeNote = (notes: MarketObjects, key: string, note: unknown): Promise<void> =>
   notes.put(key, Buffer.from(JSON.stringify(note)));
+
+/** Replaces the losses that were acknowledged before. */
+export const acknowledgeLosses = (notes: MarketObjects, losses: ArchiveLosses): Promise<void> =>
+  writeNote(notes, lossesKey, losses);
+
+export const acknowledgedLosses = (notes: MarketObjects): Promise<ArchiveLosses | undefined> =>
+  readNote(notes, lossesKey);
 
 /** The warning stands until the operator acknowledges it. It replaces one of the same name. */
 export const raiseWarning = (notes: MarketObjects, name: string, warning: ArchiveWarning): Promise<void> =>
