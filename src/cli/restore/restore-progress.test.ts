@@ -24,7 +24,7 @@ test("a restore says every five seconds how far it has read", async (t) => {
     () => archive.objects.get(part),
     () => archive.objects.get(segment(2)),
     () => file.read(new Uint8Array(1), 0, 1, 50),
-    () => progress.close(),
+    async () => progress.close(),
   ]) {
     await step();
     t.mock.timers.tick(5_000);

@@ -141,7 +141,11 @@ export class SimulatedMarket {
 
   readonly #backUp = async (output: BackupOutput): Promise<Contents> => {
     const source = await openSource(this.#t, 1, this.#store, { partBytes: 1e6, rangeBytes: 1e5 });
-    return await backUp(output, [source]).finally(source.close);
+    try {
+      return await backUp(output, [source]);
+    } finally {
+      await source.close();
+    }
   };
 
   #hostOf(replica: number): ArchiverHost {
