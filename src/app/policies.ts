@@ -29,6 +29,15 @@ import {
   waitingListsFirst,
 } from "../features/waiting-lists/policies.ts";
 import { saleAdmission, saleAdmissionOnChange } from "../features/waiting-room/gate.ts";
+import {
+  importLockOnSale,
+  pendingQuotas,
+  pendingQuotasOnChange,
+  protectionOnAddition,
+  protectionOnEdit,
+  protectionOnImport,
+  protectionOnRename,
+} from "../features/waiting-room/link-policies.ts";
 import type { KernelCommand } from "../market/core/kernel-commands.ts";
 import type { PolicyTable } from "../market/core/policy.ts";
 import type { OneOf } from "../market/state/reply.ts";
@@ -45,8 +54,13 @@ export const policies = {
     "skip-orders": [],
 
     // Holds
-    hold: [waitingListPriority, saleAdmission, buyerLimits],
-    "change-hold": [waitingListPriorityOnChange, saleAdmissionOnChange, ownerAndLimitsOnChange],
+    hold: [waitingListPriority, saleAdmission, buyerLimits, pendingQuotas],
+    "change-hold": [
+      waitingListPriorityOnChange,
+      saleAdmissionOnChange,
+      ownerAndLimitsOnChange,
+      pendingQuotasOnChange,
+    ],
     "extend-hold": [offerDeadline, ownerAndLimitsOnExtension],
     "confirm-hold": [ownerOnly],
     "release-hold": [ownerOnly],
@@ -56,15 +70,15 @@ export const policies = {
     "expire-holds": [],
 
     // Items and imports
-    "add-item": [importLock],
-    "edit-item": [importLock],
+    "add-item": [importLock, protectionOnAddition],
+    "edit-item": [importLock, protectionOnEdit],
     "change-item": [importLock],
-    "edit-product": [importLock],
+    "edit-product": [importLock, protectionOnRename],
     "add-location": [importLock],
     transfer: [importLock],
     "skip-items": [],
     "stage-import": [],
-    "commit-import": [],
+    "commit-import": [protectionOnImport],
     "apply-import": [],
 
     // Waiting lists. They check terms and buyers' limits themselves, at joining and for each offer.
@@ -73,7 +87,7 @@ export const policies = {
     "make-offers": [],
 
     // The waiting room
-    "create-sale": [],
+    "create-sale": [importLockOnSale],
     "change-sale": [],
     admit: [],
 

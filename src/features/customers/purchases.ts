@@ -130,6 +130,15 @@ export function forgetEndedProduct(transaction: Transaction, name: string): void
     removeRows(transaction, productPurchasesTable, product);
 }
 
+/** Moves the counts of a product whose variants have just got a new name. */
+export function movePurchases(transaction: Transaction, from: string, to: string): void {
+  const [former, product] = [foldName(from), foldName(to)];
+  if (former === product) return;
+  for (const row of rowsOf(transaction.market, productPurchasesTable).groups.get(former)?.values() ?? [])
+    putRow(transaction, productPurchasesTable, { ...row, product });
+  forgetEndedProduct(transaction, former);
+}
+
 /** Adds up the counts of all spellings of each customer, when the market begins to compare their keys. */
 export function mergePurchases(transaction: Transaction): void {
   const misspelled = rowsOf(transaction.market, purchasesTable).all(

@@ -100,7 +100,7 @@ export function stageImport(transaction: Transaction, id: Hash128, part: number,
 }
 
 /** Whether this import is staged, with so many parts. */
-function isNext(market: Market, id: Hash128, count: number): boolean {
+export function isNext(market: Market, id: Hash128, count: number): boolean {
   const { parts, isAccepted } = indexOf(market, partsTable);
   return parts[0] !== undefined && equalHash(parts[0].import, id) && parts.length === count && !isAccepted;
 }
@@ -194,7 +194,7 @@ export function dropIdleImport(transaction: Transaction): void {
     dropImport(transaction);
 }
 
-function dropImport(transaction: Transaction): void {
+export function dropImport(transaction: Transaction): void {
   const importing = indexOf(transaction.market, partsTable);
   for (const { position } of [...importing.parts]) removeRows(transaction, partsTable, position);
   importing.reserved = new Reserved();

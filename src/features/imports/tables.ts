@@ -14,6 +14,7 @@ import type { TableIndex } from "../../market/tables/table.ts";
 import { table } from "../../market/tables/table.ts";
 import { commandPosition, hash } from "../../market/values/field-codecs.ts";
 import { accessSince, journalSince } from "../../market/versions.ts";
+import { changesLinks, type LinkEdit, linksOfAddition } from "../items/link-edit.ts";
 import { decodeImportRows, importRows } from "./import-rows.ts";
 import { Reserved } from "./reserved.ts";
 
@@ -27,9 +28,26 @@ const partRow = record("a part of an import", {
 });
 export type StagedPart = Described<typeof partRow>;
 
+interface PartLinks {
+  readonly edits: readonly LinkEdit[];
+  /** The items that are given `uses`. */
+  readonly users: ReadonlySet<LinkEdit["item"]>;
+}
+
+function linksOfRows(rows: Uint8Array): PartLinks {
+  const edits: LinkEdit[] = [];
+  for (const row of decodeImportRows(rows)) {
+    if (row.kind === "add-item" && changesLinks(row.item)) edits.push(linksOfAddition(row.item));
+    if (row.kind === "edit-item" && changesLinks(row)) edits.push({ ...row, item: row.item.id });
+  }
+  return { edits, users: new Set(edits.flatMap(({ item, uses = [] }) => (uses.length > 0 ? [item] : []))) };
+}
+
 class ImportIndex implements TableIndex<StagedPart> {
   /** Those that are not carried out yet, in order. */
   readonly parts: StagedPart[] = [];
+  /** For each of them. */
+  readonly links: PartLinks[] = [];
   /** Of all their rows. */
   bytes = 0;
   /** Not needed once the import is accepted. */
@@ -48,6 +66,7 @@ class ImportIndex implements TableIndex<StagedPart> {
   replace(before: StagedPart | undefined, after: StagedPart | undefined): void {
     const index = before === undefined ? this.parts.length : this.parts.indexOf(before);
     this.parts.splice(index, 1, ...(after === undefined ? [] : [after]));
+    this.links.splice(index, 1, ...(after === undefined ? [] : [linksOfRows(after.rows)]));
     this.bytes += (after?.rows.length ?? 0) - (before?.rows.length ?? 0);
   }
 }

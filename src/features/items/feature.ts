@@ -54,7 +54,9 @@ const add = command({
   describe: ({ item }) => `add item ${item.name}`,
 });
 
-interface EditRequest extends ItemEdit {
+export interface EditRequest extends ItemEdit {
+  /** Set by a policy. It runs once the edit is certain to succeed. */
+  readonly beforeEdit?: () => void;
   readonly item: ItemReference;
   /** Of `delta` or `count`. */
   readonly location?: string;
@@ -75,7 +77,7 @@ function decideEdit(transaction: Transaction, request: EditRequest) {
   const { market } = transaction;
   const item = resolveItem(market, request.item);
   if (item === undefined) return { reason: "item-not-found", item: referenceText(request.item) } as const;
-  const { count, location: named = defaultLocation, delta: given, ...others } = request;
+  const { count, location: named = defaultLocation, delta: given, beforeEdit, ...others } = request;
   const location = findLocation(market, named)?.name;
   if (location === undefined) return { reason: "location-not-found", location: named } as const;
   const { quantity, held } = stockAt(item, location);
@@ -93,10 +95,10 @@ function decideEdit(transaction: Transaction, request: EditRequest) {
     ...others,
     ...(location === defaultLocation ? { delta } : { stocks: [{ location, delta }] }),
   };
-  return (
-    editRefusal(market, item, edit) ??
-    ({ kind: "item-changed", item: applyEdit(transaction, item, edit) } as const)
-  );
+  const refused = editRefusal(market, item, edit);
+  if (refused !== undefined) return refused;
+  beforeEdit?.();
+  return { kind: "item-changed", item: applyEdit(transaction, item, edit) } as const;
 }
 
 function describeEdit({

@@ -12,23 +12,28 @@ import type { Feature } from "../../market/core/feature.ts";
 import { query } from "../../market/core/query.ts";
 import { productName } from "../../market/items/item-links.ts";
 import { variantsOf } from "../../market/items/item-table.ts";
-import { changedTerms, storedTerms, termsChange } from "../../market/items/item-terms.ts";
+import { changedTerms, storedTerms, type TermsChange, termsChange } from "../../market/items/item-terms.ts";
 import type { Market } from "../../market/state/market.ts";
 import { refusal, reply } from "../../market/state/reply.ts";
-import { recordChange, recordItemChange } from "../../market/state/transaction.ts";
+import { recordChange, recordItemChange, type Transaction } from "../../market/state/transaction.ts";
 import { changeLinks } from "../../market/stock/link-items.ts";
+import { foldName } from "../../market/values/names.ts";
 import { workPerTurn } from "../../market/values/work.ts";
-import { stockSince } from "../../market/versions.ts";
+import { integritySince, stockSince } from "../../market/versions.ts";
+import { movePurchases } from "../customers/purchases.ts";
+import { linkRules } from "./link-edit.ts";
 
 export const productRow = record("a product", {
   name: productName,
   variants: varint(),
   terms: optional(1, storedTerms),
+  /** Only in the change that renames it, and in its reply. */
+  formerName: optional(2, productName),
 });
 type ProductRow = Described<typeof productRow>;
 
-export const renderProduct = ({ name, variants, terms }: ProductRow): string =>
-  JSON.stringify({ name, variants, ...shownTerms(terms) });
+export const renderProduct = ({ name, variants, terms, formerName }: ProductRow): string =>
+  JSON.stringify({ name, formerName, variants, ...shownTerms(terms) });
 
 function findProduct(market: Market, given: string): ProductRow | undefined {
   const variants = variantsOf(market, given);
@@ -36,7 +41,7 @@ function findProduct(market: Market, given: string): ProductRow | undefined {
   return name === undefined ? undefined : { name, variants: variants.length, ...(terms && { terms }) };
 }
 
-const productChanged = change({
+export const productChanged = change({
   kind: "product-changed",
   code: 50,
   fields: { product: productRow },
@@ -52,10 +57,35 @@ export const unknownProduct = refusal(
   ({ product }) => product,
 );
 
+/** Changes all variants. `newName` must not be another product's. Returns undefined if there is no such product. */
+export function changeProduct(
+  transaction: Transaction,
+  given: string,
+  changed: TermsChange,
+  newName?: string,
+): ProductRow | undefined {
+  const { market } = transaction;
+  const formerName = findProduct(market, given)?.name ?? given;
+  const name = newName ?? formerName;
+  for (const variant of variantsOf(market, given)) {
+    const { terms: before, ...link } = variant.links?.product ?? { name, options: [] };
+    const terms = changedTerms(before, changed, market.position);
+    changeLinks(market, variant, { product: { ...link, name, ...(terms && { terms }) } });
+    recordItemChange(transaction, variant);
+  }
+  const found = findProduct(market, name);
+  if (found === undefined) return undefined;
+  movePurchases(transaction, formerName, name);
+  const product = { ...found, ...(name !== formerName && { formerName }) };
+  recordChange(transaction, productChanged, { product });
+  return product;
+}
+
 const edit = command({
   kind: "edit-product",
   code: 50,
-  since: stockSince,
+  since: ({ name }) => (name !== undefined ? integritySince : stockSince),
+  later: { code: 130, body: { name: optional(1, productName) } },
   from: "client",
   body: { product: productName, terms: termsChange },
   loads: nothing,
@@ -70,23 +100,21 @@ const edit = command({
       describe: ({ product }) => `${product.variants} variants`,
     }),
   ],
-  refusals: [unknownProduct],
+  refusals: [
+    unknownProduct,
+    refusal("product-exists", 131, { product: productName }, ({ product }) => product),
+  ],
   changes: [productChanged],
-  decide(transaction, { product: name, terms: changed }) {
-    const { market } = transaction;
-    for (const variant of variantsOf(market, name)) {
-      const { terms: before, ...link } = variant.links?.product ?? { name, options: [] };
-      const terms = changedTerms(before, changed, market.position);
-      changeLinks(market, variant, { product: { ...link, ...(terms && { terms }) } });
-      recordItemChange(transaction, variant);
-    }
-    const product = findProduct(market, name);
-    if (product === undefined) return { reason: "product-not-found", product: name } as const;
-    recordChange(transaction, productChanged, { product });
-    return { kind: "product", product } as const;
+  decide(transaction, { product: given, terms, name }) {
+    if (name !== undefined && foldName(name) !== foldName(given) && findProduct(transaction.market, name))
+      return { reason: "product-exists", product: name } as const;
+    const product = changeProduct(transaction, given, terms, name);
+    return product === undefined
+      ? ({ reason: "product-not-found", product: given } as const)
+      : ({ kind: "product", product } as const);
   },
-  describe: ({ product, terms }) =>
-    `change product ${product}: ${Object.entries(terms)
+  describe: ({ product, terms, name: renamed }) =>
+    `change product ${product}: ${Object.entries({ ...(renamed && { name: renamed }), ...terms })
       .map(([name, value]) => `${name} ${value ?? "removed"}`)
       .join(", ")}`,
 });
@@ -101,6 +129,7 @@ const productQuery = query({
 
 export const products = {
   name: "products",
+  rules: linkRules,
   tables: [],
   commands: [edit],
   queries: [productQuery],

@@ -14,11 +14,16 @@ export function itemsOf(market: Market, { items, products }: Goods): readonly It
   return [...new Set([...items.map(({ id }) => itemWithId(market, id)), ...variants])];
 }
 
-/** A quota is not sold by itself. It counts for its users, unless some of these are in the sale. */
+/**
+ * The items that need the sale's ticket and can be bought. Those that take the fewest shared units come first. The greatest
+ * possible count would be an integer packing problem; this order gives one that can be reached, and 0 only if nothing is left.
+ */
 function countedItems(market: Market, sale: Goods, isSold: (item: Item) => boolean): readonly Item[] {
-  const all = itemsOf(market, sale);
-  const used = new Set(all.flatMap(({ links }) => links?.uses?.map(({ id }) => id) ?? []));
-  return all.filter((item) => isSold(item) || (market.users.has(item.id) && !used.has(item.id)));
+  const ids = new Set(itemsOf(market, sale).flatMap(({ id }) => [id, ...(market.users.get(id) ?? [])]));
+  const shared = ({ links }: Item): number => links?.uses?.reduce((sum, { units }) => sum + units, 0) ?? 0;
+  return Array.from(ids, (id) => itemWithId(market, id))
+    .filter(isSold)
+    .sort((a, b) => shared(a) - shared(b) || a.id - b.id);
 }
 
 /** How many units of the items can be taken together, if each stock has `unitsOf` it. */

@@ -41,8 +41,8 @@ export interface ItemTable<I extends NamedItem> {
   readonly itemsBySku: Map<string, I>;
   /** By the folded name of their product, ascending by id. A product exists while it has variants. */
   readonly variants: Map<string, I[]>;
-  /** For each item that others use: how many do. */
-  readonly users: Map<ItemId, number>;
+  /** For each item that others use: their ids, in no particular order. */
+  readonly users: Map<ItemId, Set<ItemId>>;
   /**
    * Search blocks of 32 items each (item-search.ts). A block is built when it is first searched, and again after
    * one of its texts has changed. Changes of price or stock do not affect it.
@@ -109,12 +109,12 @@ function indexLinks<I extends NamedItem>(
   item: I,
   before: ItemLinks | undefined,
 ): void {
-  for (const { id } of item.links?.uses ?? []) users.set(id, (users.get(id) ?? 0) + 1);
   for (const { id } of before?.uses ?? []) {
-    const left = (users.get(id) ?? 0) - 1;
-    if (left > 0) users.set(id, left);
-    else users.delete(id);
+    const others = users.get(id);
+    if (others?.delete(item.id) && others.size === 0) users.delete(id);
   }
+  for (const { id } of item.links?.uses ?? [])
+    users.set(id, (users.get(id) ?? new Set<ItemId>()).add(item.id));
   const [left, joined] = [before, item.links].map((links) => links?.product && foldName(links.product.name));
   if (left === joined) return;
   if (left !== undefined) {

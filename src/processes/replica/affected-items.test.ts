@@ -218,6 +218,6 @@ test("claims cover an entry only if its items are certain, keep their names, and
   for (const pending of ["additions", "renames", "relinks"])
     assert.equal(toClaim({ [pending]: 1 }), undefined);
   for (const wider of ["all", "lists"]) assert.equal(toClaim({}, { [wider]: true }), undefined);
-  shop.users.set(itemId(1), 1);
+  shop.users.set(itemId(1), new Set([itemId(2)]));
   assert.equal(toClaim(), undefined);
 });

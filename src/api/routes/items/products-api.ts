@@ -6,7 +6,7 @@ import { operators, visitors } from "../../http/exchange/caller.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { readCurrent } from "../../http/reads/read-services.ts";
 import { route, submit } from "../../http/route.ts";
-import { text } from "../../http/schemas/fields.ts";
+import { newName, text } from "../../http/schemas/fields.ts";
 import {
   annotate,
   convert,
@@ -14,6 +14,7 @@ import {
   Invalid,
   invalid,
   object,
+  optional,
   readValue,
 } from "../../http/schemas/reader.ts";
 import { data, integer, named, reply, string } from "../../http/schemas/replies.ts";
@@ -25,7 +26,10 @@ import { shownSaleTerms } from "./schemas.ts";
 
 const shown = named(
   "Product",
-  reply({ name: string, variants: describe("Their number.", integer) }, shownSaleTerms),
+  reply(
+    { name: string, variants: describe("Their number.", integer) },
+    { ...shownSaleTerms, formerName: describe("Only in the reply and the change of a rename.", string) },
+  ),
 );
 
 const productInPath: PathParameter<string> = {
@@ -33,12 +37,18 @@ const productInPath: PathParameter<string> = {
   read: (given) => readValue(text, given, "the product's name"),
 };
 
+const changeFields = {
+  name: optional(describe("The product keeps its terms, its customers' counts and its sale.", newName)),
+  ...saleTermFields,
+};
+
 const changeBody = annotate(
-  convert(object("a change of a product", saleTermFields), (body) => {
+  convert(object("a change of a product", changeFields), (body) => {
     if (Object.keys(body).length === 0)
-      return invalid(`nothing is to change; give at least one of ${Object.keys(saleTermFields).join(", ")}`);
-    const split = splitTerms(body);
-    return split instanceof Invalid ? split : split.terms;
+      return invalid(`nothing is to change; give at least one of ${Object.keys(changeFields).join(", ")}`);
+    const { name, ...terms } = body;
+    const split = splitTerms(terms);
+    return split instanceof Invalid ? split : { terms: split.terms, ...(name !== undefined && { name }) };
   }),
   { title: "ProductChange", minProperties: 1, examples: [{ maxPerOrder: 10 }] },
 );
@@ -63,7 +73,7 @@ export const api = featureApi({
     }),
     route("PATCH /product-groups/:name", {
       summary:
-        "Set limits, sale dates or retirement for all variants of a product together. Limits count across the variants. `null` removes a term.",
+        "Rename a product, or set limits, sale dates or retirement for all its variants together. Limits count across the variants. `null` removes a term.",
       allow: operators("stock"),
       since: stockSince,
       parameter: productInPath,
@@ -73,11 +83,18 @@ export const api = featureApi({
         commands: ["edit-product"],
         counter: { name: "bazaar_product_changes_total", help: "Answered changes of products by outcome." },
       },
-      handle: (call) => submit(call, { kind: "edit-product", product: call.parameter, terms: call.body }),
+      handle: (call) => submit(call, { kind: "edit-product", product: call.parameter, ...call.body }),
     }),
   ],
   replies: { product: { show: ({ product }) => renderProduct(product) } },
   refusals: {
+    "product-exists": {
+      status: 409,
+      meaning: "Another product has this name.",
+      facts: { product: string },
+      message: ({ product }) =>
+        `There is a product ${quote(product)} already. Choose another name, or move the variants into it.`,
+    },
     "product-not-found": {
       status: 404,
       meaning: "There is no such product.",

@@ -209,6 +209,20 @@ const advice = {
   used: "This customer has used their admission. Join the queue again, without the ticket.",
 } as const;
 
+/** By `why`. Both names are quoted. */
+const protections = {
+  "leaves-sale": (item: string, sale: string) =>
+    `${item} would leave the sale ${sale}, and need no ticket. End the sale first. To rename a product, give all its variants the same unused name, or use PATCH /product-groups.`,
+  "two-sales": (item: string, sale: string) =>
+    `${item} would need a ticket of the sale ${sale} and one of another sale. End one of them first.`,
+  "loses-terms": (item: string, product: string) =>
+    `${item} would escape the limits or other terms of the product ${product}. Remove those first, or rename the whole product with PATCH /product-groups.`,
+  held: (item: string, quota: string) =>
+    `Units of ${item} are held, and ${quota} would not count them. Wait until these holds have ended, or release them.`,
+  "too-large": (_: string, product: string) =>
+    `Renaming ${product} would move too many variants and customers' counts at once. Rename fewer products at a time, or keep this name.`,
+} as const;
+
 const ofSale = { sale: string };
 
 export const api = featureApi({
@@ -221,6 +235,12 @@ export const api = featureApi({
       meaning: "The items are in a sale, and `why` says what the request lacks (docs/waiting-room.md).",
       facts: { ...ofSale, why: words(...Object.keys(advice)) },
       message: ({ sale, why }) => `The sale ${quote(sale)} has a waiting room. ${advice[why]}`,
+    },
+    "item-protected": {
+      status: 409,
+      meaning: "The edit would undermine the sale, product or quota that `by` names (docs/waiting-room.md).",
+      facts: { name: string, why: words(...Object.keys(protections)), by: string },
+      message: ({ name, why, by }) => protections[why](quote(name), quote(by)),
     },
     "sale-exists": {
       status: 409,

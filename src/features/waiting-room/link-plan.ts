@@ -1,0 +1,208 @@
+/**
+ * Compares what protects items before and after a set of edits: their sale, their product's terms, and their quotas.
+ * Only edits that make things worse are refused, because earlier rules may have left an item in two sales.
+ */
+import { choice, type ValueOf } from "../../lib/codec.ts";
+import type { ItemId } from "../../lib/units.ts";
+import type { ProductRequest } from "../../market/items/item-links.ts";
+import { referenceText } from "../../market/items/item-reference.ts";
+import { variantsOf } from "../../market/items/item-table.ts";
+import { changedTerms, type ItemTerms, stricterTerms } from "../../market/items/item-terms.ts";
+import { indexOf, itemWithId, type Market, resolveItem, rowsOf } from "../../market/state/market.ts";
+import { refusal } from "../../market/state/reply.ts";
+import { itemName } from "../../market/values/field-codecs.ts";
+import { foldName } from "../../market/values/names.ts";
+import { productPurchasesTable } from "../customers/purchases.ts";
+import { holdsTable } from "../holds/tables.ts";
+import { type LinkEdit, linkRules } from "../items/link-edit.ts";
+import { type SaleRow, salesTable } from "./tables.ts";
+
+const protectionFields = {
+  name: itemName,
+  why: choice(["leaves-sale", "two-sales", "loses-terms", "held", "too-large"]),
+  /** The sale, the product or the quota. */
+  by: itemName,
+};
+export const itemProtected = refusal(
+  "item-protected",
+  130,
+  protectionFields,
+  ({ name, why }) => `${name}, ${why}`,
+);
+type Refusal = ValueOf<typeof itemProtected>;
+
+/** The new names of products, by their folded old ones. */
+export type Renames = ReadonlyMap<string, string>;
+type Key = LinkEdit["item"];
+
+/** The market as it will be after `edits`. */
+interface Plan {
+  readonly market: Market;
+  readonly edits: ReadonlyMap<Key, LinkEdit>;
+  readonly renames: Map<string, string>;
+  /** The reverse of `renames`, with both names folded. */
+  readonly formerNames: Map<string, string>;
+}
+
+/** A rename adds a change to the journal, so it counts as this many rows. */
+const rowsPerRename = 100;
+
+function newPlan(market: Market, all: readonly LinkEdit[]): Plan {
+  const edits = new Map<Key, LinkEdit>();
+  for (const edit of all) edits.set(edit.item, { ...edits.get(edit.item), ...edit });
+  return { market, edits, renames: new Map(), formerNames: new Map() };
+}
+
+const nameOf = (market: Market, key: Key): string =>
+  typeof key === "string" ? key : itemWithId(market, key).name;
+const linksOf = (market: Market, key: Key) =>
+  typeof key === "string" ? undefined : itemWithId(market, key).links;
+const countsOf = (market: Market, product: string): number =>
+  rowsOf(market, productPurchasesTable).groups.get(product)?.size ?? 0;
+const refuse = (market: Market, key: Key, why: Refusal["why"], by: string): Refusal => ({
+  reason: "item-protected",
+  name: nameOf(market, key),
+  why,
+  by,
+});
+
+/** The folded name of the item's product. */
+function productOf({ market, edits }: Plan, key: Key): string | undefined {
+  const { product = linksOf(market, key)?.product } = edits.get(key) ?? {};
+  return product ? foldName(product.name) : undefined;
+}
+
+function usesOf({ market, edits }: Plan, key: Key): readonly { readonly id: Key; readonly units: number }[] {
+  const edited = edits.get(key)?.uses?.map(({ item, units }) => ({
+    id: resolveItem(market, item)?.id ?? referenceText(item),
+    units,
+  }));
+  return edited ?? linksOf(market, key)?.uses ?? [];
+}
+
+/** The sales that name the item or its product. */
+function ownSales(plan: Plan, key: Key): readonly SaleRow[] {
+  const { byGoods } = indexOf(plan.market, salesTable);
+  const product = productOf(plan, key);
+  const names =
+    product === undefined || plan.renames.has(product)
+      ? []
+      : [product, plan.formerNames.get(product) ?? product];
+  return [...(typeof key === "string" ? [] : [key]), ...names].flatMap((goods) => byGoods.get(goods) ?? []);
+}
+
+const allSales = (plan: Plan, key: Key): readonly SaleRow[] => [
+  ...new Set([key, ...usesOf(plan, key).map(({ id }) => id)].flatMap((each) => ownSales(plan, each))),
+];
+
+const firstMissing = (sales: readonly SaleRow[], from: readonly SaleRow[]) =>
+  sales.find((sale) => !from.includes(sale));
+
+/** A product with terms or a sale is renamed if all its variants move to one unused name. Others have nothing to keep. */
+function findRenames(before: Plan, after: Plan): Refusal | undefined {
+  const { market, edits, renames, formerNames } = after;
+  const seen = new Set<string>();
+  let rows = 0;
+  for (const { item, product } of edits.values()) {
+    const from = productOf(before, item);
+    if (!product || from === undefined || seen.has(from)) continue;
+    seen.add(from);
+    const [to, variants, link] = [
+      foldName(product.name),
+      variantsOf(market, from),
+      linksOf(market, item)?.product,
+    ];
+    if (link?.terms === undefined && !indexOf(market, salesTable).byGoods.has(from)) continue;
+    if (
+      market.variants.has(to) ||
+      formerNames.has(to) ||
+      variants.some(({ id }) => productOf(after, id) !== to)
+    )
+      continue;
+    renames.set(from, product.name);
+    formerNames.set(to, from);
+    rows += rowsPerRename + variants.length + countsOf(market, from);
+    if (rows > linkRules.of(market).renamedRowsMax)
+      return refuse(market, item, "too-large", link?.name ?? from);
+  }
+  return undefined;
+}
+
+function saleRefusal(before: Plan, after: Plan, key: Key): Refusal | undefined {
+  const [had, has] = [allSales(before, key), allSales(after, key)];
+  const left = firstMissing(ownSales(before, key), ownSales(after, key)) ?? firstMissing(had, has);
+  if (left !== undefined) return refuse(after.market, key, "leaves-sale", left.name);
+  const second = has.length > 1 ? firstMissing(has, had) : undefined;
+  return second && refuse(after.market, key, "two-sales", second.name);
+}
+
+/** The edited items, and the users of those that enter a sale. */
+function* affectedItems(before: Plan, after: Plan): Iterable<Key> {
+  for (const key of after.edits.keys()) {
+    yield key;
+    if (typeof key !== "string" && firstMissing(ownSales(after, key), ownSales(before, key)))
+      yield* [...(after.market.users.get(key) ?? [])].sort((a, b) => a - b);
+  }
+}
+
+/** The terms that an item is certain to get by joining. A product that all its variants leave may end before that. */
+function termsOnJoining(after: Plan, { name }: ProductRequest): ItemTerms | undefined {
+  const product = foldName(name);
+  const variants = variantsOf(after.market, after.formerNames.get(product) ?? product);
+  return variants.find(({ id }) => productOf(after, id) === product)?.links?.product?.terms;
+}
+
+/** An item may leave a product if terms at least as strict hold afterwards, and no purchases would be forgotten. */
+function termsRefusal(after: Plan, { item, product, terms = {} }: LinkEdit): Refusal | undefined {
+  const { market } = after;
+  const link = linksOf(market, item)?.product;
+  if (typeof item === "string" || link?.terms === undefined) return undefined;
+  const from = foldName(link.name);
+  if (productOf(after, item) === from || after.renames.has(from)) return undefined;
+  const { countedSince: _, unit: __, ...limits } = link.terms;
+  const own = changedTerms(itemWithId(market, item).terms, terms, market.position);
+  const next = stricterTerms(own, (product && termsOnJoining(after, product)) ?? {});
+  const isLooser = Object.entries(stricterTerms(next, limits)).some(
+    ([name, value]) => next[name as keyof ItemTerms] !== value,
+  );
+  const losesCounts = limits.maxPerCustomer !== undefined && countsOf(market, from) > 0;
+  return isLooser || losesCounts ? refuse(market, item, "loses-terms", link.name) : undefined;
+}
+
+/** A hold keeps the units that it took when it was made, so a quota that is linked later would not count it. */
+function holdRefusal(before: Plan, after: Plan): Refusal | undefined {
+  const { market } = after;
+  const quotas = new Map<ItemId, Key>();
+  for (const { item, uses } of after.edits.values()) {
+    if (typeof item === "string" || uses === undefined) continue;
+    const had = usesOf(before, item);
+    const added = usesOf(after, item).find(
+      ({ id, units }) => !had.some((use) => use.id === id && use.units >= units),
+    );
+    if (added !== undefined) quotas.set(item, added.id);
+  }
+  if (quotas.size === 0) return undefined;
+  const held = new Set<ItemId>();
+  for (const { lines } of indexOf(market, holdsTable).active.byId.values())
+    for (const { id } of lines) held.add(id);
+  for (const [item, quota] of quotas)
+    if (held.has(item)) return refuse(market, item, "held", nameOf(market, quota));
+  return undefined;
+}
+
+/** Why the edits are refused, or else the products that must be renamed before they are applied. It changes nothing. */
+export function planLinks(market: Market, edits: readonly LinkEdit[]): Refusal | Renames {
+  if (!linkRules.of(market).protectsLinks) return new Map();
+  const hasSales = indexOf(market, salesTable).byName.size > 0;
+  // A new item can conflict only through `uses`. This keeps a large first import cheap.
+  const checksAdditions = hasSales && edits.some(({ uses }) => uses !== undefined);
+  const before = newPlan(market, []);
+  const after = newPlan(
+    market,
+    checksAdditions ? edits : edits.filter(({ item }) => typeof item !== "string"),
+  );
+  let refused = findRenames(before, after);
+  if (hasSales) for (const key of affectedItems(before, after)) refused ??= saleRefusal(before, after, key);
+  for (const edit of after.edits.values()) refused ??= termsRefusal(after, edit);
+  return refused ?? holdRefusal(before, after) ?? after.renames;
+}

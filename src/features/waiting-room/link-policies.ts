@@ -1,0 +1,120 @@
+/** Applies link-plan.ts to every command that can change an item's product or what it uses. */
+import type { Hash128 } from "../../lib/hash128.ts";
+import type { AnyCommand } from "../../market/core/command.ts";
+import type { Policy } from "../../market/core/policy.ts";
+import type { ItemDefinition } from "../../market/definition/definition.ts";
+import { variantsOf } from "../../market/items/item-table.ts";
+import { indexOf, resolveItem, rowsOf } from "../../market/state/market.ts";
+import { putRow, type Transaction } from "../../market/state/transaction.ts";
+import { foldName } from "../../market/values/names.ts";
+import { takingPolicies } from "../holds/taking-policies.ts";
+import { importInProgress, importLock } from "../imports/import-lock.ts";
+import { dropImport, isNext } from "../imports/rules.ts";
+import { partsTable } from "../imports/tables.ts";
+import type { EditRequest } from "../items/feature.ts";
+import { changesLinks, linkRules, linksOfAddition } from "../items/link-edit.ts";
+import { usesRefusal } from "../items/link-refusals.ts";
+import { changeProduct, productChanged } from "../items/products.ts";
+import { itemProtected, planLinks, type Renames } from "./link-plan.ts";
+import { salesTable } from "./tables.ts";
+
+type Protection<Fields> = Policy<AnyCommand & Fields, typeof itemProtected>;
+
+function renameInSales(transaction: Transaction, renames: Renames): void {
+  if (renames.size === 0) return;
+  const sales = rowsOf(transaction.market, salesTable);
+  for (const sale of sales.all(({ products }) => products.some((name) => renames.has(foldName(name))))) {
+    const products = new Set(sale.products.map((name) => renames.get(foldName(name)) ?? name));
+    putRow(transaction, salesTable, { ...sale, products: [...products] });
+  }
+}
+
+function rename(transaction: Transaction, renames: Renames): void {
+  for (const [from, to] of renames) changeProduct(transaction, from, {}, to);
+  renameInSales(transaction, renames);
+}
+
+export const protectionOnAddition: Protection<{ readonly item: ItemDefinition }> = {
+  refusals: [itemProtected],
+  decide({ market }, command, decide) {
+    const plan = planLinks(market, [linksOfAddition(command.item)]);
+    return "reason" in plan ? plan : decide(command);
+  },
+};
+
+export const protectionOnEdit: Protection<EditRequest> = {
+  refusals: [itemProtected],
+  changes: [productChanged],
+  decide(transaction, command, decide) {
+    const { market } = transaction;
+    const item = changesLinks(command) ? resolveItem(market, command.item) : undefined;
+    // The command itself refuses unknown items and invalid uses.
+    if (item === undefined || usesRefusal(market, item, command.uses ?? [])) return decide(command);
+    const plan = planLinks(market, [{ ...command, item: item.id }]);
+    return "reason" in plan ? plan : decide({ ...command, beforeEdit: () => rename(transaction, plan) });
+  },
+};
+
+export const protectionOnRename: Protection<{ readonly product: string; readonly name?: string }> = {
+  refusals: [itemProtected],
+  decide(transaction, command, decide) {
+    const { market } = transaction;
+    const { product, name } = command;
+    if (name === undefined) return decide(command);
+    // A name in use is another spelling of the old one, or the command refuses it.
+    const moved = market.variants.has(foldName(name)) ? [] : variantsOf(market, product);
+    const plan = planLinks(
+      market,
+      moved.map(({ id }) => ({ item: id, product: { name } })),
+    );
+    if ("reason" in plan) return plan;
+    const result = decide(command);
+    if (!("reason" in result)) renameInSales(transaction, new Map([[foldName(product), name]]));
+    return result;
+  },
+};
+
+/**
+ * Products are renamed when the import is accepted, because their variants may be in different parts. Like every refusal of
+ * an import, this one drops its staged parts.
+ */
+export const protectionOnImport: Protection<{ readonly import: Hash128; readonly parts: number }> = {
+  refusals: [itemProtected],
+  changes: [productChanged],
+  decide(transaction, command, decide) {
+    const { market } = transaction;
+    if (!isNext(market, command.import, command.parts)) return decide(command);
+    const plan = planLinks(
+      market,
+      indexOf(market, partsTable).links.flatMap(({ edits }) => edits),
+    );
+    if ("reason" in plan) {
+      dropImport(transaction);
+      return plan;
+    }
+    const result = decide(command);
+    if (indexOf(market, partsTable).isAccepted) rename(transaction, plan);
+    return result;
+  },
+};
+
+/** An accepted import cannot be refused any more, so no sale may begin that it was not checked against. */
+export const importLockOnSale: typeof importLock = {
+  ...importLock,
+  decide: (transaction, command, decide) =>
+    linkRules.of(transaction.market).protectsLinks
+      ? importLock.decide(transaction, command, decide)
+      : decide(command),
+};
+
+/** Nor may an item be held until the import has linked it to its quotas. */
+export const { making: pendingQuotas, changing: pendingQuotasOnChange } = takingPolicies<
+  typeof importInProgress
+>({
+  refusals: [importInProgress],
+  applies: (market) => linkRules.of(market).protectsLinks && indexOf(market, partsTable).isAccepted,
+  decide: ({ market }, { lines }, decide) =>
+    indexOf(market, partsTable).links.some(({ users }) => lines.some(({ item }) => users.has(item.id)))
+      ? { reason: "import-in-progress" }
+      : decide(),
+});
