@@ -27,6 +27,8 @@ export interface components {
             readonly availableFrom?: string;
             /** Format: date-time */
             readonly availableUntil?: string;
+            /** @description Buyers cannot see it, nor can strangers unless the market is open. */
+            readonly hidden?: boolean;
             /** @description What one unit is, such as `g`. */
             readonly unit?: string;
             readonly product?: string;
@@ -43,6 +45,8 @@ export interface components {
                 readonly availableFrom?: string;
                 /** Format: date-time */
                 readonly availableUntil?: string;
+                /** @description Buyers cannot see it, nor can strangers unless the market is open. */
+                readonly hidden?: boolean;
             };
             readonly uses?: readonly {
                 readonly id: number;
@@ -115,6 +119,8 @@ export interface components {
              * @description Until when it can be bought; not before `availableFrom`. `null` removes it.
              */
             readonly availableUntil?: string | null;
+            /** @description `true`: it does not exist for buyers, nor for strangers unless the market is open. `null` removes it. */
+            readonly hidden?: boolean | null;
             /** @description What one unit is, such as `g`. Quantities are whole numbers: sell 300 g, not 0.3 kg. `null` removes it. */
             readonly unit?: string | null;
             /** @description Why the stock changes. The feed shows it. */
@@ -179,6 +185,8 @@ export interface components {
              * @description Until when it can be bought; not before `availableFrom`. `null` removes it.
              */
             readonly availableUntil?: string | null;
+            /** @description `true`: it does not exist for buyers, nor for strangers unless the market is open. `null` removes it. */
+            readonly hidden?: boolean | null;
             /** @description What one unit is, such as `g`. Quantities are whole numbers: sell 300 g, not 0.3 kg. `null` removes it. */
             readonly unit?: string | null;
             /** @description Why the stock changes. The feed shows it. */
@@ -572,6 +580,10 @@ export interface components {
             readonly availableFrom?: string;
             /** Format: date-time */
             readonly availableUntil?: string;
+            /** @description Buyers cannot see it, nor can strangers unless the market is open. */
+            readonly hidden?: boolean;
+            /** @description Only in the reply and the change of a rename. */
+            readonly formerName?: string;
         };
         /**
          * @example {
@@ -579,6 +591,8 @@ export interface components {
          *     }
          */
         readonly ProductChange: {
+            /** @description The product keeps its terms, its customers' counts and its sale. */
+            readonly name?: string;
             /** @description `true`: it cannot be ordered, and is missing from lists. Its orders and holds stay. `null` removes it. */
             readonly retired?: boolean | null;
             /** @description Units that one order may have. `null` removes it. */
@@ -595,6 +609,8 @@ export interface components {
              * @description Until when it can be bought; not before `availableFrom`. `null` removes it.
              */
             readonly availableUntil?: string | null;
+            /** @description `true`: it does not exist for buyers, nor for strangers unless the market is open. `null` removes it. */
+            readonly hidden?: boolean | null;
         };
         readonly Location: {
             readonly name: string;

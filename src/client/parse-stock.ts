@@ -5,6 +5,7 @@ import type { Product, StockLocation, Transfer } from "./types.ts";
 
 const saleTerms = {
   retired: flag,
+  hidden: flag,
   maxPerOrder: integer,
   maxPerCustomer: integer,
   availableFrom: text,
@@ -32,6 +33,7 @@ export const lineStockFields = { from, uses };
 
 export const itemStockFields = {
   unitsSold: integer,
+  hidden: flag,
   product: text,
   options,
   productTerms: (item: Fields, name: string) => optionalFields(fields(item[name], `"${name}"`), saleTerms),

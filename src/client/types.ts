@@ -38,6 +38,7 @@ export interface ReplyFacts {
 /** Of these, a service that knows locations always sends `unitsSold`. */
 type StockFields =
   | "unitsSold"
+  | "hidden"
   | "product"
   | "options"
   | "productTerms"

@@ -18,9 +18,10 @@ import { hasStockFields } from "../../market/definition/definition.ts";
 import { itemDefinition, locationFields } from "../../market/definition/definition-codec.ts";
 import { hasRepeatedName } from "../../market/items/item-links.ts";
 import { defaultLocation, perLocation } from "../../market/items/item-stock.ts";
+import { hasLaterTerms } from "../../market/items/item-terms.ts";
 import type { OneOf } from "../../market/state/reply.ts";
 import { ownBytes } from "../../market/values/field-codecs.ts";
-import { stockSince } from "../../market/versions.ts";
+import { integritySince, stockSince } from "../../market/versions.ts";
 import { editFields, type ItemEdit, linkFields } from "../items/edit-fields.ts";
 import { stockChangeFields } from "../items/stock-changes.ts";
 
@@ -96,11 +97,14 @@ export function additionsOf({
 
 /** The first version of the rules that has all of the rows. */
 export function rulesOfRows(rows: Uint8Array): number {
+  let version = 4;
   for (const row of decodeImportRows(rows)) {
+    if (row.kind !== "add-location" && hasLaterTerms(row.kind === "add-item" ? row.item : row))
+      return integritySince;
     if (row.kind === "add-location" || (row.kind === "add-item" && hasStockFields(row.item)))
-      return stockSince;
+      version = stockSince;
     if (row.kind === "edit-item" && (row.product !== undefined || (row.uses ?? row.stocks) !== undefined))
-      return stockSince;
+      version = stockSince;
   }
-  return 4;
+  return version;
 }

@@ -1,22 +1,25 @@
 /** Items are added, edited, counted and restocked. Their table is in the kernel, because its ledger moves their units. */
 
 import type { RecordOf } from "../../lib/codec.ts";
-import { integer, optional, record, signed, varint } from "../../lib/codec.ts";
+import { boolean, integer, optional, record, signed, varint } from "../../lib/codec.ts";
 import { command, nothing } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
+import { query } from "../../market/core/query.ts";
 import type { WriteSet } from "../../market/core/write-set.ts";
 import { hasStockFields } from "../../market/definition/definition.ts";
 import { itemDefinition } from "../../market/definition/definition-codec.ts";
 import type { ItemReference } from "../../market/items/item-reference.ts";
 import { describeReference, itemReference, referenceText } from "../../market/items/item-reference.ts";
 import { defaultLocation, locationName, stockAt } from "../../market/items/item-stock.ts";
+import { isHidden } from "../../market/items/item-table.ts";
+import { hasLaterTerms } from "../../market/items/item-terms.ts";
 import { resolveItem } from "../../market/state/market.ts";
 import type { Transaction } from "../../market/state/transaction.ts";
 import { findLocation } from "../../market/stock/locations.ts";
 import { itemText, price } from "../../market/values/field-codecs.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
 import { smallWork } from "../../market/values/work.ts";
-import { journalSince, stockSince } from "../../market/versions.ts";
+import { integritySince, journalSince, stockSince } from "../../market/versions.ts";
 import {
   addedReply,
   additionRefusals,
@@ -38,7 +41,10 @@ const add = command({
   ...common,
   kind: "add-item",
   code: 2,
-  since: ({ item }) => (hasStockFields(item) ? stockSince : item.terms === undefined ? 1 : journalSince),
+  since({ item }) {
+    if (hasLaterTerms(item)) return integritySince;
+    return hasStockFields(item) ? stockSince : item.terms === undefined ? 1 : journalSince;
+  },
   body: { item: itemDefinition },
   work: ({ item }) => smallWork + 3 * (item.stocks?.length ?? 0),
   affects(_, writeSet) {
@@ -65,8 +71,8 @@ export interface EditRequest extends ItemEdit {
 
 function affectsEdited({ item, texts = {}, terms, product, uses }: EditRequest, writeSet: WriteSet): void {
   writeSet.addItem(item);
-  // Lists lose a retired item, and are by topic or product. A new name may be one that a reader did not find before.
-  if ((texts.topic ?? texts.name ?? terms?.retired) !== undefined || product !== undefined)
+  // Lists lose a retired or hidden item, and are by topic or product. A new name may be one that a reader did not find before.
+  if ([texts.topic, texts.name, terms?.retired, terms?.hidden, product].some((field) => field !== undefined))
     writeSet.lists = true;
   if (texts.sku !== undefined) writeSet.forecast.additions++;
   if (texts.name !== undefined) writeSet.forecast.renames++;
@@ -135,8 +141,11 @@ const edit = command({
   ...editing,
   kind: "edit-item",
   code: 17,
-  since: ({ product, uses, location }) =>
-    product === undefined && (uses ?? location) === undefined ? journalSince : stockSince,
+  since(request) {
+    if (hasLaterTerms(request)) return integritySince;
+    const { product, uses, location } = request;
+    return product === undefined && (uses ?? location) === undefined ? journalSince : stockSince;
+  },
   later: { code: 55, body: { ...linkFields, location: optional(4, locationName) } },
   body: {
     item: itemReference(1, 2),
@@ -184,11 +193,20 @@ const changeItem = command({
   describe: (request) => describeEdit(asEdit(request)),
 });
 
+/** Whether an export needs the column `hidden`. */
+const hasHidden = query({
+  kind: "has-hidden",
+  code: 140,
+  fields: {},
+  row: boolean,
+  run: (market) => [market.items.some(isHidden)],
+});
+
 export const items = {
   name: "items",
   tables: [],
   commands: [add, edit, changeItem, skipItems],
-  queries: [],
+  queries: [hasHidden],
   tick: {
     changes: [itemRestocked],
     affects(writeSet) {

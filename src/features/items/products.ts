@@ -12,7 +12,13 @@ import type { Feature } from "../../market/core/feature.ts";
 import { query } from "../../market/core/query.ts";
 import { productName } from "../../market/items/item-links.ts";
 import { variantsOf } from "../../market/items/item-table.ts";
-import { changedTerms, storedTerms, type TermsChange, termsChange } from "../../market/items/item-terms.ts";
+import {
+  changedTerms,
+  hasLaterTerms,
+  storedTerms,
+  type TermsChange,
+  termsChange,
+} from "../../market/items/item-terms.ts";
 import type { Market } from "../../market/state/market.ts";
 import { refusal, reply } from "../../market/state/reply.ts";
 import { recordChange, recordItemChange, type Transaction } from "../../market/state/transaction.ts";
@@ -84,7 +90,7 @@ export function changeProduct(
 const edit = command({
   kind: "edit-product",
   code: 50,
-  since: ({ name }) => (name !== undefined ? integritySince : stockSince),
+  since: ({ name, terms }) => (name !== undefined || hasLaterTerms({ terms }) ? integritySince : stockSince),
   later: { code: 130, body: { name: optional(1, productName) } },
   from: "client",
   body: { product: productName, terms: termsChange },

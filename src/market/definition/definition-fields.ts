@@ -102,13 +102,22 @@ export function cleanText(text: string): string {
   return cleanName(text).normalize("NFC");
 }
 
-export const saleTerms = ["retired", "maxPerOrder", "maxPerCustomer", "availableFrom", "availableUntil"];
+export const saleTerms = [
+  "retired",
+  "maxPerOrder",
+  "maxPerCustomer",
+  "availableFrom",
+  "availableUntil",
+  "hidden",
+];
 
 export function readTerms(fields: Fields): ItemTerms {
   const terms: Mutable<ItemTerms> = {};
-  const retired = fields.get("retired") ?? false;
-  if (typeof retired !== "boolean") fields.add("retired", "must be true or false");
-  if (retired === true) terms.retired = true;
+  for (const name of ["retired", "hidden"] as const) {
+    const value = fields.get(name) ?? false;
+    if (typeof value !== "boolean") fields.add(name, "must be true or false");
+    if (value === true) terms[name] = true;
+  }
   for (const name of ["maxPerOrder", "maxPerCustomer"] as const) {
     if (!fields.has(name)) continue;
     const units = fields.number(name);

@@ -27,6 +27,10 @@ export interface NamedItem {
 export const isRetired = ({ terms, links }: Partial<NamedItem>): boolean =>
   (terms?.retired ?? links?.product?.terms?.retired) === true;
 
+/** By its own terms or by those of its product. */
+export const isHidden = ({ terms, links }: Partial<Pick<NamedItem, "terms" | "links">>): boolean =>
+  (terms?.hidden ?? links?.product?.terms?.hidden) === true;
+
 /** Whether it is not retired, and `time` is within its sale dates and those of its product. */
 export function isOnSale({ terms, links }: NamedItem, time: number): boolean {
   const { retired, availableFrom = 0, availableUntil } = stricterTerms(terms, links?.product?.terms ?? {});

@@ -18,6 +18,8 @@ export interface ItemTerms {
   readonly availableUntil?: number;
   /** What one unit is, such as `g` or `bottle`. Only a label. */
   readonly unit?: string;
+  /** For buyers, and for strangers in a market that is not open, the item does not exist. */
+  readonly hidden?: true;
 }
 
 const limit = integer(1, requestLimits.stockMax, "a limit on units");
@@ -31,6 +33,7 @@ const fields = {
   availableFrom: optional(8, time),
   availableUntil: optional(16, time),
   unit: optional(32, unit),
+  hidden: optional(256, constant(true)),
 } satisfies Fields<ItemTerms>;
 
 const notEmpty = (terms: object): string | undefined =>
@@ -56,9 +59,21 @@ export const termsChange = record("a change of terms", {
   availableFrom: optional(8, nullable(time)),
   availableUntil: optional(16, nullable(time)),
   unit: optional(32, nullable(unit)),
+  hidden: optional(256, nullable(constant(true))),
 });
 
 export type TermsChange = Described<typeof termsChange>;
+
+/** Whether an item, or a change of an item or product, names a term that needs rules version 9. */
+export function hasLaterTerms({
+  terms,
+  product,
+}: {
+  readonly terms?: TermsChange;
+  readonly product?: { readonly terms?: ItemTerms } | null;
+}): boolean {
+  return terms?.hidden !== undefined || product?.terms?.hidden !== undefined;
+}
 
 /** The item's terms after the change; undefined if there are none. */
 export function changedTerms(

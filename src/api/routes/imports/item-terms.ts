@@ -21,8 +21,9 @@ function readTerm(
 ): { readonly value: number | string | true | null } | string {
   switch (column) {
     case "retired":
+    case "hidden":
       if (yes.test(cell)) return { value: true };
-      return no.test(cell) ? { value: null } : `"retired" must be yes or no, not ${JSON.stringify(cell)}.`;
+      return no.test(cell) ? { value: null } : `"${column}" must be yes or no, not ${JSON.stringify(cell)}.`;
     case "maxPerOrder":
     case "maxPerCustomer": {
       const limit = Number(cell);

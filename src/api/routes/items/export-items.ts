@@ -5,14 +5,14 @@ import { defaultLocation, stockAt } from "../../../market/items/item-stock.ts";
 import { locationRow } from "../../../market/stock/locations.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { decimal } from "../../../market/values/money.ts";
-import { stockSince } from "../../../market/versions.ts";
+import { integritySince, stockSince } from "../../../market/versions.ts";
 import type { ExportTable } from "../../http/exports/export-table.ts";
 import { type Cell, csvLine } from "../../spreadsheets/cells/csv-table.ts";
 import { describeExported } from "../../spreadsheets/columns/exported-item.ts";
 import { type ItemColumn, itemColumns } from "../../spreadsheets/columns/item-columns.ts";
 import { linkCell, linkColumns } from "../../spreadsheets/columns/link-columns.ts";
 import { storeHeading } from "../../spreadsheets/columns/store-columns.ts";
-import { termCell, termColumns } from "../../spreadsheets/columns/term-columns.ts";
+import { fixedTermColumns, termCell, termColumns } from "../../spreadsheets/columns/term-columns.ts";
 
 const headingsOf = (columns: readonly ItemColumn[]): readonly string[] =>
   columns.map((column) => itemColumns[column][0]);
@@ -35,11 +35,13 @@ export async function* exportItems(
     for await (const items of reads.items()) yield items.map((item) => `${renderer.item(item)}\n`).join("");
     return;
   }
-  const [all, [hasLinks]] = await Promise.all([
+  const [all, [hasLinks], [hasHidden]] = await Promise.all([
     reads.rows({ kind: "locations" }, locationRow, stockSince),
     reads.rows({ kind: "has-links" }, boolean, stockSince),
+    reads.rows({ kind: "has-hidden" }, boolean, integritySince),
   ]);
   const locations = all.length > 1 ? all.map(({ name }) => name) : [defaultLocation];
+  const shownTerms = hasHidden ? termColumns : fixedTermColumns;
   const links = hasLinks ? linkColumns : [];
   const decimalComma = mark === "comma";
   const separator = decimalComma ? ";" : ",";
@@ -49,7 +51,7 @@ export async function* exportItems(
     const cells = [
       ...[name, sku, title, topic, decimalComma ? amount.replace(".", ",") : amount],
       ...locations.map((location) => quantityCell(item, location)),
-      ...termColumns.map((column) => termCell(column, terms)),
+      ...shownTerms.map((column) => termCell(column, terms)),
       ...links.map((column) => linkCell(column, item.links)),
       describeExported(item, market),
     ];
@@ -58,7 +60,7 @@ export async function* exportItems(
   const headings = [
     ...headingsOf(["name", "sku", "title", "topic", "price"]),
     ...(all.length > 1 ? all.map(storeHeading) : headingsOf(["quantity"])),
-    ...headingsOf([...termColumns, ...links, "exported"]),
+    ...headingsOf([...shownTerms, ...links, "exported"]),
   ];
   yield byteOrderMark + csvLine(headings, separator);
   for await (const items of reads.items()) yield items.map(line).join("");

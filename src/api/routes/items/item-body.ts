@@ -25,7 +25,7 @@ const stock = integerIn(0, stockMax);
 const removable = <T>(meaning: string, schema: Reader<T>) =>
   optional(describe(`${meaning} \`null\` removes it.`, nullable(schema)));
 
-/** `null` removes a term, and so does `retired: false`. */
+/** `null` removes a term, and so does `false`. */
 export const saleTermFields = {
   retired: removable(
     "`true`: it cannot be ordered, and is missing from lists. Its orders and holds stay.",
@@ -38,6 +38,10 @@ export const saleTermFields = {
   ),
   availableFrom: removable("From when it can be bought.", time),
   availableUntil: removable("Until when it can be bought; not before `availableFrom`.", time),
+  hidden: removable(
+    "`true`: it does not exist for buyers, nor for strangers unless the market is open.",
+    flag,
+  ),
 };
 const termFields = {
   ...saleTermFields,

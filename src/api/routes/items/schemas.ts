@@ -18,6 +18,7 @@ export const shownSaleTerms = {
   maxPerCustomer: integer,
   availableFrom: timestamp,
   availableUntil: timestamp,
+  hidden: describe("Buyers cannot see it, nor can strangers unless the market is open.", boolean),
 };
 
 const shownStock = named(

@@ -8,13 +8,16 @@ import { defaultLocation, stockAt } from "../../../market/items/item-stock.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { cleanName, foldName } from "../../../market/values/names.ts";
 import { linkCell, linkColumns } from "./link-columns.ts";
-import { termCell, termColumns } from "./term-columns.ts";
+import { fixedTermColumns, termCell } from "./term-columns.ts";
 
 const textFields = ["name", "sku", "title", "topic"] as const;
 export type TextField = (typeof textFields)[number];
 
-const fields = [...textFields, ...termColumns, ...linkColumns] as const;
-type Field = (typeof fields)[number];
+const fields = [...textFields, ...fixedTermColumns, ...linkColumns] as const;
+type Field = (typeof fields)[number] | "hidden";
+
+/** Precedes the cell of a hidden item, in any form. */
+const hiddenMark = "hidden:";
 
 export interface ExportedItem {
   /** Whether it was exported from this market. In another one, its id is that of another item. */
@@ -45,11 +48,15 @@ function fingerprint(text: string | undefined): string {
 
 /** `market`: what identifies the market. */
 export function describeExported(item: ItemRow, market: string): string {
+  return (item.terms?.hidden ? hiddenMark : "") + describeFields(item, market);
+}
+
+function describeFields(item: ItemRow, market: string): string {
   const { links, places } = item;
   const { quantity, supplied } = stockAt(item);
   const texts = [
     ...textFields.map((field) => item[field]),
-    ...termColumns.map((column) => termCell(column, item.terms)),
+    ...fixedTermColumns.map((column) => termCell(column, item.terms)),
   ];
   const parts = [
     fingerprint(market),
@@ -70,8 +77,9 @@ const placePattern = /^(\w+):(\d{1,15}):(-?\d{1,15})$/;
 
 /** Returns `undefined` if the cell was changed. */
 export function parseExported(cell: string): ExportedItem | undefined {
+  const wasHidden = cell.startsWith(hiddenMark);
   const [, version, market, id, priceMinor, quantity, supplied, texts, others = ""] =
-    pattern.exec(cell) ?? [];
+    pattern.exec(wasHidden ? cell.slice(hiddenMark.length) : cell) ?? [];
   if (texts === undefined) return undefined;
   if (![id, priceMinor, quantity, supplied].every((number) => Number.isSafeInteger(Number(number))))
     return undefined;
@@ -96,6 +104,8 @@ export function parseExported(cell: string): ExportedItem | undefined {
       return [...places].some(([location, stock]) => stock.quantity > 0 && !known.has(location));
     },
     had: (field, text) =>
-      fingerprint(text) === (fingerprints[fields.indexOf(field)] ?? fingerprint(undefined)),
+      field === "hidden"
+        ? text === (wasHidden ? "yes" : undefined)
+        : fingerprint(text) === (fingerprints[fields.indexOf(field)] ?? fingerprint(undefined)),
   };
 }

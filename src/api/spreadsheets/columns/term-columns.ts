@@ -1,7 +1,8 @@
 /** The columns with the terms on which items are sold, as exports write them. */
 import type { ItemTerms } from "../../../market/items/item-terms.ts";
 
-export const termColumns = [
+/** Every export has these. `as exported` has a fingerprint of each, so the list must not change. */
+export const fixedTermColumns = [
   "retired",
   "maxPerOrder",
   "maxPerCustomer",
@@ -9,6 +10,8 @@ export const termColumns = [
   "availableUntil",
   "unit",
 ] as const satisfies readonly (keyof ItemTerms)[];
+
+export const termColumns = [...fixedTermColumns, "hidden"] as const;
 
 export type TermColumn = (typeof termColumns)[number];
 
