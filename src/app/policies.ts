@@ -12,6 +12,7 @@
  * Replicas replay old logs through this table. So keep the order of a list, and let a new policy of a released command
  * act only from a new version of the rules (market/versions.ts).
  */
+
 import {
   buyerLimits,
   ownerAndLimitsOnChange,
@@ -28,6 +29,8 @@ import {
   waitingListPriorityOnChange,
   waitingListsFirst,
 } from "../features/waiting-lists/policies.ts";
+import { endBoughtEntries } from "../features/waiting-lists/removal.ts";
+import { requeueWithdrawnOffer } from "../features/waiting-lists/withdrawal.ts";
 import { saleAdmission, saleAdmissionOnChange } from "../features/waiting-room/gate.ts";
 import {
   importLockOnSale,
@@ -48,7 +51,7 @@ export type MarketPolicies = PolicyTable<KernelCommand | OneOf<(typeof features)
 export const policies = {
   commands: {
     // Orders
-    place: [waitingListPriority, saleAdmission],
+    place: [waitingListPriority, saleAdmission, endBoughtEntries],
     cancel: [],
     "return-units": [],
     "skip-orders": [],
@@ -62,11 +65,11 @@ export const policies = {
       pendingQuotasOnChange,
     ],
     "extend-hold": [offerDeadline, ownerAndLimitsOnExtension],
-    "confirm-hold": [ownerOnly],
-    "release-hold": [ownerOnly],
-    "settle-hold": [ownerOnly, beforeRetake(waitingListsFirst)],
+    "confirm-hold": [ownerOnly, endBoughtEntries],
+    "release-hold": [ownerOnly, requeueWithdrawnOffer],
+    "settle-hold": [ownerOnly, beforeRetake(waitingListsFirst), endBoughtEntries],
     "keep-refund": [dropRefundedEntry],
-    "release-holds": [],
+    "release-holds": [requeueWithdrawnOffer],
     "expire-holds": [],
 
     // Items and imports
@@ -85,6 +88,8 @@ export const policies = {
     "join-waiting-list": [],
     "leave-waiting-list": [],
     "make-offers": [],
+    "set-offers": [],
+    "remove-entries": [],
 
     // The waiting room
     "create-sale": [importLockOnSale],

@@ -32,4 +32,16 @@ export const generator: CommandGenerator<typeof waitingLists> = {
   "join-waiting-list": { weight: 9, arbitrary: join },
   "leave-waiting-list": { weight: 1, arbitrary: leave },
   "make-offers": { weight: 2, arbitrary: offer },
+  "set-offers": {
+    weight: 1,
+    arbitrary: fc
+      .tuple(requestId, fc.boolean())
+      .map(([id, isPaused]) => ({ kind: "set-offers", id, isPaused })),
+  },
+  "remove-entries": {
+    weight: 1,
+    arbitrary: fc
+      .tuple(requestId, fc.constantFrom({ name: "Äpfel" }, { name: "Nothing" }, { customer: "ann" }))
+      .map(([id, filter]) => ({ kind: "remove-entries", id, ...filter })),
+  },
 };

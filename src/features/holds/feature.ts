@@ -3,7 +3,7 @@
 import { varint } from "../../lib/codec.ts";
 import type { Hash128 } from "../../lib/hash128.ts";
 import { orderPlaced } from "../../market/changes/order-changes.ts";
-import { allItemsAffected, command, noItems, nothing } from "../../market/core/command.ts";
+import { command, noItems, nothing } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
 import { query } from "../../market/core/query.ts";
 import type { WriteSet } from "../../market/core/write-set.ts";
@@ -12,9 +12,10 @@ import { unknownItem } from "../../market/stock/stock-refusals.ts";
 import { partsOf } from "../../market/tables/order-line.ts";
 import { hash } from "../../market/values/field-codecs.ts";
 import { orderWork, unknownLinesWork, workPerTurn } from "../../market/values/work.ts";
-import { journalSince, stockSince } from "../../market/versions.ts";
+import { integritySince, journalSince, stockSince } from "../../market/versions.ts";
 import { affectsLines, describeLines, linesSince, shapeProblem, stockWork } from "../orders/order-request.ts";
 import { lineRefusals, placedReply } from "../orders/replies.ts";
+import { unitsWrittenOff, writeOffField } from "../orders/write-off.ts";
 import { changeHold } from "./change-hold.ts";
 import {
   describeHold,
@@ -73,6 +74,13 @@ function affectsExpired(writeSet: WriteSet): void {
   else for (const { id } of lines) writeSet.items.add(id);
 }
 
+/** A withdrawn offer returns to its waiting list, and any later command may offer it again. */
+function affectsWithdrawn(_: unknown, writeSet: WriteSet): void {
+  writeSet.all = true;
+  writeSet.forecast.relinks++;
+  writeSet.forecast.shortestTimer = 1;
+}
+
 const make = command({
   ...common,
   kind: "hold",
@@ -116,29 +124,32 @@ const release = command({
   ...common,
   kind: "release-hold",
   code: 14,
+  since: ({ writeOff }) => (writeOff ? integritySince : journalSince),
   body: { hold: hash },
-  affects: affectsHeld,
+  later: { code: 151, body: writeOffField(1) },
+  affects: (request, writeSet) => (request.writeOff ? affectsWithdrawn : affectsHeld)(request, writeSet),
   workIn: heldWork,
   replies: [holdReply],
   refusals: inactiveRefusals,
-  changes: [holdEnded],
-  decide: (transaction, { hold }) => releaseHold(transaction, hold),
-  describe: ({ hold }) => `release ${describeHold(hold)}`,
+  changes: [holdEnded, unitsWrittenOff],
+  decide: (transaction, request) => releaseHold(transaction, request.hold, request),
+  describe: ({ hold, writeOff }) => `${writeOff ? "write off" : "release"} ${describeHold(hold)}`,
 });
 
 const releaseMany = command({
   ...common,
   kind: "release-holds",
   code: 54,
-  since: stockSince,
-  body: holdFilter,
-  affects: allItemsAffected,
+  since: ({ writeOff }) => (writeOff ? integritySince : stockSince),
+  body: { ...holdFilter, ...writeOffField(16) },
+  affects: affectsWithdrawn,
   work: workPerTurn,
   replies: [releasedReply],
   refusals: [unknownItem],
-  changes: [holdEnded],
+  changes: [holdEnded, unitsWrittenOff],
   decide: releaseHolds,
-  describe: ({ name }) => `release many holds${name === undefined ? "" : ` of ${name}`}`,
+  describe: ({ name, writeOff }) =>
+    `${writeOff ? "write off" : "release"} many holds${name === undefined ? "" : ` of ${name}`}`,
 });
 
 const revise = command({

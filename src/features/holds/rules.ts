@@ -24,6 +24,7 @@ import { canonicalSourcing } from "../orders/allocate.ts";
 import type { Placed } from "../orders/place-order.ts";
 import { addOrder, selectLines, setOrderTexts, totalOf } from "../orders/place-order.ts";
 import type { lineRefusals } from "../orders/replies.ts";
+import { writeOff } from "../orders/write-off.ts";
 import {
   type holdChanged,
   holdEnded,
@@ -123,17 +124,29 @@ export function orderHeld(transaction: Transaction, hold: HoldRow, reference: st
   return placed;
 }
 
-export function releaseHold(transaction: Transaction, id: Hash128): Held | Inactive {
+export interface ReleaseOptions {
+  readonly writeOff?: true;
+  /** Set by a policy, and called for a released offer. It adds a row at the command's position, so it runs once at most. */
+  readonly onOfferWithdrawn?: (offer: HoldRow) => void;
+}
+
+export function releaseHold(
+  transaction: Transaction,
+  id: Hash128,
+  options: ReleaseOptions = {},
+): Held | Inactive {
   const hold = findActive(transaction.market, id);
   if ("reason" in hold) return hold;
   returnUnits(transaction, hold);
+  if (options.writeOff) writeOff(transaction, hold.position, hold.lines);
+  if (hold.marks?.isOffer) options.onOfferWithdrawn?.(hold);
   return endHold(transaction, hold, "released");
 }
 
 /** Releases the first holds that match, up to a limit, so that the command does not block the replicas for long. */
 export function releaseHolds(
   transaction: Transaction,
-  filter: RecordOf<typeof holdFilter>,
+  filter: RecordOf<typeof holdFilter> & ReleaseOptions,
 ): Omit<ValueOf<typeof releasedReply>, "position"> | ValueOf<typeof unknownItem> {
   const { name } = filter;
   if (name !== undefined && resolveItem(transaction.market, { kind: "name", name }) === undefined)
@@ -144,7 +157,8 @@ export function releaseHolds(
     if (left <= 0) break;
     left -= sizeOf(hold);
     released++;
-    releaseHold(transaction, hold.hold);
+    releaseHold(transaction, hold.hold, filter);
+    if (hold.marks?.isOffer && filter.onOfferWithdrawn !== undefined) break;
   }
   return { kind: "holds-released", released, remaining: holds.length - released };
 }

@@ -4,7 +4,7 @@
  */
 
 import type { Described } from "../../lib/codec.ts";
-import { checked, choice, constant, optional, record, varint } from "../../lib/codec.ts";
+import { checked, choice, constant, flag, optional, record, varint } from "../../lib/codec.ts";
 import type { Hash128 } from "../../lib/hash128.ts";
 import { formatHash } from "../../lib/hash128.ts";
 import type { ItemId, OrderNumber, Position, Ticks } from "../../lib/units.ts";
@@ -63,6 +63,18 @@ export const holdRow = record("a hold", {
       refundCause: optional(2, text("a reason")),
       /** A settlement has confirmed it, so its order has the reference of a payment. */
       isSettled: optional(4, constant(true)),
+      /** What puts an offer's entry back on its list, if the shop withdraws the offer. */
+      entry: optional(
+        8,
+        record("an offer's entry", {
+          rank: commandPosition,
+          at: varint(),
+          item: varint<ItemId>(),
+          quantity: varint(),
+          ticks: varint(),
+          isBuyer: flag(1),
+        }),
+      ),
     }),
   ),
 });

@@ -21,8 +21,9 @@ import type { OrderState } from "../../market/tables/rows.ts";
 import { countLines } from "../customers/purchases.ts";
 import { orderRules } from "./order-request.ts";
 import type { reversalRefusals } from "./replies.ts";
+import { type nothingToWriteOff, writeOff } from "./write-off.ts";
 
-type Refusal = OneOf<typeof stockRefusals> | ValueOf<typeof outOfRange>;
+type Refusal = OneOf<typeof stockRefusals> | ValueOf<typeof outOfRange> | ValueOf<typeof nothingToWriteOff>;
 
 /** The order, if units of it can still be given back. */
 export function reversibleOrder(
@@ -38,11 +39,13 @@ export function reversibleOrder(
 export function cancelOrder(
   transaction: Transaction,
   number: OrderNumber,
+  isWrittenOff = false,
 ): OrderState | OneOf<typeof reversalRefusals> | Refusal {
   const { market } = transaction;
   const state = reversibleOrder(transaction, number);
   if ("reason" in state) return state;
   const { order } = state;
+  if (isWrittenOff && order.side === "sell") return { reason: "nothing-to-write-off" };
   const remaining = remainingLines(order, state);
   const sign = order.side === "buy" ? 1 : -1;
   const items = order.lines.map(({ id }) => itemWithId(market, id));
@@ -56,6 +59,7 @@ export function cancelOrder(
   }
   if (order.side === "buy") countLines(transaction, remaining, order.customer, -1, order.position);
   recordCancellation(transaction, number);
+  if (isWrittenOff) writeOff(transaction, number, remaining);
   return state;
 }
 

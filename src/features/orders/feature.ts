@@ -9,6 +9,7 @@ import { query } from "../../market/core/query.ts";
 import { outOfRange, stockRefusals } from "../../market/stock/stock-refusals.ts";
 import { skippedOrdersTable } from "../../market/tables/skipped-orders.ts";
 import { orderWork, unknownLinesWork } from "../../market/values/work.ts";
+import { integritySince } from "../../market/versions.ts";
 import { cancelOrder } from "./cancel-order.ts";
 import { readBodies } from "./encoded-orders.ts";
 import {
@@ -24,6 +25,7 @@ import {
 import { placeOrder } from "./place-order.ts";
 import { cancelledReply, lineRefusals, placedReply, returnedReply, reversalRefusals } from "./replies.ts";
 import { skipOrders } from "./skip-orders.ts";
+import { nothingToWriteOff, unitsWrittenOff, writeOffField } from "./write-off.ts";
 
 const place = command({
   kind: "place",
@@ -50,24 +52,25 @@ const place = command({
 const cancel = command({
   kind: "cancel",
   code: 8,
-  since: 1,
+  since: ({ writeOff }) => (writeOff ? integritySince : 1),
   from: "client",
   body: { order: varint<OrderNumber>() },
+  later: { code: 150, body: writeOffField(1) },
   loads: ({ order }) => ({ orders: [order] }),
   affects: ({ order }, writeSet) => writeSet.addItemsOfOrder(order),
   work: unknownLinesWork,
   replies: [cancelledReply, returnedReply],
-  refusals: [...reversalRefusals, ...stockRefusals, outOfRange],
-  changes: [orderCancelled],
-  decide(transaction, { order: number }) {
-    const state = cancelOrder(transaction, number);
+  refusals: [...reversalRefusals, ...stockRefusals, outOfRange, nothingToWriteOff],
+  changes: [orderCancelled, unitsWrittenOff],
+  decide(transaction, { order: number, writeOff }) {
+    const state = cancelOrder(transaction, number, writeOff);
     if ("reason" in state) return state;
     const { order, returns } = state;
     return returns === undefined
       ? ({ kind: "cancelled", order, at: transaction.at } as const)
       : ({ kind: "returned", order, returns, cancelledAt: transaction.at } as const);
   },
-  describe: ({ order }) => `cancel order ${order}`,
+  describe: ({ order, writeOff }) => `cancel ${writeOff ? "and write off " : ""}order ${order}`,
 });
 
 /** Since version 5 of the protocol. One row for each order of `EncodedOrders.bodies`. */

@@ -1,4 +1,5 @@
 /** A customer asks for a sold-out item, and gets an offer when units come back. offers.ts makes them. */
+
 import { list } from "../../lib/codec.ts";
 import { command, noItems, nothing, outsideBody } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
@@ -12,7 +13,7 @@ import {
   resolveItem,
   rowsOf,
 } from "../../market/state/market.ts";
-import { putRow, recordChange, removeRows, type Transaction } from "../../market/state/transaction.ts";
+import { putRow, recordChange } from "../../market/state/transaction.ts";
 import { unknownItem } from "../../market/stock/stock-refusals.ts";
 import { partsOf } from "../../market/tables/order-line.ts";
 import type { Mutable } from "../../market/tables/rows.ts";
@@ -28,13 +29,14 @@ import { termsRefusals } from "../orders/replies.ts";
 import { termsRefusal } from "../orders/terms-refusal.ts";
 import { isQueuedFor } from "../waiting-room/gate.ts";
 import { itemsWithOffersDue, makeOffers, withheldRefusal } from "./offers.ts";
+import { pauseNotes, pauseQuery, pauseTable, setOffers } from "./pause.ts";
 import { entriesOf, findEntry, listQueries, placeOf } from "./queries.ts";
+import { drop, dropObsoleteEntries, isEvictable, removeEntries } from "./removal.ts";
 import { entryNotFound, entryReply, holdOffered, joinRefusals, listJoined, listLeft } from "./replies.ts";
 import { listSettings } from "./settings.ts";
-import { type EntryRow, entriesTable, entryFields, listLimits } from "./tables.ts";
+import { type EntryRow, entriesTable, entryFields, listLimits, listRules } from "./tables.ts";
 
 const common = { since: salesSince, loads: nothing } as const;
-const droppedPerTick = 1_000;
 
 /** What would refuse the customer if the units were there. */
 function termsProblem(market: Market, item: Item, quantity: number, customer: string) {
@@ -79,7 +81,7 @@ const join = command({
   work: unknownLinesWork,
   replies: [entryReply],
   refusals: [...joinRefusals, ...termsRefusals, unknownItem, buyerLimit],
-  changes: [listJoined],
+  changes: [listJoined, listLeft],
   decide(transaction, request) {
     const { market, at, actor } = transaction;
     const { quantity, customer, hold, ticks } = request;
@@ -103,8 +105,10 @@ const join = command({
       return { reason: "item-available", id, name } as const;
     const isFull =
       rowsOf(market, entriesTable).size >= listLimits.entries || theirs.length >= listLimits.perCustomer;
-    if (isFull || (findEntry(market, hold) ?? holds.find(hold)) !== undefined)
+    const evicted = isFull ? theirs.find((row) => isEvictable(market, row.item)) : undefined;
+    if ((isFull && evicted === undefined) || (findEntry(market, hold) ?? holds.find(hold)) !== undefined)
       return { reason: "waiting-list-full" } as const;
+    if (evicted !== undefined) drop(transaction, evicted);
     const row: Mutable<EntryRow> = {
       hold,
       position: market.position,
@@ -122,11 +126,6 @@ const join = command({
   },
   describe: ({ item, quantity }) => `wait for ${quantity} of ${describeReference(item)}`,
 });
-
-export function drop(transaction: Transaction, row: EntryRow): void {
-  removeRows(transaction, entriesTable, row.position);
-  recordChange(transaction, listLeft, { entry: row });
-}
 
 const leave = command({
   ...common,
@@ -177,19 +176,13 @@ const offer = command({
 
 export const waitingLists = {
   name: "waiting-lists",
-  tables: [entriesTable],
-  commands: [join, leave, offer],
-  queries: listQueries,
+  rules: listRules,
+  tables: [entriesTable, pauseTable],
+  commands: [join, leave, offer, setOffers, removeEntries],
+  queries: [...listQueries, pauseQuery],
   settings: listSettings,
-  tick: {
-    changes: [listLeft],
-    affects: noItems,
-    run(transaction) {
-      const erased = [...indexOf(transaction.market, entriesTable).erased.values()];
-      for (const row of erased.sort((a, b) => a.position - b.position).slice(0, droppedPerTick))
-        drop(transaction, row);
-    },
-  },
+  tick: { changes: [listLeft], affects: noItems, run: dropObsoleteEntries },
+  paused: pauseNotes,
   gauges: {
     bazaar_waiting_list_entries: {
       help: "Number of entries in all waiting lists. Beyond 100,000 new ones are refused.",

@@ -2,6 +2,7 @@
  * Free units go to the waiting customers as holds, oldest entry first. Nothing records which offers are still to be made:
  * units are withheld for as long as some entry fits them.
  */
+
 import { firstWhere } from "../../lib/binary-search.ts";
 import type { ValueOf } from "../../lib/codec.ts";
 import { type ItemId, ticks } from "../../lib/units.ts";
@@ -19,11 +20,21 @@ import { holdRules } from "../holds/requests.ts";
 import { storeHold } from "../holds/rules.ts";
 import { type HoldRow, holdsTable, partialTick, sizeOf } from "../holds/tables.ts";
 import type { TakenLine } from "../holds/taking-policies.ts";
+import { partsTable } from "../imports/tables.ts";
 import { selectLines, setOrderTexts, totalOf } from "../orders/place-order.ts";
 import { isQueuedFor } from "../waiting-room/gate.ts";
 import { type Goods, itemsOf } from "../waiting-room/stock.ts";
+import { areOffersPaused } from "./pause.ts";
 import { holdOffered } from "./replies.ts";
-import { countThrough, type EntryRow, entriesTable, listLimits } from "./tables.ts";
+import {
+  byRank,
+  countThrough,
+  type EntryRow,
+  entriesTable,
+  listLimits,
+  listRules,
+  rankOf,
+} from "./tables.ts";
 
 type Group = readonly EntryRow[];
 
@@ -70,23 +81,29 @@ function* fitting(
   // The next entry of each group, the oldest last.
   const heads = groups
     .map((group) => ({ row: group[0] as EntryRow, group }))
-    .sort((a, b) => b.row.position - a.row.position);
+    .sort((a, b) => byRank(b.row, a.row));
   for (let head = heads.pop(); head !== undefined; head = heads.pop()) {
     const { row, group } = head;
     const lines = linesFor(market, row);
     if (lines === "anybody") continue;
     if (lines !== "customer") yield [row, lines];
-    const next = group[countThrough(group, row.position)];
+    const next = group[countThrough(group, rankOf(row))];
     if (next === undefined) continue;
-    const place = firstWhere(0, heads.length, (i) => (heads[i]?.row.position ?? 0) < next.position);
+    const place = firstWhere(0, heads.length, (i) => byRank(heads[i]?.row ?? next, next) < 0);
     heads.splice(place, 0, { row: next, group });
   }
 }
 
 const hasFitting = (market: Market, group: Group): boolean => fitting(market, [group]).next().done !== true;
 
+/** A half-applied import may have added units whose new price or terms are still to come. */
+const areOffersSuspended = (market: Market): boolean =>
+  areOffersPaused(market) ||
+  (listRules.of(market).offersWaitForImports && indexOf(market, partsTable).isAccepted);
+
 /** The items with an entry that would get an offer now, by their oldest such entry. */
 export function itemsWithOffersDue(market: Market): readonly ItemId[] {
+  if (areOffersSuspended(market)) return [];
   const first = [...indexOf(market, entriesTable).byItem.keys()].flatMap((id) => {
     const item = itemWithId(market, id);
     const groups = groupsOf(market, item);
@@ -94,11 +111,12 @@ export function itemsWithOffersDue(market: Market): readonly ItemId[] {
       ? []
       : (fitting(market, groups).next().value?.[0] ?? []);
   });
-  return first.sort((a, b) => a.position - b.position).map(({ item }) => item);
+  return first.sort(byRank).map(({ item }) => item);
 }
 
 export function makeOffers(transaction: Transaction, items: readonly Item[]): void {
   const { market, at } = transaction;
+  if (areOffersSuspended(market)) return;
   const groups = items.flatMap((item) => (isQueuedFor(market, item) ? [] : groupsOf(market, item)));
   let left: number = listLimits.offersPerCommand;
   for (const [row, lines] of fitting(market, groups)) {
@@ -111,6 +129,13 @@ export function makeOffers(transaction: Transaction, items: readonly Item[]): vo
       ...{ shape: "single", lines, totalMinor: totalOf(lines), marks: { isOffer: true } },
       ...{ at, tick: market.ticks, expires: ticks(market.ticks + row.ticks + partialTick) },
     };
+    if (listRules.of(market).offersStoreEntries) {
+      const { item, quantity, isBuyer } = row;
+      hold.marks = {
+        ...hold.marks,
+        entry: { rank: rankOf(row), at: row.at, item, quantity, ticks: row.ticks, isBuyer },
+      };
+    }
     setOrderTexts(hold, row);
     storeHold(transaction, holdOffered, hold);
     if (--left === 0) return;

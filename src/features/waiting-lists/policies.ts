@@ -12,8 +12,8 @@ import type { extensionBody } from "../holds/requests.ts";
 import { holdsTable, partialTick } from "../holds/tables.ts";
 import { takingPolicies } from "../holds/taking-policies.ts";
 import { isQueuedFor } from "../waiting-room/gate.ts";
-import { drop } from "./feature.ts";
 import { awaitedItems, makeOffers, withheldRefusal } from "./offers.ts";
+import { drop } from "./removal.ts";
 import { holdOffered, listLeft } from "./replies.ts";
 import { entriesTable } from "./tables.ts";
 

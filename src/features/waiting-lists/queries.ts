@@ -1,13 +1,17 @@
 /** Finds entries of the waiting lists, and their places. */
+
 import { optional, type RecordOf, record, varint } from "../../lib/codec.ts";
 import { formatHash, type Hash128 } from "../../lib/hash128.ts";
 import { query } from "../../market/core/query.ts";
-import { indexOf, type Market, resolveItem } from "../../market/state/market.ts";
+import { stocksTaken } from "../../market/items/item-stock.ts";
+import { isOnSale } from "../../market/items/item-table.ts";
+import { type Item, indexOf, itemWithId, type Market, resolveItem } from "../../market/state/market.ts";
 import { customerKey } from "../../market/values/customer-key.ts";
 import { hash, itemName, text } from "../../market/values/field-codecs.ts";
 import { currentHold } from "../holds/rules.ts";
 import { holdRow } from "../holds/tables.ts";
-import { countThrough, type EntryRow, entriesTable, entryRow } from "./tables.ts";
+import { awaitedItems } from "./offers.ts";
+import { byRank, countThrough, type EntryRow, entriesTable, entryRow, listRules, rankOf } from "./tables.ts";
 
 export const findEntry = (market: Market, id: Hash128): EntryRow | undefined =>
   indexOf(market, entriesTable).byId.get(formatHash(id));
@@ -15,9 +19,28 @@ export const findEntry = (market: Market, id: Hash128): EntryRow | undefined =>
 export const entriesOf = (market: Market, customer: string): readonly EntryRow[] =>
   indexOf(market, entriesTable).byCustomer.get(customerKey(customer)) ?? [];
 
-export function placeOf(market: Market, { item, position }: EntryRow): number {
-  const groups = indexOf(market, entriesTable).byItem.get(item)?.values() ?? [];
-  return [...groups].reduce((sum, group) => sum + countThrough(group, position), 0);
+/** The awaited items that are on sale, keyed by the stocks that they compete for. It saves searches within one query. */
+type RivalCache = Map<string, readonly Item[]>;
+
+/** The other items that need a stock which the entry lacks. If it lacks none, all its stocks count. */
+function rivalsOf(market: Market, { item, quantity }: EntryRow, cache: RivalCache): readonly Item[] {
+  const stocks = stocksTaken(itemWithId(market, item));
+  const missing = stocks.filter(({ id, units }) => itemWithId(market, id).quantity < units * quantity);
+  const ids = (missing.length > 0 ? missing : stocks).map(({ id }) => id);
+  const rivals =
+    cache.get(ids.join()) ?? awaitedItems(market, new Set(ids)).filter((each) => isOnSale(each, market.time));
+  cache.set(ids.join(), rivals);
+  return rivals.filter(({ id }) => id !== item);
+}
+
+/** 1 is the first. */
+export function placeOf(market: Market, entry: EntryRow, cache: RivalCache = new Map()): number {
+  const { byItem } = indexOf(market, entriesTable);
+  const rivals = listRules.of(market).placesSpanItems ? rivalsOf(market, entry, cache) : [];
+  let place = 0;
+  for (const { id } of [{ id: entry.item }, ...rivals])
+    for (const group of byItem.get(id)?.values() ?? []) place += countThrough(group, rankOf(entry));
+  return place;
 }
 
 /** An entry with its place, or its offer. */
@@ -26,7 +49,12 @@ export const entryView = record("an entry or its offer", {
   offer: optional(2, holdRow),
 });
 
-const viewOf = (market: Market, entry: EntryRow) => ({ waiting: { entry, place: placeOf(market, entry) } });
+const viewOf = (market: Market, entry: EntryRow, cache?: RivalCache) => ({
+  waiting: {
+    entry: { ...entry, name: itemWithId(market, entry.item).name },
+    place: placeOf(market, entry, cache),
+  },
+});
 
 const entryQuery = query({
   kind: "waiting-list-entry",
@@ -40,7 +68,7 @@ const entryQuery = query({
 });
 
 /** `customer`: in any spelling. `buyer`: in exactly this one. */
-const listFilter = {
+export const listFilter = {
   name: optional(1, itemName),
   customer: optional(2, text("a customer")),
   buyer: optional(4, text("a buyer")),
@@ -49,7 +77,7 @@ const listFilter = {
 };
 
 /** Oldest first. */
-function selectEntries(
+export function selectEntries(
   market: Market,
   { name, buyer, customer = buyer, after, limit }: RecordOf<typeof listFilter>,
 ): EntryRow[] {
@@ -69,10 +97,7 @@ function selectEntries(
     const from = countThrough(group, after);
     return group.slice(from, from + limit);
   };
-  return groups
-    .flatMap(firstOf)
-    .sort((a, b) => a.position - b.position)
-    .slice(0, limit);
+  return groups.flatMap(firstOf).sort(byRank).slice(0, limit);
 }
 
 const listQuery = query({
@@ -80,7 +105,10 @@ const listQuery = query({
   code: 111,
   fields: listFilter,
   row: entryView,
-  run: (market, filter) => selectEntries(market, filter).map((entry) => viewOf(market, entry)),
+  run(market, filter) {
+    const cache: RivalCache = new Map();
+    return selectEntries(market, filter).map((entry) => viewOf(market, entry, cache));
+  },
 });
 
 export const listQueries = [entryQuery, listQuery] as const;

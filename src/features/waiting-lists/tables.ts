@@ -1,8 +1,10 @@
 /** The customers who wait for sold-out items. An entry is removed when it becomes an offer. */
+
 import { firstWhere } from "../../lib/binary-search.ts";
-import { type Described, flag, integer, record, varint } from "../../lib/codec.ts";
+import { type Described, flag, integer, optional, record, varint } from "../../lib/codec.ts";
 import { formatHash } from "../../lib/hash128.ts";
-import type { ItemId } from "../../lib/units.ts";
+import type { ItemId, Position } from "../../lib/units.ts";
+import { ruleSet } from "../../market/rules.ts";
 import { type TableIndex, table } from "../../market/tables/table.ts";
 import { customerKey } from "../../market/values/customer-key.ts";
 import {
@@ -12,7 +14,7 @@ import {
   itemName,
   orderFields,
 } from "../../market/values/field-codecs.ts";
-import { salesSince } from "../../market/versions.ts";
+import { integritySince, salesSince } from "../../market/versions.ts";
 import { holdRequestLimits } from "../holds/requests.ts";
 
 export const listLimits = {
@@ -20,7 +22,32 @@ export const listLimits = {
   perCustomer: 50,
   quantity: 100,
   offersPerCommand: 100,
+  removalsPerCommand: 1_000,
 } as const;
+
+export const listRules = ruleSet(
+  {
+    /** Whether an order ends its customer's entries for the same items. */
+    ordersEndEntries: false,
+    /** Whether entries for items that are no longer sold make room for others. */
+    evictsEntries: false,
+    /** Beyond this number of entries, ticks evict. */
+    entriesBeforeEviction: listLimits.entries - listLimits.removalsPerCommand,
+    offersWaitForImports: false,
+    offersStoreEntries: false,
+    /** Whether a place counts the entries for other items that need the same stock. */
+    placesSpanItems: false,
+  },
+  {
+    [integritySince]: {
+      ordersEndEntries: true,
+      evictsEntries: true,
+      offersWaitForImports: true,
+      offersStoreEntries: true,
+      placesSpanItems: true,
+    },
+  },
+);
 
 export const entryFields = {
   /** Random. Its offer gets the same id. */
@@ -38,18 +65,25 @@ export const entryFields = {
   reference: orderFields.reference,
   /** Absent only after an erasure. */
   customer: orderFields.customer,
+  /** If it replaces a withdrawn offer: the position of the customer's first entry. */
+  rank: optional(2, commandPosition),
 };
 export const entryRow = record("an entry of a waiting list", entryFields);
 export type EntryRow = Described<typeof entryRow>;
 
-/** How many of the entries, which ascend by position, are not newer than `position`. */
-export const countThrough = (entries: readonly EntryRow[], position: number): number =>
-  firstWhere(0, entries.length, (i) => (entries[i] as EntryRow).position > position);
+/** Entries are served in ascending order of their ranks, which are unique. */
+export const rankOf = ({ rank, position }: EntryRow): Position => rank ?? position;
 
-/** Adds an entry to the group with this key, or removes it. Groups ascend by position, and none is empty. */
+export const byRank = (a: EntryRow, b: EntryRow): number => rankOf(a) - rankOf(b);
+
+/** How many of the entries, which ascend by rank, have at most this rank. */
+export const countThrough = (entries: readonly EntryRow[], rank: number): number =>
+  firstWhere(0, entries.length, (i) => rankOf(entries[i] as EntryRow) > rank);
+
+/** Adds an entry to the group with this key, or removes it. Groups ascend by rank, and none is empty. */
 function regroup<Key>(groups: Map<Key, EntryRow[]>, key: Key, row: EntryRow, isAdded: boolean): void {
   const group = groups.get(key) ?? [];
-  const through = countThrough(group, row.position);
+  const through = countThrough(group, rankOf(row));
   if (isAdded) group.splice(through, 0, row);
   else group.splice(through - 1, 1);
   if (group.length > 0) groups.set(key, group);
@@ -98,6 +132,7 @@ export const entriesTable = table({
   code: 110,
   row: entryRow,
   key: ["position"],
+  later: { rank: ["waiting_list_ranks", "position", "rank"] },
   isPersonal: true,
   index: (rows) => new EntryIndex(rows),
 });

@@ -27,6 +27,7 @@ import { explainRefusal } from "../../http/writes/change-result.ts";
 import { randomId } from "../../http/writes/random-id.ts";
 import { ofUnits } from "../items/refusals.ts";
 import { orderCounter } from "../orders/api.ts";
+import { restock, writeOffUnless } from "../orders/restock.ts";
 import { placedOrder } from "../orders/schemas.ts";
 import { invalidTicket, withAdmission } from "../waiting-room/ticket.ts";
 import { holdLimits, type Limits, longestHold, secondsWithoutToken } from "./limits.ts";
@@ -140,15 +141,15 @@ const routes: readonly Route<Limits>[] = [
   }),
   route("POST /holds/release", {
     summary:
-      "Release the active holds that match all given conditions, oldest first, up to 2,000 lines at once. If some remain, send the request again, with a new key.",
+      "Release the active holds that match all given conditions, oldest first, up to 2,000 lines or one withdrawn offer at once. If some remain, send the request again, with a new key.",
     allow: operators("checkout"),
     since: stockSince,
     body: bulkRelease,
     reply: data(named("ReleasedHolds", reply({ released: integer, remaining: integer }))),
     changes: { commands: ["release-holds"], counter },
     handle(call) {
-      const { note, ...filter } = call.body;
-      submit(call, { kind: "release-holds", ...filter }, { note });
+      const { note, restock: isRestocked, ...filter } = call.body;
+      submit(call, { kind: "release-holds", ...filter, ...writeOffUnless(isRestocked) }, { note });
     },
   }),
   route("GET /holds/:id", {
@@ -188,13 +189,19 @@ const routes: readonly Route<Limits>[] = [
     },
   }),
   route("DELETE /holds/:id", {
-    summary: "Release a hold, which returns its units to the stock.",
+    summary:
+      "Release a hold, which returns its units to the stock. Only the scope `checkout` may write them off instead.",
     allow: { ...openly("checkout"), buyers: true },
     parameter: holdInPath,
-    body: object("a release", {}),
+    body: object("a release", { restock }),
     reply: data(shownHold),
     changes: { commands: ["release-hold"], counter },
-    handle: (call) => submit(call, { kind: "release-hold", hold: call.parameter }),
+    handle(call) {
+      const { exchange, body, parameter: hold } = call;
+      const refused = body.restock === false ? exchange.caller.lacks(operators("checkout")) : undefined;
+      if (refused !== undefined) return reject(exchange, refused);
+      return submit(call, { kind: "release-hold", hold, ...writeOffUnless(body.restock) });
+    },
   }),
   route("POST /holds/:id/confirm", {
     summary:

@@ -24,6 +24,7 @@ import {
 import { boolean, integer, named, reply, timestamp, words } from "../../http/schemas/replies.ts";
 import { digits, limit, type PathParameter, parameter } from "../../http/schemas/url.ts";
 import { lineForms, lineList, orderFields, orderForms, readLines, readOrder } from "../orders/order-body.ts";
+import { restock } from "../orders/restock.ts";
 import { purchaseDetails, purchaseFacts, secret } from "../orders/schemas.ts";
 import { ticketField } from "../waiting-room/ticket.ts";
 
@@ -124,17 +125,26 @@ export const bulkRelease = annotate(
       customer,
       name,
       ids: optional(list("ids", holdId, requestLimits.pageMax)),
+      restock,
       ...noteField,
     }),
-    (body) =>
-      (body.customer ?? body.name ?? body.ids) === undefined
+    (body) => {
+      if (body.restock === false && body.ids === undefined)
+        return invalid("restock: false writes off all units of the holds, so name them by their ids");
+      return (body.customer ?? body.name ?? body.ids) === undefined
         ? invalid("say which holds: give customer, name or ids")
-        : body,
+        : body;
+    },
   ),
   {
     title: "HoldRelease",
     minProperties: 1,
-    not: { required: ["note"], maxProperties: 1 },
+    not: {
+      anyOf: [
+        { properties: { customer: false, name: false, ids: false } },
+        { required: ["restock"], properties: { restock: { const: false }, ids: false } },
+      ],
+    },
     examples: [{ customer: "ann@example.com" }],
   },
 );

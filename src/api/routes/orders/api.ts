@@ -20,6 +20,7 @@ import { lookUpOrder } from "./order-reads.ts";
 import { placeBatch } from "./place-batch.ts";
 import { ordersProblem, orderTraits } from "./place-order.ts";
 import { orderRefusals } from "./refusals.ts";
+import { restock, writeOffUnless } from "./restock.ts";
 import { orderInPath, orderReply, placedOrder, secret } from "./schemas.ts";
 
 export const orderCounter: ChangeCounter = {
@@ -98,13 +99,18 @@ export const api = featureApi({
       summary: "Cancel an order, and reverse what it did to the stock, exactly once.",
       allow: operators("checkout"),
       parameter: orderInPath,
-      body: object("a cancellation", noteField),
+      body: object("a cancellation", { restock, ...noteField }),
       reply: data(orderReply),
       changes: {
         commands: ["cancel"],
         counter: { name: "bazaar_cancellations_total", help: "Answered cancellations of orders by outcome." },
       },
-      handle: (call) => submit(call, { kind: "cancel", order: call.parameter }, call.body),
+      handle: (call) =>
+        submit(
+          call,
+          { kind: "cancel", order: call.parameter, ...writeOffUnless(call.body.restock) },
+          { note: call.body.note },
+        ),
     }),
   ],
   replies: {
@@ -127,5 +133,9 @@ export const api = featureApi({
     },
   },
   refusals: orderRefusals,
-  changes: { "order-placed": { order: orderReply }, "order-cancelled": { order: orderReply } },
+  changes: {
+    "order-placed": { order: orderReply },
+    "order-cancelled": { order: orderReply },
+    "units-written-off": {},
+  },
 });

@@ -66,6 +66,12 @@ export const orderRefusals: Views["refusals"] = {
     facts: { order: optional(integer) },
     message: ({ order }) => orderNotFound(order).message,
   },
+  "nothing-to-write-off": {
+    status: 409,
+    meaning: "The order is of type `sell`, so its cancellation frees no units.",
+    message:
+      "This order sold units to the market, so cancelling it frees none to write off. Leave restock out.",
+  },
   "already-cancelled": {
     status: 409,
     meaning: "The order was cancelled before.",

@@ -4,10 +4,11 @@ import { requestLimits } from "../../../market/values/request-limits.ts";
 import { operators } from "../../http/exchange/caller.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { noteField, route, submit } from "../../http/route.ts";
-import { flag, integerIn, quantity, text } from "../../http/schemas/fields.ts";
+import { integerIn, quantity, text } from "../../http/schemas/fields.ts";
 import { annotate, convert, describe, invalid, list, object, optional } from "../../http/schemas/reader.ts";
 import { data, integer, reply } from "../../http/schemas/replies.ts";
 import { ofUnits } from "../items/refusals.ts";
+import { restock } from "./restock.ts";
 import { orderInPath, orderReply, returnedTo, returnedUnits } from "./schemas.ts";
 
 const { linesPerOrder } = requestLimits;
@@ -23,8 +24,6 @@ const lines = convert(list("lines", line, linesPerOrder), (all) => {
     ? all
     : invalid(`has line ${twice.line} twice; add its quantities up in one entry`);
 });
-
-const restock = optional(describe("`false`: the units are written off, instead of being sold again.", flag));
 
 const location = optional(describe("Where the units go. By default to where they came from.", text));
 

@@ -1,10 +1,11 @@
 /** Waiting lists over HTTP. An entry's id is a secret, because its offer is a hold with the same id. */
 
 import { renderHold } from "../../../features/holds/replies.ts";
+import { renderOffers } from "../../../features/waiting-lists/pause.ts";
 import { entryView } from "../../../features/waiting-lists/queries.ts";
 import { renderEntry } from "../../../features/waiting-lists/replies.ts";
 import { listSettings, offerSecondsByDefault } from "../../../features/waiting-lists/settings.ts";
-import { listLimits } from "../../../features/waiting-lists/tables.ts";
+import { listLimits, rankOf } from "../../../features/waiting-lists/tables.ts";
 import { settingsOf } from "../../../lib/command-line/setting.ts";
 import { formatHash } from "../../../lib/hash128.ts";
 import { withoutCustomer } from "../../../market/changes/erased-rows.ts";
@@ -12,7 +13,6 @@ import { requestLimits } from "../../../market/values/request-limits.ts";
 import { salesSince } from "../../../market/versions.ts";
 import { openly, operators } from "../../http/exchange/caller.ts";
 import { reject, respond } from "../../http/exchange/http-exchange.ts";
-import type { ChangeCounter } from "../../http/exchange/metrics.ts";
 import { isOwn, otherCustomer } from "../../http/exchange/own-customer.ts";
 import { malformed, problem } from "../../http/exchange/problem.ts";
 import { featureApi } from "../../http/feature-api.ts";
@@ -38,6 +38,7 @@ import { holdLimits, type Limits, longestHold } from "../holds/limits.ts";
 import { expiresIn, holdInPath, shownHold } from "../holds/schemas.ts";
 import { quote } from "../items/refusals.ts";
 import { secret } from "../orders/schemas.ts";
+import { counter, operatorRoutes, shownOffers } from "./operator-routes.ts";
 
 const entryFields = object("an entry", {
   name: optional(text),
@@ -71,17 +72,13 @@ const shownEntry = named(
     {
       customer: string,
       reference: string,
-      place: describe("Among the item's entries. 1 is the first.", integer),
+      place: describe("Among the entries that wait for the same stock. 1 is the first.", integer),
     },
   ),
 );
 
 const shownOffer = named("Offer", reply({ id, status: words("offered"), hold: shownHold }));
 
-const counter: ChangeCounter = {
-  name: "bazaar_waiting_list_changes_total",
-  help: "Answered requests to join or leave a waiting list, by outcome.",
-};
 const allow = { ...openly("checkout"), buyers: true } as const;
 
 const routes: readonly Route<Limits>[] = [
@@ -167,12 +164,13 @@ const routes: readonly Route<Limits>[] = [
             more,
             size,
             ({ entry, place }) => renderEntry(entry, "waiting", place),
-            ({ entry }) => entry.position,
+            ({ entry }) => rankOf(entry),
           ),
         (to, body, headers) => respond(to, 200, body, headers),
       );
     },
   }),
+  ...operatorRoutes,
   route("GET /waiting-list/:id", {
     summary: "An entry with its place, or the offer that it has become.",
     allow: { ...openly("read", "checkout"), buyers: true },
@@ -212,6 +210,8 @@ export const api = featureApi({
   start: holdLimits,
   routes,
   replies: {
+    offers: { show: renderOffers },
+    "entries-removed": { show: ({ removed, remaining }) => JSON.stringify({ removed, remaining }) },
     // A remembered reply has no customer, and the first must not differ from it.
     "waiting-list-entry": {
       show: ({ entry, place }) =>
@@ -235,7 +235,7 @@ export const api = featureApi({
     "waiting-list-full": {
       status: 409,
       meaning: "The waiting lists have reached their limit (docs/waiting-lists.md).",
-      message: `A customer can wait for ${listLimits.perCustomer} items, and the market keeps ${listLimits.entries.toLocaleString("en-US")} entries. Remove some first.`,
+      message: `A customer can wait for ${listLimits.perCustomer} items, and the market keeps ${listLimits.entries.toLocaleString("en-US")} entries. Remove some first, with POST /waiting-list/remove.`,
     },
     "entry-not-found": {
       status: 404,
@@ -247,6 +247,8 @@ export const api = featureApi({
   changes: {
     "waiting-list-joined": { entry: shownEntry },
     "waiting-list-left": { entry: shownEntry },
+    "waiting-list-changed": { entry: shownEntry },
+    "offers-changed": { offers: shownOffers },
     "hold-offered": { hold: shownHold },
   },
 });

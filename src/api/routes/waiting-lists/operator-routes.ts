@@ -1,0 +1,58 @@
+/** What operators do to whole waiting lists: pause their offers, and remove many entries. */
+import { pauseTable, renderOffers } from "../../../features/waiting-lists/pause.ts";
+import { integritySince } from "../../../market/versions.ts";
+import { operators } from "../../http/exchange/caller.ts";
+import type { ChangeCounter } from "../../http/exchange/metrics.ts";
+import { readCurrent } from "../../http/reads/read-services.ts";
+import { route, submit } from "../../http/route.ts";
+import { flag, text } from "../../http/schemas/fields.ts";
+import { annotate, convert, invalid, object, optional } from "../../http/schemas/reader.ts";
+import { boolean, data, integer, named, reply } from "../../http/schemas/replies.ts";
+
+export const counter: ChangeCounter = {
+  name: "bazaar_waiting_list_changes_total",
+  help: "Answered requests to join, leave or change a waiting list, by outcome.",
+};
+
+export const shownOffers = named("OfferState", reply({ paused: boolean }));
+
+const removal = annotate(
+  convert(object("a removal", { name: optional(text), customer: optional(text) }), (body) =>
+    (body.name ?? body.customer) === undefined ? invalid("say which entries: give name or customer") : body,
+  ),
+  { title: "WaitingListRemoval", minProperties: 1, examples: [{ customer: "ann@example.com" }] },
+);
+
+export const operatorRoutes = [
+  route("POST /waiting-list/remove", {
+    summary:
+      "Remove the entries that match all given conditions, up to 1,000 at once. If some remain, send the request again, with a new key.",
+    allow: operators("checkout"),
+    since: integritySince,
+    body: removal,
+    reply: data(named("RemovedEntries", reply({ removed: integer, remaining: integer }))),
+    changes: { commands: ["remove-entries"], counter },
+    handle: (call) => submit(call, { kind: "remove-entries", ...call.body }),
+  }),
+  route("GET /waiting-list/offers", {
+    summary: "Whether offers are paused.",
+    allow: operators("read", "checkout", "stock"),
+    since: integritySince,
+    query: {},
+    reply: data(shownOffers),
+    handle: ({ context, exchange }) =>
+      readCurrent(context, exchange, { kind: "offer-pause" }, pauseTable.row, (rows) =>
+        renderOffers({ isPaused: rows.length > 0 }),
+      ),
+  }),
+  route("PATCH /waiting-list/offers", {
+    summary:
+      "Pause or resume all offers. During a pause, nobody else can buy the units that customers wait for.",
+    allow: operators("stock"),
+    since: integritySince,
+    body: annotate(object("a pause", { paused: flag }), { examples: [{ paused: false }] }),
+    reply: data(shownOffers),
+    changes: { commands: ["set-offers"], counter },
+    handle: (call) => submit(call, { kind: "set-offers", isPaused: call.body.paused }),
+  }),
+];

@@ -1,0 +1,32 @@
+/** Units that a release or a cancellation frees can leave the stock in the same command, before anybody is offered them. */
+import { constant, optional, varint } from "../../lib/codec.ts";
+import { change } from "../../market/changes/change.ts";
+import { itemWithId } from "../../market/state/market.ts";
+import { refusal } from "../../market/state/reply.ts";
+import { recordChange, type Transaction } from "../../market/state/transaction.ts";
+import { moveUnits } from "../../market/stock/ledger.ts";
+import { lineMovements, type OrderLine, orderLines, partsOf } from "../../market/tables/order-line.ts";
+
+export const writeOffField = (bit: number) => ({ writeOff: optional(bit, constant(true)) });
+
+/** The order sold units to the market, so its cancellation frees none. */
+export const nothingToWriteOff = refusal("nothing-to-write-off", 150, {});
+
+export const unitsWrittenOff = change({
+  kind: "units-written-off",
+  code: 150,
+  fields: { number: varint(), lines: orderLines },
+  personal: undefined,
+  movements: ({ lines }) => lineMovements(lines, -1, 0).filter(({ quantity }) => quantity !== 0),
+  show: ({ number }) => ({ number }),
+  followsStockRelease: true,
+});
+
+/** Removes units that the current command has freed. `number` is the order's number, or the hold's position. */
+export function writeOff(transaction: Transaction, number: number, freed: readonly OrderLine[]): void {
+  const lines = freed.filter(({ quantity }) => quantity > 0);
+  for (const { id, quantity, location, isUnstocked } of partsOf(lines))
+    if (!isUnstocked)
+      moveUnits(transaction, itemWithId(transaction.market, id), "free", "supply", quantity, location);
+  if (lines.length > 0) recordChange(transaction, unitsWrittenOff, { number, lines });
+}

@@ -1,0 +1,108 @@
+/** Removes entries that have lost their purpose: after a purchase, at the limits, and at an operator's request. */
+import { varint } from "../../lib/codec.ts";
+import type { ItemId } from "../../lib/units.ts";
+import { type AnyCommand, command, noItems, nothing } from "../../market/core/command.ts";
+import type { Policy } from "../../market/core/policy.ts";
+import { stricterTerms } from "../../market/items/item-terms.ts";
+import { indexOf, itemWithId, type Market, resolveItem, rowsOf } from "../../market/state/market.ts";
+import { reply } from "../../market/state/reply.ts";
+import { putRow, recordChange, removeRows, type Transaction } from "../../market/state/transaction.ts";
+import { unknownItem } from "../../market/stock/stock-refusals.ts";
+import { workPerTurn } from "../../market/values/work.ts";
+import { integritySince } from "../../market/versions.ts";
+import { entriesOf, listFilter, selectEntries } from "./queries.ts";
+import { listChanged, listLeft } from "./replies.ts";
+import { byRank, type EntryRow, entriesTable, listLimits, listRules } from "./tables.ts";
+
+export function drop(transaction: Transaction, row: EntryRow): void {
+  removeRows(transaction, entriesTable, row.position);
+  recordChange(transaction, listLeft, { entry: row });
+}
+
+/** The item is retired or past its last date. Both can be undone, so its entries stay until their room is needed. */
+export function isEvictable(market: Market, id: ItemId): boolean {
+  const { terms, links } = itemWithId(market, id);
+  const { retired, availableUntil = Number.POSITIVE_INFINITY } = stricterTerms(
+    terms,
+    links?.product?.terms ?? {},
+  );
+  return listRules.of(market).evictsEntries && (retired === true || market.time >= availableUntil);
+}
+
+/** Drops the entries of erased customers, and evicts the oldest evictable entries if the market is nearly full. */
+export function dropObsoleteEntries(transaction: Transaction): void {
+  const { market } = transaction;
+  const { erased, byItem } = indexOf(market, entriesTable);
+  const dropOldest = (rows: EntryRow[], count: number): void => {
+    for (const row of rows.sort(byRank).slice(0, count)) drop(transaction, row);
+  };
+  if (erased.size > 0) return dropOldest([...erased.values()], listLimits.removalsPerCommand);
+  const excess = rowsOf(market, entriesTable).size - listRules.of(market).entriesBeforeEviction;
+  if (excess <= 0) return undefined;
+  const count = Math.min(excess, listLimits.removalsPerCommand);
+  const groups = [...byItem].flatMap(([id, list]) => (isEvictable(market, id) ? [...list.values()] : []));
+  return dropOldest(
+    groups.flatMap((group) => group.slice(0, count)),
+    count,
+  );
+}
+
+/** Subtracts the units of a new order from its customer's entries for the same items. */
+export const endBoughtEntries: Policy<AnyCommand> = {
+  refusals: [],
+  changes: [listLeft, listChanged],
+  decide(transaction, request, decide) {
+    const { market, orders } = transaction;
+    const before = orders.length;
+    const decision = decide(request);
+    const order = orders[before];
+    if (order?.customer === undefined || order.side !== "buy") return decision;
+    if (!listRules.of(market).ordersEndEntries || rowsOf(market, entriesTable).size === 0) return decision;
+    for (const row of [...entriesOf(market, order.customer)]) {
+      const bought = order.lines.reduce(
+        (sum, { id, quantity }) => (id === row.item ? sum + quantity : sum),
+        0,
+      );
+      if (bought >= row.quantity) drop(transaction, row);
+      else if (bought > 0) {
+        const entry = { ...row, quantity: row.quantity - bought };
+        putRow(transaction, entriesTable, entry);
+        recordChange(transaction, listChanged, { entry });
+      }
+    }
+    return decision;
+  },
+};
+
+const removedReply = reply({
+  kind: "entries-removed",
+  code: 151,
+  fields: { removed: varint(), remaining: varint() },
+  remembered: "reply",
+  describe: ({ removed, remaining }) => `${removed} removed, ${remaining} remain`,
+});
+
+export const removeEntries = command({
+  kind: "remove-entries",
+  code: 153,
+  since: integritySince,
+  from: "client",
+  body: { name: listFilter.name, customer: listFilter.customer },
+  loads: nothing,
+  affects: noItems,
+  work: workPerTurn,
+  replies: [removedReply],
+  refusals: [unknownItem],
+  changes: [listLeft],
+  decide(transaction, filter) {
+    const { market } = transaction;
+    const { name } = filter;
+    if (name !== undefined && resolveItem(market, { kind: "name", name }) === undefined)
+      return { reason: "item-not-found", item: name } as const;
+    const rows = selectEntries(market, { ...filter, after: 0, limit: Number.POSITIVE_INFINITY });
+    const removed = Math.min(rows.length, listLimits.removalsPerCommand);
+    for (const row of rows.slice(0, removed)) drop(transaction, row);
+    return { kind: "entries-removed", removed, remaining: rows.length - removed } as const;
+  },
+  describe: ({ name }) => `remove waiting list entries${name === undefined ? "" : ` for ${name}`}`,
+});

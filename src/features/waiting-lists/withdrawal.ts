@@ -1,0 +1,56 @@
+/**
+ * A customer whose offer the shop withdraws gets their place back. The entry has a new id, because the old one names the
+ * released hold, for which a payment may still arrive.
+ */
+import { present } from "../../lib/assert.ts";
+import type { AnyCommand } from "../../market/core/command.ts";
+import type { Policy } from "../../market/core/policy.ts";
+import { itemWithId } from "../../market/state/market.ts";
+import { putRow, recordChange, type Transaction } from "../../market/state/transaction.ts";
+import type { Mutable } from "../../market/tables/rows.ts";
+import { holdRequestLimits } from "../holds/requests.ts";
+import type { ReleaseOptions } from "../holds/rules.ts";
+import { type HoldRow, partialTick } from "../holds/tables.ts";
+import { setOrderTexts } from "../orders/place-order.ts";
+import { areOffersPaused } from "./pause.ts";
+import { entriesOf } from "./queries.ts";
+import { listJoined } from "./replies.ts";
+import { type EntryRow, entriesTable, listLimits } from "./tables.ts";
+
+/** An offer that was made under rules 8 does not store its entry. */
+function inferredEntry({ position, at, lines, expires, tick }: HoldRow) {
+  const { id, quantity } = present(lines[0], "an offer's line");
+  const ticks = Math.min(expires - tick - partialTick, holdRequestLimits.ticksMax);
+  return {
+    rank: position,
+    at,
+    item: id,
+    quantity: Math.min(quantity, listLimits.quantity),
+    ticks,
+    isBuyer: false,
+  };
+}
+
+function requeue(transaction: Transaction, offer: HoldRow): void {
+  const { market } = transaction;
+  const { customer, hold } = offer;
+  const former = offer.marks?.entry ?? inferredEntry(offer);
+  if (customer === undefined || entriesOf(market, customer).some(({ item }) => item === former.item)) return;
+  const { name } = itemWithId(market, former.item);
+  const entry: Mutable<EntryRow> = { ...former, hold, name, position: market.position };
+  // The hash includes the old id, so the new one is equally secret.
+  entry.hold = entriesTable.hash(entry);
+  setOrderTexts(entry, offer);
+  putRow(transaction, entriesTable, entry);
+  recordChange(transaction, listJoined, { entry });
+}
+
+/** A write-off withdraws an offer, and so does an operator's bulk release during a pause. Any other release declines it. */
+export const requeueWithdrawnOffer: Policy<AnyCommand & ReleaseOptions> = {
+  refusals: [],
+  changes: [listJoined],
+  decide: (transaction, request, decide) =>
+    request.writeOff || (request.kind === "release-holds" && areOffersPaused(transaction.market))
+      ? decide({ ...request, onOfferWithdrawn: (offer) => requeue(transaction, offer) })
+      : decide(request),
+};
