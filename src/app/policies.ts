@@ -94,6 +94,8 @@ export const policies = {
     // The waiting room
     "create-sale": [importLockOnSale],
     "change-sale": [],
+    "reschedule-sale": [],
+    "issue-admission": [],
     admit: [],
 
     // Customers and access

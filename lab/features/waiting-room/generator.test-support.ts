@@ -8,11 +8,12 @@ import { type CommandGenerator, requestId } from "../generator.test-support.ts";
 const name = fc.constantFrom("drop", "Drop", "late");
 
 const create: fc.Arbitrary<CommandOf<"create-sale">> = fc
-  .tuple(requestId, name, fc.constantFrom("Äpfel", "Äpfel", "Lamp", "Nothing"), fc.boolean())
-  .map(([id, sale, item, isLater]) => ({
+  .tuple(requestId, name, fc.constantFrom("Äpfel", "Äpfel", "Lamp", "Nothing"), fc.boolean(), fc.boolean())
+  .map(([id, sale, item, isLater, presale]) => ({
     ...({ kind: "create-sale", id, name: sale, items: [item], products: [], admissionSeconds: 10 } as const),
     ...({ nonce: [1, 2, 3, 4], seedHash: "00" } as const),
     ...(isLater && { opensAt: 1_800_000_000_000 }),
+    ...(presale && { presale }),
   }));
 
 const change: fc.Arbitrary<CommandOf<"change-sale">> = fc
@@ -33,8 +34,18 @@ const admit: fc.Arbitrary<CommandOf<"admit">> = fc
     })),
   }));
 
+const reschedule: fc.Arbitrary<CommandOf<"reschedule-sale">> = fc
+  .tuple(requestId, name, fc.constantFrom(0, 1_900_000_000_000))
+  .map(([id, sale, opensAt]) => ({ kind: "reschedule-sale", id, name: sale, opensAt }));
+
+const issue: fc.Arbitrary<CommandOf<"issue-admission">> = fc
+  .tuple(requestId, name, fc.nat(3))
+  .map(([id, sale, lot]) => ({ kind: "issue-admission", id, name: sale, nonce: [1, 2, 3, 4], lot }));
+
 export const generator: CommandGenerator<typeof sales> = {
   "create-sale": { weight: 2, arbitrary: create },
   "change-sale": { weight: 2, arbitrary: change },
+  "reschedule-sale": { weight: 1, arbitrary: reschedule },
+  "issue-admission": { weight: 2, arbitrary: issue },
   admit: { weight: 2, arbitrary: admit },
 };

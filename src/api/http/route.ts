@@ -178,10 +178,16 @@ interface Submitting {
   readonly note?: string | undefined;
   /** The request is answered so long after the market has. */
   readonly delayMs?: number;
+  /** Added to the `data` of a successful reply. */
+  readonly replyFields?: object;
 }
 
 /** Submits the command, and answers the request with the market's reply. */
-export function submit(call: AnyCall, command: NewCommand, { note, delayMs }: Submitting = {}): void {
+export function submit(
+  call: AnyCall,
+  command: NewCommand,
+  { note, delayMs, replyFields }: Submitting = {},
+): void {
   const { context, exchange } = call;
   const by = actorOf(context, exchange, note);
   if (by !== undefined) Object.assign(command, { by });
@@ -193,6 +199,7 @@ export function submit(call: AnyCall, command: NewCommand, { note, delayMs }: Su
     outcomesOf(call),
     ({ id }) => Object.assign(command, { id: id(0) }),
     delayMs,
+    replyFields,
   );
 }
 

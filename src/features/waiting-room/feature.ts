@@ -7,7 +7,7 @@
  * the admitted buyers who may still take some. Its threshold travels in the log entry of its tick.
  */
 
-import { list, optional, varint } from "../../lib/codec.ts";
+import { constant, list, optional, varint } from "../../lib/codec.ts";
 import { shellWord } from "../../lib/shell-word.ts";
 import { ticks } from "../../lib/units.ts";
 import { command, noItems, nothing, outsideBody } from "../../market/core/command.ts";
@@ -19,13 +19,14 @@ import { unknownItem } from "../../market/stock/stock-refusals.ts";
 import { itemName } from "../../market/values/field-codecs.ts";
 import { foldName } from "../../market/values/names.ts";
 import { unknownLinesWork, workPerTurn } from "../../market/values/work.ts";
-import { salesSince } from "../../market/versions.ts";
+import { integritySince, salesSince } from "../../market/versions.ts";
 import { partialTick } from "../holds/tables.ts";
 import { unknownProduct } from "../items/products.ts";
 import { salesTaken } from "./gate.ts";
 import { nextSteps, step } from "./pace.ts";
+import { issueAdmission, issuedTable } from "./presale.ts";
 import { saleQueries } from "./queries.ts";
-import { changeRefusals, creationRefusals, saleChanged, saleReply } from "./replies.ts";
+import { changeRefusals, creationRefusals, saleChanged, saleOpened, saleReply } from "./replies.ts";
 import { itemsOf, type UnitsAwaited } from "./stock.ts";
 import { saleSubcommands } from "./subcommands.ts";
 import {
@@ -79,6 +80,7 @@ const create = command({
   ...common,
   kind: "create-sale",
   code: 100,
+  since: ({ presale }) => (presale ? integritySince : salesSince),
   from: "client",
   body: {
     name: saleFacts.name,
@@ -87,6 +89,7 @@ const create = command({
     /** Absent: now. */
     opensAt: optional(1, varint()),
     admissionSeconds: saleFacts.admissionSeconds,
+    presale: optional(2, constant(true)),
     nonce: outsideBody(saleFacts.nonce),
     seedHash: outsideBody(saleFacts.seedHash),
   },
@@ -127,6 +130,7 @@ const create = command({
         name,
         state: "running",
         ...goods,
+        ...(request.presale && { issued: 0 }),
         opensAt: opensAt < market.time - pastMsMax ? market.time : opensAt,
       },
       ...{
@@ -164,10 +168,36 @@ const change = command({
     if (sale.state === "ended") return { reason: "sale-ended", sale: sale.name } as const;
     if (state !== "ended") return store(transaction, { ...sale, state });
     const facts = factsOf(market, sale);
+    if (sale.issued) removeRows(transaction, issuedTable, sale.id);
     if (facts.buyers > 0) removeRows(transaction, usesTable, sale.id);
     return store(transaction, { ...facts, state, waves: [], hasQueue: false, frontends: [] });
   },
   describe: ({ name, state }) => `${verbs[state]} sale ${name}`,
+});
+
+/** Places stay, because a ticket from before the opening depends only on the sale's nonce and the customer. */
+const reschedule = command({
+  ...common,
+  kind: "reschedule-sale",
+  code: 131,
+  since: integritySince,
+  from: "client",
+  body: { name: saleFacts.name, opensAt: saleFacts.opensAt },
+  work: unknownLinesWork,
+  replies: [saleReply],
+  refusals: [...changeRefusals, saleOpened],
+  changes: [saleChanged],
+  decide(transaction, { name, opensAt }) {
+    const { market } = transaction;
+    const sale = findSale(market, name);
+    if (sale === undefined) return { reason: "sale-not-found", sale: name } as const;
+    if (sale.state === "ended") return { reason: "sale-ended", sale: sale.name } as const;
+    // The clock may have stepped back since buyers were admitted.
+    if (market.time >= sale.opensAt || sale.waves.length > 0)
+      return { reason: "sale-opened", sale: sale.name } as const;
+    return store(transaction, { ...sale, opensAt: Math.max(opensAt, market.time) });
+  },
+  describe: ({ name, opensAt }) => `open sale ${name} at ${opensAt}`,
 });
 
 /** The leader decided it on an earlier state, so a step may come too late. */
@@ -218,8 +248,8 @@ const admit = (unitsAwaited: UnitsAwaited) =>
 export const waitingRoom = (unitsAwaited: UnitsAwaited) =>
   ({
     name: "sales",
-    tables: [salesTable, usesTable],
-    commands: [create, change, admit(unitsAwaited)],
+    tables: [salesTable, usesTable, issuedTable],
+    commands: [create, change, admit(unitsAwaited), reschedule, issueAdmission],
     queries: saleQueries,
     subcommands: saleSubcommands,
     paused: (market) =>

@@ -8,7 +8,9 @@ import { outOfRange } from "../../market/stock/stock-refusals.ts";
 import { isSameCustomer } from "../../market/values/customer-key.ts";
 import { keysTable } from "../access/tables.ts";
 import { type TakenLine, type Taking, takenLines, takingPolicies } from "../holds/taking-policies.ts";
+import type { Admission } from "../orders/admission.ts";
 import { arrivalAt, clockLagMs, rankOf } from "./admission.ts";
+import { isIssued, issuedTable } from "./presale.ts";
 import {
   isPaused,
   type SaleRow,
@@ -56,6 +58,21 @@ function isAdministrator({ market, actor }: Transaction): boolean {
   return actor.key.id === 0 || rowsOf(market, keysTable).get(actor.key.id)?.scopes.includes("admin") === true;
 }
 
+/** For how many more ticks the ticket is admitted, where its customer last used such an admission, and whether that voids it. */
+function stateOf(market: Market, sale: SaleRow, admission: Admission) {
+  if (isIssued(sale, admission)) {
+    const { expires = 0, position } = rowsOf(market, issuedTable).get(sale.id, admission.lot) ?? {};
+    const standing = expires > market.ticks ? expires - market.ticks : ("missed" as const);
+    return { standing, position, isUsed: position !== undefined };
+  }
+  const use = rowsOf(market, usesTable).get(sale.id, admission.lot);
+  return {
+    standing: standingOf(sale, rankOf(admission), market.ticks),
+    position: use?.position,
+    isUsed: use !== undefined && admission.arrival < use.validFrom,
+  };
+}
+
 /** `kept`: the hold that is changed is the one for which the admission was used. Its units of the sale can grow only while the admission lasts. */
 function verdictOf(
   market: Market,
@@ -64,14 +81,13 @@ function verdictOf(
 ): ValueOf<typeof notAdmitted>["why"] | "admitted" | "kept" {
   if (admission === undefined || !equalHash(admission.sale, sale.nonce)) return "no-ticket";
   if (!isSameCustomer(customer, admission.customer)) return "other-customer";
-  const use = rowsOf(market, usesTable).get(sale.id, admission.lot);
-  const standing = standingOf(sale, rankOf(admission), market.ticks);
-  if (hold !== undefined && use?.position === hold.position) {
+  const { standing, position, isUsed } = stateOf(market, sale, admission);
+  if (hold !== undefined && position === hold.position) {
     const held = hold.lines.map(({ id, quantity }) => ({ item: itemWithId(market, id), quantity }));
     const grows = unitsOfSale(market, sale, takenLines(market, requested)) > unitsOfSale(market, sale, held);
     if (!grows || typeof standing === "number") return "kept";
   }
-  if (use !== undefined && admission.arrival < use.validFrom) return "used";
+  if (isUsed) return "used";
   return typeof standing === "number" ? "admitted" : standing;
 }
 
@@ -96,11 +112,17 @@ export const { making: saleAdmission, changing: saleAdmissionOnChange } = taking
       return { reason: "out-of-range", what: "the number of customers" };
     const result = decide();
     if ("reason" in result) return result;
+    const position = hold?.position ?? market.position;
+    const issued = isIssued(spent, admission) && rowsOf(market, issuedTable).get(spent.id, admission.lot);
+    if (issued) {
+      putRow(transaction, issuedTable, { ...issued, position });
+      return result;
+    }
     // A ticket from just after the use must be valid.
     const validFrom = Math.max(admission.arrival + 1, arrivalAt(market.time - clockLagMs, spent.opensAt));
     const units = unitsOfSale(market, spent, taking.lines);
     const use = { sale: spent.id, lot: admission.lot, rank: rankOf(admission), validFrom, units };
-    putRow(transaction, usesTable, { ...use, position: hold?.position ?? market.position });
+    putRow(transaction, usesTable, { ...use, position });
     return result;
   },
 });

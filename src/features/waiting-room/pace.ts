@@ -7,6 +7,7 @@ import { hintsOf, indexOf, type Market } from "../../market/state/market.ts";
 import { commandPosition } from "../../market/values/field-codecs.ts";
 import { arrivalAt, clockLagMs, rankOf } from "./admission.ts";
 import { type Census, countBelow, mergeCensuses } from "./census.ts";
+import { openAdmissions } from "./presale.ts";
 import { stockOf, type UnitsAwaited, unitsOnSale } from "./stock.ts";
 import {
   factsOf,
@@ -143,13 +144,14 @@ function nextStep(market: Market, sale: SaleRow, unitsAwaited: UnitsAwaited): St
   const isOpen = time >= sale.opensAt;
   const admits = isOpen && sale.state === "running" && hasFreshReport && !isIncomplete && waiting.length > 0;
   if (!admits) watch.idleSince = ticks;
-  const wanted = admits ? shoppersWanted(market, sale, watch, shoppers) - shoppers : 0;
+  const expected = shoppers + openAdmissions(market, sale);
+  const wanted = admits ? shoppersWanted(market, sale, watch, shoppers) - expected : 0;
   const count = Math.max(0, Math.min(wanted, countSettled(market, sale, waiting), admittedPerTickMax));
   const { available, held } = stockOf(market, sale);
   const isShort =
     (isIncomplete && !isDeserted && sale.hasQueue) ||
     waiting.length > 0 ||
-    (shoppers > 0 && available - unitsAwaited(market, sale) < shoppers);
+    (expected > 0 && available - unitsAwaited(market, sale) < expected);
   const hasQueue = !isOpen || (isShort && available + held > 0);
   const reporting = reports
     .flatMap(([id, { census }]) => (census.near.length > 0 ? [id] : []))

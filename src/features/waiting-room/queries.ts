@@ -6,11 +6,11 @@ import { commandPosition } from "../../market/values/field-codecs.ts";
 import { census, waitingAhead } from "./census.ts";
 import { noteReport, queueOf } from "./pace.ts";
 import { stockOf } from "./stock.ts";
-import { factsOf, findSale, type SaleRow, saleFacts, saleFields, salesTable, thresholdOf } from "./tables.ts";
+import { factsOf, findSale, type SaleRow, saleFacts, salesTable, thresholdOf, viewedSale } from "./tables.ts";
 
 /** A sale as it is now. `waiting` is known only to the leader. */
 export const saleView = record("a sale's state", {
-  sale: record("a sale", saleFields),
+  sale: viewedSale,
   time: varint(),
   ticks: varint(),
   available: varint(),

@@ -1,9 +1,9 @@
 /** What the commands on sales answer, and show in the feed of changes. */
-import { record, varint } from "../../lib/codec.ts";
+import { varint } from "../../lib/codec.ts";
 import { change } from "../../market/changes/change.ts";
 import { refusal, reply } from "../../market/state/reply.ts";
 import { itemName } from "../../market/values/field-codecs.ts";
-import { type SaleFacts, saleFacts } from "./tables.ts";
+import { type SaleFacts, saleFacts, saleFactsRow } from "./tables.ts";
 
 /** `time`: the market's, in Unix milliseconds. */
 export const statusOf = (
@@ -18,15 +18,23 @@ export function renderSale(
   time: number,
   more: Readonly<Record<string, unknown>> = {},
 ): string {
-  const { name, items, products, opensAt, admissionSeconds, seedHash, admitted, buyers } = sale;
+  const { name, items, products, opensAt, admissionSeconds, seedHash, admitted, buyers, issued } = sale;
   return JSON.stringify({
     ...{ name, status: statusOf(sale, time), items: items.map((item) => item.name), products },
-    ...{ opensAt: new Date(opensAt).toISOString(), admissionSeconds, seedHash, admitted, buyers, ...more },
+    ...{
+      opensAt: new Date(opensAt).toISOString(),
+      admissionSeconds,
+      seedHash,
+      admitted,
+      buyers,
+      issued,
+      ...more,
+    },
   });
 }
 
 /** `time`: the market's. */
-const fields = { sale: record("a sale", saleFacts), time: varint() };
+const fields = { sale: saleFactsRow, time: varint() };
 
 export const saleReply = reply({
   kind: "sale",
@@ -58,3 +66,5 @@ export const changeRefusals = [
   refusal("sale-not-found", 104, ofSale, nameOf),
   refusal("sale-ended", 105, ofSale, nameOf),
 ] as const;
+
+export const saleOpened = refusal("sale-opened", 132, ofSale, nameOf);

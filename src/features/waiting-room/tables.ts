@@ -3,19 +3,21 @@ import {
   boolean,
   choice,
   type Described,
+  extendedRecord,
   integer,
   list,
-  type RecordOf,
+  optional,
   record,
   varint,
 } from "../../lib/codec.ts";
 import type { ItemId, Ticks } from "../../lib/units.ts";
 import { productName } from "../../market/items/item-links.ts";
-import { type Item, indexOf, type Market, rowsOf } from "../../market/state/market.ts";
+import { type Item, indexOf, itemWithId, type Market, rowsOf } from "../../market/state/market.ts";
 import { type TableIndex, table } from "../../market/tables/table.ts";
 import { commandPosition, existingItemId, hash, itemName, text } from "../../market/values/field-codecs.ts";
 import { foldName } from "../../market/values/names.ts";
 import { salesSince } from "../../market/versions.ts";
+import { linkRules } from "../items/link-edit.ts";
 
 export const saleLimits = {
   /** Sales that have not ended. */
@@ -31,6 +33,8 @@ export const saleLimits = {
   frontends: 256,
   /** Used admissions of all running sales. */
   uses: 1_000_000,
+  /** Customers with an issued admission, in all running sales. */
+  issued: 250_000,
 } as const;
 
 /** What the API and the feed show of a sale. */
@@ -39,7 +43,7 @@ export const saleFacts = {
   id: commandPosition,
   name: text("a sale's name"),
   state: choice(["running", "paused", "ended"]),
-  /** With the names that they had then. */
+  /** A stored row has the names of its time; see `factsOf`. */
   items: list(
     record("an item", { id: existingItemId, name: itemName }),
     0,
@@ -62,12 +66,17 @@ export const saleFacts = {
   /** How many have used an admission. A running sale's row has 0; see `factsOf`. */
   buyers: varint(),
 };
-export type SaleFacts = RecordOf<typeof saleFacts>;
+
+/** Only a presale has `issued`: how many admissions the shop's server has issued. */
+const presaleFields = { issued: optional(1, varint()) };
+
+export const saleFactsRow = extendedRecord(record("a sale", saleFacts), 1, presaleFields);
+export type SaleFacts = Described<typeof saleFactsRow>;
 
 export const frontendIds = list(varint(), 0, saleLimits.frontends, "a number of front-ends");
 
 /** What front-ends know of a sale. */
-export const saleFields = {
+const saleFields = {
   ...saleFacts,
   /** Ascending. Ranks below `below` that no earlier wave has are admitted until the tick `expires`. */
   waves: list(record("a wave", { below: varint(), expires: varint<Ticks>() })),
@@ -77,13 +86,19 @@ export const saleFields = {
   frontends: frontendIds,
 };
 
+export const viewedSale = extendedRecord(record("a sale", saleFields), 1, presaleFields);
+
 /** From these rules on, a sale that a restore has paused is stored as `suspended`. Clients see `paused`. */
 const suspendedSince = 9;
 
-const saleRow = record("a sale", {
-  ...saleFields,
-  state: choice(["running", "paused", "ended", "suspended"]),
-});
+const saleRow = extendedRecord(
+  record("a sale", {
+    ...saleFields,
+    state: choice(["running", "paused", "ended", "suspended"]),
+  }),
+  1,
+  presaleFields,
+);
 export type SaleRow = Described<typeof saleRow>;
 
 export const isPaused = ({ state }: SaleRow): boolean => state === "paused" || state === "suspended";
@@ -131,6 +146,7 @@ export const salesTable = table({
   code: 100,
   row: saleRow,
   key: ["id"],
+  later: { issued: ["presales", "sale", "issued"] },
   index: (rows) => new SaleIndex(rows),
   weight: ({ items, waves }) => 1 + (items.length + waves.length) / 10,
   // Admissions that were used after the backup are open again, and the operator may have ended the sale since.
@@ -202,5 +218,13 @@ export function factsOf(
   { waves: _, hasQueue: __, frontends: ___, ...facts }: SaleRow,
 ): SaleFacts {
   const state = facts.state === "suspended" ? "paused" : facts.state;
-  return { ...facts, state, buyers: rowsOf(market, usesTable).groups.get(facts.id)?.size ?? facts.buyers };
+  const items = linkRules.of(market).protectsLinks
+    ? facts.items.map(({ id }) => ({ id, name: itemWithId(market, id).name }))
+    : facts.items;
+  return {
+    ...facts,
+    state,
+    items,
+    buyers: rowsOf(market, usesTable).groups.get(facts.id)?.size ?? facts.buyers,
+  };
 }

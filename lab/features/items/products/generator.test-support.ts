@@ -1,12 +1,15 @@
-/** Random changes of a product's terms. */
+/** Random changes of a product's terms and name. */
 import fc from "fast-check";
 import type { products } from "../../../../src/features/items/products.ts";
 import { type CommandGenerator, requestId } from "../../generator.test-support.ts";
 import { productNames, terms } from "../generator.test-support.ts";
 
 const edit = fc
-  .tuple(requestId, productNames, terms)
-  .map(([id, product, change]) => ({ kind: "edit-product", id, product, terms: change }) as const);
+  .tuple(requestId, productNames, terms, fc.option(productNames, { freq: 2 }))
+  .map(
+    ([id, product, change, name]) =>
+      ({ kind: "edit-product", id, product, terms: change, ...(name !== null && { name }) }) as const,
+  );
 
 export const generator: CommandGenerator<typeof products> = {
   "edit-product": { weight: 3, arbitrary: edit },

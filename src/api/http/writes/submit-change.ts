@@ -47,6 +47,7 @@ export function submitChange(
   counts: ChangeCounts,
   createCommand: CreateCommand,
   delayMs = 0,
+  replyFields?: object,
 ): void {
   const nowMs = context.now();
   const identity = identifyRequest(context, exchange, nowMs, "single");
@@ -56,7 +57,7 @@ export function submitChange(
     context.changeMonitor.answered(settledMs, settledMs - nowMs);
     const answer = (result: ChangeResult): void => {
       countResult(counts, result);
-      answerChange(context, exchange, identity, result, settledMs - nowMs);
+      answerChange(context, exchange, identity, result, settledMs - nowMs, replyFields);
     };
     const conclude = (): void =>
       runStep(exchange, () => determineResult(context, settlement, identity, answer));
@@ -67,19 +68,26 @@ export function submitChange(
   context.replicas.submit(nowMs, encode(command), settled, schema.kindOf(command).claims?.(command));
 }
 
+const withFields = (body: string, fields: object | undefined): string =>
+  fields === undefined ? body : JSON.stringify({ data: { ...fields, ...JSON.parse(body).data } });
+
 export function answerChange(
   context: ChangeContext,
   exchange: Exchange,
   identity: RequestIdentity,
   result: ChangeResult,
   orderMs: number,
+  replyFields?: object,
 ): void {
   const status = result.kind === "problem" ? result.problem.status : 200;
   const headers = changeHeaders(identity, status, result.position, result.replayed);
   headers.push("server-timing", serverTiming(context.now(), exchange.startedMs, { orderMs: orderMs }));
   if (exchange.logged !== undefined) exchange.logged.order ??= orderNumberOf(result);
   if (result.kind === "problem") respondProblem(exchange, result.problem, headers);
-  else runStep(exchange, () => respond(exchange, 200, renderResult(context, result), headers));
+  else
+    runStep(exchange, () =>
+      respond(exchange, 200, withFields(renderResult(context, result), replyFields), headers),
+    );
   // Only now: after a 500 the market must still know the answer.
   settleSequences(identity, status, [result]);
 }

@@ -1,11 +1,12 @@
 /** Sales and their queues over HTTP. */
 
+import { arrivalMax } from "../../../features/orders/admission.ts";
 import type { SaleView } from "../../../features/waiting-room/queries.ts";
 import { renderSale } from "../../../features/waiting-room/replies.ts";
 import { type SaleFacts, saleLimits } from "../../../features/waiting-room/tables.ts";
 import { customerKey } from "../../../market/values/customer-key.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
-import { salesSince } from "../../../market/versions.ts";
+import { integritySince, salesSince } from "../../../market/versions.ts";
 import { openly, operators, visitors } from "../../http/exchange/caller.ts";
 import {
   type Exchange,
@@ -31,8 +32,17 @@ import { randomId } from "../../http/writes/random-id.ts";
 import { quote } from "../items/refusals.ts";
 import { Rooms } from "./rooms.ts";
 import type { FoundSales } from "./sale-reads.ts";
-import { newSale, saleInPath, shownPlace, shownSale, visit } from "./schemas.ts";
-import { forged, hashOfSeed, invalidTicket, readTicket, seedOf } from "./ticket.ts";
+import {
+  newAdmission,
+  newSale,
+  saleChange,
+  saleInPath,
+  shownAdmission,
+  shownPlace,
+  shownSale,
+  visit,
+} from "./schemas.ts";
+import { forged, hashOfSeed, invalidTicket, issueTicket, lotOf, readTicket, seedOf } from "./ticket.ts";
 
 /** By then no front-end issues tickets for the draw any more. */
 const seedAfterMs = 2_000;
@@ -103,9 +113,28 @@ function visitQueue({ context, exchange, parameter: name, body }: Visit, rooms: 
   );
 }
 
+/** The ticket names the customer, so it is added to the reply here, and stays off the log. */
+function admitCustomer(
+  call: Call<string, unknown, { readonly customer: string }>,
+  found: FoundSales | undefined,
+): void {
+  const { context, exchange, parameter: name, body } = call;
+  if (found === undefined) return failRead(exchange, linearizable);
+  const nonce = found.views[0]?.sale.nonce;
+  if (nonce === undefined)
+    return respondProblem(exchange, explainRefusal(context, { reason: "sale-not-found", sale: name }));
+  const [keys, customer] = [context.idempotencyKeys, customerKey(body.customer)];
+  const ticket = issueTicket(keys, { sale: nonce, arrival: arrivalMax, customer });
+  return submit(
+    call,
+    { kind: "issue-admission", name, nonce, lot: lotOf(seedOf(keys, nonce), customer) },
+    { replyFields: { ticket } },
+  );
+}
+
 const counter: ChangeCounter = {
   name: "bazaar_sale_changes_total",
-  help: "Answered requests to create, pause, resume or end a sale, by outcome.",
+  help: "Answered requests to create, reschedule, pause, resume or end a sale, by outcome.",
 };
 
 const changeRoute = (verb: string, state: SaleFacts["state"], summary: string): Route<Rooms> =>
@@ -187,6 +216,34 @@ const routes: readonly Route<Rooms>[] = [
     errors: ["sale-not-found", invalidTicket, "unavailable"],
     handle: visitQueue,
   }),
+  route("PATCH /sales/:name", {
+    summary: "Move the opening of a sale that has not opened yet. Buyers keep their places.",
+    allow: operators("stock"),
+    since: integritySince,
+    parameter: saleInPath,
+    body: saleChange,
+    reply: data(shownSale),
+    changes: { commands: ["reschedule-sale"], counter },
+    handle: (call) => submit(call, { kind: "reschedule-sale", name: call.parameter, ...call.body }),
+  }),
+  route("POST /sales/:name/admissions", {
+    summary:
+      "Admit a customer past the queue, also before the opening. The sale must have been created with `presale`.",
+    allow: operators("checkout"),
+    since: integritySince,
+    parameter: saleInPath,
+    body: newAdmission,
+    reply: data(shownAdmission),
+    changes: {
+      commands: ["issue-admission"],
+      counter: {
+        name: "bazaar_issued_admissions_total",
+        help: "Answered requests to issue an admission, by outcome.",
+      },
+    },
+    handle: (call, { reads }: Rooms) =>
+      reads.one(call.parameter, (found) => runStep(call.exchange, () => admitCustomer(call, found))),
+  }),
   changeRoute(
     "pause",
     "paused",
@@ -228,7 +285,10 @@ const ofSale = { sale: string };
 export const api = featureApi({
   start: (context) => new Rooms(context),
   routes,
-  replies: { sale: { show: ({ sale, time }, context) => show(context, sale, time) } },
+  replies: {
+    admission: { show: ({ expiresIn }) => JSON.stringify({ expiresIn }) },
+    sale: { show: ({ sale, time }, context) => show(context, sale, time) },
+  },
   refusals: {
     "not-admitted": {
       status: 403,
@@ -267,9 +327,29 @@ export const api = featureApi({
       message: ({ sale }) =>
         `There is no sale ${quote(sale)}. GET /sales and \`bazaar sale list\` show them.`,
     },
+    "sale-opened": {
+      status: 409,
+      meaning: "The opening of a sale that has opened cannot be moved.",
+      facts: ofSale,
+      message: ({ sale }) =>
+        `The sale ${quote(sale)} has opened already. Pause it to stop admissions; nobody loses their place.`,
+    },
+    "sale-paused": {
+      status: 409,
+      meaning: "A paused sale issues no admissions.",
+      facts: ofSale,
+      message: ({ sale }) => `The sale ${quote(sale)} is paused, and admits nobody. Resume it first.`,
+    },
+    "no-presale": {
+      status: 409,
+      meaning: "The sale was created without `presale`.",
+      facts: ofSale,
+      message: ({ sale }) =>
+        `The sale ${quote(sale)} admits buyers only from its queue. To issue admissions, create a sale with "presale": true.`,
+    },
     "sale-ended": {
       status: 409,
-      meaning: "A sale that has ended cannot be resumed.",
+      meaning: "A sale that has ended cannot be changed, and admits nobody.",
       facts: ofSale,
       message: ({ sale }) =>
         `The sale ${quote(sale)} has ended. Create a new one; it may have the same name.`,

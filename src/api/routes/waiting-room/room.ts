@@ -7,6 +7,7 @@ import type { Admission } from "../../../features/orders/admission.ts";
 import { arrivalAt, arrivalFrom, rankOf } from "../../../features/waiting-room/admission.ts";
 import { type Census, takeCensus, waitingAhead } from "../../../features/waiting-room/census.ts";
 import { longestPause } from "../../../features/waiting-room/pace.ts";
+import { isIssued } from "../../../features/waiting-room/presale.ts";
 import type { SaleView } from "../../../features/waiting-room/queries.ts";
 import { statusOf } from "../../../features/waiting-room/replies.ts";
 import { missedBelow, standingOf, thresholdOf } from "../../../features/waiting-room/tables.ts";
@@ -99,7 +100,10 @@ export class Room {
     const time = nowMs + this.#offsetMs;
     const threshold = thresholdOf(sale);
     const lot = lotOf(this.#seed, customer);
-    const had = ticket && equalHash(ticket.sale, sale.nonce) ? ticket.arrival : undefined;
+    // Before the opening everybody is in the draw, also with a ticket from a front-end that had not heard of a postponement.
+    const isEarly = time < sale.opensAt && threshold === 0;
+    const hasPlace = ticket !== undefined && !isEarly && !isIssued(sale, ticket);
+    const had = hasPlace && equalHash(ticket.sale, sale.nonce) ? ticket.arrival : undefined;
     const hasMissed =
       had !== undefined && standingOf(sale, rankOf({ arrival: had, lot }), ticks) === "missed";
     const arrival =

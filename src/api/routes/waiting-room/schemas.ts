@@ -1,7 +1,7 @@
 /** How sales and their queues appear in paths, bodies and replies. */
 
 import { saleLimits } from "../../../features/waiting-room/tables.ts";
-import { integerIn, newName, text, time } from "../../http/schemas/fields.ts";
+import { flag, integerIn, newName, text, time } from "../../http/schemas/fields.ts";
 import {
   annotate,
   convert,
@@ -39,6 +39,7 @@ const saleFields = object("a sale", {
     describe("All their variants, also later ones.", list("products", text, saleLimits.products)),
   ),
   opensAt: optional(describe("By default now. Whoever comes earlier gets a random place.", time)),
+  presale: optional(describe("Whether the shop's server may issue admissions.", flag)),
   admissionSeconds: optional(
     describe(
       `How long an admitted buyer has to order or to make a hold; by default ${admissionSecondsByDefault}.`,
@@ -48,16 +49,40 @@ const saleFields = object("a sale", {
 });
 
 export const newSale = annotate(
-  convert(saleFields, (body) =>
+  convert(saleFields, ({ presale, ...body }) =>
     (body.items ?? body.products) === undefined
       ? invalid("say what is sold: give items or products")
-      : { items: [], products: [], admissionSeconds: admissionSecondsByDefault, ...body },
+      : {
+          items: [],
+          products: [],
+          admissionSeconds: admissionSecondsByDefault,
+          ...body,
+          ...(presale && { presale }),
+        },
   ),
   {
     title: "NewSale",
     not: { properties: { items: false, products: false } },
     examples: [{ name: "drop", items: ["Rare"], opensAt: "2030-01-01T12:00:00Z" }],
   },
+);
+
+export const saleChange = annotate(
+  object("a change of a sale", { opensAt: describe("A past time means now.", time) }),
+  { title: "SaleChange", examples: [{ opensAt: "2030-01-02T12:00:00Z" }] },
+);
+
+export const newAdmission = annotate(object("an admission", { customer: text }), {
+  title: "NewAdmission",
+  examples: [{ customer: "c-1093" }],
+});
+
+export const shownAdmission = named(
+  "Admission",
+  reply({
+    ticket: describe("Send it with the customer's order or hold.", string),
+    expiresIn: describe("Seconds for which the admission lasts, from when it was issued.", integer),
+  }),
 );
 
 export const visit = annotate(
@@ -90,6 +115,7 @@ export const shownSale = named(
         string,
       ),
       ...stock,
+      issued: describe("Only in a presale: how many admissions the shop's server has issued.", integer),
       waiting: describe("An estimate of the buyers in the queue.", integer),
     },
   ),

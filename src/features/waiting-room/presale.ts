@@ -1,0 +1,120 @@
+/** In a presale the shop's server admits customers past the queue. Their places in the queue stay as they are. */
+import { type Described, integer, optional, record, varint } from "../../lib/codec.ts";
+import { equalHash } from "../../lib/hash128.ts";
+import { command, noItems, nothing } from "../../market/core/command.ts";
+import { indexOf, type Market, rowsOf } from "../../market/state/market.ts";
+import { refusal, reply } from "../../market/state/reply.ts";
+import { putRow } from "../../market/state/transaction.ts";
+import { outOfRange } from "../../market/stock/stock-refusals.ts";
+import { type TableIndex, table } from "../../market/tables/table.ts";
+import { commandPosition } from "../../market/values/field-codecs.ts";
+import { unknownLinesWork } from "../../market/values/work.ts";
+import { integritySince } from "../../market/versions.ts";
+import { partialTick } from "../holds/tables.ts";
+import { type Admission, arrivalMax, lotBits } from "../orders/admission.ts";
+import { changeRefusals } from "./replies.ts";
+import { findSale, isPaused, type SaleRow, saleFacts, saleLimits, salesTable } from "./tables.ts";
+
+/** The ticket of an issued admission has the last possible arrival, which no queue reaches within a year. */
+export const isIssued = ({ issued }: SaleRow, { arrival }: Pick<Admission, "arrival">): boolean =>
+  issued !== undefined && arrival === arrivalMax;
+
+const issuedRow = record("an issued admission", {
+  sale: commandPosition,
+  lot: varint(),
+  /** A tick. */
+  expires: varint(),
+  /** The position of the order or the hold that has used it. */
+  position: optional(1, commandPosition),
+});
+type IssuedRow = Described<typeof issuedRow>;
+
+class IssuedIndex implements TableIndex<IssuedRow> {
+  /** By the sale's id. */
+  readonly unused = new Map<number, Set<IssuedRow>>();
+
+  constructor(rows: readonly IssuedRow[]) {
+    for (const row of rows) this.replace(undefined, row);
+  }
+
+  replace(before: IssuedRow | undefined, after: IssuedRow | undefined): void {
+    const { sale } = (after ?? before) as IssuedRow;
+    const rows = this.unused.get(sale) ?? new Set<IssuedRow>();
+    if (before !== undefined) rows.delete(before);
+    if (after !== undefined && after.position === undefined) rows.add(after);
+    if (rows.size > 0) this.unused.set(sale, rows);
+    else this.unused.delete(sale);
+  }
+}
+
+/** Each customer's last one, until the sale ends. */
+export const issuedTable = table({
+  name: "issued_admissions",
+  since: integritySince,
+  code: 130,
+  row: issuedRow,
+  key: ["sale", "lot"],
+  index: (rows) => new IssuedIndex(rows),
+  // It may have been used after the backup.
+  restored: (row): IssuedRow => ({ ...row, expires: 0 }),
+});
+
+/** How many issued admissions can still be used. */
+export function openAdmissions(market: Market, { id }: SaleRow): number {
+  let count = 0;
+  for (const { expires } of indexOf(market, issuedTable).unused.get(id) ?? [])
+    if (expires > market.ticks) count++;
+  return count;
+}
+
+const ofSale = { sale: saleFacts.name };
+
+export const issueAdmission = command({
+  kind: "issue-admission",
+  code: 132,
+  since: integritySince,
+  from: "client",
+  /** `nonce`: of the sale from whose seed the customer's lot was drawn. */
+  body: { name: saleFacts.name, nonce: saleFacts.nonce, lot: integer(0, 2 ** lotBits - 1, "a lot") },
+  loads: nothing,
+  affects: noItems,
+  work: unknownLinesWork,
+  replies: [
+    reply({
+      kind: "admission",
+      code: 130,
+      fields: { expiresIn: varint() },
+      remembered: "reply",
+      describe: () => "issued",
+    }),
+  ],
+  refusals: [
+    ...changeRefusals,
+    refusal("no-presale", 133, ofSale),
+    refusal("sale-paused", 134, ofSale),
+    outOfRange,
+  ],
+  changes: [],
+  decide(transaction, { name, nonce, lot }) {
+    const { market } = transaction;
+    const sale = findSale(market, name);
+    if (sale === undefined) return { reason: "sale-not-found", sale: name } as const;
+    if (sale.state === "ended" || !equalHash(sale.nonce, nonce))
+      return { reason: "sale-ended", sale: sale.name } as const;
+    if (sale.issued === undefined) return { reason: "no-presale", sale: sale.name } as const;
+    if (isPaused(sale)) return { reason: "sale-paused", sale: sale.name } as const;
+    const rows = rowsOf(market, issuedTable);
+    const last = rows.get(sale.id, lot);
+    if (last === undefined && rows.size >= saleLimits.issued)
+      return { reason: "out-of-range", what: "the number of customers" } as const;
+    putRow(transaction, issuedTable, {
+      sale: sale.id,
+      lot,
+      expires: market.ticks + sale.admissionSeconds + partialTick,
+    });
+    const isRenewal = last !== undefined && last.position === undefined;
+    if (!isRenewal) putRow(transaction, salesTable, { ...sale, issued: sale.issued + 1 });
+    return { kind: "admission", expiresIn: sale.admissionSeconds } as const;
+  },
+  describe: ({ name }) => `issue an admission to sale ${name}`,
+});
