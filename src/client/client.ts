@@ -109,7 +109,7 @@ export class BazaarClient {
     return reply.product(await this.#api.readCurrent(productPath(name)));
   }
 
-  /** Set limits, sale dates or retirement for all variants of a product together. Requires the scope `stock`. */
+  /** Rename a product, or set limits, sale dates or retirement for all its variants together. Requires the scope `stock`. */
   async changeProduct(
     name: string,
     change: T.ProductChange,
@@ -229,6 +229,26 @@ export class BazaarClient {
   /** Put items behind a waiting room (docs/waiting-room.md). Like pausing, resuming and ending, it requires the scope `stock`. */
   async addSale(sale: S.NewSale, key = this.#api.newKey()): Promise<S.SaleChangeResult> {
     return await this.#api.change("POST", "/-/sales", sale, key, reply.changedSale);
+  }
+
+  /** Move the opening of a sale that has not opened yet. Buyers keep their places. */
+  async changeSale(
+    name: string,
+    change: S.SaleChange,
+    key = this.#api.newKey(),
+  ): Promise<S.SaleChangeResult> {
+    return await this.#api.change("PATCH", salePath(name), change, key, reply.changedSale);
+  }
+
+  /** Admit a customer past the queue of a sale with `presale`. Requires the scope `checkout`. */
+  async issueAdmission(sale: string, customer: string, key = this.#api.newKey()): Promise<S.AdmissionResult> {
+    return await this.#api.change(
+      "POST",
+      `${salePath(sale)}/admissions`,
+      { customer },
+      key,
+      reply.issuedAdmission,
+    );
   }
 
   /** Admit no further buyers. Those who are admitted can still buy. */

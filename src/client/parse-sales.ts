@@ -1,7 +1,7 @@
 /** Parses sales, their queues and waiting lists, as parse.ts does other replies. Words of a newer service are passed on. */
 import { fields, integer, list, number, optionalFields, text } from "./fields.ts";
 import { parseHold } from "./parse.ts";
-import type { QueueState, SaleState } from "./sale-types.ts";
+import type { Admission, QueueState, SaleState } from "./sale-types.ts";
 import type { Hold, Sale, WaitingListEntry } from "./types.ts";
 
 export function parseSale(value: unknown): Sale {
@@ -16,7 +16,7 @@ export function parseSale(value: unknown): Sale {
     seedHash: text(sale, "seedHash"),
     admitted: integer(sale, "admitted"),
     buyers: integer(sale, "buyers"),
-    ...optionalFields(sale, { seed: text }),
+    ...optionalFields(sale, { seed: text, issued: integer }),
   };
 }
 
@@ -32,6 +32,11 @@ export function parseSaleState(value: unknown): SaleState {
 
 export function parseSales(value: unknown): SaleState[] {
   return list(value, "the list of sales").map(parseSaleState);
+}
+
+export function parseAdmission(value: unknown): Admission {
+  const admission = fields(value, "an admission");
+  return { ticket: text(admission, "ticket"), expiresIn: integer(admission, "expiresIn") };
 }
 
 export function parseQueueState(value: unknown): QueueState {

@@ -52,7 +52,7 @@ export function parseProduct(value: unknown): Product {
   return {
     name: text(product, "name"),
     variants: integer(product, "variants"),
-    ...optionalFields(product, saleTerms),
+    ...optionalFields(product, { ...saleTerms, formerName: text }),
   };
 }
 

@@ -20,6 +20,7 @@ import { parseAccess, parseKey, parseKeys } from "./parse-access.ts";
 import { parseChanges } from "./parse-changes.ts";
 import { parseSalesReport } from "./parse-report.ts";
 import {
+  parseAdmission,
   parseEntries,
   parseEntry,
   parseEntryOrOffer,
@@ -38,6 +39,7 @@ export const placed = result("placed", "order", parseOrder);
 export const held = result("held", "hold", parseHold);
 export const changedWebhook = result("changed", "webhook", parseWebhook);
 export const changedSale = result("changed", "sale", parseSale);
+export const issuedAdmission = result("issued", "admission", parseAdmission);
 export const changedKey = result("changed", "apiKey", parseKey);
 export const changedProduct = result("changed", "product", parseProduct);
 export const addedLocation = result("added", "location", parseLocation);

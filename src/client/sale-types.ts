@@ -14,6 +14,14 @@ export type SaleState = Sale & Required<Pick<Api["Sale"], "available" | "held" |
 /** `sale` shows the state after the change. */
 export type SaleChangeResult = ({ readonly kind: "changed"; readonly sale: Sale } | Refused) & Concluded;
 
+export type SaleChange = Api["SaleChange"];
+
+/** A ticket that is admitted without waiting. */
+export type Admission = Api["Admission"];
+
+export type AdmissionResult = ({ readonly kind: "issued"; readonly admission: Admission } | Refused) &
+  Concluded;
+
 export type SaleResult =
   | { readonly kind: "found"; readonly sale: SaleState; readonly facts: ReplyFacts }
   | { readonly kind: "missing"; readonly facts: ReplyFacts };

@@ -447,9 +447,18 @@ export function apiTable(definition: MarketDefinition): readonly Row[] {
         body: { name: "Rare", priceMinor: 1, quantity: 0 },
       },
     ),
-    rowsOf("POST /sales")("a sale", "/sales", shows({ status: "open" }), {
-      body: { name: "drop", items: ["Rare"] },
+    rowsOf("POST /sales")("a sale", "/sales", shows({ status: "scheduled" }), {
+      body: { name: "drop", items: ["Rare"], opensAt: "2100-01-01T00:00:00Z", presale: true },
     }),
+    rowsOf("PATCH /sales/{name}")("an earlier opening", "/sales/drop", shows({ status: "open" }), {
+      body: { opensAt: "2020-01-01T00:00:00Z" },
+    }),
+    rowsOf("POST /sales/{name}/admissions")(
+      "an admission",
+      "/sales/drop/admissions",
+      shows({ expiresIn: 120 }),
+      { body: { customer: "Al" } },
+    ),
     rowsOf("GET /sales")("the sales", "/sales", shows([{ name: "drop" }])),
     rowsOf("GET /sales/{name}")("one sale", "/sales/drop", shows({ available: 0 })),
     rowsOf("GET /sales/{name}")("a missing sale", "/sales/none", refuses(404, "sale-not-found")),

@@ -56,7 +56,7 @@ export function isConsoleCall(method: string | undefined, path: string, resource
   const calls: Readonly<Record<string, string>> = {
     GET: `(${resource}|(-/)?(orders|holds)|-/(items|sales|product-groups))(/[^/]+)?|(-/)?changes|-/(caller|locations|waiting-list|reports/sales|orders/\\d+/history)|cluster|leader|metrics`,
     POST: `(${resource}|-/items)(/import)?|(-/)?orders(/batch|/\\d+/(cancel|return))?|holds(/[^/]+/confirm)?|-/(holds/release|locations|transfers|sales(/[^/]+/(pause|resume|end))?)`,
-    PATCH: `(${resource}|holds|-/(items|product-groups))/[^/]+`,
+    PATCH: `(${resource}|holds|-/(items|sales|product-groups))/[^/]+`,
     DELETE: "(holds|-/waiting-list)/[^/]+",
   };
   const allowed = calls[method ?? ""];

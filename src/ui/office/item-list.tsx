@@ -4,7 +4,7 @@ import { formatInteger } from "../shared/format.ts";
 import { Section } from "../shared/parts.tsx";
 import { when } from "./days.ts";
 import type { Values } from "./form-values.ts";
-import { DialogButton, Filters } from "./forms.tsx";
+import { DialogButton, Field, Filters } from "./forms.tsx";
 import { changeOf } from "./item-change.ts";
 import { ItemFields, TermFields } from "./item-form.tsx";
 import { type Api, useList, useOffice, useRead, withQuery } from "./office.ts";
@@ -47,17 +47,28 @@ export const termPairs = (terms: NonNullable<Item["productTerms"]>): Pairs => [
 ];
 
 function ProductTerms({ name }: { readonly name: string }): JSX.Element {
-  const { request, may } = useOffice();
+  const { request, may, go } = useOffice();
   const path = `product-groups/${encodeURIComponent(name)}`;
   const product = useRead<Api["Product"]>(path);
   const run = async (_: Values, edited: Values): Promise<string> => {
     await request("PATCH", path, changeOf(edited, 0));
     return `The terms of ${name} are saved.`;
   };
+  const rename = async (values: Values): Promise<string> => {
+    const { data } = await request<Api["Product"]>("PATCH", path, { name: values.name });
+    go(withQuery("/items", { product: data.name }));
+    return `${name} is now called ${data.name}.`;
+  };
   const edit = may("stock") && product.data && (
-    <DialogButton label="Edit the terms" submit="Save" run={run}>
-      <TermFields terms={product.data} />
-    </DialogButton>
+    <>
+      <DialogButton label="Rename the product" submit="Rename" run={rename}>
+        <p>It keeps its terms, its sale, and what each customer has bought. Its items keep their names.</p>
+        <Field label="Name" name="name" value={name} required />
+      </DialogButton>{" "}
+      <DialogButton label="Edit the terms" submit="Save" run={run}>
+        <TermFields terms={product.data} />
+      </DialogButton>
+    </>
   );
   return (
     <Section title="Terms of all variants together" aside={edit}>

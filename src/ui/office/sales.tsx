@@ -30,6 +30,7 @@ export function NewSale({ item, product }: SaleOf): JSX.Element | null {
       ...{ name, admissionSeconds: Number(seconds) },
       ...(items.length > 0 && { items }),
       ...(products.length > 0 && { products }),
+      ...(values.presale && { presale: true }),
       ...(opensAt && { opensAt: new Date(opensAt).toISOString() }),
     });
     go(withQuery("/sales", { name }));
@@ -71,6 +72,11 @@ export function NewSale({ item, product }: SaleOf): JSX.Element | null {
         min={10}
         max={900}
         required
+      />
+      <Field
+        label="Presale: your shop's server may let customers past the queue"
+        name="presale"
+        type="checkbox"
       />
     </DialogButton>
   );
@@ -121,12 +127,22 @@ function SalePage({ name }: { readonly name: string }): JSX.Element {
     const { data } = await request<Sale>("POST", `${path}/${verb}`, {});
     return `The sale ${name} is ${data.status}.`;
   };
+  const reschedule = async ({ opensAt = "" }: Values): Promise<string> => {
+    const { data } = await request<Sale>("PATCH", path, { opensAt: new Date(opensAt).toISOString() });
+    return `The opening of ${name} is moved to ${when(data.opensAt)}.`;
+  };
   const [label, verb] = loaded.data?.status === "paused" ? ["Resume", "resume"] : ["Pause", "pause"];
   const known = (count: number | undefined): string | undefined =>
     count === undefined ? undefined : formatInteger(count);
   return (
     <div class="stack">
       <Heading title={name}>
+        {isRunning && loaded.data?.seed === undefined && (
+          <DialogButton label="Move the opening" submit="Save" run={reschedule}>
+            <p>Buyers who wait keep their places.</p>
+            <Field label="Opens at" name="opensAt" type="datetime-local" required />
+          </DialogButton>
+        )}
         {isRunning && <ActionButton label={label} run={async () => done(await change(verb))} />}
         {isRunning && (
           <DialogButton label="End the sale" kind="danger" run={() => change("end")}>
@@ -144,6 +160,7 @@ function SalePage({ name }: { readonly name: string }): JSX.Element {
                   ["Buyers waiting", known(sale.waiting)],
                   ["Admitted so far", known(sale.admitted)],
                   ["Have bought or hold", known(sale.buyers)],
+                  ["Presale admissions", known(sale.issued)],
                   ["Units held", known(sale.held)],
                   ["Units available", known(sale.available)],
                 ]}
