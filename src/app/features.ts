@@ -7,6 +7,7 @@ import { customers } from "../features/customers/feature.ts";
 import { holds } from "../features/holds/feature.ts";
 import { payments } from "../features/holds/payments.ts";
 import { imports } from "../features/imports/feature.ts";
+import { itemSources } from "../features/imports/sources.ts";
 import { items } from "../features/items/feature.ts";
 import { locations } from "../features/items/locations.ts";
 import { products } from "../features/items/products.ts";
@@ -33,4 +34,5 @@ export const features = [
   sales,
   waitingLists,
   payments,
+  itemSources,
 ] as const;

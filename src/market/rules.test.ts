@@ -72,6 +72,7 @@ test("rules version 1 is the same as when it was released", () => {
     expiredLinesPerCommand: 500,
     releasedLinesPerCommand: 2_000,
     reportsHeldUnits: false,
+    countsWriteOffs: false,
     erasesNotesOfCommands: false,
     purchaseCountsMax: 250_000,
     purchaseCountsKept: Number.POSITIVE_INFINITY,

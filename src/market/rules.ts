@@ -68,6 +68,8 @@ export const kernelRules = ruleSet(
     reportsHeldUnits: false,
     /** Whether a note is erased with the customer that its command names. */
     erasesNotesOfCommands: false,
+    /** Whether items count the units that were written off. */
+    countsWriteOffs: false,
   },
   {
     [batchKeysSince]: { cleansReferencedNames: true, keysCoverBatches: true },
@@ -75,7 +77,7 @@ export const kernelRules = ruleSet(
     [journalSince]: { keepsJournal: true },
     [customerKeysSince]: { clockStepMsMax: 30_000 },
     [stockSince]: { reportsHeldUnits: true, erasesNotesOfCommands: true },
-    [integritySince]: {},
+    [integritySince]: { countsWriteOffs: true },
   },
 );
 

@@ -11,7 +11,21 @@ import type { RequestId } from "../../../src/market/values/request-id.ts";
 import { type CommandGenerator, requestId } from "../generator.test-support.ts";
 import { locationNames, newItem, product, skus, uses } from "../items/generator.test-support.ts";
 
+const source = fc.constantFrom("a", "b", "c").map((variant) => ({ system: "shop", handle: "tee", variant }));
+
 const someImportRow: fc.Arbitrary<ImportRow> = fc.oneof(
+  fc.tuple(newItem, source).map(([item, source]): ImportRow => ({ kind: "add-item", item, source })),
+  fc.tuple(fc.integer({ min: 1, max: 12 }), source).map(
+    ([moved, source]): ImportRow => ({
+      kind: "edit-item",
+      item: { kind: "id", id: itemId(1) },
+      delta: 0,
+      supplied: 10,
+      stocks: [{ location: "north", delta: 10, supplied: 0 }],
+      source,
+      moved,
+    }),
+  ),
   newItem.map((item): ImportRow => ({ kind: "add-item", item })),
   fc
     .tuple(fc.integer({ min: 1, max: 4 }), fc.integer({ min: -5, max: 5 }), fc.option(skus))
@@ -52,8 +66,8 @@ const stageCommand: fc.Arbitrary<CommandOf<"stage-import">> = fc
   .tuple(requestId, fc.integer({ min: 0, max: 1 }), fc.array(someImportRow, { minLength: 1, maxLength: 2 }))
   .map(([id, part, rows]) => importPart(id, part, rows));
 const commitCommand: fc.Arbitrary<CommandOf<"commit-import">> = fc
-  .tuple(requestId, fc.integer({ min: 1, max: 2 }))
-  .map(([id, parts]) => ({ kind: "commit-import", id, import: [1, 2, 3, 4], parts }));
+  .tuple(requestId, fc.integer({ min: 1, max: 2 }), fc.constantFrom({}, {}, {}, { isDryRun: true } as const))
+  .map(([id, parts, mode]) => ({ kind: "commit-import", id, import: [1, 2, 3, 4], parts, ...mode }));
 
 export const generator: CommandGenerator<typeof imports> = {
   "stage-import": { weight: 3, arbitrary: stageCommand },

@@ -1,4 +1,6 @@
 /** Turns the records of a table into rows of items, skipped rows and problems. */
+
+import { tooManyCodePoints } from "../../market/values/names.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
 import type { FileNotes } from "./cells/file-notes.ts";
 import type { FileProblem } from "./cells/file-problem.ts";
@@ -9,6 +11,7 @@ import { endOfTurn, type InTurns, visitRecords } from "./data-records.ts";
 import { LocationRows } from "./location-rows.ts";
 import type { ShopRows } from "./shop-rows.ts";
 import type { TableHeader } from "./table-header.ts";
+import { withoutNumberSign } from "./xlsx/workbook-cells.ts";
 
 /** A row that is no item. The file's notes say why. */
 export interface SkippedRow {
@@ -79,6 +82,9 @@ function readRecord(
     return { line, isSkipped: true };
   }
   const row = readItemRow(line, own, format, note);
+  const formerSku = header.idPlace === undefined ? "" : withoutNumberSign(cells[header.idPlace] ?? "");
+  if (typeof row === "object" && formerSku !== "" && !tooManyCodePoints(formerSku))
+    return { ...row, formerSku };
   if (row !== undefined || !cells.some((cell) => /\d/.test(cell))) return row;
   return "The row has neither a name nor a sku. Add one, or delete the row.";
 }

@@ -20,6 +20,7 @@ import { columnFlag } from "./columns/named-columns.ts";
 import { dataRecords, type InTurns, visitRecords } from "./data-records.ts";
 import { findDecimalMark } from "./decimal-mark.ts";
 import { cellsOf, type FileRow, joinLocations, readRows } from "./file-rows.ts";
+import type { FileSources } from "./file-sources.ts";
 import { findTable, type TableOptions } from "./found-table.ts";
 import { headerProblem } from "./header-problem.ts";
 import { ShopRows } from "./shop-rows.ts";
@@ -39,6 +40,7 @@ export interface ItemFileOptions extends TableOptions {
 export interface ItemFile {
   /** The system whose file it is. */
   readonly shop: ShopFormat | undefined;
+  readonly sources: FileSources | undefined;
   readonly sheet: string | undefined;
   readonly encoding: string;
   /** Only if the encoding was assumed: a word by which a person sees whether that was right. */
@@ -103,6 +105,7 @@ export async function openItemFile(
   const unread = sheet?.others.length ? [`These sheets were not read: ${listHeadings(sheet.others)}.`] : [];
   return {
     shop: shop?.format,
+    sources: shopRows?.sources,
     sheet: sheet?.name,
     encoding: encoding.label,
     example: encoding.isAssumed ? accentedExample(bytes) : undefined,

@@ -6,6 +6,7 @@ import { cleanName, foldName } from "../../market/values/names.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
 import type { Note } from "./cells/file-notes.ts";
 import { oneLine, shortened, textOfHtml, withoutInvisibles } from "./cells/fitted-text.ts";
+import { restoreFormulas } from "./cells/formula-text.ts";
 import { writePairs } from "./cells/pair-list.ts";
 import type { ColumnCells } from "./columns/item-columns.ts";
 import {
@@ -13,11 +14,13 @@ import {
   fitted,
   optionsLabel,
   type RowCells,
+  type RowSource,
   spoiledText,
   variantName,
 } from "./columns/item-row.ts";
 import type { NamedColumns } from "./columns/named-columns.ts";
-import type { ShopFormat, ShopItem, ShopReader, ShopRow } from "./shops/shop-format.ts";
+import { FileSources, storedSource } from "./file-sources.ts";
+import type { ShopFormat, ShopItem, ShopReader, ShopRow, ShopSource } from "./shops/shop-format.ts";
 import type { ShopHeader } from "./shops/shop-header.ts";
 import type { TableHeader } from "./table-header.ts";
 import { withoutNumberSign } from "./xlsx/workbook-cells.ts";
@@ -46,6 +49,27 @@ const withCode = (name: string, code: string, note: Note): string =>
 
 const ignore: Note = () => {};
 
+function rowSource(
+  source: ShopSource | undefined,
+  { id, hint = id, variant }: ShopItem,
+  cells: ColumnCells,
+): RowSource | undefined {
+  if (source === undefined || (variant && !source.options)) return undefined;
+  const title = fitted(tidy(variant?.product ?? cells.name ?? ""), "name", ignore);
+  const values = variant?.options.map(({ name, value }) => ({ name, value: shortened(tidy(value)) }));
+  const ending = values && variantName("", tidy(optionsLabel(values)));
+  const names = (text: string): CodedNames => {
+    const product = restoreFormulas(text).normalize("NFC");
+    return ending === undefined ? { name: product } : { name: withEnding(product, ending, ignore), product };
+  };
+  return {
+    stored: storedSource(source),
+    ...(source.options && { handle: hint }),
+    plain: names(variant && /^\d+$/.test(title) ? withCode(title, hint, ignore) : title),
+    coded: names(withCode(title, hint, ignore)),
+  };
+}
+
 /** The first owner of a name keeps it as it is. For later ones, and if it has only digits, a code is added. */
 class UniqueNames {
   readonly #owners = new Map<string, string>();
@@ -65,6 +89,7 @@ class UniqueNames {
 export class ShopRows {
   /** The places of the columns that the format has looked at. */
   readonly placesRead = new Set<number>();
+  readonly sources = new FileSources();
   readonly #shop: ShopHeader;
   readonly #values: readonly (readonly [keyof ColumnCells, NonNullable<ShopFormat["values"]>["name"]])[];
   readonly #reader: ShopReader;
@@ -86,7 +111,10 @@ export class ShopRows {
   /** Must be called for all records before the first is read. */
   survey(record: readonly string[], cells: ColumnCells): void {
     const row = this.#row(record);
-    this.#reader.survey?.(row, this.#translate(row, cells, ignore));
+    const own = this.#translate(row, cells, ignore);
+    this.#reader.survey?.(row, own);
+    const source = this.#shop.format.sourceOf?.(row, own);
+    if (source !== undefined) this.sources.add(source, own.sku);
   }
 
   /** Returns the item's cells, or why the record is skipped. */
@@ -97,6 +125,7 @@ export class ShopRows {
     const item = this.#reader.item(row, own, note);
     if (typeof item === "string") return item;
     const cells = { ...own, ...item.cells };
+    const source = rowSource(format.sourceOf?.(row, own), item, cells);
     const coded = this.#name(cells, item, note);
     if (cells.title) cells.title = this.#title(cells.title, note);
     if (cells.topic) cells.topic = tidy(cells.topic);
@@ -104,7 +133,7 @@ export class ShopRows {
       location,
       cell: format.storeValue?.(cell, location, row, note) ?? cell,
     }));
-    return { cells, stores, ...(coded && { coded }) };
+    return { cells, stores, ...(coded && { coded }), ...(source && { source }) };
   }
 
   #row(record: readonly string[]): ShopRow {

@@ -1,13 +1,13 @@
 /** Imports add and change many items by one decision, all or none. rules.ts has the decisions. */
 
-import { boolean, varint } from "../../lib/codec.ts";
+import { boolean, constant, optional, varint } from "../../lib/codec.ts";
 import { allItemsAffected, command, noItems, nothing } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
 import { query } from "../../market/core/query.ts";
 import { indexOf } from "../../market/state/market.ts";
 import { hash } from "../../market/values/field-codecs.ts";
 import { workPerTurn } from "../../market/values/work.ts";
-import { journalSince } from "../../market/versions.ts";
+import { integritySince, journalSince } from "../../market/versions.ts";
 import { locationAdded } from "../items/add-location.ts";
 import { itemAdded, itemChanged } from "../items/changes.ts";
 import { decodeImportRows, importRows, rulesOfRows } from "./import-rows.ts";
@@ -60,12 +60,15 @@ const commit = command({
   code: 24,
   from: "client",
   body: { import: hash, parts: varint() },
-  affects: allItemsAffected,
+  since: ({ isDryRun }) => (isDryRun ? integritySince : journalSince),
+  later: { code: 170, body: { isDryRun: optional(1, constant(true)) } },
+  affects: (request, writeSet) => (request.isDryRun ? undefined : allItemsAffected(request, writeSet)),
   work: workPerTurn,
   refusals: importRefusals,
   changes: [itemChanged],
-  decide: (transaction, request) => commitImport(transaction, request.import, request.parts),
-  describe: ({ parts }) => `accept an import of ${parts} parts`,
+  decide: (transaction, request) =>
+    commitImport(transaction, request.import, request.parts, request.isDryRun),
+  describe: ({ parts, isDryRun }) => `${isDryRun ? "check" : "accept"} an import of ${parts} parts`,
 });
 
 /** Carries out the next part of the accepted import, if there is one. The leader does that if the front-end dies. */

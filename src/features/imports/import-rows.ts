@@ -24,6 +24,7 @@ import { ownBytes } from "../../market/values/field-codecs.ts";
 import { integritySince, stockSince } from "../../market/versions.ts";
 import { editFields, type ItemEdit, linkFields } from "../items/edit-fields.ts";
 import { stockChangeFields } from "../items/stock-changes.ts";
+import { itemSource } from "./sources.ts";
 
 const firstEdit = member("kind", "edit-item", 17, {
   item: record("an item's id", { kind: constant("id"), id: varint<ItemId>() }),
@@ -45,8 +46,14 @@ const stocks = checked(
 );
 
 const members = [
-  member("kind", "add-item", 2, { item: itemDefinition }),
-  later(firstEdit, 55, { ...linkFields, stocks: optional(4, stocks) }),
+  later(member("kind", "add-item", 2, { item: itemDefinition }), 170, { source: optional(1, itemSource) }),
+  later(firstEdit, 55, {
+    ...linkFields,
+    stocks: optional(4, stocks),
+    source: optional(16, itemSource),
+    /** How many of the units that `stocks` adds come from `default` (moved-units.ts). `delta` does not include them. */
+    moved: optional(32, varint()),
+  }),
   member("kind", "add-location", 51, locationFields),
 ] as const;
 export type ImportRow = OneOf<typeof members>;
@@ -56,7 +63,9 @@ export const importRow: Codec<ImportRow> = checked(
   (row) =>
     row.kind === "edit-item" && (row.delta === undefined) !== (row.supplied === undefined)
       ? "a row of an import with only one of delta and supplied"
-      : undefined,
+      : row.kind === "edit-item" && row.moved !== undefined && (row.delta ?? 1) > 0
+        ? "a row of an import that moves units without lowering their stock"
+        : undefined,
 );
 
 export function* decodeImportRows(rows: Uint8Array): Iterable<ImportRow> {
@@ -87,6 +96,8 @@ export function additionsOf({
   kind: _,
   item: __,
   supplied: ___,
+  source: _source,
+  moved: _moved,
   delta = 0,
   stocks: all = [],
   ...edit
@@ -97,6 +108,7 @@ export function additionsOf({
 
 /** The first version of the rules that has all of the rows. */
 export function rulesOfRows(rows: Uint8Array): number {
+  for (const row of decodeImportRows(rows)) if ("source" in row || "moved" in row) return integritySince;
   let version = 4;
   for (const row of decodeImportRows(rows)) {
     if (row.kind !== "add-location" && hasLaterTerms(row.kind === "add-item" ? row.item : row))

@@ -54,6 +54,34 @@ test("an import changes nothing until it is accepted, and is then carried out pa
   assert.equal(shop.recomputedHash(), formatHash(counters(shop.market).hash));
 });
 
+test("a dry run changes nothing, and leaves no import behind", () => {
+  const shop = openShop();
+  shop.run([first, { ...commit(1), isDryRun: true } as Command, applyPart]);
+  assert.deepEqual(shown(shop), before);
+  assert.equal(shop.rowsOf(partsTable).size, 0);
+});
+
+test("units that are sold before their move come off the store's quantity", () => {
+  const shop = openShop();
+  const stocks = [{ location: "north", delta: 12, supplied: 0 }];
+  const move = { kind: "edit-item", item: lamp, delta: 0, supplied: 10, stocks, moved: 10 } as const;
+  shop.run([stage(0, { kind: "add-location", name: "north", sells: true }, move), commit(1)]);
+  shop.run([order(inSession(40), "buy", named("Lamp", 3)), applyPart]);
+  const [item] = shop.market.items;
+  assert.deepEqual([item?.quantity, item?.places?.[0]?.quantity], [9, 9]);
+});
+
+test("of two imports that add the same source, the second is refused", () => {
+  const shop = openShop();
+  const sourced = (name: string) => ({
+    ...add(name),
+    source: { system: "shop", handle: "jug", variant: "" },
+  });
+  shop.run([stage(0, sourced("Jug")), commit(1), applyPart]);
+  assert.equal(shop.runOne(importPart(inSession(40), 0, [sourced("Pitcher")])).kind, "refused");
+  assert.equal(shop.runOne(importPart(inSession(41), 0, [add("Pitcher")])).kind, "import");
+});
+
 test("if one row is impossible, nothing of the import happens", () => {
   const impossible: readonly (readonly [reason: string, rows: readonly ImportRow[]])[] = [
     ["name-taken", [add("Äpfel")]],

@@ -22,9 +22,10 @@ import { putRow, removeRows } from "../../market/state/transaction.ts";
 import { journalSince } from "../../market/versions.ts";
 import { addLocation } from "../items/add-location.ts";
 import { addItem, additionRefusal, applyEdit, editRefusal } from "../items/rules.ts";
-import { importInProgress } from "./import-lock.ts";
 import { additionsOf, decodeImportRows, type ImportRow, importRow } from "./import-rows.ts";
+import { withMovedUnits } from "./moved-units.ts";
 import { Reserved } from "./reserved.ts";
+import { sourcesTable } from "./sources.ts";
 import { rowRefusal, rowRefusals } from "./staging-refusal.ts";
 import { importerTable, isImporting, partsTable } from "./tables.ts";
 
@@ -57,7 +58,6 @@ export const importReply = reply({
 /** Each also ends the import, if it is the one in progress. */
 export const importRefusals = [
   ...rowRefusals,
-  importInProgress,
   /** The import took too long, or was refused before. */
   refusal("import-dropped", 31, {}),
 ] as const;
@@ -117,7 +117,8 @@ function rowsRefusal(market: Market, rows: Uint8Array): Refusal | undefined {
   return importing.reserved.removalCount > rules.importRemovalsMax ? tooManyRemovals : undefined;
 }
 
-export function commitImport(transaction: Transaction, id: Hash128, parts: number): Result {
+/** A dry run makes the same checks, and then drops the import. */
+export function commitImport(transaction: Transaction, id: Hash128, parts: number, isDryRun = false): Result {
   const { market } = transaction;
   if (!isNext(market, id, parts)) return { reason: "import-dropped" };
   const removals = Array.from(indexOf(market, partsTable).reserved.removals, ([item, units]) => {
@@ -139,6 +140,10 @@ export function commitImport(transaction: Transaction, id: Hash128, parts: numbe
       return refused;
     }
   }
+  if (isDryRun) {
+    dropImport(transaction);
+    return { kind: "import", parts: 0 };
+  }
   for (const [item, edit] of removals) applyEdit(transaction, item, edit);
   addPart(transaction, id, new Uint8Array());
   if (transaction.actor !== undefined) putRow(transaction, importerTable, { id: 1, by: transaction.actor });
@@ -154,7 +159,10 @@ export function applyImport(transaction: Transaction): number {
   transaction.actor = rowsOf(market, importerTable).get(1)?.by;
   const reader = new ByteReader(part.rows);
   for (let left = importRules.of(market).importCharactersPerCommand; reader.remaining > 0 && left > 0; ) {
-    const item = applyRow(transaction, importRow.read(reader));
+    const row = importRow.read(reader);
+    const item = applyRow(transaction, row);
+    if (item !== undefined && "source" in row)
+      putRow(transaction, sourcesTable, { item: item.id, source: row.source });
     if (item !== undefined) left -= stockCharacters(market, item);
   }
   if (reader.remaining > 0) {
@@ -179,8 +187,8 @@ function applyRow(transaction: Transaction, row: ImportRow): Item | undefined {
     return itemWithId(market, addItem(transaction, row.item).id);
   }
   // The decision has removed units already.
-  const edit = additionsOf(row);
   const item = itemWithId(market, row.item.id);
+  const edit = withMovedUnits(item, additionsOf(row), row.moved);
   if (Object.keys(edit).length > 0) applyEdit(transaction, item, edit);
   return item;
 }

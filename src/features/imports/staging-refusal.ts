@@ -14,10 +14,13 @@ import { editRefusals, stockChanged } from "../items/changes.ts";
 import { productRefusal, usesRefusal } from "../items/link-refusals.ts";
 import { additionRefusal, editRefusal } from "../items/rules.ts";
 import type { FindLocation } from "../items/stock-changes.ts";
+import { importInProgress } from "./import-lock.ts";
 import { additionsOf, type ImportRow, stocksOfRow, textsOf } from "./import-rows.ts";
+import { withMovedUnits } from "./moved-units.ts";
+import { isSourceTaken } from "./sources.ts";
 import { partsTable } from "./tables.ts";
 
-export const rowRefusals = [...editRefusals, ...locationRefusals, stockChanged] as const;
+export const rowRefusals = [...editRefusals, ...locationRefusals, stockChanged, importInProgress] as const;
 type Refusal = OneOf<typeof rowRefusals>;
 
 export function rowRefusal(market: Market, row: ImportRow): Refusal | undefined {
@@ -29,6 +32,9 @@ export function rowRefusal(market: Market, row: ImportRow): Refusal | undefined 
   const { name, sku } = textsOf(row);
   if (sku !== undefined && skus.has(sku)) return { reason: "sku-taken", sku };
   if (name !== undefined && names.has(foldName(name))) return { reason: "name-taken", name };
+  const owner = row.kind === "edit-item" ? row.item.id : undefined;
+  if (row.source !== undefined && isSourceTaken(market, row.source, owner))
+    return { reason: "import-in-progress" };
   const find: FindLocation = (given) => findLocation(market, given) ?? locations.get(foldName(given));
   if (row.kind === "add-item") {
     const { product, uses, ...item } = row.item;
@@ -42,7 +48,7 @@ export function rowRefusal(market: Market, row: ImportRow): Refusal | undefined 
     if (supplied !== stock.supplied)
       return { reason: "stock-changed", id: item.id, name: item.name, onHand: stock.quantity + stock.held };
   }
-  const { product, uses, ...edit } = additionsOf(row);
+  const { product, uses, ...edit } = withMovedUnits(item, additionsOf(row), row.moved);
   return editRefusal(market, item, edit, find) ?? linksRefusal(market, item, product ?? undefined, uses);
 }
 

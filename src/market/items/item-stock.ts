@@ -5,7 +5,7 @@
  * than `default`, which has the rest. So an item that is only at `default` stores nothing about locations.
  */
 import { present } from "../../lib/assert.ts";
-import { type Codec, type Described, flag, list, record, signed, varint } from "../../lib/codec.ts";
+import { type Codec, type Described, flag, list, optional, record, signed, varint } from "../../lib/codec.ts";
 import type { ItemId, Position } from "../../lib/units.ts";
 import { itemText } from "../values/field-codecs.ts";
 import { requestLimits } from "../values/request-limits.ts";
@@ -27,6 +27,8 @@ const place = record("an item's units at a location", {
   held: varint(),
   /** As the item's `supplied`. Units that move between locations count as supplied to one, and removed from the other. */
   supplied: signed(2),
+  /** As the item's `writtenOff`. */
+  writtenOff: optional(4, varint()),
 });
 export type Place = Described<typeof place>;
 
@@ -52,6 +54,7 @@ export interface StockedItem {
   readonly quantity: number;
   readonly held?: number | undefined;
   readonly supplied: number;
+  readonly writtenOff?: number | undefined;
   readonly changed: Position;
   readonly links?: ItemLinks | undefined;
   readonly places?: readonly Place[] | undefined;
@@ -84,6 +87,12 @@ export function stockAt(item: StockedItem, location: string = defaultLocation): 
     rest.supplied -= supplied;
   }
   return rest;
+}
+
+/** The net units that restocks, edits and transfers have added to the free stock at the location. */
+export function adjustedUnits(item: StockedItem, location: string = defaultLocation): number {
+  const place = stockAt(item, location);
+  return place.supplied + ((location === defaultLocation ? item : place).writtenOff ?? 0);
 }
 
 /** The locations at which the item is or was, `default` first. */

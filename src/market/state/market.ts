@@ -53,6 +53,7 @@ export interface Item extends NamedItem {
   readonly held: number;
   readonly volume: number;
   readonly supplied: number;
+  readonly writtenOff: number | undefined;
   readonly places: readonly Place[] | undefined;
   changed: Position;
   /** The cached row, if it has been requested since the last change. */
@@ -180,6 +181,7 @@ export function insertItem(market: Market, row: ItemRow): Item {
     held: row.held ?? 0,
     volume: row.volume,
     supplied: row.supplied,
+    writtenOff: row.writtenOff,
     changed: row.changed,
     row,
     hash: undefined,
@@ -210,6 +212,7 @@ export function itemRow(item: Item): ItemRow {
   if (item.held > 0) row.held = item.held;
   if (item.links !== undefined) row.links = item.links;
   if (item.places !== undefined) row.places = item.places;
+  if (item.writtenOff !== undefined) row.writtenOff = item.writtenOff;
   item.row = row;
   return row;
 }

@@ -58,7 +58,25 @@ export function moveUnits(
   }
   const left = place ?? (item.places === undefined ? item : stockAt(item));
   assert(left.quantity >= 0 && left.held >= 0, () => `item ${id} lacks ${units} units for ${from} → ${to}`);
+  if (to === "supply" && from !== "free" && units > 0)
+    countWriteOff(transaction.market, item, units, location);
   recordItemChange(transaction, item);
+}
+
+/** Counts units of an order or hold that have just left the supply. Imports tell them from edits of the stock by this. */
+export function countWriteOff(
+  market: Market,
+  item: Mutable<Item>,
+  units: number,
+  location: string = defaultLocation,
+): void {
+  if (!market.rules.countsWriteOffs || item.links?.hasNoStock) return;
+  const add = (before = 0): number => Math.min(before + units, Number.MAX_SAFE_INTEGER);
+  if (location === defaultLocation) item.writtenOff = add(item.writtenOff);
+  else
+    item.places = item.places?.map((at) =>
+      at.location === location ? { ...at, writtenOff: add(at.writtenOff) } : at,
+    );
 }
 
 /** Rows share an item's places, so these are replaced and never modified. */
@@ -78,6 +96,7 @@ function changePlace(
     quantity: before.quantity + change.quantity,
     held: before.held + change.held,
     supplied: before.supplied + change.supplied,
+    ...(before.writtenOff !== undefined && { writtenOff: before.writtenOff }),
   };
   if (index !== -1) item.places = places.with(index, place);
   else {

@@ -5,6 +5,7 @@ import {
   checked,
   type Described,
   extendedList,
+  extendedRecord,
   flag,
   integer,
   list,
@@ -42,38 +43,46 @@ export const itemsTable = table({
   since: 1,
   code: 1,
   key: ["id"],
-  row: record("an item", {
-    id: existingItemId,
-    /** The canonical spelling. */
-    name: itemName,
-    title: optional(1, text("a title")),
-    topic: optional(2, text("a topic")),
-    sku: optional(8, text("a sku")),
-    terms: optional(32, storedTerms),
-    priceMinor: price,
-    /** Units that can be bought now. A cancellation may have lifted them above the market's maximum. */
-    quantity: varint(),
-    /** Units that are reserved for buyers; absent if there are none. */
-    held: optional(16, integer(1, Number.MAX_SAFE_INTEGER, "a number of held units")),
-    /** Units traded so far on both sides, including cancelled orders. */
-    volume: varint(),
-    /**
-     * Net units added other than by trades: the initial quantity, all restocks and all adjustments. It may be
-     * negative in a market that buys. At any position, quantity + held = supplied − bought + sold, over the orders that
-     * are not cancelled. A check uses this to recompute the stock from the orders.
-     */
-    supplied: signed(4),
-    /** The position of the last change. */
-    changed: varint<Position>(),
-    links: optional(64, itemLinks),
-    places: optional(128, itemPlaces),
-  }),
+  row: extendedRecord(
+    record("an item", {
+      id: existingItemId,
+      /** The canonical spelling. */
+      name: itemName,
+      title: optional(1, text("a title")),
+      topic: optional(2, text("a topic")),
+      sku: optional(8, text("a sku")),
+      terms: optional(32, storedTerms),
+      priceMinor: price,
+      /** Units that can be bought now. A cancellation may have lifted them above the market's maximum. */
+      quantity: varint(),
+      /** Units that are reserved for buyers; absent if there are none. */
+      held: optional(16, integer(1, Number.MAX_SAFE_INTEGER, "a number of held units")),
+      /** Units traded so far on both sides, including cancelled orders. */
+      volume: varint(),
+      /**
+       * Net units added other than by trades: the initial quantity, all restocks and all adjustments. It may be
+       * negative in a market that buys. At any position, quantity + held = supplied − bought + sold, over the orders that
+       * are not cancelled. A check uses this to recompute the stock from the orders.
+       */
+      supplied: signed(4),
+      /** The position of the last change. */
+      changed: varint<Position>(),
+      links: optional(64, itemLinks),
+      places: optional(128, itemPlaces),
+    }),
+    2,
+    {
+      /** At `default`: the units that left the supply from orders or holds, and so did not lower `quantity`. */
+      writtenOff: optional(1, varint()),
+    },
+  ),
   later: {
     sku: ["skus", "item", "sku"],
     held: ["held", "item", "units"],
     terms: ["item_terms", "item", "terms"],
     links: ["item_links", "item", "links"],
     places: ["item_places", "item", "places"],
+    writtenOff: ["item_write_offs", "item", "units"],
   },
 });
 export type ItemRow = RowOf<typeof itemsTable>;

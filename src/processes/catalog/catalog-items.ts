@@ -21,6 +21,7 @@ type NumericFields = Pick<ItemRow, "priceMinor" | "quantity" | "volume" | "suppl
 
 export type CatalogItem = NamedItem & { -readonly [Name in keyof NumericFields]: NumericFields[Name] } & {
   held: number | undefined;
+  writtenOff: number | undefined;
   places: ItemRow["places"];
 };
 
@@ -44,6 +45,7 @@ function addRow(table: CatalogItems, row: ItemRow): void {
     held: row.held,
     volume: row.volume,
     supplied: row.supplied,
+    writtenOff: row.writtenOff,
     changed: row.changed,
     places: row.places,
   });
@@ -84,6 +86,7 @@ export function upsertRows(table: CatalogItems, rows: readonly ItemRow[]): void 
     known.held = held;
     known.volume = volume;
     known.supplied = supplied;
+    known.writtenOff = row.writtenOff;
     known.changed = changed;
   }
 }

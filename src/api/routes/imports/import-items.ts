@@ -5,11 +5,13 @@
 
 import { setImmediate } from "node:timers/promises";
 import { latestRules, rulesOf } from "../../../app/schema.ts";
+import { foundSource } from "../../../features/imports/sources.ts";
+import type { Codec } from "../../../lib/codec.ts";
 import type { Position } from "../../../lib/units.ts";
 import { locationRow } from "../../../market/stock/locations.ts";
-import type { ItemRow } from "../../../market/tables/rows.ts";
 import { itemsTable } from "../../../market/tables/rows.ts";
-import { accessSince, stockSince } from "../../../market/versions.ts";
+import { accessSince, integritySince, stockSince } from "../../../market/versions.ts";
+import type { Query } from "../../../protocol/reads/read-request.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
 import {
   type HttpExchange,
@@ -36,10 +38,11 @@ import { readNamedColumns } from "../../spreadsheets/columns/named-columns.ts";
 import { openItemFile } from "../../spreadsheets/item-file.ts";
 import { receiveFile } from "./file-body.ts";
 import { ImportLocations } from "./import-locations.ts";
-import { ImportPlan, type ItemNames } from "./import-plan.ts";
+import { ImportPlan } from "./import-plan.ts";
 import { submitImport } from "./import-submission.ts";
 import { importSummary } from "./import-summary.ts";
 import { importLimits } from "./limits.ts";
+import type { FindItems, FindSources } from "./source-lookup.ts";
 import { setStockProblem } from "./stock-warnings.ts";
 
 export const importOptions = {
@@ -157,7 +160,10 @@ export class ItemImports {
       decimals,
     };
     const plan = new ImportPlan(file, comparison, rulesOf(latestRules).itemsMax, locations);
-    if (!(await plan.compare((names) => this.#find(names, at))))
+    const find: FindItems = (keys) => this.#find("matching", keys, itemsTable.row, at);
+    const findSources: FindSources = (keys) => this.#find("item-sources", keys, foundSource, at);
+    const hasIntegrityRules = (this.#context.replicas.rules?.version ?? 1) >= integritySince;
+    if (!(await plan.compare(find, hasIntegrityRules ? findSources : undefined)))
       return respondProblem(exchange, readTimedOut);
     const early = plan.hasLinks
       ? unsupported(this.#context.replicas.rules, stockSince, "products, uses and locations")
@@ -173,6 +179,14 @@ export class ItemImports {
           : await submitImport(this.#context, plan.parts, actorOf(this.#context, exchange, note));
       if (typeof submitted === "object") return respondProblem(exchange, submitted);
       position = submitted;
+    } else if (hasIntegrityRules && plan.problemCount === 0 && plan.parts.length > 0) {
+      const checked = await submitImport(
+        this.#context,
+        plan.parts,
+        actorOf(this.#context, exchange, note),
+        true,
+      );
+      if (typeof checked === "object") plan.refuse(checked.message);
     }
     const summary = { dryRun, ...importSummary(file, plan, setStock), addedLocations: locations.added };
     return respondData(
@@ -205,27 +219,42 @@ export class ItemImports {
     });
   }
 
-  /** The items in that state or a newer one. If they change once more, the market notices it. */
-  async #find(names: ItemNames, at: Position): Promise<readonly ItemRow[] | undefined> {
+  /** The rows in that state or a newer one. If they change once more, the market notices it. */
+  async #find<Row>(
+    kind: "matching" | "item-sources",
+    keys: Keys,
+    row: Codec<Row>,
+    at: Position,
+  ): Promise<readonly Row[] | undefined> {
     const { replicas, now } = this.#context;
     const deadlineMs = now() + orderTimes.readDeadlineMs;
     const found = await new Promise<ReadResult>((resolve) => {
-      replicas.ask({ kind: "matching", ...names }, freshnessAt(at), "catalog", deadlineMs, resolve);
+      replicas.ask(
+        { kind, ...keys } as Query,
+        freshnessAt(at),
+        kind === "matching" ? "catalog" : "replica",
+        deadlineMs,
+        resolve,
+      );
     });
     if (found.kind !== "rows") return undefined;
-    if (!found.more) return tryReadRows(found.rows, itemsTable.row);
+    if (!found.more) return tryReadRows(found.rows, row);
+    if (Object.values(keys).flat().length <= 1) return undefined;
     // Items at many locations are large, and one reply has no room for all of them.
-    const [first, second] = await Promise.all(halvesOf(names).map((half) => this.#find(half, at)));
+    const [first, second] = await Promise.all(
+      [0, 1].map((half) => this.#find(kind, halfOf(keys, half), row, at)),
+    );
     return first && second && [...first, ...second];
   }
 }
 
-function halvesOf({ ids, names, skus }: ItemNames): readonly ItemNames[] {
-  return [0, 1].map((half) => ({
-    ids: ids.filter((_, i) => i % 2 === half),
-    names: names.filter((_, i) => (ids.length + i) % 2 === half),
-    skus: skus.filter((_, i) => (ids.length + names.length + i) % 2 === half),
-  }));
+type Keys = Readonly<Record<string, readonly unknown[]>>;
+
+function halfOf(keys: Keys, half: number): Keys {
+  let index = 0;
+  return Object.fromEntries(
+    Object.entries(keys).map(([name, all]) => [name, all.filter(() => index++ % 2 === half)]),
+  );
 }
 
 function refusedFile(problems: readonly FileProblem[], problemCount: number): Problem {

@@ -3,10 +3,10 @@
 import { setImmediate } from "node:timers/promises";
 import type { ImportRow } from "../../../features/imports/import-rows.ts";
 import { importRow } from "../../../features/imports/import-rows.ts";
+import type { ItemSource } from "../../../features/imports/sources.ts";
 import { ByteWriter } from "../../../lib/bytes.ts";
 import type { ItemId } from "../../../lib/units.ts";
 import { stockAt } from "../../../market/items/item-stock.ts";
-import type { ItemRow } from "../../../market/tables/rows.ts";
 import { foldName } from "../../../market/values/names.ts";
 import type { FileWarning } from "../../spreadsheets/cells/file-notes.ts";
 import type { FileProblem } from "../../spreadsheets/cells/file-problem.ts";
@@ -16,21 +16,25 @@ import { endOfTurn } from "../../spreadsheets/data-records.ts";
 import type { ItemFile } from "../../spreadsheets/item-file.ts";
 import { ImportLinks } from "./import-links.ts";
 import { ImportLocations } from "./import-locations.ts";
-import { type ComparisonOptions, compareRow, FoundItems, type ItemDifference } from "./item-comparison.ts";
+import {
+  type Comparison,
+  type ComparisonOptions,
+  compareMatched,
+  compareRow,
+  type ItemDifference,
+} from "./item-comparison.ts";
 import { importLimits } from "./limits.ts";
 import { type ListedChange, listedChange } from "./listed-change.ts";
 import { quoted } from "./quoted.ts";
-import { quantitiesOf } from "./stock-comparison.ts";
+import { type Candidates, type FindItems, type FindSources, lookUpCandidates } from "./source-lookup.ts";
+import { SourceMatcher } from "./source-matcher.ts";
+import { asMove, quantitiesOf } from "./stock-comparison.ts";
 
-/** Which items a part of the file may be about. */
-export interface ItemNames {
-  readonly ids: readonly number[];
-  readonly names: readonly string[];
-  readonly skus: readonly string[];
+interface PlannedRow {
+  readonly line: number;
+  readonly change: ItemDifference;
+  readonly source?: ItemSource | undefined;
 }
-
-/** Resolves with `undefined` if nobody answered in time. */
-export type FindItems = (names: ItemNames) => Promise<readonly ItemRow[] | undefined>;
 
 type PlanOptions = Pick<ComparisonOptions, "setStock" | "market" | "maxStock" | "decimals">;
 
@@ -64,7 +68,9 @@ export class ImportPlan {
   #locationsWritten = 0;
   readonly #links = new ImportLinks();
   /** Rows that use an item which a later row may add. */
-  readonly #waiting: { readonly line: number; readonly change: ItemDifference }[] = [];
+  readonly #waiting: PlannedRow[] = [];
+  readonly #matcher: SourceMatcher;
+  #findSources: FindSources | undefined;
   /** The line of each item that the file is about. */
   readonly #lines = new Map<ItemId | string, number>();
 
@@ -72,6 +78,7 @@ export class ImportPlan {
   constructor(file: ItemFile, options: PlanOptions, itemsMax: number, locations = new ImportLocations()) {
     const { shop, columns, hasMereIds, mayHaveTotals } = file;
     this.#file = file;
+    this.#matcher = new SourceMatcher(file);
     this.#options = {
       ...{ ...options, columns: new Set(columns.keys()), hasMereIds, mayHaveTotals, aside: locations.aside },
       ...(shop && {
@@ -83,8 +90,9 @@ export class ImportPlan {
     this.#locations = locations;
   }
 
-  /** Returns false if the market's items could not be read. */
-  async compare(find: FindItems): Promise<boolean> {
+  /** Returns false if the market's items could not be read. `findSources` is absent under rules without sources and moves. */
+  async compare(find: FindItems, findSources?: FindSources): Promise<boolean> {
+    this.#findSources = findSources;
     for (const store of this.#file.stores) {
       const problem = this.#locations.findOrAdd(store);
       if (typeof problem === "string") this.#report({ problem });
@@ -108,9 +116,17 @@ export class ImportPlan {
       return true;
     }
     if (!(await this.#compareRows(rows, find))) return false;
-    for (const { line, change } of this.#waiting) {
+    const deferred = this.#matcher.takeDeferred();
+    for (let start = 0; start < deferred.length; start += importLimits.rowsPerComparison)
+      if (!(await this.#compareRows(deferred.slice(start, start + importLimits.rowsPerComparison), find)))
+        return false;
+    for (const { row, item } of this.#matcher.omittedVariants()) {
+      const planned = this.#count(row, compareMatched(row, item, this.#options));
+      if (planned !== undefined) this.#waiting.push(planned);
+    }
+    for (const planned of this.#waiting) {
       if (++read % importLimits.rowsPerComparison === 0) await setImmediate();
-      this.#writeChange(line, change);
+      this.#writeChange(planned);
     }
     if (this.#writer.length > 0) this.parts.push(this.#writer.finish());
     return true;
@@ -124,13 +140,8 @@ export class ImportPlan {
       this.hasLinks = true;
     }
     if (rows.length === 0) return true;
-    const items = await find({
-      ids: rows.flatMap(({ exported }) => exported?.id ?? []),
-      names: rows.flatMap(({ name, coded }) => [name ?? [], coded?.name ?? []].flat()),
-      skus: rows.flatMap(({ sku }) => sku ?? []),
-    });
-    if (items === undefined) return false;
-    const found = new FoundItems(items);
+    const found = await lookUpCandidates(rows, find, this.#findSources);
+    if (found === undefined) return false;
     const changes = rows.flatMap((row) => this.#compareRow(row, found) ?? []);
     const used = this.#links.unknown(
       changes.flatMap(({ change }) => change.links.uses?.map(({ name }) => name) ?? []),
@@ -141,10 +152,11 @@ export class ImportPlan {
       if (pools === undefined) return false;
       this.#links.learn(names, pools);
     }
-    for (const { line, change } of changes) {
+    for (const planned of changes) {
+      const { change } = planned;
       const { uses = [] } = change.links;
-      if (this.#links.knows(uses)) this.#writeChange(line, change);
-      else this.#waiting.push({ line, change });
+      if (this.#links.knows(uses)) this.#writeChange(planned);
+      else this.#waiting.push(planned);
       if (change.kind === "added") this.#links.name({ name: change.item.name, hasUses: uses.length > 0 });
       else if (change.edit.texts?.name !== undefined)
         this.#links.name({
@@ -172,14 +184,9 @@ export class ImportPlan {
     return { ...row, stocks };
   }
 
-  /** Counts and lists the row. Returns it if it changes something. */
-  #compareRow(
-    row: ItemFileRow,
-    found: FoundItems,
-  ): { readonly line: number; readonly change: ItemDifference } | undefined {
+  #compareRow(row: ItemFileRow, found: Candidates): PlannedRow | undefined {
     const { line } = row;
-    const hasQuantity = quantitiesOf(row).length > 0;
-    this.hasQuantities ||= hasQuantity;
+    this.hasQuantities ||= quantitiesOf(row).length > 0;
     const isOwn = row.exported?.isFrom(this.#options.market);
     this.hasForeignRows ||= isOwn === false;
     const [added] = this.#locations.added;
@@ -191,8 +198,18 @@ export class ImportPlan {
       const problem = `The file adds the location ${quoted(added.name)}, and lacks a quantity that was exported, so units may count twice. Locations cannot be renamed: restore the heading, and move units by editing both columns.`;
       return void this.#report({ line, problem });
     }
-    const isCoded = row.coded !== undefined && found.named(row.coded.name) !== undefined;
-    const compared = compareRow(isCoded ? { ...row, ...row.coded } : row, found, this.#options);
+    if (row.source !== undefined && this.#findSources !== undefined) {
+      const match = this.#matcher.match(row, row.source, found);
+      if (typeof match === "string") return void this.#report({ line, problem: match });
+      return match && this.#count(row, compareMatched(match.row, match.item, this.#options), match.source);
+    }
+    const isCoded = row.coded !== undefined && found.items.named(row.coded.name) !== undefined;
+    return this.#count(row, compareRow(isCoded ? { ...row, ...row.coded } : row, found.items, this.#options));
+  }
+
+  /** Counts and lists the row. Returns it if there is something to store. */
+  #count(row: ItemFileRow, compared: Comparison, source?: ItemSource): PlannedRow | undefined {
+    const { line } = row;
     if (compared.kind === "impossible") return void this.#report({ line, problem: compared.problem });
     if ("note" in compared) this.#file.notes.add(line, compared.note);
     if (compared.kind === "skipped") return void this.skipped++;
@@ -203,18 +220,22 @@ export class ImportPlan {
     }
     this[compared.kind]++;
     if (compared.kind === "added") {
-      if (!hasQuantity && !compared.item.hasNoStock) this.addedWithoutQuantity++;
+      if (quantitiesOf(row).length === 0 && !compared.item.hasNoStock) this.addedWithoutQuantity++;
     } else {
       const { keptStock, warning } = compared;
       if (warning !== undefined && ++this.warningCount <= importLimits.listed)
         this.warnings.push({ line, warning });
       if (keptStock) this.keptStocks++;
     }
-    if (compared.kind === "unchanged") return undefined;
+    if (compared.kind === "unchanged") return source && { line, source, change: compared };
     if (this.changes.length < importLimits.listed) this.changes.push(listedChange(line, compared));
     const product = compared.links.product && this.#links.join(compared.links.product);
     if (typeof product === "string") return void this.#report({ line, problem: product });
-    return { line, change: product ? { ...compared, links: { ...compared.links, product } } : compared };
+    return {
+      line,
+      source,
+      change: product ? { ...compared, links: { ...compared.links, product } } : compared,
+    };
   }
 
   /** New names and skus must be unique as well, whether an item is added or edited. */
@@ -229,7 +250,7 @@ export class ImportPlan {
     return earlier;
   }
 
-  #writeChange(line: number, change: ItemDifference): void {
+  #writeChange({ line, change, source }: PlannedRow): void {
     const { product, uses: named } = change.links;
     const uses = named && this.#links.resolve(named, change.kind === "added" ? undefined : change.item.id);
     if (typeof uses === "string") return this.#report({ line, problem: uses });
@@ -238,6 +259,7 @@ export class ImportPlan {
     if (change.kind === "added")
       return this.#write({
         kind: "add-item",
+        ...(source && { source }),
         item: { ...change.item, ...(product && { product }), ...(uses?.length && { uses }) },
       });
     const { item, edit } = change;
@@ -246,12 +268,19 @@ export class ImportPlan {
       ...(edit.delta !== undefined && { supplied: stockAt(item).supplied }),
       ...(product !== undefined && { product }),
       ...(uses !== undefined && { uses }),
+      ...(source && { source }),
+      ...(this.#findSources && asMove(edit, this.#locations.aside)),
     });
   }
 
   #write(row: ImportRow): void {
     importRow.write(this.#writer, row);
     if (this.#writer.length >= importLimits.partBytes) this.parts.push(this.#writer.finish());
+  }
+
+  /** Adds a problem that the market has found. */
+  refuse(problem: string): void {
+    this.#report({ problem });
   }
 
   #report(found: FileProblem): void {

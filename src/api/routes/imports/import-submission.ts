@@ -1,6 +1,7 @@
 /**
  * Submits an import: its parts, then the decision, then the commands that carry it out. Until the decision nothing has
  * happened, whatever fails. After it, the leader carries the import out even if this process dies.
+ * A dry run takes the same steps up to the decision, so that it meets the same refusals.
  */
 
 import { randomFillSync } from "node:crypto";
@@ -62,6 +63,7 @@ export async function submitImport(
   context: ChangeContext,
   parts: readonly Uint8Array[],
   by: Actor | undefined,
+  isDryRun = false,
 ): Promise<Position | Problem> {
   if (context.replicas.admission(context.now(), 1) !== "open") return noLeader.withoutKey;
   if (context.sessionKeeper.session === undefined) return starting;
@@ -78,9 +80,10 @@ export async function submitImport(
     if (reply?.kind !== "import") return notImported;
   }
   const reply = await submitIdentified(context, (id) => {
-    return { kind: "commit-import", id, ...about, parts: parts.length };
+    return { kind: "commit-import", id, ...about, parts: parts.length, ...(isDryRun && { isDryRun }) };
   });
   if (reply?.kind === "refused") return refused(context, reply.refusal);
+  if (isDryRun) return reply?.kind === "import" ? reply.position : notImported;
   return reply?.kind === "import" ? carryOut(context) : unknownOutcome;
 }
 

@@ -115,6 +115,11 @@ export function compareRow(row: ItemFileRow, found: FoundItems, options: Compari
   }
   if (bySku !== undefined && byName !== undefined && bySku !== byName) return impossible(skuOfOther(bySku));
   const item = bySku ?? byName;
+  const byId = item || row.formerSku === undefined ? undefined : found.withSku(row.formerSku);
+  if (byId !== undefined)
+    return impossible(
+      `The row's id is the sku of ${quoted(byId.name)}. If the row is about that item, give both the same name or sku. If not, delete the column of ids.`,
+    );
   if (item === undefined) return newItem(foreign, options);
   const compared = compareItem(foreign, item, options);
   if (
@@ -131,6 +136,17 @@ export function compareRow(row: ItemFileRow, found: FoundItems, options: Compari
   return "edit" in compared
     ? { ...compared, warning: `The sku ${difference} The row is applied to that item, which keeps its name.` }
     : compared;
+}
+
+/** Compares a row whose item is decided. Without one, the row adds an item. */
+export function compareMatched(
+  row: ItemFileRow,
+  item: ItemRow | undefined,
+  options: ComparisonOptions,
+): Comparison {
+  const wrong = datesProblem(row, item?.terms);
+  if (wrong !== undefined) return impossible(wrong);
+  return item === undefined ? newItem(row, options) : compareItem(row, item, options);
 }
 
 const skuOfOther = ({ sku = "", name }: ItemRow): string =>
@@ -235,7 +251,7 @@ function compareItem(row: ItemFileRow, item: ItemRow, options: ComparisonOptions
     if (field === "sku" && isSpoiledCode(text)) return impossible(spoiledSku(text));
     if (current !== undefined && isDateFrom(text, current))
       return impossible(spoiledText(field, text, "date"));
-    if (field === "sku" && current !== undefined && row.exported === undefined)
+    if (field === "sku" && current !== undefined && current !== row.formerSku && row.exported === undefined)
       return impossible(otherSku(item, text));
     const wrong = fieldProblem(field, text);
     if (wrong !== undefined) return impossible(wrong);

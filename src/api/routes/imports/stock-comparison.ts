@@ -1,6 +1,12 @@
 /** Compares the quantities of a row with an item's stock at each location. */
 
-import { defaultLocation, ownQuantity, type Place, stockAt } from "../../../market/items/item-stock.ts";
+import {
+  adjustedUnits,
+  defaultLocation,
+  ownQuantity,
+  type Place,
+  stockAt,
+} from "../../../market/items/item-stock.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import type { FileStock, ItemFileRow } from "../../spreadsheets/columns/item-row.ts";
@@ -69,7 +75,8 @@ export function compareStocks(
   const isCount = setStock && row.exported === undefined && given.length > 0;
   const count = isCount ? countedStocks(row, item, options) : { stocks: given };
   if (typeof count === "string") return count;
-  const { stocks, ...note } = count;
+  const { stocks } = count;
+  let { note } = count;
   const changes: { location: string; delta: number; supplied: number }[] = [];
   let keptStock = false;
   let added = 0;
@@ -77,9 +84,18 @@ export function compareStocks(
     const place = stockAt(item, location);
     const about =
       quoted(item.name) + (location === defaultLocation && !item.places ? "" : ` at ${quoted(location)}`);
-    const delta = stockChange(row, quantity, place, about, setStock);
+    const delta = stockChange(
+      row,
+      quantity,
+      { ...place, supplied: adjustedUnits(item, location) },
+      about,
+      setStock,
+    );
     if (typeof delta === "string") return delta;
     keptStock ||= delta === undefined;
+    if (delta === 0 && row.exported && quantity !== row.exported.stockAt(location).quantity)
+      note =
+        "The edit of the quantity counts as done, because the stock was changed by as much since the export.";
     if (!delta) continue;
     if (item.links?.hasNoStock)
       return `${quoted(item.name)} has no stock of its own. Empty its quantity, and change that of the items that it uses.`;
@@ -95,7 +111,7 @@ export function compareStocks(
   return {
     change: { ...(delta !== undefined && { delta }), ...(others.length > 0 && { stocks: others }) },
     keptStock,
-    ...note,
+    ...(note && { note }),
   };
 }
 
@@ -159,4 +175,18 @@ function stockChange(
   if (difference === 0 || since === difference) return 0;
   if (since === 0) return difference;
   return `The stock of ${about} was changed since this file was exported, besides by orders (by ${since}). Export again, and repeat the edit.`;
+}
+
+/** Turns units that an edit removes at `default` and adds at stores into a move, of which an import may have any number. */
+export function asMove(
+  { delta = 0, stocks = [] }: StockChange,
+  aside: ReadonlySet<string>,
+): { readonly delta?: number; readonly moved?: number } {
+  const added = stocks.filter((stock) => stock.delta > 0);
+  if (added.some(({ location }) => aside.has(location))) return {};
+  const moved = Math.min(
+    -delta,
+    added.reduce((sum, stock) => sum + stock.delta, 0),
+  );
+  return moved > 0 ? { delta: delta + moved, moved } : {};
 }

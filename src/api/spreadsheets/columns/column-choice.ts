@@ -14,6 +14,8 @@ export interface TableStart {
 export interface ColumnChoice {
   /** The index of each column that the table has. */
   readonly columns: ReadonlyMap<ItemColumn, number>;
+  /** The index of `Product ID`, if it yields to a heading such as `Product Code/SKU`. */
+  readonly idPlace?: number;
   /** The quantities are only 0 and 1, under a heading such as `In stock`: they may mean no and yes. */
   readonly mayBeYesNo: boolean;
   /** Warnings about headings that were not read, although they may be meant. */
@@ -45,13 +47,19 @@ export function chooseColumns(
     columns.set(column, place);
     taken.add(place);
   }
-  const free = [...headings.keys()].filter((i) => !taken.has(i));
+  const idPlace = yieldingIdPlace(table);
+  const free = [...headings.keys()].filter((i) => !taken.has(i) && i !== idPlace);
   const doubts: string[] = [];
   for (const column of Object.keys(itemColumns) as ItemColumn[]) {
     if (named.has(column) || known.has(column)) continue;
     if ((column === "options" || column === "productTerms") && !columns.has("product")) continue;
     const meant = free.filter((i) => meanings[i]?.column === column);
-    const places = column === "quantity" ? quantityPlaces(meant, table) : meant;
+    const places =
+      column === "quantity"
+        ? quantityPlaces(meant, table)
+        : column === "sku" && idPlace !== undefined
+          ? meant.filter((i) => saysSku(headings[i]))
+          : meant;
     const [chosen, other] =
       column === "price" ? pricePlaces(places, free, table) : mostCertain(places, table);
     if (chosen === undefined) continue;
@@ -76,7 +84,20 @@ export function chooseColumns(
     doubts.push(
       `${JSON.stringify(headings[product])} was not read, because the file has no options. If the items are variants of these products, say ${columnFlag("product", headings[product])}.`,
     );
-  return { columns, doubts, mayBeYesNo: quantity !== undefined && yesNo(quantity, table) === "perhaps" };
+  return {
+    columns,
+    doubts,
+    ...(idPlace !== undefined && { idPlace }),
+    mayBeYesNo: quantity !== undefined && yesNo(quantity, table) === "perhaps",
+  };
+}
+
+const saysSku = (heading = ""): boolean => /\bsku\b/.test(foldHeading(heading));
+
+function yieldingIdPlace({ headings, meanings }: TableStart): number | undefined {
+  const place = headings.findIndex((heading) => /^product ?id$/.test(foldHeading(heading)));
+  const skus = meanings.filter((meaning, i) => meaning?.column === "sku" && saysSku(headings[i]));
+  return place >= 0 && skus.length > 0 && skus.every((sku) => sku?.match !== "own name") ? place : undefined;
 }
 
 /** `Product` groups variants only beside their options or its terms. In other files it has the names. */

@@ -4,7 +4,7 @@
  * since. The form `v2` adds links and locations to `v1`, and is written only for items that have any.
  */
 import { hash128 } from "../../../lib/hash128.ts";
-import { defaultLocation, stockAt } from "../../../market/items/item-stock.ts";
+import { adjustedUnits, defaultLocation, stockAt } from "../../../market/items/item-stock.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { cleanName, foldName } from "../../../market/values/names.ts";
 import { linkCell, linkColumns } from "./link-columns.ts";
@@ -24,7 +24,7 @@ export interface ExportedItem {
   isFrom(market: string): boolean;
   readonly id: number;
   readonly priceMinor: number;
-  /** `supplied`: units added by then other than by trades. It differs today if somebody else has changed the stock. */
+  /** `supplied`: its `adjustedUnits` then. It differs today if somebody else has changed the stock. */
   stockAt(location: string): { readonly quantity: number; readonly supplied: number };
   /** Whether it had free units at a location other than these and `default`. */
   hadUnitsBesides(locations: readonly string[]): boolean;
@@ -53,7 +53,7 @@ export function describeExported(item: ItemRow, market: string): string {
 
 function describeFields(item: ItemRow, market: string): string {
   const { links, places } = item;
-  const { quantity, supplied } = stockAt(item);
+  const { quantity } = stockAt(item);
   const texts = [
     ...textFields.map((field) => item[field]),
     ...fixedTermColumns.map((column) => termCell(column, item.terms)),
@@ -63,12 +63,14 @@ function describeFields(item: ItemRow, market: string): string {
     item.id,
     item.priceMinor,
     quantity,
-    supplied,
+    adjustedUnits(item),
     ...texts.map(fingerprint),
   ];
   if (links === undefined && places === undefined) return ["v1", ...parts].join(":");
   const linked = linkColumns.map((column) => fingerprint(linkCell(column, links)));
-  const stocks = (places ?? []).map((at) => `/${fingerprint(at.location)}:${at.quantity}:${at.supplied}`);
+  const stocks = (places ?? []).map(
+    (at) => `/${fingerprint(at.location)}:${at.quantity}:${adjustedUnits(item, at.location)}`,
+  );
   return ["v2", ...parts, ...linked].join(":") + stocks.join("");
 }
 

@@ -1,4 +1,6 @@
 /** Reads the cells of one row into the values that it gives to an item. */
+
+import type { ItemSource } from "../../../features/imports/sources.ts";
 import { defaultLocation } from "../../../market/items/item-stock.ts";
 import { cleanName, foldName } from "../../../market/values/names.ts";
 import type { Note } from "../cells/file-notes.ts";
@@ -21,7 +23,17 @@ export interface CodedNames {
   readonly product?: string;
 }
 
+/** What a row is in its shop. Unlike the row's name, this does not depend on other rows. */
+export interface RowSource {
+  readonly stored: ItemSource;
+  readonly handle?: string;
+  /** Its names without a code, and with its handle or id. */
+  readonly plain: CodedNames;
+  readonly coded: CodedNames;
+}
+
 export interface RowCells {
+  readonly source?: RowSource;
   readonly coded?: CodedNames;
   readonly cells: Readonly<ColumnCells>;
   /** The cells of the columns that have the quantities of one location. */
@@ -38,7 +50,10 @@ export interface ItemFileRow {
   readonly line: number;
   readonly name?: string;
   readonly coded?: CodedNames;
+  readonly source?: RowSource;
   readonly sku?: string;
+  /** Its `Product ID`, which version 0.3 stored as the sku although the file has skus. */
+  readonly formerSku?: string;
   readonly title?: string;
   readonly topic?: string;
   readonly priceMinor?: number;
@@ -168,6 +183,7 @@ export function readItemRow(
   return {
     line,
     ...texts,
+    ...(row.source && { source: row.source }),
     ...(row.coded && { coded: row.coded }),
     ...(priceMinor !== undefined && { priceMinor }),
     ...stocks,

@@ -28,6 +28,15 @@ export interface ShopItem {
   readonly pool?: { readonly id: string; readonly name: string; readonly hint: string };
 }
 
+/** What identifies an item in all files of its shop. */
+export interface ShopSource {
+  readonly system: string;
+  /** The product's handle, or its id. If ids are numbers, which other shops use too, also its name. */
+  readonly product: readonly string[];
+  /** The values of the options. Only systems that have handles give them, and only their variants have sources. */
+  readonly options?: readonly string[];
+}
+
 /** Reads one file. */
 export interface ShopReader {
   /** Sees every row before any is read, because a row may depend on later ones. */
@@ -60,6 +69,7 @@ export interface ShopFormat {
   storeOf?(heading: string): string | undefined;
   /** Translates a cell of such a column. */
   storeValue?(cell: string, store: string, row: ShopRow, note: Note): string;
+  sourceOf?(row: ShopRow, cells: ColumnCells): ShopSource | undefined;
   open(): ShopReader;
 }
 

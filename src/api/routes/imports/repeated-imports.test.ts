@@ -1,0 +1,230 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import fc from "fast-check";
+import { byDepth } from "../../../lib/depth.test-support.ts";
+import {
+  call,
+  startWorld,
+  type World,
+  worldFor,
+} from "../../../processes/frontend/testing/fake-world.test-support.ts";
+
+interface Outcome {
+  readonly added: number;
+  readonly changed: number;
+  readonly problems: readonly { readonly problem: string }[];
+}
+
+interface Item {
+  readonly name: string;
+  readonly price: number;
+  readonly quantity: number;
+  readonly sku?: string;
+  readonly topic?: string;
+  readonly product?: string;
+}
+
+const send = (world: World, body: string, query = "") =>
+  call(`${world.url}/stocks/import${query}`, { method: "POST", body });
+
+async function imported(world: World, file: string, query = ""): Promise<Outcome> {
+  const { body } = await send(world, file, query);
+  assert.equal(body.error?.message, undefined);
+  return body.data as unknown as Outcome;
+}
+
+const refusal = async (world: World, file: string, query = ""): Promise<string> =>
+  (await send(world, file, query)).body.error?.message ?? "none";
+
+const exportOf = async (world: World, format: string): Promise<string> =>
+  (await fetch(`${world.url}/stocks?format=${format}`)).text();
+
+/** Only imported items have this topic. */
+async function itemsOf(world: World): Promise<readonly Item[]> {
+  const lines = (await exportOf(world, "jsonl")).trim().split("\n");
+  return lines.map((line) => JSON.parse(line) as Item).filter(({ topic }) => topic === "T");
+}
+
+const listed = async (world: World): Promise<readonly string[]> =>
+  (await itemsOf(world)).map(({ name, price, quantity }) => `${name}: ${quantity} at ${price}`);
+
+const file =
+  (headings: string) =>
+  (...rows: readonly string[]): string =>
+    [headings, ...rows.map((row) => `${row},T`)].join("\n");
+const products = file("Handle,Title,Option1 Value,Variant SKU,Variant Price,Variant Inventory Qty,Type");
+const inventory = file("Handle,Title,Option1 Value,SKU,Dock,HS Code,COO");
+/** Its items have no source, like those that version 0.3 imported. */
+const plain = file("name,price,quantity,topic");
+const setStock = "?setStock=true";
+const jugs = ["jug-1,Jug,,,5,1", "jug,Jug,,,7,1"];
+
+for (const isOld of [false, true])
+  test(`two handles with one title stay two items in any order${isOld ? ", also if they had no source" : ""}`, async (t) => {
+    const world = await worldFor(t);
+    await imported(world, isOld ? plain("Jug,5,1", "Jug (jug),7,1") : products(...jugs));
+    const { added, changed } = await imported(world, products(...jugs.toReversed()));
+    assert.deepEqual([added, changed], [0, 0]);
+    await imported(world, inventory("jug,Jug,Default Title,,4", "jug-1,Jug,Default Title,,3"), setStock);
+    await imported(world, products("jug-1,Pitcher,,,6,"));
+    assert.deepEqual(await listed(world), ["Jug: 3 at 6", "Jug (jug): 4 at 7"]);
+  });
+
+test("the ids of other shops tell items of one name apart", async (t) => {
+  for (const [headings, kind] of [
+    ["ID,Type,Name,Regular price,Categories,Parent", "simple"],
+    ["Token,Variation Name,Item Name,Price,Category", ""],
+    ["Product ID,Reference,Name,Price tax excluded,Category", ""],
+  ] as const) {
+    const world = await worldFor(t);
+    const rows = [`1,${kind},Jug,5`, `2,${kind},Jug,7`];
+    for (const order of [rows, rows.toReversed()]) await imported(world, file(headings)(...order));
+    assert.deepEqual(await listed(world), ["Jug: 0 at 5", "Jug (2): 0 at 7"]);
+  }
+});
+
+test("another handle with the same title is another item, and an item without a source is asked about", async (t) => {
+  const world = await worldFor(t);
+  await imported(world, products("clock,Clock,,,900,1"));
+  await imported(world, products("clock-1,Clock,,,20,2"));
+  assert.deepEqual(await listed(world), ["Clock: 1 at 900", "Clock (clock-1): 2 at 20"]);
+  await imported(world, plain("Lamp,900,1"));
+  assert.match(await refusal(world, products("lamp-1,Lamp,,,20,2")), /may be about "Lamp", or about another/);
+  await imported(world, products("lamp-1,Lamp,,,20,2", "lamp,Lamp,,,900,1"));
+  assert.deepEqual((await listed(world)).slice(2), ["Lamp: 1 at 900", "Lamp (lamp-1): 2 at 20"]);
+});
+
+test("a sku follows a changed handle or option, and without one the import asks", async (t) => {
+  const world = await worldFor(t);
+  await imported(world, products("tee,Tee,S,,9,1", "cap,Cap,S,c,9,1"));
+  assert.match(await refusal(world, products("tee,Tee,Small,,9,1")), /new variant, or "Tee - S"/);
+  assert.match(await refusal(world, products("pot,Pot,,c,9,1")), /another handle and another title/);
+  for (const row of ["cap,Cap,Small,c,9,1", "hat,Cap,Small,c,9,1", "hat,Cap,Small,,9,1"])
+    assert.equal((await imported(world, products(row))).added, 0);
+  assert.equal((await imported(world, products("tee,Tee,M,,9,1", "tee,,S,,9,1"))).added, 1);
+});
+
+test("a sku that a shop has twice stays with its item", async (t) => {
+  const world = await worldFor(t);
+  const rows = ["a,A,,x,1,1", "b,B,,x,2,2"];
+  for (const order of [rows, rows.toReversed(), rows.slice(1)]) await imported(world, products(...order));
+  assert.deepEqual(await listed(world), ["A: 1 at 1", "B: 2 at 2"]);
+});
+
+test("a new title in a partial file renames the whole product", async (t) => {
+  const world = await worldFor(t);
+  await imported(world, products("r,Runer,41,,9,1", "r,,42,,9,1"));
+  await imported(world, products("r,Runner,42,,9,1"));
+  assert.deepEqual(
+    (await itemsOf(world)).map(({ product }) => product),
+    ["Runner", "Runner"],
+  );
+});
+
+test("under rules without sources, a shop's files are still imported", async (t) => {
+  const world = await worldFor(t, { rules: 8 });
+  await imported(world, products("jug,Jug,,,5,2"), "?dryRun=true");
+  await imported(world, products("jug,Jug,,,5,2"));
+  await imported(world, inventory("jug,Jug,Default Title,,3"), setStock);
+  assert.deepEqual(await listed(world), ["Jug: 3 at 5"]);
+});
+
+for (const heading of ["quantity", "quantity @ north"])
+  test(`a write-off since the export is not taken for the edit of "${heading}"`, async (t) => {
+    const world = await worldFor(t);
+    await imported(world, file(`name,price,${heading},topic`)("Jug,5,11"));
+    await world.post("/orders", { name: "Jug", quantity: 1, type: "buy" });
+    const edited = (await exportOf(world, "csv")).replace(/^(Jug,.*?),10,/m, "$1,9,");
+    const { body } = await world.post("/orders/0/return", {
+      lines: [{ line: 0, quantity: 1 }],
+      restock: false,
+    });
+    assert.equal(body.error?.message, undefined);
+    for (const changed of [1, 0]) assert.equal((await imported(world, edited)).changed, changed);
+    assert.deepEqual(await listed(world), ["Jug: 9 at 5"]);
+  });
+
+test("skus are preferred to product ids, and replace ids that were stored as skus", async (t) => {
+  const world = await worldFor(t);
+  await imported(world, file("Product ID,Name,Price,Category")("71,Jug,5"));
+  const both = file("Product ID,Product Code/SKU,Name,Price,Category,Product UPC/EAN");
+  assert.match(await refusal(world, both("71,J,Pitcher,5")), /id is the sku of "Jug"/);
+  await imported(world, both("71,J,Jug,5", "72,M,Mug,3"));
+  assert.deepEqual(
+    (await itemsOf(world)).map(({ sku }) => sku),
+    ["J", "M"],
+  );
+});
+
+test("an inventory moves any number of stocks, and a dry run foretells the limit on lowered ones", async (t) => {
+  const world = await worldFor(t);
+  const rows = (end: string) => Array.from({ length: 5_001 }, (_, i) => `p${i},P${i},Default Title,,${end}`);
+  await imported(world, products(...rows("5,2")));
+  const { problems } = await imported(world, inventory(...rows("1")), `${setStock}&dryRun=true`);
+  assert.match(problems[0]?.problem ?? "", /at most 5,000/);
+  assert.equal((await imported(world, inventory(...rows("2")), setStock)).changed, 5_001);
+  const { quantity, locations } = (await world.get("/stocks/P5000")).body.data;
+  assert.deepEqual([quantity, locations], [2, [{ name: "Dock", quantity: 2, held: 0 }]]);
+});
+
+/** Each variant has a price of its own, which identifies it whatever it is named. */
+const catalogs = fc
+  .array(
+    fc.tuple(
+      fc.constantFrom("Jug", "JUG", "Jug - S", "Tee", "42"),
+      fc.subarray(["S", "M", "L"]),
+      fc.boolean(),
+    ),
+    { minLength: 2, maxLength: 5 },
+  )
+  .map((all) =>
+    all.flatMap(([title, sizes, hasSkus], p) =>
+      (sizes.length === 0 ? ["Default Title"] : sizes).map((size, v) => ({
+        handle: p,
+        cells: `h-${p},${title},${size},${hasSkus ? `s${p}-${v}` : ""}`,
+        price: 10 * p + v + 1,
+      })),
+    ),
+  );
+
+test("rows in any order, twice, or split by product give the same items, prices and stock", async () => {
+  const cases = catalogs.chain((rows) => {
+    const pass = fc.tuple(
+      fc.shuffledSubarray(rows, { minLength: rows.length }),
+      fc.integer({ min: 1, max: 5 }),
+    );
+    return fc.tuple(fc.constant(rows), fc.array(pass, { minLength: 3, maxLength: 3 }));
+  });
+  const property = fc.asyncProperty(cases, async ([rows, passes]) => {
+    const world = await startWorld();
+    try {
+      for (const [pass, [order, files]] of passes.entries()) {
+        const isCount = pass === 2;
+        const units = (price: number): number => (isCount ? 50 - price : price + 1);
+        for (const part of Map.groupBy(order, ({ handle }) => handle % files).values()) {
+          const lines = part.map(({ cells, price }) =>
+            [cells, ...(isCount ? [] : [price]), units(price)].join(),
+          );
+          const { changed } = await imported(world, (isCount ? inventory : products)(...lines), setStock);
+          assert.equal(changed, isCount ? part.length : 0);
+        }
+        const items = (await itemsOf(world)).toSorted((a, b) => a.price - b.price);
+        assert.deepEqual(
+          items.map(({ price, quantity, product }, i) => [
+            price,
+            quantity,
+            product ? items.findIndex((one) => one.product === product) : i,
+          ]),
+          rows.map(({ price, handle }) => [
+            price,
+            units(price),
+            rows.findIndex((one) => one.handle === handle),
+          ]),
+        );
+      }
+    } finally {
+      await world.close();
+    }
+  });
+  await fc.assert(property, { numRuns: byDepth(10, 40, 300) });
+});

@@ -1,0 +1,60 @@
+/** Reads the items that rows of a shop's file may be about, with their sources. */
+import type { FoundSource, ItemSource } from "../../../features/imports/sources.ts";
+import type { ItemRow } from "../../../market/tables/rows.ts";
+import { nameKey } from "../../spreadsheets/columns/exported-item.ts";
+import type { ItemFileRow } from "../../spreadsheets/columns/item-row.ts";
+import { FoundItems } from "./item-comparison.ts";
+
+/** Resolves with `undefined` if nobody answered in time. */
+export type FindItems = (keys: {
+  readonly ids: readonly number[];
+  readonly names: readonly string[];
+  readonly skus: readonly string[];
+}) => Promise<readonly ItemRow[] | undefined>;
+
+export type FindSources = (keys: {
+  readonly ids: readonly number[];
+  readonly handles: readonly string[];
+  readonly products: readonly string[];
+}) => Promise<readonly FoundSource[] | undefined>;
+
+export interface Candidates {
+  readonly items: FoundItems;
+  readonly sources: ReadonlyMap<number, ItemSource | undefined>;
+  readonly byHandle: ReadonlyMap<string | undefined, readonly ItemRow[]>;
+  /** Some variants of each product, by the `nameKey` of its name. */
+  readonly byProduct: ReadonlyMap<string, readonly ItemRow[]>;
+}
+
+const distinct = <T>(values: readonly (T | undefined)[]): readonly T[] =>
+  [...new Set(values)].filter((value) => value !== undefined);
+
+/** `findSources` is absent under rules that store no sources. */
+export async function lookUpCandidates(
+  rows: readonly ItemFileRow[],
+  find: FindItems,
+  findSources: FindSources | undefined,
+): Promise<Candidates | undefined> {
+  const handles = distinct(rows.map(({ source }) => source?.stored.handle));
+  const names = rows.flatMap((row) => [row, row.coded, row.source?.plain, row.source?.coded]);
+  const ask: FindSources = findSources && handles.length > 0 ? findSources : async () => [];
+  const related = await ask({ ids: [], handles, products: distinct(names.map((one) => one?.product)) });
+  if (related === undefined) return undefined;
+  const sources = new Map(related.map(({ item, source }) => [item, source]));
+  const items = await find({
+    ids: distinct([...rows.map(({ exported }) => exported?.id), ...sources.keys()]),
+    names: distinct(names.map((one) => one?.name)),
+    skus: distinct(rows.flatMap(({ sku, formerSku }) => [sku, formerSku])),
+  });
+  if (items === undefined) return undefined;
+  const ids = items.map(({ id }) => id).filter((id) => !sources.has(id));
+  const others = ids.length === 0 ? [] : await ask({ ids, handles: [], products: [] });
+  if (others === undefined) return undefined;
+  for (const { item, source } of others) sources.set(item, source);
+  return {
+    items: new FoundItems(items),
+    sources,
+    byHandle: Map.groupBy(items, ({ id }) => sources.get(id)?.handle),
+    byProduct: Map.groupBy(items, ({ links }) => nameKey(links?.product?.name ?? "")),
+  };
+}

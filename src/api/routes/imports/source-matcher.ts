@@ -1,0 +1,209 @@
+/**
+ * Decides which item each row of a shop's file is about: by its source, else by its sku, else by its name. A name finds
+ * only items without a source in that system. Such rows are deferred until all others have their items, so that the order
+ * of the rows does not matter.
+ */
+import type { ItemSource } from "../../../features/imports/sources.ts";
+import { isRetired } from "../../../market/items/item-table.ts";
+import type { ItemRow } from "../../../market/tables/rows.ts";
+import { isSpoiledCode } from "../../spreadsheets/cells/spoiled-codes.ts";
+import { nameKey } from "../../spreadsheets/columns/exported-item.ts";
+import type { ItemFileRow, RowSource } from "../../spreadsheets/columns/item-row.ts";
+import { sourceKey } from "../../spreadsheets/file-sources.ts";
+import type { ItemFile } from "../../spreadsheets/item-file.ts";
+import { quoted } from "./quoted.ts";
+import type { Candidates } from "./source-lookup.ts";
+
+export interface Match {
+  /** With its final name, sku and product. */
+  readonly row: ItemFileRow;
+  /** Absent: the row is a new item. */
+  readonly item: ItemRow | undefined;
+  /** To be stored with the item. */
+  readonly source?: ItemSource;
+}
+
+/** An item, none, or a question for the user. */
+type Answer = ItemRow | undefined | string;
+
+const productOf = (item: ItemRow | undefined): string | undefined => item?.links?.product?.name;
+
+const isSame = (a: string | undefined, b: string | undefined): boolean =>
+  a !== undefined && b !== undefined && nameKey(a) === nameKey(b);
+
+/** The item's source, if that is in the row's system. */
+function sourceOf(item: ItemRow, { stored }: RowSource, { sources }: Candidates): ItemSource | undefined {
+  const source = sources.get(item.id);
+  return source?.system === stored.system ? source : undefined;
+}
+
+export class SourceMatcher {
+  readonly #file: ItemFile;
+  /** The line of each source. */
+  readonly #lines = new Map<string, number>();
+  readonly #matchedIds = new Set<number>();
+  /** The names of added items. Like all names in keys here, they are in the form of `nameKey`. */
+  readonly #addedNames = new Set<string>();
+  /** The plain names of the rows whose items have other names. */
+  readonly #sharedNames = new Set<string>();
+  /** The product of each handle, and all of those products. */
+  readonly #products = new Map<string, string>();
+  readonly #takenProducts = new Set<string>();
+  /** Deferred rows: by the id of the item that has their name, and new variants of products without a source. */
+  readonly #claims = new Map<number, ItemFileRow[]>();
+  readonly #newVariants: ItemFileRow[] = [];
+  readonly #renamedVariants = new Map<number, Match>();
+  #mayDefer = true;
+
+  constructor(file: ItemFile) {
+    this.#file = file;
+  }
+
+  /** Returns a question as sentences, and `undefined` if the row is deferred. */
+  match(row: ItemFileRow, source: RowSource, found: Candidates): Match | string | undefined {
+    const key = sourceKey(source.stored);
+    const first = this.#lines.get(key) ?? row.line;
+    if (first !== row.line) return `Line ${first} is about the same item. Delete one of them.`;
+    this.#lines.set(key, first);
+    const siblings = found.byHandle.get(source.stored.handle) ?? [];
+    const known = siblings.find(({ id }) => found.sources.get(id)?.variant === source.stored.variant);
+    let item = known ?? this.#bySku(row, source, found) ?? this.#unclaimed(source.coded.name, source, found);
+    if (item === undefined && this.#mayDefer && this.#defer(row, source, found)) return undefined;
+    item ??= this.#byName(row, source, found) ?? this.#variantQuestion(row, siblings, found);
+    if (typeof item === "string") return item;
+    const product =
+      row.product && this.#product(row.line, source, item ? [item, ...siblings] : siblings, found);
+    const name = item?.name ?? (row.name && this.#newName(row, source, product, found));
+    if (item !== undefined) this.#matchedIds.add(item.id);
+    if (item !== undefined && row.name !== undefined && !isSame(name, source.plain.name)) {
+      this.#sharedNames.add(nameKey(source.plain.name));
+      if (!isSame(name, source.coded.name) && !isSame(name, row.coded?.name))
+        this.#file.notes.add(
+          row.line,
+          "The row is applied to an item of another name, which keeps its name.",
+        );
+    }
+    const isForeign = item && found.sources.get(item.id) !== sourceOf(item, source, found);
+    return {
+      row: { ...this.#withoutTakenSku(row, item, found), ...(name && { name }), ...(product && { product }) },
+      item,
+      ...(!known && !isForeign && { source: source.stored }),
+    };
+  }
+
+  /** Call it after the file's last row, and match these rows again. */
+  takeDeferred(): readonly ItemFileRow[] {
+    this.#mayDefer = false;
+    return [...this.#claims.values(), this.#newVariants].flat();
+  }
+
+  /** A new title renames the whole product. These are the edits of the variants that the file lacks. */
+  omittedVariants(): readonly Match[] {
+    return [...this.#renamedVariants].flatMap(([id, match]) => (this.#matchedIds.has(id) ? [] : match));
+  }
+
+  #bySku({ sku }: ItemFileRow, source: RowSource, found: Candidates): Answer {
+    if (sku === undefined || isSpoiledCode(sku) || this.#file.sources?.isRepeated(sku)) return undefined;
+    const item = found.items.withSku(sku);
+    const before = item && sourceOf(item, source, found);
+    if (item === undefined || before === undefined) return item;
+    if (this.#file.sources?.has(before)) return undefined;
+    const { plain, stored, handle } = source;
+    const keepsTitle = isSame(item.name, plain.name) || isSame(productOf(item), plain.product);
+    if (handle === undefined || before.handle === stored.handle || keepsTitle) return item;
+    return `The sku ${quoted(sku)} belongs to ${quoted(item.name)}, which has another handle and another title. If the row is about that item, rename the item to ${quoted(plain.name)} first. Otherwise change or empty the row's sku.`;
+  }
+
+  #unclaimed(name: string, source: RowSource, found: Candidates): ItemRow | undefined {
+    const item = found.items.named(name);
+    return item && !sourceOf(item, source, found) && !this.#matchedIds.has(item.id) ? item : undefined;
+  }
+
+  #defer(row: ItemFileRow, source: RowSource, found: Candidates): boolean {
+    const { name, product } = source.plain;
+    const item = this.#unclaimed(name, source, found);
+    const variants = product === undefined ? [] : found.byProduct.get(nameKey(product));
+    if (item !== undefined) {
+      const claims = this.#claims.get(item.id) ?? [];
+      claims.push(row);
+      this.#claims.set(item.id, claims);
+    } else if (variants?.some((variant) => !sourceOf(variant, source, found))) this.#newVariants.push(row);
+    else return false;
+    return true;
+  }
+
+  /** If several rows have the item's name, or the handle suggests a second product of that name, the price must agree. */
+  #byName(row: ItemFileRow, source: RowSource, found: Candidates): Answer {
+    const { plain, coded, handle = "" } = source;
+    const item = this.#unclaimed(plain.name, source, found);
+    if (item === undefined) return undefined;
+    const claims = this.#claims.get(item.id) ?? [row];
+    const suffix = /-(\d{1,2}|copy)$/.exec(handle)?.[1];
+    const isCopy = suffix !== undefined && !nameKey(plain.product ?? plain.name).includes(suffix);
+    if (claims.length === 1 && (!isCopy || this.#sharedNames.has(nameKey(plain.name)))) return item;
+    const [only, other] = claims.filter(({ priceMinor }) => priceMinor === item.priceMinor);
+    if (only !== undefined && other === undefined) return only.line === row.line ? item : undefined;
+    return `The row may be about ${quoted(item.name)}, or about another product with that title. If it is about that item, give both the same sku, or rename the item to ${quoted(coded.name)}. If no row is, give the item any other name.`;
+  }
+
+  /** A variant whose option was renamed looks like a new one, and its units would count twice. */
+  #variantQuestion(row: ItemFileRow, siblings: readonly ItemRow[], found: Candidates): string | undefined {
+    if (row.priceMinor === undefined) return undefined;
+    const missing = siblings.find((item) => {
+      const source = found.sources.get(item.id);
+      return source && !this.#file.sources?.has(source) && !isRetired(item) && !(item.sku && row.sku);
+    });
+    return (
+      missing &&
+      `The row may be a new variant, or ${quoted(missing.name)} with other options. If it is that item, give both the same sku. Otherwise add that item's row to the file, or retire it.`
+    );
+  }
+
+  /** Two handles never share a product, because they would share its limits and its sale. */
+  #product(line: number, source: RowSource, variants: readonly ItemRow[], found: Candidates): string {
+    const decided = this.#products.get(source.stored.handle);
+    if (decided !== undefined) return decided;
+    const [plain = "", coded = ""] = [source.plain.product, source.coded.product];
+    const current = variants.map(productOf).find((name) => name !== undefined);
+    const isOfOther =
+      !isSame(current, plain) &&
+      found.byProduct
+        .get(nameKey(plain))
+        ?.some((item) => !variants.includes(item) && sourceOf(item, source, found));
+    const isCoded =
+      isOfOther || this.#takenProducts.has(nameKey(plain)) || found.byProduct.has(nameKey(coded));
+    const product = isCoded ? coded : plain;
+    this.#products.set(source.stored.handle, product);
+    this.#takenProducts.add(nameKey(product));
+    if (current !== undefined && !isSame(current, product))
+      for (const item of variants)
+        if (productOf(item) === current) this.#renamedVariants.set(item.id, { row: { line, product }, item });
+    return product;
+  }
+
+  #newName(
+    row: ItemFileRow,
+    { plain, coded }: RowSource,
+    product: string | undefined,
+    found: Candidates,
+  ): string {
+    const isFree = (name: string): boolean =>
+      !found.items.named(name) && !this.#addedNames.has(nameKey(name));
+    const mayBePlain =
+      !/^\d+$/.test(plain.name) && (product ? product === plain.product : isSame(row.name, plain.name));
+    const names = [...(mayBePlain ? [plain.name] : []), row.coded?.name ?? coded.name];
+    const name = names.find(isFree) ?? coded.name;
+    if (name !== plain.name && name !== row.name)
+      this.#file.notes.add(row.line, "The name is that of another item, so a code is added to it.");
+    this.#addedNames.add(nameKey(name));
+    return name;
+  }
+
+  /** Shops allow one sku for several items. The item that has it here keeps it. */
+  #withoutTakenSku(row: ItemFileRow, item: ItemRow | undefined, found: Candidates): ItemFileRow {
+    const { sku, ...others } = row;
+    if (sku === undefined || item?.sku !== undefined || !found.items.withSku(sku)) return row;
+    this.#file.notes.add(row.line, "The sku is that of another item, so this item gets none.");
+    return others;
+  }
+}
