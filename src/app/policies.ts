@@ -19,6 +19,7 @@ import {
   ownerAndLimitsOnExtension,
   ownerOnly,
 } from "../features/access/buyer-rules.ts";
+import { hiddenItem, hiddenLines } from "../features/access/hidden-items.ts";
 import { beforeRetake } from "../features/holds/payments.ts";
 import { importLock } from "../features/imports/import-lock.ts";
 import {
@@ -57,8 +58,9 @@ export const policies = {
     "skip-orders": [],
 
     // Holds
-    hold: [waitingListPriority, saleAdmission, buyerLimits, pendingQuotas],
+    hold: [hiddenLines, waitingListPriority, saleAdmission, buyerLimits, pendingQuotas],
     "change-hold": [
+      hiddenLines,
       waitingListPriorityOnChange,
       saleAdmissionOnChange,
       ownerAndLimitsOnChange,
@@ -85,7 +87,7 @@ export const policies = {
     "apply-import": [],
 
     // Waiting lists. They check terms and buyers' limits themselves, at joining and for each offer.
-    "join-waiting-list": [],
+    "join-waiting-list": [hiddenItem],
     "leave-waiting-list": [],
     "make-offers": [],
     "set-offers": [],

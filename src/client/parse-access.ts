@@ -25,6 +25,7 @@ export function parseAccess(value: unknown): Access {
     requestsPerAddress: integer(access, "requestsPerAddress"),
     unitsPerBuyer: integer(access, "unitsPerBuyer"),
     secondsPerItem: integer(access, "secondsPerItem"),
+    ...(access.hideSalesFigures === true && { hideSalesFigures: true }),
   };
 }
 

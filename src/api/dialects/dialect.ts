@@ -105,7 +105,8 @@ export interface Item {
   readonly topic?: string;
   readonly price: number;
   readonly quantity: number;
-  readonly volume: number;
+  /** Absent if sales figures are hidden from the caller. */
+  readonly volume?: number;
 }
 
 interface Line {

@@ -31,7 +31,12 @@ export async function run(
     keyof typeof limitFlags,
     (typeof limitFlags)[keyof typeof limitFlags],
   ][];
-  const body = { kind, ...Object.fromEntries(limits.map(([field, flag]) => [field, flags[flag]])) };
+  const figures = flags["sales-figures"];
+  const body = {
+    kind,
+    hideSalesFigures: figures && figures === "hidden",
+    ...Object.fromEntries(limits.map(([field, flag]) => [field, flags[flag]])),
+  };
   const changes = Object.values(body).some((value) => value !== undefined);
   const access = await callAsOperator<AccessRow>(flags.data, {
     path: "-/access",
@@ -40,6 +45,7 @@ export async function run(
   const lines = [
     `${access.kind}: ${meanings[access.kind]}`,
     ...limits.map(([field, flag]) => `--${flag} ${access[field] || "off"}`),
+    `--sales-figures ${access.hideSalesFigures ? "hidden" : "shown"}`,
   ];
   process.stdout.write(`${flags.json ? JSON.stringify(access) : lines.join("\n")}\n`);
   if (kind !== undefined && kind !== "open" && !flags.json)

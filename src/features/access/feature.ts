@@ -1,6 +1,6 @@
 /** Access: what strangers may do, the keys of the shop's own programs, and the limits of buyers. api/routes/access/gate.ts enforces them. */
 
-import { choice, list, optional, type RecordOf, record, varint } from "../../lib/codec.ts";
+import { boolean, choice, list, optional, type RecordOf, record, varint } from "../../lib/codec.ts";
 import type { Position } from "../../lib/units.ts";
 import {
   type AnyCommand,
@@ -16,7 +16,7 @@ import { type Market, rowsOf } from "../../market/state/market.ts";
 import { putRow, recordChange, removeRows, type Transaction } from "../../market/state/transaction.ts";
 import { hash } from "../../market/values/field-codecs.ts";
 import { smallWork } from "../../market/values/work.ts";
-import { accessSince } from "../../market/versions.ts";
+import { accessSince, integritySince } from "../../market/versions.ts";
 import { buyersTable, forgetIdleBuyers } from "./buyer-holds.ts";
 import { accessEvents, accessSettings, accessSubcommands } from "./operation.ts";
 import {
@@ -37,6 +37,7 @@ import {
   accessOf,
   accessRow,
   accessTable,
+  figuresHiddenBit,
   type KeyRow,
   keyFacts,
   keyRow,
@@ -49,9 +50,16 @@ import {
 
 const common = { since: accessSince, loads: nothing, affects: noItems, work: smallWork } as const;
 
+type AccessChange = Partial<Omit<AccessRow, "hideSalesFigures">> & { readonly hideSalesFigures?: boolean };
+
 /** Front-ends learn from `changed` that their copy is outdated. */
-function storeAccess(transaction: Transaction, changes: Partial<AccessRow>): AccessRow {
-  const access = { ...accessOf(transaction.market), ...changes, changed: transaction.market.position };
+function storeAccess(transaction: Transaction, changes: AccessChange): AccessRow {
+  const { hideSalesFigures, ...others } = { ...accessOf(transaction.market), ...changes };
+  const access = {
+    ...others,
+    changed: transaction.market.position,
+    ...(hideSalesFigures && { hideSalesFigures }),
+  };
   putRow(transaction, accessTable, access);
   return access;
 }
@@ -117,7 +125,7 @@ const changeKey = command({
   describe: ({ key, status }) => `${status === "active" ? "resume" : "revoke"} key ${key}`,
 });
 
-function changeAccess(transaction: Transaction, changes: Partial<AccessRow>): AccessRow {
+function changeAccess(transaction: Transaction, changes: AccessChange): AccessRow {
   const access = storeAccess(transaction, changes);
   recordChange(transaction, accessChanged, { access });
   return access;
@@ -129,6 +137,7 @@ const setAccess = command({
   affects: allItemsAffected,
   kind: "set-access",
   code: 36,
+  since: ({ changes }) => (changes.hideSalesFigures === undefined ? accessSince : integritySince),
   from: "client",
   body: {
     changes: record("a change of the access", {
@@ -137,6 +146,7 @@ const setAccess = command({
       requestsPerAddress: optional(4, limitFields.requestsPerAddress),
       unitsPerBuyer: optional(8, limitFields.unitsPerBuyer),
       secondsPerItem: optional(16, limitFields.secondsPerItem),
+      hideSalesFigures: optional(32, boolean),
     }),
   },
   replies: [accessReply],
@@ -186,9 +196,9 @@ const accessQuery = query({
 
 /** The newest kind of access and limits stay in force, and so do revocations. */
 function carryOver(market: Market, newest: Market): readonly AnyCommand[] {
-  const settingsOf = (of: Market): Partial<AccessRow> => {
+  const settingsOf = (of: Market): AccessChange => {
     const { id: _, changed: _changed, runs: _runs, ...settings } = accessOf(of);
-    return settings;
+    return accessOf(market).hideSalesFigures ? { hideSalesFigures: false, ...settings } : settings;
   };
   const changes = settingsOf(newest);
   const isSame = JSON.stringify(changes) === JSON.stringify(settingsOf(market));
@@ -215,8 +225,10 @@ export const access = {
   rewind: { carryOver },
   gate: {
     state(market) {
-      const { changed, kind } = accessOf(market);
-      return { changed, level: accessKinds.indexOf(kind), rules: kind === "open" ? 1 : accessSince };
+      const { changed, kind, hideSalesFigures } = accessOf(market);
+      const level = accessKinds.indexOf(kind);
+      if (hideSalesFigures) return { changed, level: level | figuresHiddenBit, rules: integritySince };
+      return { changed, level, rules: kind === "open" ? 1 : accessSince };
     },
     refusal: unauthorized,
     // A front-end has checked the caller, but the command may have been under way since before a revocation.

@@ -20,6 +20,7 @@ export const accessSubcommands = {
       "requests-per-address": limit("N", "the same for the strangers at one address"),
       "units-per-buyer": limit("N", "units that a buyer can hold at once"),
       "seconds-per-item": limit("SECONDS", "for how long a buyer can keep an item by holding it anew"),
+      "sales-figures": choice(["shown", "hidden"], "whether strangers and buyers see how much was sold"),
     },
     notes: [
       "`open`: strangers may order. `shop`: they may only read items. `private`: they may do nothing.",

@@ -1,5 +1,15 @@
 /** Who may use the market: its kind of access with the limits, and its keys. */
-import { choice, type Described, integer, list, record, varint } from "../../lib/codec.ts";
+import {
+  choice,
+  constant,
+  type Described,
+  extendedRecord,
+  integer,
+  list,
+  optional,
+  record,
+  varint,
+} from "../../lib/codec.ts";
 import type { Position } from "../../lib/units.ts";
 import { type Market, rowsOf } from "../../market/state/market.ts";
 import { table } from "../../market/tables/table.ts";
@@ -9,6 +19,9 @@ import { accessSince } from "../../market/versions.ts";
 /** From the most open to the strictest. */
 export const accessKinds = ["open", "shop", "private"] as const;
 export type AccessKind = (typeof accessKinds)[number];
+
+/** Set in the level of a leadership notice, beside the index of the kind, while sales figures are hidden. */
+export const figuresHiddenBit = 64;
 
 export const scopes = ["read", "checkout", "stock", "admin"] as const;
 
@@ -32,7 +45,7 @@ export const limitFields = {
   secondsPerItem: limit,
 };
 
-export const accessRow = record("the access", {
+const firstAccessRow = record("the access", {
   /** There is only one row. */
   id: integer(1, 1, "the row's id"),
   kind: choice(accessKinds),
@@ -42,6 +55,7 @@ export const accessRow = record("the access", {
   /** The newest runs of `up` whose `--access` was applied, so that it is applied once. */
   runs: list(varint(), 0, runsKept, "a number of runs"),
 });
+export const accessRow = extendedRecord(firstAccessRow, 1, { hideSalesFigures: optional(1, constant(true)) });
 export type AccessRow = Described<typeof accessRow>;
 
 /** Of a market that has no row. Its limits are stored with the first change, so later versions may have others. */
@@ -61,6 +75,7 @@ export const accessTable = table({
   since: accessSince,
   code: 12,
   row: accessRow,
+  later: { hideSalesFigures: ["access_privacy", "access", "hide_sales_figures"] },
   key: ["id"],
 });
 

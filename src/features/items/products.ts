@@ -11,7 +11,7 @@ import { allItemsAffected, command, nothing } from "../../market/core/command.ts
 import type { Feature } from "../../market/core/feature.ts";
 import { query } from "../../market/core/query.ts";
 import { productName } from "../../market/items/item-links.ts";
-import { variantsOf } from "../../market/items/item-table.ts";
+import { isHidden, variantsOf } from "../../market/items/item-table.ts";
 import {
   changedTerms,
   hasLaterTerms,
@@ -133,10 +133,23 @@ const productQuery = query({
   run: (market, { product }) => [findProduct(market, product) ?? []].flat(),
 });
 
+/** Hidden variants do not count. */
+const publicProductQuery = query({
+  kind: "public-product",
+  code: 141,
+  fields: { product: productName },
+  row: productRow,
+  run(market, { product }) {
+    const row = findProduct(market, product);
+    const variants = variantsOf(market, product).filter((variant) => !isHidden(variant)).length;
+    return row === undefined || variants === 0 ? [] : [{ ...row, variants }];
+  },
+});
+
 export const products = {
   name: "products",
   rules: linkRules,
   tables: [],
   commands: [edit],
-  queries: [productQuery],
+  queries: [productQuery, publicProductQuery],
 } as const satisfies Feature;

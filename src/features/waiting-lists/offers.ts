@@ -7,7 +7,7 @@ import { firstWhere } from "../../lib/binary-search.ts";
 import type { ValueOf } from "../../lib/codec.ts";
 import { type ItemId, ticks } from "../../lib/units.ts";
 import { availableUnits, stocksTaken } from "../../market/items/item-stock.ts";
-import { isOnSale } from "../../market/items/item-table.ts";
+import { isHidden, isOnSale } from "../../market/items/item-table.ts";
 import { type Item, indexOf, itemWithId, type Market } from "../../market/state/market.ts";
 import { removeRows, type Transaction } from "../../market/state/transaction.ts";
 import { moveLine } from "../../market/stock/ledger.ts";
@@ -60,6 +60,7 @@ function groupsOf(market: Market, item: Item): readonly Group[] {
 function linesFor(market: Market, row: EntryRow): readonly OrderLine[] | "customer" | "anybody" {
   const { item: id, quantity, customer = "" } = row;
   if (availableUnits(market.items, itemWithId(market, id)) < quantity) return "anybody";
+  if (row.isBuyer && isHidden(itemWithId(market, id))) return "customer";
   const lines = selectLines(market, "buy", {
     shape: "single",
     lines: [{ item: { kind: "id", id }, quantity }],

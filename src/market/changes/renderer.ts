@@ -12,7 +12,10 @@ import { linesJson } from "./lines-json.ts";
 
 type Purchase = Pick<OrderRow, "shape" | "lines" | "totalMinor" | "reference" | "customer" | "at">;
 
-/** Renders for one market. */
+/** Who reads a reply. Only `staff` sees hidden items. */
+export type Audience = "staff" | "public" | "public-without-figures";
+
+/** Renders for one market, at first for its staff. */
 export interface Renderer {
   /** The currency of all prices. */
   readonly currency: string;
@@ -26,6 +29,7 @@ export interface Renderer {
   item(item: ItemRow): string;
   /** The fields that orders share with what may become one, without braces. */
   purchase(purchase: Purchase): string;
+  for(audience: Audience): Renderer;
 }
 
 const plainText = /^[\x20\x21\x23-\x5b\x5d-\x7e]*$/;
@@ -50,15 +54,23 @@ export function shownTerms({ countedSince: _, ...terms }: StoredTerms = {}): obj
   return Object.fromEntries(shown);
 }
 
+function visibleUses<Use extends { readonly hidden?: true }>(
+  uses: readonly Use[] | undefined,
+  audience: Audience,
+): readonly Use[] | undefined {
+  const visible = audience === "staff" ? uses : uses?.filter(({ hidden }) => !hidden);
+  return visible?.length === 0 ? undefined : visible;
+}
+
 /** The fields that only some items have. Those that are undefined are left out. */
-function itemDetails(item: ItemRow): object {
+function itemDetails(item: ItemRow, audience: Audience): object {
   const { product, uses, hasNoStock } = item.links ?? {};
   return {
     ...shownTerms(product?.terms === undefined ? item.terms : stricterTerms(item.terms, product.terms)),
     product: product?.name,
     options: product && Object.fromEntries(product.options.map(({ name, value }) => [name, value])),
     productTerms: product?.terms && shownTerms(product.terms),
-    uses: uses?.map(({ id, name, units }) => ({ id, name, units })),
+    uses: visibleUses(uses, audience)?.map(({ id, name, units }) => ({ id, name, units })),
     ownQuantity: uses === undefined || hasNoStock ? undefined : ownQuantity(item),
     locations:
       item.places &&
@@ -75,6 +87,15 @@ export function shownReturn({ lines, restocked }: Pick<ReturnRow, "lines" | "res
 }
 
 export function createRenderer(currency: string, digits = currencyDecimals(currency)): Renderer {
+  const renderers: Partial<Record<Audience, Renderer>> = {};
+  const rendererFor = (audience: Audience): Renderer => {
+    renderers[audience] ??= { ...audienceRenderer(currency, digits, audience), for: rendererFor };
+    return renderers[audience];
+  };
+  return rendererFor("staff");
+}
+
+function audienceRenderer(currency: string, digits: number, audience: Audience): Omit<Renderer, "for"> {
   const money = quoted(currency);
   let lastAt = Number.NaN;
   let lastIso = "";
@@ -93,7 +114,9 @@ export function createRenderer(currency: string, digits = currencyDecimals(curre
     lineFacts(line),
     `,"priceMinor":${line.priceMinor}`,
     line.from === undefined ? "" : `,"from":${JSON.stringify(line.from)}`,
-    line.uses === undefined ? "}" : `,"uses":${JSON.stringify(line.uses)}}`,
+    line.uses === undefined
+      ? "}"
+      : `${furtherFields({ uses: visibleUses(line.uses, audience)?.map(({ hidden: _, ...use }) => use) })}}`,
   ]);
   const purchase = (order: Purchase): string => {
     const line = order.shape === "single" ? order.lines.at(-1) : undefined;
@@ -125,9 +148,13 @@ export function createRenderer(currency: string, digits = currencyDecimals(curre
       const title = item.title === undefined ? "" : `,"title":${quoted(item.title)}`;
       const topic = item.topic === undefined ? "" : `,"topic":${quoted(item.topic)}`;
       const sku = item.sku === undefined ? "" : `,"sku":${quoted(item.sku)}`;
+      const figures =
+        audience === "public-without-figures"
+          ? ""
+          : `,"volume":${item.volume},"unitsSold":${unitsSold(item)}`;
       const isPlain = (item.terms ?? item.links ?? item.places) === undefined;
-      const more = isPlain ? "" : furtherFields(itemDetails(item));
-      return `{"id":${item.id},"name":${quoted(item.name)}${title}${topic}${sku},"price":${decimal(item.priceMinor, digits)},"priceMinor":${item.priceMinor},"currency":${money}${more},"quantity":${item.quantity},"held":${item.held ?? 0},"volume":${item.volume},"unitsSold":${unitsSold(item)}}`;
+      const more = isPlain ? "" : furtherFields(itemDetails(item, audience));
+      return `{"id":${item.id},"name":${quoted(item.name)}${title}${topic}${sku},"price":${decimal(item.priceMinor, digits)},"priceMinor":${item.priceMinor},"currency":${money}${more},"quantity":${item.quantity},"held":${item.held ?? 0}${figures}}`;
     },
   };
 }

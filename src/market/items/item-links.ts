@@ -47,7 +47,7 @@ export const usesRequest = list(
 export type UsesRequest = Described<typeof usesRequest>;
 
 /**
- * `own` and the names in `uses` are only in rows that are shown (`shownRow` in item-stock.ts). Stored rows lack them, so
+ * `own`, and `name` and `hidden` in `uses`, are only in rows that are shown (`shownRow` in item-stock.ts). Stored rows lack them, so
  * a change of a used item changes no other row.
  */
 export const itemLinks = record("an item's links", {
@@ -56,7 +56,12 @@ export const itemLinks = record("an item's links", {
   uses: optional(
     2,
     list(
-      record("a use", { id: existingItemId, units: usedUnits, name: optional(1, itemName) }),
+      record("a use", {
+        id: existingItemId,
+        units: usedUnits,
+        name: optional(1, itemName),
+        hidden: optional(2, constant(true)),
+      }),
       1,
       usesPerItem,
       "a number of uses",

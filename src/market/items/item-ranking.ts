@@ -3,9 +3,9 @@
  * short steps. Stocks change meanwhile, so a page may mix values of different moments.
  */
 import type { ItemId } from "../../lib/units.ts";
-import { type ItemFilter, ItemSearch } from "./item-search.ts";
+import { type ItemFilter, ItemSearch, isListedIn } from "./item-search.ts";
 import { availableUnits, type StockedItem } from "./item-stock.ts";
-import { type ItemTable, isRetired, type NamedItem } from "./item-table.ts";
+import type { ItemTable, NamedItem } from "./item-table.ts";
 
 export type ItemOrder = "id" | "name" | "stock" | "sales";
 
@@ -77,8 +77,8 @@ export class ItemRanking<I extends RankedItem> {
   }
 
   #consider(item: I): void {
-    const { sort, maxQuantity, retired = false, after, limit } = this.#query;
-    if (isRetired(item) !== retired) return;
+    const { sort, maxQuantity, after, limit } = this.#query;
+    if (!isListedIn(this.#query, item)) return;
     const quantity = availableUnits(this.table.items, item);
     if (maxQuantity !== undefined && quantity > maxQuantity) return;
     const rank = rankOf(sort, quantity === item.quantity ? item : { ...item, quantity });

@@ -1,7 +1,7 @@
 /** Searches items by topic and by a part of their name or title, ignoring case (search-text.ts). */
 import { present } from "../../lib/assert.ts";
 import type { ItemId } from "../../lib/units.ts";
-import { type ItemTable, isRetired, type NamedItem, variantsOf } from "./item-table.ts";
+import { type ItemTable, isHidden, isRetired, type NamedItem, variantsOf } from "./item-table.ts";
 import {
   blockItems,
   makeTextBlock,
@@ -22,7 +22,14 @@ export interface ItemFilter {
   readonly limit: number;
   /** List retired items instead of the others. */
   readonly retired?: boolean;
+  /** Leave hidden items out. */
+  readonly isPublic?: boolean;
 }
+
+export const isListedIn = (
+  { retired = false, isPublic }: Omit<ItemFilter, "after">,
+  item: NamedItem,
+): boolean => isRetired(item) === retired && !(isPublic && isHidden(item));
 
 /** Blocks searched between two calls of `isTimeUp`: half a millisecond if all of them must be built first. */
 const blocksPerTimeCheck = 16;
@@ -55,8 +62,8 @@ export class ItemSearch<I extends NamedItem> {
    */
   run(isTimeUp: () => boolean = () => false): I[] | undefined {
     const { items, textBlocks } = this.table;
-    const { after = 0, limit, topic, q, product, retired = false } = this.#filter;
-    const isListed = (item: NamedItem): boolean => isRetired(item) === retired;
+    const { after = 0, limit, topic, q, product } = this.#filter;
+    const isListed = (item: NamedItem): boolean => isListedIn(this.#filter, item);
     if (product !== undefined) {
       const isFound = (item: I): boolean => item.id > after && isListed(item) && this.#hasTexts(item);
       return firstWhere(variantsOf(this.table, product), isFound, 0, limit);

@@ -10,6 +10,8 @@ import type { ItemId, Position } from "../../lib/units.ts";
 import { itemText } from "../values/field-codecs.ts";
 import { requestLimits } from "../values/request-limits.ts";
 import type { ItemLinks } from "./item-links.ts";
+import { isHidden } from "./item-table.ts";
+import type { StoredTerms } from "./item-terms.ts";
 
 export const defaultLocation = "default";
 
@@ -56,6 +58,7 @@ export interface StockedItem {
   readonly supplied: number;
   readonly writtenOff?: number | undefined;
   readonly changed: Position;
+  readonly terms?: StoredTerms | undefined;
   readonly links?: ItemLinks | undefined;
   readonly places?: readonly Place[] | undefined;
 }
@@ -124,7 +127,10 @@ export function availableUnits(items: readonly StockedItem[], { links, quantity 
 export function shownRow<Row extends StockedItem>(items: readonly StockedItem[], row: Row): Row {
   const { links } = row;
   if (links?.uses === undefined) return row;
-  const uses = links.uses.map((use) => ({ ...use, name: usedItem(items, use.id).name }));
+  const uses = links.uses.map((use) => {
+    const used = usedItem(items, use.id);
+    return { ...use, name: used.name, ...(isHidden(used) && { hidden: true }) };
+  });
   return {
     ...row,
     quantity: availableUnits(items, row),

@@ -3,7 +3,7 @@
  * whatever has become of its item since.
  */
 import type { Described } from "../../lib/codec.ts";
-import { extendedList, integer, list, optional, record } from "../../lib/codec.ts";
+import { constant, extendedList, integer, list, optional, record } from "../../lib/codec.ts";
 import type { ItemId } from "../../lib/units.ts";
 import { usedUnits } from "../items/item-links.ts";
 import { defaultLocation, locationName, perLocation, type StockMovement } from "../items/item-stock.ts";
@@ -37,7 +37,14 @@ const orderLine = record("an order's line", {
   uses: optional(
     2,
     list(
-      record("a used item", { id: existingItemId, name: itemName, units: usedUnits, from: from(1) }),
+      record("a used item", {
+        id: existingItemId,
+        name: itemName,
+        units: usedUnits,
+        from: from(1),
+        /** It was hidden when its units were taken, so the buyer is not shown it. */
+        hidden: optional(2, constant(true)),
+      }),
       1,
       usesPerItem,
       "a number of uses",

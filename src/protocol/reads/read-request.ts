@@ -6,6 +6,7 @@ import type { Described, Member, ValueOf } from "../../lib/codec.ts";
 import {
   boolean,
   choice,
+  constant,
   later,
   list,
   marked,
@@ -42,8 +43,8 @@ const [text, count] = [marked(string), marked(varint())];
 const itemByName = member("kind", "item", 0, { item: string });
 const itemById = member("kind", "item", 1, { item: varint() });
 
-/** The filter by product. Since version 7 of the rules. */
-const ofProduct = { product: optional(1, string) };
+/** `product` since version 7 of the rules. `isPublic`, which leaves hidden items out, since version 9. */
+const laterFilters = { product: optional(1, string), isPublic: optional(2, constant(true)) };
 
 /** The queries about items, which both replicas and catalogs answer. */
 const itemQueries = [
@@ -57,7 +58,7 @@ const itemQueries = [
   later(
     member("kind", "items", 2, { topic: text, q: text, after: varint(), limit: varint() }),
     50,
-    ofProduct,
+    laterFilters,
   ),
   /** The item with this sku. Since version 2 of the rules. */
   member("kind", "sku", 6, { sku: string }),
@@ -76,7 +77,7 @@ const itemQueries = [
       limit: varint(),
     }),
     51,
-    ofProduct,
+    laterFilters,
   ),
 ] as const;
 export type ItemQuery = OneOf<typeof itemQueries>;

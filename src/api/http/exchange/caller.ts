@@ -1,5 +1,6 @@
 /** Who sends a request, and who may. The feature `access` decides that; every way to an answer asks its gate. */
 import type { Actor } from "../../../market/changes/actor.ts";
+import type { Audience } from "../../../market/changes/renderer.ts";
 import type { Problem } from "./problem.ts";
 
 export type Scope = "read" | "checkout" | "stock" | "admin";
@@ -20,6 +21,8 @@ export interface Allow {
 export const everybody: Allow = { keys: "any", buyers: true, strangers: "private" };
 /** What a shop shows to its visitors. */
 export const visitors: Allow = { keys: "any", buyers: true, strangers: "shop" };
+/** Those who see hidden items and sales figures. */
+export const staff: Allow = { keys: "any", strangers: "open" };
 /** Keys with one of these scopes, and strangers while the market is open and has no token. */
 export const operators = (...keys: readonly Scope[]): Allow => ({ keys, strangers: "tokenless" });
 /** The same, and all strangers of an open market. */
@@ -30,10 +33,20 @@ export interface Caller {
   readonly actor: Actor | undefined;
   /** When its credentials expire, in Unix milliseconds. Only a reply that never ends needs to check it. */
   readonly expiresMs?: number;
+  /** The current setting of the market whose gate has admitted it. */
+  readonly market?: { readonly hidesFigures: boolean };
   /** Why the caller may not make such a call now. Undefined: it may. */
   lacks(allow: Allow): Problem | undefined;
   /** The same for a request that has lasted long, during which the caller's key may have been revoked. */
   stillLacks?(allow: Allow): Promise<Problem | undefined>;
+}
+
+/** Whether it is a buyer, or a stranger in a market that is not open. */
+export const isPublic = (caller: Caller): boolean => caller.lacks(staff) !== undefined;
+
+export function audienceOf(caller: Caller): Audience {
+  if (!isPublic(caller)) return "staff";
+  return caller.market?.hidesFigures ? "public-without-figures" : "public";
 }
 
 export const lacksByNow = async (caller: Caller, allow: Allow): Promise<Problem | undefined> =>

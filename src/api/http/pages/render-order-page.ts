@@ -34,7 +34,11 @@ export function renderOrderPage(
   for (let read = 0; left > 0 && read < limit; left--, read++) {
     const state = orderStateRow.read(reader);
     if (owner === undefined || state.order.customer === owner)
-      texts.push(renderer.order({ order: state.order, ...changesAsOf(state, position) }));
+      texts.push(
+        renderer
+          .for(owner === undefined ? "staff" : "public")
+          .order({ order: state.order, ...changesAsOf(state, position) }),
+      );
     last = state.order.number;
   }
   if (left === 0) reader.end();

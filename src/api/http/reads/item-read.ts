@@ -20,6 +20,8 @@ export interface CacheablePage {
   readonly kind: "page";
   readonly topic: string | undefined;
   readonly product?: string | undefined;
+  /** Without hidden items. */
+  readonly isPublic?: true | undefined;
 }
 
 /**

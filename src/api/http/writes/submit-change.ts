@@ -13,7 +13,7 @@ import {
 import { readJson } from "../exchange/json-body.ts";
 import type { ChangeCounts } from "../exchange/metrics.ts";
 import type { OnSettled } from "../services/replica-client.ts";
-import type { ChangeContext } from "./change-context.ts";
+import type { ChangeContext, ViewContext } from "./change-context.ts";
 import {
   type ChangeResult,
   changeHeaders,
@@ -71,6 +71,13 @@ export function submitChange(
 const withFields = (body: string, fields: object | undefined): string =>
   fields === undefined ? body : JSON.stringify({ data: { ...fields, ...JSON.parse(body).data } });
 
+/** A buyer's lines do not name the hidden items that they use. */
+function viewFor(context: ViewContext, { caller }: Exchange): ViewContext {
+  if (caller.actor?.buyer === undefined) return context;
+  const { views, renderer, hasToken, idempotencyKeys } = context;
+  return { views, renderer: renderer.for("public"), hasToken, idempotencyKeys };
+}
+
 export function answerChange(
   context: ChangeContext,
   exchange: Exchange,
@@ -86,7 +93,12 @@ export function answerChange(
   if (result.kind === "problem") respondProblem(exchange, result.problem, headers);
   else
     runStep(exchange, () =>
-      respond(exchange, 200, withFields(renderResult(context, result), replyFields), headers),
+      respond(
+        exchange,
+        200,
+        withFields(renderResult(viewFor(context, exchange), result), replyFields),
+        headers,
+      ),
     );
   // Only now: after a 500 the market must still know the answer.
   settleSequences(identity, status, [result]);

@@ -12,6 +12,7 @@ import {
   type AccessRow,
   accessKinds,
   defaultAccess,
+  figuresHiddenBit,
   type KeyRow,
 } from "../../../features/access/tables.ts";
 import type { Described } from "../../../lib/codec.ts";
@@ -78,13 +79,23 @@ export class AccessCopy {
   /** The index of the stored kind in `accessKinds`. */
   get level(): number {
     const { gate, rules } = this.#host.replicas;
-    const told = gate.changed > this.access.changed ? gate.level : accessKinds.indexOf(this.access.kind);
+    const told =
+      gate.changed > this.access.changed
+        ? gate.level & ~figuresHiddenBit
+        : accessKinds.indexOf(this.access.kind);
     return rules === undefined ? Math.max(told, this.remembered ?? 0) : told;
   }
 
   get kind(): AccessKind {
     // A later version may know stricter kinds.
     return accessKinds[Math.max(this.level, this.requested?.level ?? 0)] ?? "private";
+  }
+
+  get hidesFigures(): boolean {
+    const { gate } = this.#host.replicas;
+    return gate.changed > this.access.changed
+      ? (gate.level & figuresHiddenBit) !== 0
+      : this.access.hideSalesFigures === true;
   }
 
   /** Whether the market may have keys, as far as replicas have told. */

@@ -14,7 +14,7 @@ import { featureApi } from "../../http/feature-api.ts";
 import { readCurrent } from "../../http/reads/read-services.ts";
 import type { Call } from "../../http/route.ts";
 import { noBody, route, submit } from "../../http/route.ts";
-import { integerIn, newText, word } from "../../http/schemas/fields.ts";
+import { flag, integerIn, newText, word } from "../../http/schemas/fields.ts";
 import { annotate, convert, describe, invalid, list, object, optional } from "../../http/schemas/reader.ts";
 import { array, data, integer, named, reply, string, timestamp, words } from "../../http/schemas/replies.ts";
 import type { PathParameter } from "../../http/schemas/url.ts";
@@ -48,7 +48,11 @@ const accessFields = {
   unitsPerBuyer: limit("Units that a buyer can hold at once."),
   secondsPerItem: limit("For how long a buyer can keep an item by holding it anew."),
 };
-const shownAccess = named("Access", reply(accessFields));
+const hideSalesFigures = describe(
+  "`true`: strangers and buyers are not told how much was sold (docs/access.md).",
+  flag,
+);
+const shownAccess = named("Access", reply(accessFields, { hideSalesFigures }));
 
 const accessChange = named(
   "AccessChange",
@@ -58,6 +62,7 @@ const accessChange = named(
     requestsPerAddress: optional(accessFields.requestsPerAddress),
     unitsPerBuyer: optional(accessFields.unitsPerBuyer),
     secondsPerItem: optional(accessFields.secondsPerItem),
+    hideSalesFigures: optional(hideSalesFigures),
   }),
 );
 

@@ -50,9 +50,9 @@ export class AccessGate implements Gate {
     this.#credentials = new Credentials(context);
     this.#addressOf = clientAddresses(settingsOf(accessSettings, context.config).trustedProxies);
     const lacks = (allow: Allow): Problem | undefined => strangerLacks(allow, copy.kind, context.hasToken);
-    this.#stranger = { actor: undefined, lacks };
-    this.#pretender = { actor: undefined, lacks: (allow) => lacks(allow) && tokenWrong };
-    this.#presumed = { actor: undefined, lacks: (allow) => lacks(allow) && accessUnknown };
+    this.#stranger = { actor: undefined, market: copy, lacks };
+    this.#pretender = { actor: undefined, market: copy, lacks: (allow) => lacks(allow) && tokenWrong };
+    this.#presumed = { actor: undefined, market: copy, lacks: (allow) => lacks(allow) && accessUnknown };
   }
 
   get isOpen(): boolean {
@@ -155,7 +155,7 @@ export class AccessGate implements Gate {
       const isCurrent = isKnown() || (await new Promise((resolve) => copy.when(isKnown, resolve)));
       return isCurrent ? lacks(allow) : accessUnknown;
     };
-    const caller: Caller = { actor, expiresMs: identity.expiresMs, lacks, stillLacks };
+    const caller: Caller = { actor, market: copy, expiresMs: identity.expiresMs, lacks, stillLacks };
     this.#callers.set(identity, caller);
     return caller;
   }

@@ -5,7 +5,7 @@ import { type HoldRow, holdRow } from "../../../features/holds/tables.ts";
 import type { Hash128 } from "../../../lib/hash128.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { salesSince, stockSince } from "../../../market/versions.ts";
-import { openly, operators } from "../../http/exchange/caller.ts";
+import { audienceOf, openly, operators } from "../../http/exchange/caller.ts";
 import {
   reject,
   respond,
@@ -59,7 +59,12 @@ function lookUpHold({ context, exchange, parameter: hold, consistency }: Call<Ha
         const headers = withPosition(uncachedHeaders(context, exchange, aged), position);
         if (found === undefined || !isOwn(exchange, found))
           respondProblem(exchange, explainRefusal(context, { reason: "hold-not-found" }), headers);
-        else respondData(exchange, renderHold(found, context.renderer), headers);
+        else
+          respondData(
+            exchange,
+            renderHold(found, context.renderer.for(audienceOf(exchange.caller))),
+            headers,
+          );
       };
       // Only the shop may have the disk searched.
       const isSearched =
@@ -84,7 +89,7 @@ function listHolds({ context, exchange, query }: Call<undefined, ValuesOf<typeof
       rows,
       more,
       limit,
-      (hold) => renderHold(hold, context.renderer),
+      (hold) => renderHold(hold, context.renderer.for(audienceOf(exchange.caller))),
       ({ position }) => position,
     );
   const holds = {

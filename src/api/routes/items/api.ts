@@ -4,7 +4,7 @@ import { itemId } from "../../../lib/units.ts";
 import type { ItemReference } from "../../../market/items/item-reference.ts";
 import { referenceText } from "../../../market/items/item-reference.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
-import { operators, visitors } from "../../http/exchange/caller.ts";
+import { audienceOf, operators, visitors } from "../../http/exchange/caller.ts";
 import { respondData, respondProblem, withPosition } from "../../http/exchange/http-exchange.ts";
 import { itemNotFound } from "../../http/exchange/problem.ts";
 import { withExport } from "../../http/exported.ts";
@@ -53,7 +53,12 @@ function lookUpItem({
     show({ position, rows: [row] }, headers) {
       if (row === undefined)
         respondProblem(exchange, itemNotFound(referenceText(item)), withPosition(headers, position));
-      else respondData(exchange, context.renderer.item(row), withPosition(headers, row.changed));
+      else
+        respondData(
+          exchange,
+          context.renderer.for(audienceOf(exchange.caller)).item(row),
+          withPosition(headers, row.changed),
+        );
     },
   });
 }

@@ -5,10 +5,11 @@ import type { ItemOrder, ItemRank } from "../../../market/items/item-ranking.ts"
 import { rankOf } from "../../../market/items/item-ranking.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
-import { stockSince } from "../../../market/versions.ts";
+import { integritySince, stockSince } from "../../../market/versions.ts";
+import { audienceOf } from "../../http/exchange/caller.ts";
 import { reject, respond, withPosition } from "../../http/exchange/http-exchange.ts";
 import type { Problem } from "../../http/exchange/problem.ts";
-import { describeValue, malformed, unsupported } from "../../http/exchange/problem.ts";
+import { describeValue, malformed, problem, unsupported } from "../../http/exchange/problem.ts";
 import { renderItemPage, writeCursor } from "../../http/pages/render-item-page.ts";
 import type { ItemRead } from "../../http/reads/item-read.ts";
 import type { Call } from "../../http/route.ts";
@@ -35,8 +36,13 @@ export const itemFilters = {
   after: parameter("The `next` of the previous page.", anyText),
 };
 
-type Filters = ValuesOf<typeof itemFilters>;
+type Filters = ValuesOf<typeof itemFilters> & { readonly isPublic?: true };
 type ItemsQuery = Pick<ItemRead, "query" | "limit" | "cacheable">;
+
+const figuresHidden = problem(
+  "forbidden",
+  "This market hides its sales figures, so sort=sales needs a key. Choose another order.",
+);
 
 export function listItems({
   context,
@@ -44,7 +50,11 @@ export function listItems({
   query: filters,
   consistency,
 }: Call<undefined, Filters>): void {
-  const list = readList(filters, context);
+  const audience = audienceOf(exchange.caller);
+  if (filters.sort === "sales" && audience === "public-without-figures")
+    return reject(exchange, figuresHidden);
+  const isPublic = audience !== "staff" && (context.replicas.rules?.version ?? 0) >= integritySince;
+  const list = readList(isPublic ? { ...filters, isPublic } : filters, context);
   if ("status" in list) return reject(exchange, list);
   const nextOf = list.query.kind === "ranked-items" ? rankCursor(list.query.sort) : undefined;
   return context.items.read({
@@ -55,7 +65,7 @@ export function listItems({
       respond(
         exchange,
         200,
-        renderItemPage(context.renderer, content, nextOf),
+        renderItemPage(context.renderer.for(audienceOf(exchange.caller)), content, nextOf),
         withPosition(headers, content.position),
       ),
   });
@@ -74,7 +84,8 @@ function readList(filters: Filters, { replicas: { rules } }: RouteContext): Item
   return unsupported(rules, 4, "this filter") ?? rankedList(filters);
 }
 
-const textsOf = ({ topic, q, product }: Filters) => ({
+const conditionsOf = ({ topic, q, product, isPublic }: Filters) => ({
+  ...(isPublic && { isPublic }),
   ...(product !== undefined && { product }),
   ...(topic !== undefined && { topic }),
   ...(q !== undefined && { q }),
@@ -90,9 +101,9 @@ function listById(filters: Filters): ItemsQuery | Problem {
     (topic === undefined || product === undefined) &&
     limit === requestLimits.pageDefault;
   return {
-    query: { kind: "items", ...textsOf(filters), after, limit: limit + 1 },
+    query: { kind: "items", ...conditionsOf(filters), after, limit: limit + 1 },
     limit,
-    cacheable: isCached ? { kind: "page", topic, product } : undefined,
+    cacheable: isCached ? { kind: "page", topic, product, isPublic: filters.isPublic } : undefined,
   };
 }
 
@@ -104,7 +115,7 @@ function rankedList(filters: Filters): ItemsQuery | Problem {
     query: {
       kind: "ranked-items",
       sort,
-      ...textsOf(filters),
+      ...conditionsOf(filters),
       ...(maxQuantity !== undefined && { maxQuantity }),
       retired: retired === "true",
       ...(after && { afterValue: String(after.value), afterId: after.id }),

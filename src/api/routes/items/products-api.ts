@@ -1,8 +1,8 @@
 /** Products over HTTP. Their path is not `/products`, which is what some markets call their items. */
 
 import { productRow, renderProduct } from "../../../features/items/products.ts";
-import { stockSince } from "../../../market/versions.ts";
-import { operators, visitors } from "../../http/exchange/caller.ts";
+import { integritySince, stockSince } from "../../../market/versions.ts";
+import { isPublic, operators, visitors } from "../../http/exchange/caller.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { readCurrent } from "../../http/reads/read-services.ts";
 import { route, submit } from "../../http/route.ts";
@@ -64,12 +64,15 @@ export const api = featureApi({
       query: {},
       reply: data(shown),
       errors: ["product-not-found"],
-      handle: ({ context, exchange, parameter: product }) =>
-        readCurrent(context, exchange, { kind: "product", product }, productRow, ([row]) =>
+      handle({ context, exchange, parameter: product }) {
+        const mayHide = (context.replicas.rules?.version ?? integritySince) >= integritySince;
+        const kind = mayHide && isPublic(exchange.caller) ? "public-product" : "product";
+        readCurrent(context, exchange, { kind, product }, productRow, ([row]) =>
           row === undefined
             ? explainRefusal(context, { reason: "product-not-found", product })
             : renderProduct(row),
-        ),
+        );
+      },
     }),
     route("PATCH /product-groups/:name", {
       summary:

@@ -1,7 +1,7 @@
 /** Live stock over HTTP, as server-sent events. */
 
 import { stockSince } from "../../../market/versions.ts";
-import { visitors } from "../../http/exchange/caller.ts";
+import { isPublic, visitors } from "../../http/exchange/caller.ts";
 import { reject } from "../../http/exchange/http-exchange.ts";
 import { malformed } from "../../http/exchange/problem.ts";
 import { featureApi } from "../../http/feature-api.ts";
@@ -35,9 +35,11 @@ export const api = featureApi<LiveStreams>({
       reply: { [eventStreamType]: events },
       errors: ["item-not-found", "product-not-found"],
       handle({ exchange, query: { name, product } }, streams: LiveStreams) {
-        if (name !== undefined && product === undefined) streams.watch(exchange, { kind: "item", name });
+        const viewer = { isPublic: isPublic(exchange.caller) };
+        if (name !== undefined && product === undefined)
+          streams.watch(exchange, { kind: "item", name, ...viewer });
         else if (product !== undefined && name === undefined)
-          streams.watch(exchange, { kind: "product", name: product });
+          streams.watch(exchange, { kind: "product", name: product, ...viewer });
         else reject(exchange, oneSubject);
       },
     }),

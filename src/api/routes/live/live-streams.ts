@@ -70,7 +70,7 @@ export class LiveStreams implements Background {
   watch(exchange: HttpExchange, subject: Subject): void {
     // Also after a refusal: the page would otherwise keep the connection that it was denied.
     exchange.response.setHeader("Connection", "close");
-    const key = `${subject.kind} ${foldName(subject.name)}`;
+    const key = `${subject.isPublic} ${subject.kind} ${foldName(subject.name)}`;
     const refusal = this.#refusal(key);
     if (refusal !== undefined) return respondProblem(exchange, refusal);
     const stream = this.#streams.get(key) ?? this.#open(key, subject);

@@ -5,7 +5,7 @@
 
 import { randomInt } from "node:crypto";
 import { clientEnded } from "../../http/exchange/abandoned-request.ts";
-import { visitors } from "../../http/exchange/caller.ts";
+import { type Allow, isPublic, staff, visitors } from "../../http/exchange/caller.ts";
 import { cacheControl, type HttpExchange, respondProblem } from "../../http/exchange/http-exchange.ts";
 import { httpLimits } from "../../http/exchange/limits.ts";
 import { countDuration } from "../../http/exchange/metrics.ts";
@@ -22,6 +22,8 @@ export interface Source {
 export interface Page {
   readonly exchange: HttpExchange;
   readonly source: Source;
+  /** Who may see its events. A stream that may have hidden items ends for a stranger when the market closes. */
+  readonly allow: Allow;
   readonly onClosed: (page: Page) => void;
   /** The reply's own headers, from `begin` until they are sent. */
   headers: string[] | undefined;
@@ -58,7 +60,16 @@ export class OpenPages {
 
   /** Nothing is sent until `begin` or `refuse`. `onClosed` is called once, whoever closes the page. */
   add(exchange: HttpExchange, source: Source, onClosed: Page["onClosed"]): Page {
-    const page: Page = { exchange, source, onClosed, headers: undefined, sent: undefined, writtenMs: 0 };
+    const allow = isPublic(exchange.caller) ? visitors : staff;
+    const page: Page = {
+      exchange,
+      source,
+      allow,
+      onClosed,
+      headers: undefined,
+      sent: undefined,
+      writtenMs: 0,
+    };
     this.#pages.add(page);
     const { socket } = exchange.request;
     const drop = (): void => this.#drop(page);
@@ -132,7 +143,7 @@ export class OpenPages {
       if (this.#mustEnd(page)) return this.#end(page);
       if (isBlocked(page)) return undefined;
     } else {
-      const lacking = caller.lacks(visitors);
+      const lacking = caller.lacks(page.allow);
       if (lacking !== undefined) return this.refuse(page, lacking);
     }
     // Without this, Node would put off the system call until the slice has ended. `response.cork` would make
@@ -176,9 +187,9 @@ export class OpenPages {
 /** Whether the operating system has not taken all of the last write. */
 const isBlocked = ({ exchange }: Page): boolean => exchange.response.writableLength > 0;
 
-function mayWatch({ exchange: { caller } }: Page): boolean {
+function mayWatch({ exchange: { caller }, allow }: Page): boolean {
   const { expiresMs } = caller;
-  return caller.lacks(visitors) === undefined && (expiresMs === undefined || Date.now() < expiresMs);
+  return caller.lacks(allow) === undefined && (expiresMs === undefined || Date.now() < expiresMs);
 }
 
 /** The body is chunked although it ends with the connection: Python's `iter_lines` would wait for a full buffer otherwise. */

@@ -3,7 +3,7 @@
 import { present } from "../../../lib/assert.ts";
 import type { ItemId, Position } from "../../../lib/units.ts";
 import { ownQuantity, stocksTaken } from "../../../market/items/item-stock.ts";
-import { isRetired } from "../../../market/items/item-table.ts";
+import { isHidden, isRetired } from "../../../market/items/item-table.ts";
 import { type ItemRow, itemsTable } from "../../../market/tables/rows.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import type { ItemQuery } from "../../../protocol/reads/read-request.ts";
@@ -14,6 +14,8 @@ import type { ReadResult, ReplicaClient } from "../../http/services/replica-clie
 export interface Subject {
   readonly kind: "item" | "product";
   readonly name: string;
+  /** Hidden items are left out. */
+  readonly isPublic: boolean;
 }
 
 export interface Stock {
@@ -29,7 +31,7 @@ export interface Stock {
 /** Reads states that include `atLeast`. Undefined: no process answered by the deadline. */
 export async function readStock(
   replicas: Pick<ReplicaClient, "ask">,
-  { kind, name }: Subject,
+  { kind, name, isPublic }: Subject,
   atLeast: Position,
   deadlineMs: number,
 ): Promise<Stock | undefined> {
@@ -75,9 +77,10 @@ export async function readStock(
           skus: [],
         }));
   if (used === undefined) return undefined;
+  const visible = isPublic ? rows.filter((row) => !isHidden(row)) : rows;
   const usedById = new Map(used.map((row) => [row.id, row]));
   return {
-    items: rows.length === 0 ? undefined : JSON.stringify(rows.map((row) => shownItem(row, usedById))),
+    items: visible.length === 0 ? undefined : JSON.stringify(visible.map((row) => shownItem(row, usedById))),
     dependencies: [...rows.map(({ id }) => id), ...usedIds],
     oldest: oldest ?? newest,
     newest,

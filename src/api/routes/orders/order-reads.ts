@@ -2,6 +2,7 @@
 
 import type { OrderNumber } from "../../../lib/units.ts";
 import { withoutCustomer } from "../../../market/changes/erased-rows.ts";
+import { audienceOf } from "../../http/exchange/caller.ts";
 import { reject, respondData, respondProblem, withPosition } from "../../http/exchange/http-exchange.ts";
 import { isOwn } from "../../http/exchange/own-customer.ts";
 import { orderNotFound } from "../../http/exchange/problem.ts";
@@ -32,7 +33,11 @@ export function lookUpOrder({
         return respondProblem(exchange, orderNotFound(number), withPosition(headers, at));
       const { position } = state.cancellation ?? state.order;
       const visible = seesCustomer ? state : { ...state, order: withoutCustomer(state.order) };
-      return respondData(exchange, context.renderer.order(visible), withPosition(headers, position));
+      return respondData(
+        exchange,
+        context.renderer.for(audienceOf(exchange.caller)).order(visible),
+        withPosition(headers, position),
+      );
     },
   });
 }

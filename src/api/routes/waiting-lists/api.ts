@@ -11,7 +11,7 @@ import { formatHash } from "../../../lib/hash128.ts";
 import { withoutCustomer } from "../../../market/changes/erased-rows.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { salesSince } from "../../../market/versions.ts";
-import { openly, operators } from "../../http/exchange/caller.ts";
+import { audienceOf, openly, operators } from "../../http/exchange/caller.ts";
 import { reject, respond } from "../../http/exchange/http-exchange.ts";
 import { isOwn, otherCustomer } from "../../http/exchange/own-customer.ts";
 import { malformed, problem } from "../../http/exchange/problem.ts";
@@ -190,7 +190,7 @@ const routes: readonly Route<Limits>[] = [
             return renderEntry(waiting.entry, "waiting", waiting.place);
           if (offer === undefined || !isOwn(exchange, offer))
             return explainRefusal(context, { reason: "entry-not-found" });
-          return `{"id":"${formatHash(hold)}","status":"offered","hold":${renderHold(offer, context.renderer)}}`;
+          return `{"id":"${formatHash(hold)}","status":"offered","hold":${renderHold(offer, context.renderer.for(audienceOf(exchange.caller)))}}`;
         },
       ),
   }),

@@ -33,9 +33,12 @@ export type CacheKey = number | string;
 /** The prefix of the key of a product's page. No topic begins with this character. */
 export const productMark = "\x01";
 
+/** The prefix of the key and of the URLs of a page without hidden items. No topic or URL begins with this character. */
+export const publicMark = "\x02";
+
 /** The cache key of a page. The page of all items has the empty key, which is not a valid topic. */
-export const pageKey = ({ topic = "", product }: CacheablePage): string =>
-  product === undefined ? topic : productMark + product;
+export const pageKey = ({ topic = "", product, isPublic }: CacheablePage): string =>
+  (isPublic ? publicMark : "") + (product === undefined ? topic : productMark + product);
 
 export interface Slot<Reply> extends LruNode<Slot<Reply>> {
   readonly key: CacheKey;

@@ -6,18 +6,21 @@
 
 import type { AnswerFromCache } from "../../../api/dialects/dialect-handler.ts";
 import type { Arrival, Gate, Peer } from "../../../api/http/exchange/caller.ts";
-import { visitors } from "../../../api/http/exchange/caller.ts";
+import { audienceOf, staff, visitors } from "../../../api/http/exchange/caller.ts";
 import { cacheControl, jsonType } from "../../../api/http/exchange/http-exchange.ts";
 import type { Metrics } from "../../../api/http/exchange/metrics.ts";
 import { renderItemPage } from "../../../api/http/pages/render-item-page.ts";
 import type { Content } from "../../../api/http/reads/item-read.ts";
 import { present } from "../../../lib/assert.ts";
 import type { Renderer } from "../../../market/changes/renderer.ts";
+import { isHidden } from "../../../market/items/item-table.ts";
 import type { LeasedReads } from "../cache/leased-reads.ts";
-import { type CacheKey, productMark, type Slot, type UrlsOf } from "../cache/reply-cache.ts";
+import { type CacheKey, productMark, publicMark, type Slot, type UrlsOf } from "../cache/reply-cache.ts";
 
 /** A complete reply, except for the time that it took and the headers that Node adds. */
 export interface PreparedReply {
+  /** The renderer of the audience for which it was made. */
+  readonly renderer: Renderer;
   /** The time goes into it at `timingAt`. */
   readonly headers: string[];
   /** The same headers as text, before and after the time. */
@@ -55,12 +58,13 @@ function pageQuery(key: string): string {
 /** All URLs that mean exactly this item or page, as most clients write them. */
 export function cachedUrls(resource: string): UrlsOf {
   return (key: CacheKey, { rows }: Content) => {
+    const mark = typeof key === "string" && key.startsWith(publicMark) ? publicMark : "";
     const endings =
       typeof key === "number"
         ? [`/${encodeURIComponent(rows[0]?.name ?? key)}`, `/${key}`]
-        : [pageQuery(key)];
+        : [pageQuery(key.slice(mark.length))];
     return [`/${resource}`, `/api/${resource}`, "/api/-/items"].flatMap((path) =>
-      endings.map((ending) => [path, ending].join("")),
+      endings.map((ending) => [mark, path, ending].join("")),
     );
   };
 }
@@ -93,6 +97,7 @@ export function prepareReply(renderer: Renderer, slot: Slot<PreparedReply>, cont
     String(body.length),
   ];
   slot.reply = {
+    renderer,
     headers,
     beforeTiming: headerLines("HTTP/1.1 200 OK\r\n", headers.slice(0, timingAt)),
     afterTiming: headerLines("\r\n", headers.slice(timingAt + 1)),
@@ -113,15 +118,31 @@ export type FindCachedReply = (
  * The lease was live at that reading, so the cached value was the newest that anyone had been told.
  */
 export function createReplyFinder({ leased, renderer, metrics, gate, now }: CacheContext): FindCachedReply {
+  const isUsable = (
+    slot: Slot<PreparedReply> | undefined,
+  ): slot is Slot<PreparedReply> & { content: Content } =>
+    slot?.content !== undefined && !leased.isClaimed(slot);
+  const publicSlot = (
+    url: string,
+    full: Slot<PreparedReply> | undefined,
+  ): Slot<PreparedReply> | undefined => {
+    if (typeof full?.key !== "number") return leased.cache.byUrl(publicMark + url);
+    return full.content?.rows.some(isHidden) ? undefined : full;
+  };
   return (url, request, peer) => {
-    const slot = leased.cache.byUrl(url);
-    if (slot === undefined) return undefined;
+    const full = leased.cache.byUrl(url);
+    const visible = publicSlot(url, full);
+    if (full === undefined && visible === undefined) return undefined;
     const startedMs = now();
-    const { content } = slot;
-    if (content === undefined || !leased.holds(startedMs)) return undefined;
-    if (leased.isClaimed(slot)) return undefined;
-    if (gate.pass(request, peer, visitors) === undefined) return undefined;
-    const reply = slot.reply ?? prepareReply(renderer, slot, content);
+    if (!leased.holds(startedMs)) return undefined;
+    // The gate counts whom it limits, so such a caller may pass only if their reply is here.
+    const caller = gate.pass(request, peer, isUsable(visible) || gate.isOpen ? visitors : staff);
+    if (caller === undefined) return undefined;
+    const audience = audienceOf(caller);
+    const slot = audience === "staff" ? full : visible;
+    if (!isUsable(slot)) return undefined;
+    const own = renderer.for(audience);
+    const reply = slot.reply?.renderer === own ? slot.reply : prepareReply(own, slot, slot.content);
     leased.cache.touch(slot);
     metrics.cache.hits++;
     metrics.reads.answered++;

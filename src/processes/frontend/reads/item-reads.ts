@@ -13,6 +13,7 @@
  * the cache includes everything that it had received at that reading.
  */
 
+import { isPublic } from "../../../api/http/exchange/caller.ts";
 import { readDeadlineMs, serverTiming, type TierTimes } from "../../../api/http/exchange/http-exchange.ts";
 import { listLimits } from "../../../api/http/exchange/limits.ts";
 import { ConcurrencyLimiter } from "../../../api/http/reads/concurrency-limiter.ts";
@@ -30,6 +31,7 @@ import type { OnAnswer, ReadResult, Recipient } from "../../../api/http/services
 import { DecodeError } from "../../../lib/bytes.ts";
 import { pacingLimits } from "../../../lib/pacing.ts";
 import type { Position } from "../../../lib/units.ts";
+import { isHidden } from "../../../market/items/item-table.ts";
 import { cleanName, foldName } from "../../../market/values/names.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import type { Acknowledgement, Claim, LeaseRequest } from "../../../protocol/lease.ts";
@@ -170,9 +172,11 @@ export class ItemReads implements ItemReader, LeasedReadsHost<ItemRead> {
   ): void {
     exchange.metrics.reads.answered++;
     const timing = serverTiming(this.#services.now(), exchange.startedMs, tierTimes);
-    const headers = ["x-cache", cache, "server-timing", timing];
+    const hides = content.rows.some(isHidden) && isPublic(exchange.caller);
+    // An absent item is never a hit.
+    const headers = ["x-cache", hides && cache === "hit" ? "miss" : cache, "server-timing", timing];
     if (consistency.stale) headers.push(...ageHeader(this.#services));
-    show(content, headers);
+    show(hides ? { ...content, rows: content.rows.filter((row) => !isHidden(row)) } : content, headers);
   }
 
   // What the leased reads need:
@@ -235,6 +239,7 @@ function queryFor(cacheable: CacheableRead): Query {
     kind: "items",
     ...(topic !== undefined && { topic }),
     ...(product !== undefined && { product }),
+    ...(cacheable.isPublic && { isPublic: true }),
     after: 0,
     limit,
   };

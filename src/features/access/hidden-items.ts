@@ -1,0 +1,74 @@
+/**
+ * For a buyer, a hidden item does not exist. These policies come first, because any other refusal would reveal it. Strangers
+ * need none: they can send commands only to an open market. No item is hidden before version 9 of the rules.
+ */
+import type { ValueOf } from "../../lib/codec.ts";
+import type { Hash128 } from "../../lib/hash128.ts";
+import { itemId } from "../../lib/units.ts";
+import type { AnyCommand } from "../../market/core/command.ts";
+import type { Policy } from "../../market/core/policy.ts";
+import { type ItemReference, referenceText } from "../../market/items/item-reference.ts";
+import { isHidden } from "../../market/items/item-table.ts";
+import { itemWithId, type Market, resolveItem } from "../../market/state/market.ts";
+import type { AnyDecision } from "../../market/state/reply.ts";
+import { stockRefusals, unknownItem } from "../../market/stock/stock-refusals.ts";
+import { currentHold } from "../holds/rules.ts";
+import { takenLines } from "../holds/taking-policies.ts";
+import type { LinesRequest } from "../orders/order-request.ts";
+
+const [shortage] = stockRefusals;
+type Shortage = ValueOf<typeof shortage>;
+type Naming = Shortage | ValueOf<typeof unknownItem>;
+
+const namesItem = (decision: AnyDecision): decision is Naming =>
+  "reason" in decision && (decision.reason === "insufficient-stock" || decision.reason === "item-not-found");
+
+/** Restates the shortage of a hidden item in units of the requested item that uses it. */
+function visibleShortage(market: Market, refusal: Shortage, reference: ItemReference): Shortage {
+  const item = resolveItem(market, reference);
+  const use = item?.links?.uses?.find(({ id }) => id === refusal.id);
+  if (item === undefined || use === undefined || !isHidden(itemWithId(market, use.id))) return refusal;
+  const { usedBy: _, held: heldUnits = 0, ...facts } = refusal;
+  const requested = Math.ceil(refusal.requested / use.units);
+  const available = Math.floor(refusal.available / use.units);
+  const held = Math.floor((refusal.available + heldUnits) / use.units) - available;
+  return { ...facts, id: item.id, name: item.name, requested, available, ...(held > 0 && { held }) };
+}
+
+/**
+ * Lines that would take hidden units are passed on with an id that no item has, so they meet the same checks as any unknown
+ * item. Units that the hold has already can stay.
+ */
+export const hiddenLines: Policy<
+  AnyCommand & Pick<LinesRequest, "lines"> & { readonly hold: Hash128 },
+  typeof shortage | typeof unknownItem
+> = {
+  refusals: [shortage, unknownItem],
+  decide({ market, actor }, command, decide) {
+    if (actor?.buyer === undefined) return decide(command);
+    const lines = [...command.lines];
+    const absent = { kind: "id", id: itemId(market.items.length + 1) } as const;
+    const taken = takenLines(market, command.lines, currentHold(market, command.hold));
+    for (const { line, item } of taken) {
+      const request = lines[line];
+      if (request !== undefined && isHidden(item)) lines[line] = { ...request, item: absent };
+    }
+    const result = decide({ ...command, lines });
+    const refusal: AnyDecision = result;
+    if (!namesItem(refusal)) return result;
+    const reference = command.lines[refusal.line ?? -1]?.item;
+    if (reference === undefined) return result;
+    return refusal.reason === "item-not-found"
+      ? { ...refusal, item: referenceText(reference) }
+      : visibleShortage(market, refusal, reference);
+  },
+};
+
+export const hiddenItem: Policy<AnyCommand & { readonly item: ItemReference }, typeof unknownItem> = {
+  refusals: [unknownItem],
+  decide({ market, actor }, command, decide) {
+    return actor?.buyer !== undefined && isHidden(resolveItem(market, command.item) ?? {})
+      ? { reason: "item-not-found", item: referenceText(command.item) }
+      : decide(command);
+  },
+};
