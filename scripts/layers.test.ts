@@ -59,6 +59,18 @@ const planted: Readonly<Record<string, readonly string[]>> = {
   "pages need only Preact": ["src/ui/office/a.tsx → node:fs"],
   "the model of the pages needs neither Node nor a package": ["src/ui/model/a.ts → sold"],
   "replication does not know the market": ["src/replication/a.ts → src/market/a.ts"],
+  "Raft needs only lib": ["src/replication/raft/a.ts → src/protocol/a.ts"],
+  "stores do not know the log or the network": ["src/storage/sqlite/a.ts → src/replication/log/a.ts"],
+  "front-ends and catalogs reach the store and the log only through replicas": [
+    "src/api/routes/a.ts → src/storage/sqlite/a.ts",
+    "src/processes/catalog/a.ts → src/replication/raft/a.ts",
+  ],
+  "the protocol, storage, HTTP and processes know features only through app": [
+    "src/storage/a.ts → src/features/holds/a.ts",
+    "src/api/http/a.ts → src/features/holds/a.ts",
+  ],
+  "servers do not use the client": ["src/market/a.ts → src/client/a.ts"],
+  "processes do not import each other": ["src/processes/frontend/a.ts → src/processes/replica/a.ts"],
   "production code uses no test double": ["src/cli/a.ts → src/storage/doubles/a.ts"],
   "production code reaches the lab only through load-lab.ts": [
     "src/cli/subcommands/a.ts → lab/cli/entry.ts",

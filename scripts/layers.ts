@@ -51,6 +51,8 @@ const checkers = /^lab\/(check\/|feature-parts\.ts$|features\/.*\/model[^/]*$)/;
 const pages = /^src\/ui\/(shared|console|office)\//;
 /** Decisions that must not use a clock, a disk or a socket, not even through another file. */
 const pure = /^src\/(market|features|app|replication\/raft)\//;
+/** The folder of a process of a market. The console and the inspection are tools that build on the supervisor. */
+const processFolder = /^src\/processes\/(catalog|frontend|replica|supervisor)\//;
 /** Loads the lab on demand, and imports only its type. */
 const labLoader = "src/cli/programs/load-lab.ts";
 
@@ -70,6 +72,21 @@ const restrictions: Readonly<Record<string, readonly [files: RegExp, ...allowed:
   "pages need only Preact": [pages, sources, /^node_modules\/preact\//],
   "the model of the pages needs neither Node nor a package": [/^src\/ui\/model\//, sources],
   "replication does not know the market": [/^src\/replication\//, /^(?!src\/(market|features|app)\/)/],
+  "Raft needs only lib": [/^src\/replication\/raft\//, /^(?!src\/)/, /^src\/(lib|replication\/raft)\//],
+  "stores do not know the log or the network": [
+    /^src\/storage\/(store|sqlite)\//,
+    /^(?!src\/(protocol|replication)\/)/,
+  ],
+  "front-ends and catalogs reach the store and the log only through replicas": [
+    /^src\/(api|processes\/(frontend|catalog))\//,
+    /^(?!src\/(storage|replication)\/)/,
+    /^src\/replication\/raft\/lease-times\.ts$/,
+  ],
+  "the protocol, storage, HTTP and processes know features only through app": [
+    /^src\/(protocol|storage|api\/(?!routes\/)[^/]+|processes)\//,
+    /^(?!src\/features\/)/,
+  ],
+  "servers do not use the client": [/^src\/(?!(client|ui|cli)\/)/, /^(?!src\/client\/)/],
   "production code uses no test double": [/^src\/(?!.*\/doubles\/)/, /^(?!.*\/doubles\/)/],
   "production code reaches the lab only through load-lab.ts": [/^src\//, /^(?!lab\/)/],
   "src and lab import nothing beside them": [sources, /^(?!(bench|bin|examples|scripts|test)\/)/],
@@ -128,6 +145,7 @@ function* rankViolations(files: readonly string[], imports: readonly Import[]): 
 }
 
 function* importViolations({ source: from, dependencies }: IModule): Generator<string> {
+  const ownProcess = processFolder.exec(from)?.[0];
   for (const { resolved: to, dependencyTypes, couldNotResolve, circular } of dependencies) {
     const isType = dependencyTypes.includes("type-only");
     if (couldNotResolve) yield violation("every import is found", { from, to });
@@ -136,6 +154,8 @@ function* importViolations({ source: from, dependencies }: IModule): Generator<s
     if (tests.test(to)) yield violation("only tests import tests", { from, to });
     if (dependencyTypes.includes("npm-dev") && !isType && !pages.test(from))
       yield violation("only tests need development dependencies", { from, to });
+    if (ownProcess !== undefined && to.startsWith("src/processes/") && !to.startsWith(ownProcess))
+      yield violation("processes do not import each other", { from, to });
     const rules = isType ? restrictions : { ...restrictions, ...valueRestrictions };
     for (const [rule, [files, ...allowed]] of Object.entries(rules))
       if (files.test(from) && !allowed.some((pattern) => pattern.test(to)))

@@ -1,5 +1,5 @@
 /**
- * The published systems whose APIs a front-end can serve besides its own: see frontend/dialects and
+ * The published systems whose APIs a front-end can serve besides its own: see api/dialects and
  * docs/published-systems.md.
  */
 

@@ -1,6 +1,6 @@
 /**
  * An order replica: opens its SQLite store and its embedded log, listens, and serves until it is stopped. Only this
- * file chooses the implementations of the store and the log. All others of order/ know only their interfaces.
+ * file chooses the implementations of the store and the log. All others in this folder know only their interfaces.
  */
 
 import { randomBytes } from "node:crypto";
