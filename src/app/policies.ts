@@ -1,12 +1,18 @@
 /**
  * The checks that features add to each other's commands, and what follows when stock is released.
  *
+ * Before a request becomes a command, a front-end checks the caller's credentials, rate and permission
+ * (api/routes/access/gate.ts). The route then validates the body. For a hold it also checks the length that this caller may
+ * ask for, that a buyer names no other customer, and the signature of a sale's ticket (api/routes/holds/api.ts).
+ *
  * A command passes these steps in order (market/core/apply.ts):
  * 1. The gate refuses a missing or revoked key (features/access/feature.ts).
  * 2. A repeated request gets its stored reply.
  * 3. The command's policies below run from left to right. The first refusal is the reply.
- * 4. The command's own `decide` runs. For orders and holds it checks stock, prices, sale dates and limits per customer
- *    (`selectLines` in features/orders/place-order.ts), and for holds their length and number (features/holds/rules.ts).
+ * 4. The command's own `decide` runs. For a new hold it checks the market's limit on held lines, and the hold's length and
+ *    units (`makeHold` in features/holds/rules.ts). For orders and holds it checks the allowed sides, unknown and retired
+ *    items, locations, stock, prices, sale dates, limits per order and per customer, and the range of totals
+ *    (`selectLines` in features/orders/place-order.ts).
  * 5. If the command has freed units, `onStockReleased` runs.
  *
  * Replicas replay old logs through this table. So keep the order of a list, and let a new policy of a released command
