@@ -107,6 +107,11 @@ groups:
         for: 1m
         annotations:
           summary: "The market counts {{ $value | humanize }} customers of limited items, and refuses new ones at 1M."
+      - alert: BazaarWaitingListsFull
+        expr: max(bazaar_waiting_list_entries) > 95000
+        for: 1m
+        annotations:
+          summary: "The waiting lists have {{ $value | humanize }} entries, and refuse new ones at 100k."
       - alert: BazaarWebhookFailed
         expr: max(bazaar_webhooks_failed) > 0
         annotations:

@@ -11,6 +11,7 @@ tests:
       - { series: 'bazaar_host_clock_offset_seconds{process="supervisor",host="b"}', values: 0 -2 9 1x37 }
       - { series: 'bazaar_engine_failing{process="order-1"}', values: 0 1 0x38 }
       - { series: 'bazaar_purchase_counts{process="order-1"}', values: 900000x40 }
+      - { series: 'bazaar_waiting_list_entries{process="order-1"}', values: 90000x40 }
     promql_expr_test:
       - { expr: 'count_over_time(ALERTS{alertstate="firing"}[10m])', eval_time: 10m, exp_samples: [] }
 
@@ -70,12 +71,14 @@ tests:
       - { series: 'bazaar_disk_full{process="order-1"}', values: 0 1x10 }
       - { series: 'bazaar_disk_full{process="order-2"}', values: 0 1x10 }
       - { series: 'bazaar_purchase_counts{process="order-1"}', values: 960000x11 }
+      - { series: 'bazaar_waiting_list_entries{process="order-1"}', values: 96000x11 }
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 2m
         exp_samples:
           - { labels: '{alertname="BazaarDiskFull"}', value: 2 }
           - { labels: '{alertname="BazaarCustomerCountsFull"}', value: 1 }
+          - { labels: '{alertname="BazaarWaitingListsFull"}', value: 1 }
 
   - name: of three disks, one lasts three days, one a month, and one does not fill
     interval: 5m

@@ -477,6 +477,13 @@ export function apiTable(definition: MarketDefinition): readonly Row[] {
     }),
     rowsOf("GET /waiting-list/{id}")("the entry", entryPath, waits),
     rowsOf("DELETE /waiting-list/{id}")("its end", entryPath, shows({ status: "left" })),
+    rowsOf("POST /waiting-list/remove")("no entries", "/waiting-list/remove", shows({ removed: 0 }), {
+      body: { name: "Rare" },
+    }),
+    rowsOf("PATCH /waiting-list/offers")("a resumption", "/waiting-list/offers", shows({ paused: false }), {
+      body: { paused: false },
+    }),
+    rowsOf("GET /waiting-list/offers")("no pause", "/waiting-list/offers", shows({ paused: false })),
     rowsOf("GET /waiting-list")("an empty list", "/waiting-list", shows([])),
   ];
 

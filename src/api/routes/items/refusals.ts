@@ -25,7 +25,7 @@ function shortageMessage(refusal: Extract<Refusal, { reason: "insufficient-stock
       : ` at ${locations.slice(0, 5).map(quote).join(", ")}${locations.length > 5 ? ", …" : ""}`;
   // Without a line, an operator is lowering the stock or has counted it.
   if (line === undefined)
-    return `The stock of ${quote(name)}${where} cannot fall by ${requested}: only ${available} units are free. If the others are in holds, release these or let them expire first.${where && " If they are elsewhere, name their location."}`;
+    return `The stock of ${quote(name)}${where} cannot fall by ${requested}: only ${available} units are free. If the others are in holds, release these with "restock": false, which writes their units off. To write off only some, pause offers to waiting lists, release the holds, and count again.${where && " If they are elsewhere, name their location."}`;
   const item = usedBy === undefined ? quote(name) : `${quote(name)}, which ${quote(usedBy)} uses,`;
   const holds =
     held === undefined
