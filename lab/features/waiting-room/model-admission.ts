@@ -43,6 +43,11 @@ export class AdmissionJudge implements Judge {
   readonly #tickets: ReturnType<typeof ticketsOf>;
   /** Each customer's last use, by the sale's name and the customer. */
   readonly #uses = new Map<string, { readonly hold: string | undefined; readonly validFrom: number }>();
+  /** The admissions of presales, by their tickets. */
+  readonly #issued = new Map<
+    string | undefined,
+    { readonly sale: string; readonly tick: number; isUsed?: true }
+  >();
   /** Tickets with which an admitted buyer was refused for another reason. */
   readonly #refused = new Set<string | undefined>();
   /** The most free units of the sales' stocks, by tick. */
@@ -59,6 +64,8 @@ export class AdmissionJudge implements Judge {
   before(step: Step): void {
     const { sale, holds } = this.#market;
     if (step.thresholds !== undefined) this.#checkPace(step);
+    for (const { asked, data } of callsOf(step.calls, "issue"))
+      if (data !== undefined) this.#issued.set(data.ticket, { sale: asked.sale, tick: this.#market.tick });
     for (const call of callsOf(step.calls, "claim")) {
       const { asked, error } = call;
       if (error === undefined) continue;
@@ -89,6 +96,8 @@ export class AdmissionJudge implements Judge {
       sale,
     );
     if (verdict === "kept") return this.#reached("a hold was changed with the admission that it had used");
+    const issued = this.#issued.get(claim.ticket);
+    if (issued !== undefined) return void this.#issued.set(claim.ticket, { ...issued, isUsed: true });
     const key = `${sale.shown.name} ${claim.customer}`;
     if (this.#uses.has(key)) this.#reached("a customer was admitted a second time");
     if (this.#refused.has(claim.ticket)) this.#reached("an admission was used after a refusal");
@@ -116,6 +125,13 @@ export class AdmissionJudge implements Judge {
   }
 
   #verdictOf({ shown: { name, admissionSeconds }, waves }: Sale, claim: Claim): Verdict {
+    const issued = this.#issued.get(claim.ticket);
+    if (issued?.sale === name)
+      return issued.isUsed
+        ? "used"
+        : this.#market.tick - issued.tick > admissionSeconds
+          ? "missed"
+          : "admitted";
     const { sale, customer, rank } = this.#tickets.get(claim.ticket) ?? {};
     if (sale !== name) return "no-ticket";
     if (customer !== claim.customer) return "other-customer";

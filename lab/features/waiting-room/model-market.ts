@@ -21,7 +21,7 @@ interface Wave {
 export interface Sale {
   /** The position of its creation. */
   readonly id: number;
-  readonly opensAt: number;
+  opensAt: number;
   readonly waves: Wave[];
   shown: ShownSale;
   hasQueue: boolean;
@@ -139,6 +139,7 @@ export class Market {
       hasQueue: true,
     };
     sale.shown = shown;
+    sale.opensAt = Date.parse(opensAt);
     this.sales.set(name, sale);
     this.sale = status === "ended" ? undefined : sale;
   }

@@ -90,6 +90,7 @@ export interface Requests {
     Place,
   ];
   readonly sale: [{ readonly sale: string }, ShownSale];
+  readonly issue: [{ readonly sale: string; readonly customer: string }, { readonly ticket: string }];
   readonly claim: [Claim, Purchase];
   readonly join: [Line & { readonly customer: string }, ListEntry];
   readonly pay: [Payment, Purchase];

@@ -25,10 +25,24 @@ export class Seller {
     const { clients } = store;
     while (!clients.isStopped) {
       const sale = store.newName("drop");
+      const presale = clients.schedule.chance(0.3);
       const opensAt = new Date(
         epochMs + clients.schedule.now + clients.schedule.between(0, 4_000),
       ).toISOString();
-      await this.#ask(sale, sent("POST", "/sales", { name: sale, ...listed, opensAt, admissionSeconds }));
+      await this.#ask(
+        sale,
+        sent("POST", "/sales", {
+          name: sale,
+          ...listed,
+          opensAt: presale ? "2100-01-01T00:00:00Z" : opensAt,
+          admissionSeconds,
+          presale,
+        }),
+      );
+      if (presale) {
+        await this.#sellToMember(sale);
+        await this.#ask(sale, sent("PATCH", `/sales/${sale}`, { opensAt }));
+      }
       const buyers = Array.from({ length: earlyBuyers + lateBuyers }, (_, i) => this.#bringBuyer(sale, i));
       await this.#ask(sale, { method: "GET", url: `/sales/${sale}` });
       await this.#supervise(sale);
@@ -51,6 +65,19 @@ export class Seller {
     await store.pause(2_000);
     await this.#edit("Vinyl-red", { retired: false });
     return this.#shop.regulars.shop("Vinyl-red");
+  }
+
+  /** The member tries their admission twice. Their hold soon expires, which leaves the unit to the queue. */
+  async #sellToMember(sale: string): Promise<void> {
+    const store = this.#store;
+    const customer = store.newName("member");
+    const { data } = await store.ask(
+      "issue",
+      { sale, customer },
+      sent("POST", `/sales/${sale}/admissions`, { customer }),
+    );
+    const claim = { customer, ticket: data?.ticket, lines: [{ name: "Pin", quantity: 1 }] };
+    await Promise.all([store.claim(claim, 1), store.claim(claim, 1)]);
   }
 
   #bringBuyer(sale: string, i: number): Promise<void> {

@@ -5,7 +5,6 @@ import { command, noItems, nothing } from "../../market/core/command.ts";
 import { indexOf, type Market, rowsOf } from "../../market/state/market.ts";
 import { refusal, reply } from "../../market/state/reply.ts";
 import { putRow } from "../../market/state/transaction.ts";
-import { outOfRange } from "../../market/stock/stock-refusals.ts";
 import { type TableIndex, table } from "../../market/tables/table.ts";
 import { commandPosition } from "../../market/values/field-codecs.ts";
 import { unknownLinesWork } from "../../market/values/work.ts";
@@ -92,7 +91,7 @@ export const issueAdmission = command({
     ...changeRefusals,
     refusal("no-presale", 133, ofSale),
     refusal("sale-paused", 134, ofSale),
-    outOfRange,
+    refusal("too-many-admissions", 135, {}),
   ],
   changes: [],
   decide(transaction, { name, nonce, lot }) {
@@ -106,7 +105,7 @@ export const issueAdmission = command({
     const rows = rowsOf(market, issuedTable);
     const last = rows.get(sale.id, lot);
     if (last === undefined && rows.size >= saleLimits.issued)
-      return { reason: "out-of-range", what: "the number of customers" } as const;
+      return { reason: "too-many-admissions" } as const;
     putRow(transaction, issuedTable, {
       sale: sale.id,
       lot,

@@ -340,6 +340,11 @@ export const api = featureApi({
       facts: ofSale,
       message: ({ sale }) => `The sale ${quote(sale)} is paused, and admits nobody. Resume it first.`,
     },
+    "too-many-admissions": {
+      status: 409,
+      meaning: "The running sales have issued admissions to 250,000 customers.",
+      message: `The running sales can issue admissions to at most ${saleLimits.issued} customers. End a past sale, or send the customer to the queue.`,
+    },
     "no-presale": {
       status: 409,
       meaning: "The sale was created without `presale`.",

@@ -1,0 +1,164 @@
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
+import { BazaarClient } from "../../../client/index.ts";
+import { call } from "../../../processes/frontend/testing/fake-world.test-support.ts";
+import { linesOf, shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
+import { addKey, bearer, buyerOf } from "../access/access.test-support.ts";
+
+const opensAt = "2026-01-01T00:10:00Z";
+const pair = { sku: "r-41", quantity: 1, customer: "ann" };
+const shopifyFile = (title: string): string =>
+  "Handle,Title,Option1 Name,Option1 Value,Variant SKU,Variant Inventory Tracker,Variant Inventory Qty,Variant Price\n" +
+  `runner,${title},Size,41,r-41,shopify,5,90\nrunner,,,42,r-42,shopify,5,90\n`;
+
+async function shopOf(t: TestContext) {
+  const shop = await shopFor(t);
+  return {
+    ...shop,
+    importFile: async (body: string) =>
+      (await call(`${shop.world.url}/stocks/import`, { method: "POST", body })).body.error,
+    why: async (...request: Parameters<typeof shop.ok>) => (await shop.send(...request)).error?.why,
+  };
+}
+
+for (const way of ["an import", "a change of the product", "an edit of its only variant"])
+  test(`a product that is renamed by ${way} keeps its terms, counts and sale`, async (t) => {
+    const { ok, add, refused, importFile } = await shopOf(t);
+    if (way === "an import") assert.equal(await importFile(shopifyFile("Runer")), undefined);
+    else await add("Shoe", { sku: "r-41", quantity: 5, product: "Runer" });
+    await ok("PATCH /product-groups/Runer", { maxPerCustomer: 1 });
+    const { id } = await ok("POST /holds", pair);
+    await ok("POST /sales", { name: "drop", products: ["Runer"], opensAt });
+    if (way === "an import") assert.equal(await importFile(shopifyFile("Runner")), undefined);
+    else if (way === "a change of the product") await ok("PATCH /product-groups/Runer", { name: "Runner" });
+    else {
+      await refused("name-taken", "PATCH /stocks/Shoe", { product: "Wrong", name: "FishCo" });
+      await ok("GET /product-groups/Runer");
+      await ok("PATCH /stocks/Shoe", { product: "Runner" });
+    }
+    assert.deepEqual((await ok("GET /sales/drop")).products, ["Runner"]);
+    await refused("not-admitted", "POST /holds", { ...pair, customer: "bob" });
+    await ok("POST /sales/drop/end");
+    assert.equal((await ok("PATCH /product-groups/Runner", { name: "RUNNER" })).formerName, "Runner");
+    await refused("customer-limit", "POST /orders", pair);
+    await ok(`DELETE /holds/${id}`);
+    await ok("POST /orders", pair);
+  });
+
+test("no edit takes an item out of its sale, or puts it into two", async (t) => {
+  const { ok, add, refused, why, importFile } = await shopOf(t);
+  for (const name of ["A1", "A2", "B1"]) await add(name, { quantity: 2, product: name[0] });
+  await add("Gift", { uses: [{ name: "A1" }, { name: "FishCo" }] });
+  await ok("POST /sales", { name: "a", products: ["A"], items: ["BoarCo"] });
+  await ok("POST /sales", { name: "b", products: ["B"] });
+  for (const product of [null, "B", "C"])
+    assert.equal(await why("PATCH /stocks/A2", { product }), "leaves-sale");
+  assert.equal(await why("PATCH /stocks/Gift", { uses: [{ name: "FishCo" }] }), "leaves-sale");
+  for (const name of ["BoarCo", "FishCo", "Gift"])
+    assert.equal(await why(`PATCH /stocks/${name}`, { product: "B" }), "two-sales");
+  assert.equal(
+    await why("POST /stocks", { name: "Both", priceMinor: 1, product: "B", uses: [{ name: "A1" }] }),
+    "two-sales",
+  );
+  await refused("product-exists", "PATCH /product-groups/A", { name: "b" });
+  assert.partialDeepStrictEqual(await importFile("name,price,product\nA1,1,B\nA2,1,B\nB1,1,A"), {
+    why: "leaves-sale",
+  });
+  assert.partialDeepStrictEqual(
+    await importFile("name,price,quantity,product,uses\nPool,1,1,B,\nSet,1,1,A,Pool=1"),
+    { why: "two-sales" },
+  );
+  await ok("PATCH /stocks/BoarCo", { name: "Boar", product: "A" });
+  assert.deepEqual((await ok("GET /sales/a")).items, ["Boar"]);
+});
+
+test("a variant leaves its product only if it escapes no limit", async (t) => {
+  const { ok, add, why } = await shopOf(t);
+  for (const name of ["A1", "A2", "A3"]) await add(name, { quantity: 2, product: "A" });
+  await ok("PATCH /product-groups/A", { maxPerCustomer: 1 });
+  assert.equal(await why("PATCH /stocks/A1", { product: "B", maxPerCustomer: 2 }), "loses-terms");
+  await ok("PATCH /stocks/A1", { product: null, maxPerCustomer: 1 });
+  await ok("POST /orders", { name: "A2", quantity: 1, customer: "ann" });
+  assert.equal(await why("PATCH /stocks/A2", { product: null, maxPerCustomer: 1 }), "loses-terms");
+});
+
+test("a quota cannot be linked while units are held that it would not count", async (t) => {
+  const { ok, add, why } = await shopOf(t);
+  await add("Hall", { quantity: 10 });
+  await add("Adult", { quantity: 50 });
+  const { id } = await ok("POST /holds", { name: "Adult", quantity: 4 });
+  assert.equal(await why("PATCH /stocks/Adult", { uses: [{ name: "Hall" }] }), "held");
+  await ok(`DELETE /holds/${id}`);
+  await ok("PATCH /stocks/Adult", { uses: [{ name: "Hall" }] });
+  await ok("POST /holds", { name: "Adult", quantity: 4 });
+  await ok("PATCH /stocks/Adult", { uses: [{ name: "Hall" }] });
+  assert.equal(await why("PATCH /stocks/Adult", { uses: [{ name: "Hall", units: 2 }] }), "held");
+});
+
+test("a sale has available what can be bought, through quotas and in any order of its items", async (t) => {
+  const { ok, add } = await shopOf(t);
+  await add("Hall", { quantity: 5, retired: true });
+  await add("Family", { uses: [{ name: "Hall", units: 4 }] });
+  await add("Couple", { uses: [{ name: "Hall", units: 2 }] });
+  for (const items of [["Family", "Couple"], ["Couple", "Family"], ["Hall"]]) {
+    await ok("POST /sales", { name: "drop", items });
+    assert.equal((await ok("GET /sales/drop")).available, 2);
+    await ok("POST /sales/drop/end");
+  }
+  await ok("POST /orders", { name: "Family", quantity: 1 });
+  await ok("POST /sales", { name: "drop", items: ["Hall"] });
+  assert.equal((await ok("POST /sales/drop/queue", { customer: "ann" })).status, "sold-out");
+});
+
+test("a postponed sale keeps its places, and admits nobody before the new opening", async (t) => {
+  const { ok, refused, why, world } = await shopOf(t);
+  await ok("POST /sales", { name: "drop", items: ["FishCo"], opensAt: "2026-01-01T00:01:00Z" });
+  const { ticket } = await ok("POST /sales/drop/queue", { customer: "ann" });
+  const order = { name: "FishCo", quantity: 1, customer: "ann", ticket };
+  await new BazaarClient({ url: world.url }).changeSale("drop", { opensAt });
+  world.market.tick(70);
+  const { status, seed } = await ok("GET /sales/drop");
+  assert.deepEqual([status, seed, await why("POST /orders", order)], ["scheduled", undefined, "waiting"]);
+  assert.equal((await ok("PATCH /sales/drop", { opensAt: "2020-01-01T00:00:00Z" })).status, "open");
+  await refused("sale-opened", "PATCH /sales/drop", { opensAt });
+  for (let rounds = 0; (await ok("POST /sales/drop/queue", { ticket })).status !== "admitted"; rounds++) {
+    assert.ok(rounds < 100, "never admitted");
+    await sleep(100);
+    world.market.tick();
+  }
+  await ok("POST /orders", order);
+});
+
+test("in a presale the shop's server admits a customer for one purchase, and the sale counts it", async (t) => {
+  const { ok, refused, why, world } = await shopOf(t);
+  await ok("POST /sales", { name: "plain", items: ["BoarCo"] });
+  await refused("no-presale", "POST /sales/plain/admissions", { customer: "ann" });
+  await ok("POST /sales", { name: "drop", items: ["FishCo"], opensAt, presale: true, admissionSeconds: 10 });
+  const web = await addKey(world, "checkout");
+  await refused("forbidden", "POST /sales/drop/admissions", { customer: "ann" }, await buyerOf(web, "ann"));
+  const issue = () =>
+    ok(
+      "POST /sales/drop/admissions",
+      { customer: "ann" },
+      { ...bearer(web.secret), "idempotency-key": "the-admission-of-ann" },
+    );
+  const { ticket } = await issue();
+  const order = { name: "FishCo", quantity: 1, customer: "ann", ticket };
+  assert.equal(await why("POST /orders", { ...order, customer: "bob" }), "other-customer");
+  const { id } = await ok("POST /holds", order);
+  await ok(`PATCH /holds/${id}`, { ...linesOf({ FishCo: 2 }), ticket });
+  assert.deepEqual(await issue(), { ticket, expiresIn: 10 });
+  assert.equal(await why("POST /orders", order), "used");
+  const place = await ok("POST /sales/drop/queue", { ticket });
+  assert.equal(await why("POST /orders", { ...order, ticket: place.ticket }), "waiting");
+  assert.partialDeepStrictEqual(await new BazaarClient({ url: world.url }).issueAdmission("drop", "ann"), {
+    admission: { ticket },
+  });
+  world.market.tick(11);
+  assert.equal(await why("POST /orders", order), "missed");
+  await ok("POST /sales/drop/pause");
+  await refused("sale-paused", "POST /sales/drop/admissions", { customer: "bob" });
+  await ok("POST /sales/drop/end");
+  assert.equal((await ok("GET /sales/drop")).issued, 2);
+});

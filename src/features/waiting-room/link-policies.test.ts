@@ -1,0 +1,87 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { importPart } from "../../../lab/features/imports/generator.test-support.ts";
+import { goods, inSession, named, openShop, order, Shop } from "../../app/fixture.test-support.ts";
+import { type Command, restoreMarket } from "../../app/schema.ts";
+import { itemId } from "../../lib/units.ts";
+import { marketState } from "../../market/state/market.ts";
+import type { ImportRow } from "../imports/import-rows.ts";
+
+const item = (id: number) => ({ kind: "id", id: itemId(id) }) as const;
+const move = (id: number, name: string) =>
+  ({ kind: "edit-item", item: item(id), product: { name } }) as const;
+const stage = (...rows: readonly ImportRow[]) =>
+  rows.map((row, i) => importPart(inSession(10 + i), i, [row]));
+const commit: Command = { kind: "commit-import", id: inSession(20), import: [1, 2, 3, 4], parts: 2 };
+const sale: Command = {
+  kind: "create-sale",
+  id: inSession(3),
+  name: "drop",
+  items: [],
+  products: ["Old"],
+  admissionSeconds: 10,
+  nonce: [1, 2, 3, 4],
+  seedHash: "00",
+};
+const hold = (sequence: number): Command => ({
+  kind: "hold",
+  id: inSession(sequence),
+  hold: [sequence, 0, 0, 0],
+  shape: "single",
+  lines: [named("Lamp", 1)],
+  ticks: 60,
+});
+const linking = stage(move(3, "Old"), {
+  kind: "edit-item",
+  item: item(1),
+  uses: [{ item: item(2), units: 1 }],
+});
+
+function outcomeOf(shop: Shop, command: Command): string {
+  const reply = shop.runOne(command);
+  return reply.kind === "refused" ? reply.refusal.reason : "done";
+}
+
+function stagedRename(rules?: number): Shop {
+  const shop = openShop(goods, rules);
+  shop.run([
+    ...[1, 2].map((id) => ({ ...move(id, "Old"), id: inSession(id) })),
+    sale,
+    ...stage(move(1, "New"), move(2, "New")),
+  ]);
+  return shop;
+}
+
+test("from rules 9 on, a product stays in its sale between the parts of an import that renames it", () => {
+  for (const [rules, outcome] of [
+    [8, "done"],
+    [9, "not-admitted"],
+  ] as const) {
+    const shop = stagedRename(rules);
+    shop.run([commit, { kind: "apply-import" }]);
+    assert.equal(outcomeOf(shop, order(inSession(30), "buy", named("Lamp", 1))), outcome);
+    assert.equal(outcomeOf(shop, order(inSession(31), "buy", named("Rope", 1))), "not-admitted");
+  }
+});
+
+test("a rename that is too large for one command is refused", () => {
+  const shop = stagedRename();
+  shop.overrideRules({ renamedRowsMax: 101 });
+  assert.partialDeepStrictEqual(shop.runOne(commit), { refusal: { why: "too-large" } });
+});
+
+test("a hold that is made while an import is staged keeps it from linking a quota", () => {
+  const shop = openShop();
+  shop.run([...linking, hold(30)]);
+  assert.partialDeepStrictEqual(shop.runOne(commit), { refusal: { why: "held", name: "Lamp", by: "Rope" } });
+});
+
+test("sales and holds wait for an accepted import that links a quota, also after a restart", () => {
+  const first = openShop();
+  first.run([...linking, commit, { kind: "apply-import" }]);
+  for (const shop of [new Shop(restoreMarket(marketState(first.market)), first), first]) {
+    for (const command of [sale, hold(30)]) assert.equal(outcomeOf(shop, command), "import-in-progress");
+    shop.run([{ kind: "apply-import" }]);
+    assert.equal(outcomeOf(shop, hold(31)), "done");
+  }
+});
