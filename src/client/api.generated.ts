@@ -541,6 +541,8 @@ export interface components {
             readonly unitsPerBuyer: number;
             /** @description For how long a buyer can keep an item by holding it anew. 0: no limit. */
             readonly secondsPerItem: number;
+            /** @description `true`: strangers and buyers are not told how much was sold (docs/access.md). */
+            readonly hideSalesFigures?: boolean;
         };
         readonly AccessChange: {
             /** @enum {string} */
@@ -553,6 +555,8 @@ export interface components {
             readonly unitsPerBuyer?: number;
             /** @description For how long a buyer can keep an item by holding it anew. 0: no limit. */
             readonly secondsPerItem?: number;
+            /** @description `true`: strangers and buyers are not told how much was sold (docs/access.md). */
+            readonly hideSalesFigures?: boolean;
         };
         readonly Actor: {
             /** @description The key's name, `BAZAAR_TOKEN`, or `local` for a verb. */
@@ -674,6 +678,8 @@ export interface components {
             /** @description Only holds with units of this item, also through `uses`. */
             readonly name?: string;
             readonly ids?: readonly string[];
+            /** @description `false`: the units are written off, instead of being sold again. */
+            readonly restock?: boolean;
             /** @description Why the stock changes. The feed shows it. */
             readonly note?: string;
         };
@@ -698,6 +704,8 @@ export interface components {
             readonly available?: number;
             /** @description Units in holds, which may come back. */
             readonly held?: number;
+            /** @description Only in a presale: how many admissions the shop's server has issued. */
+            readonly issued?: number;
             /** @description An estimate of the buyers in the queue. */
             readonly waiting?: number;
         };
@@ -720,6 +728,8 @@ export interface components {
              * @description By default now. Whoever comes earlier gets a random place.
              */
             readonly opensAt?: string;
+            /** @description Whether the shop's server may issue admissions. */
+            readonly presale?: boolean;
             /** @description How long an admitted buyer has to order or to make a hold; by default 120. */
             readonly admissionSeconds?: number;
         };
@@ -759,7 +769,7 @@ export interface components {
             readonly createdAt: string;
             readonly customer?: string;
             readonly reference?: string;
-            /** @description Among the item's entries. 1 is the first. */
+            /** @description Among the entries that wait for the same stock. 1 is the first. */
             readonly place?: number;
         };
         /**

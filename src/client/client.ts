@@ -146,7 +146,7 @@ export class BazaarClient {
     return await this.#api.change("POST", "/orders/batch", { orders }, key, reply.batch, isBatchWhole);
   }
 
-  /** Cancel an order, which returns its items to the stock. Requires the scope `checkout`. */
+  /** Cancel an order, which returns its items to the stock unless `restock` is false. Requires the scope `checkout`. */
   cancelOrder(number: number, cancellation: T.Cancellation, key?: string): Promise<T.CancelResult>;
   cancelOrder(number: number, key?: string): Promise<T.CancelResult>;
   async cancelOrder(
@@ -204,7 +204,7 @@ export class BazaarClient {
     return await this.#api.change("DELETE", holdPath(id), undefined, key, reply.releasedHold);
   }
 
-  /** Release the oldest of the matching holds, up to 2,000 lines. Requires the scope `checkout`. */
+  /** Release the oldest of the matching holds, up to 2,000 lines or one withdrawn offer. Requires the scope `checkout`. */
   async releaseHolds(which: T.HoldRelease, key = this.#api.newKey()): Promise<T.ReleaseManyResult> {
     return await this.#api.change("POST", "/holds/release", which, key, reply.releasedHolds);
   }
@@ -294,6 +294,23 @@ export class BazaarClient {
   /** Remove an entry that still waits. To decline an offer, use `releaseHold`. */
   async leaveWaitingList(id: string, key = this.#api.newKey()): Promise<S.LeaveResult> {
     return await this.#api.change("DELETE", entryPath(id), undefined, key, reply.leftEntry);
+  }
+
+  /** Remove up to 1,000 matching entries. Requires the scope `checkout`. */
+  async removeWaitingListEntries(
+    which: S.WaitingListRemoval,
+    key = this.#api.newKey(),
+  ): Promise<S.RemovalResult> {
+    return await this.#api.change("POST", "/-/waiting-list/remove", which, key, reply.removedEntries);
+  }
+
+  /** Pause or resume the offers of all waiting lists. Requires the scope `stock`. */
+  async setOffers(state: S.OfferState, key = this.#api.newKey()): Promise<S.OfferStateResult> {
+    return await this.#api.change("PATCH", "/-/waiting-list/offers", state, key, reply.changedOffers);
+  }
+
+  async offerState(): Promise<S.OfferState> {
+    return reply.offerState(await this.#api.readCurrent("/-/waiting-list/offers"));
   }
 
   async waitingListEntry(id: string): Promise<S.WaitingListEntryResult> {

@@ -2,7 +2,7 @@
 import { fields, integer, list, optionalFields, optionalInteger, text } from "./fields.ts";
 import { parseHold, parseItem, parseOrder, parseReturned } from "./parse.ts";
 import { parseAccess, parseActor, parseKey } from "./parse-access.ts";
-import { parseEntry, parseSale } from "./parse-sales.ts";
+import { parseEntry, parseOfferState, parseSale } from "./parse-sales.ts";
 import { parseLocation, parseProduct, parseTransfer } from "./parse-stock.ts";
 import type { Change, StockMovement } from "./types.ts";
 
@@ -43,6 +43,7 @@ function parseChange(value: unknown): Change {
     case "item-changed":
       return { ...common, kind, item: parseItem(change.item) };
     case "item-restocked":
+    case "units-written-off":
       return { ...common, kind };
     case "product-changed":
       return { ...common, kind, product: parseProduct(change.product) };
@@ -61,7 +62,10 @@ function parseChange(value: unknown): Change {
       return { ...common, kind, hold: parseHold(change.hold), cause: text(change, "cause") };
     case "sale-changed":
       return { ...common, kind, sale: parseSale(change.sale) };
+    case "offers-changed":
+      return { ...common, kind, offers: parseOfferState(change.offers) };
     case "waiting-list-joined":
+    case "waiting-list-changed":
     case "waiting-list-left":
       return { ...common, kind, entry: parseEntry(change.entry) };
     case "customer-erased":

@@ -1,7 +1,8 @@
 /** Parses sales, their queues and waiting lists, as parse.ts does other replies. Words of a newer service are passed on. */
+
 import { fields, integer, list, number, optionalFields, text } from "./fields.ts";
 import { parseHold } from "./parse.ts";
-import type { Admission, QueueState, SaleState } from "./sale-types.ts";
+import type { Admission, OfferState, QueueState, SaleState } from "./sale-types.ts";
 import type { Hold, Sale, WaitingListEntry } from "./types.ts";
 
 export function parseSale(value: unknown): Sale {
@@ -77,4 +78,13 @@ export function parseEntryOrOffer(
   return status === "offered"
     ? { kind: "offered", hold: parseHold(hold) }
     : { kind: "waiting", entry: parseEntry(value) };
+}
+
+export const parseOfferState = (value: unknown): OfferState => ({
+  paused: fields(value, "the state of offers").paused === true,
+});
+
+export function parseRemoved(value: unknown): { readonly removed: number; readonly remaining: number } {
+  const counts = fields(value, "a removal");
+  return { removed: integer(counts, "removed"), remaining: integer(counts, "remaining") };
 }

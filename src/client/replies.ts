@@ -24,6 +24,8 @@ import {
   parseEntries,
   parseEntry,
   parseEntryOrOffer,
+  parseOfferState,
+  parseRemoved,
   parseSale,
   parseSaleState,
   parseSales,
@@ -49,6 +51,8 @@ export const returnedOrder = result("returned", "order", parseOrder);
 export const releasedHold = result("released", "hold", parseHold);
 export const joinedEntry = result("joined", "entry", parseEntry);
 export const leftEntry = result("left", "entry", parseEntry);
+export const changedOffers = result("changed", "offers", parseOfferState);
+export const removedEntries = ({ data }: Fields) => ({ kind: "removed", ...parseRemoved(data) }) as const;
 export const changedAccess = result("changed", "access", parseAccess);
 export const batch = result("batch", "results", parseBatch);
 export const releasedHolds = ({ data }: Fields) => ({ kind: "released", ...parseReleased(data) }) as const;
@@ -69,6 +73,7 @@ export const entries = pageOf("entries", parseEntries);
 export const orders = pageOf("orders", parseOrders);
 
 export const locations = dataOf(parseLocations);
+export const offerState = dataOf(parseOfferState);
 export const sales = dataOf(parseSales);
 export const salesReport = dataOf(parseSalesReport);
 export const webhooks = dataOf(parseWebhooks);

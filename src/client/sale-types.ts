@@ -75,6 +75,15 @@ export type WaitingListEntryResult = (
 ) & { readonly facts: ReplyFacts };
 
 /** Selects entries of the waiting lists. */
+export type WaitingListRemoval = Api["WaitingListRemoval"];
+
+export type RemovalResult = (({ readonly kind: "removed" } & Api["RemovedEntries"]) | Refused) & Concluded;
+
+export type OfferState = Api["OfferState"];
+
+export type OfferStateResult = ({ readonly kind: "changed"; readonly offers: OfferState } | Refused) &
+  Concluded;
+
 export interface WaitingListFilter {
   /** Only entries for the item with this name. */
   readonly name?: string;

@@ -249,7 +249,7 @@ export type LocationResult = ({ readonly kind: "added"; readonly location: Stock
 export type TransferResult = ({ readonly kind: "transferred"; readonly transfer: Transfer } | Refused) &
   Concluded;
 
-export type Cancellation = Pick<Api["NewReturn"], "note">;
+export type Cancellation = Pick<Api["NewReturn"], "note" | "restock">;
 
 /** `order` shows the state after the cancellation. */
 export type CancelResult = ({ readonly kind: "cancelled"; readonly order: Order } | Refused) & Concluded;
@@ -457,7 +457,7 @@ export type Change = {
     }
   /** `item` shows the state after the change. */
   | { readonly kind: "item-added" | "item-changed"; readonly item: Item }
-  | { readonly kind: "item-restocked" }
+  | { readonly kind: "item-restocked" | "units-written-off" }
   | { readonly kind: "product-changed"; readonly product: Product }
   | { readonly kind: "location-added"; readonly location: StockLocation }
   | { readonly kind: "units-transferred"; readonly transfer: Transfer }
@@ -467,7 +467,11 @@ export type Change = {
   /** A payment came after its hold had ended, and the units could not be taken again. */
   | { readonly kind: "refund-due"; readonly hold: Hold; readonly cause: string }
   | { readonly kind: "sale-changed"; readonly sale: Sale }
-  | { readonly kind: "waiting-list-joined" | "waiting-list-left"; readonly entry: WaitingListEntry }
+  | { readonly kind: "offers-changed"; readonly offers: Api["OfferState"] }
+  | {
+      readonly kind: "waiting-list-joined" | "waiting-list-changed" | "waiting-list-left";
+      readonly entry: WaitingListEntry;
+    }
   /**
    * The numbers of the orders that no longer name their customer, and the positions of the changes of holds that do not
    * any more.

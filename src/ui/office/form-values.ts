@@ -15,3 +15,6 @@ export const linesOf = (text = ""): readonly string[] =>
   text.split("\n").flatMap((line) => line.trim() || []);
 
 export const noteOf = ({ note }: Values): { readonly note?: string } => (note ? { note } : {});
+
+export const restockOf = ({ writeOff }: Values): { readonly restock?: false } =>
+  writeOff ? { restock: false } : {};

@@ -47,6 +47,15 @@ export const NoteField = (): JSX.Element => (
   <Field label="Note" name="note" hint="Why, for the history. Leave names out." />
 );
 
+export const WriteOffField = (): JSX.Element => (
+  <Field
+    label="Write the units off"
+    name="writeOff"
+    type="checkbox"
+    hint="All of them are lost or broken, and leave the stock."
+  />
+);
+
 /** Puts its values into the address, so that a search can be bookmarked. */
 export function Filters(props: {
   readonly path: string;

@@ -4,8 +4,8 @@ import { customerKey } from "../../market/values/customer-key.ts";
 import { formatInteger, plural } from "../shared/format.ts";
 import { Section } from "../shared/parts.tsx";
 import { when } from "./days.ts";
-import { noteOf, type Values } from "./form-values.ts";
-import { DialogButton, Filters, NoteField } from "./forms.tsx";
+import { noteOf, restockOf, type Values } from "./form-values.ts";
+import { DialogButton, Filters, NoteField, WriteOffField } from "./forms.tsx";
 import { type Api, useList, useOffice, withQuery } from "./office.ts";
 import { linesText } from "./order-list.tsx";
 import { Await, customerLink, Heading, List } from "./pieces.tsx";
@@ -48,7 +48,7 @@ function Release(props: {
   const run = async (values: Values): Promise<string> => {
     let all = 0;
     for (let isLast = false; !isLast; ) {
-      const body = { ...props.filter, ...noteOf(values) };
+      const body = { ...props.filter, ...noteOf(values), ...restockOf(values) };
       const { data } = await request<{ released: number; remaining: number }>("POST", "holds/release", body);
       all += data.released;
       isLast = data.remaining === 0 || data.released === 0;
@@ -58,6 +58,7 @@ function Release(props: {
   return (
     <DialogButton {...props} submit="Release" run={run}>
       <p>The units can be bought by others at once. A buyer who is paying now may lose them.</p>
+      {"ids" in props.filter && <WriteOffField />}
       <NoteField />
     </DialogButton>
   );

@@ -11,6 +11,7 @@ const reasons: Readonly<Record<string, string>> = {
   "order-placed": "Ordered",
   "order-cancelled": "Cancelled",
   "units-returned": "Returned",
+  "units-written-off": "Written off",
   "item-added": "Added",
   "item-changed": "Stock or details changed",
   "item-restocked": "Refilled by the market",

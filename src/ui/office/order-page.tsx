@@ -4,8 +4,8 @@ import { formatInteger, plural } from "../shared/format.ts";
 import { ActionButton, Section } from "../shared/parts.tsx";
 import { saveFile } from "../shared/save-file.ts";
 import { when } from "./days.ts";
-import { noteOf, type Values } from "./form-values.ts";
-import { DialogButton, Field, NoteField } from "./forms.tsx";
+import { noteOf, restockOf, type Values } from "./form-values.ts";
+import { DialogButton, Field, NoteField, WriteOffField } from "./forms.tsx";
 import type { FeedChange } from "./item-history.ts";
 import { type Api, useOffice, useRead } from "./office.ts";
 import { returnedOf, statusOf } from "./order-list.tsx";
@@ -98,7 +98,10 @@ function Actions({ order }: { readonly order: Order }): JSX.Element {
   const { number, customer } = order;
   const isOpen = may("checkout") && order.status === "filled" && statusOf(order) !== "returned";
   const cancel = async (values: Values): Promise<string> => {
-    const { data } = await request<Order>("POST", `orders/${number}/cancel`, noteOf(values));
+    const { data } = await request<Order>("POST", `orders/${number}/cancel`, {
+      ...noteOf(values),
+      ...restockOf(values),
+    });
     return `Order #${number} is cancelled. ${order.type === "buy" ? "Refund" : "Reclaim"} ${money(unreturnedMinor(data))} with your payment provider.`;
   };
   const erase = async (): Promise<string> => {
@@ -120,6 +123,7 @@ function Actions({ order }: { readonly order: Order }): JSX.Element {
       {isOpen && (
         <DialogButton label="Cancel the order" kind="danger" run={cancel}>
           <p>Its units go back to where they were. Bazaar moves no money: you are told what to refund.</p>
+          {order.type === "buy" && <WriteOffField />}
           <NoteField />
         </DialogButton>
       )}
@@ -138,6 +142,7 @@ function Actions({ order }: { readonly order: Order }): JSX.Element {
 
 function eventText(order: Order, { kind, returned, order: placed }: FeedChange): string {
   if (kind === "order-placed") return placed?.hold === undefined ? "Placed" : "Placed, from a hold";
+  if (kind === "units-written-off") return "Its units were written off";
   if (returned === undefined) return kind === "order-cancelled" ? "Cancelled" : kind;
   const units = returned.lines.map(
     ({ line, quantity }) => `${formatInteger(quantity)} × ${order.lines[line]?.name}`,

@@ -1,9 +1,9 @@
 /** Who waits for sold-out items, oldest first. */
 import type { JSX } from "preact";
-import { formatInteger } from "../shared/format.ts";
+import { formatInteger, plural } from "../shared/format.ts";
 import { when } from "./days.ts";
 import { DialogButton, Filters } from "./forms.tsx";
-import { type Api, useList, useOffice, withQuery } from "./office.ts";
+import { type Api, useList, useOffice, useRead, withQuery } from "./office.ts";
 import { Await, customerLink, Heading, List, Pager } from "./pieces.tsx";
 
 type Entry = Api["WaitingListEntry"];
@@ -11,12 +11,56 @@ type Entry = Api["WaitingListEntry"];
 const pageRows = 50;
 const refreshMs = 10_000;
 
+function PauseOffers({ paused }: Api["OfferState"]): JSX.Element {
+  const { request } = useOffice();
+  const run = async (): Promise<string> => {
+    await request("PATCH", "waiting-list/offers", { paused: !paused });
+    return `Offers are ${paused ? "resumed" : "paused"}.`;
+  };
+  return (
+    <DialogButton label={paused ? "Resume offers" : "Pause offers"} run={run}>
+      <p>
+        During a pause, units that customers wait for are neither offered nor sold. Everybody keeps their
+        place.
+      </p>
+    </DialogButton>
+  );
+}
+
+function RemoveAll({
+  name,
+  customer,
+}: Readonly<Record<"name" | "customer", string | undefined>>): JSX.Element {
+  const { request } = useOffice();
+  const run = async (): Promise<string> => {
+    let all = 0;
+    for (let isLast = false; !isLast; ) {
+      const { data } = await request<Api["RemovedEntries"]>("POST", "waiting-list/remove", {
+        name,
+        customer,
+      });
+      all += data.removed;
+      isLast = data.remaining === 0;
+    }
+    return `${plural(all, "place")} removed.`;
+  };
+  return (
+    <DialogButton label="Remove all" kind="danger" run={run}>
+      <p>
+        All places{customer && ` of ${customer}`}
+        {name && ` for ${name}`} are removed. This cannot be undone.
+      </p>
+    </DialogButton>
+  );
+}
+
 export function WaitingLists(): JSX.Element {
   const { query, request, may } = useOffice();
   const { customer, item: name, after } = Object.fromEntries(query);
   const pathOf = (next: string | number | undefined = after): string =>
     withQuery("waiting-list", { customer, name, limit: pageRows, after: next });
   const list = useList<Entry>(pathOf, pageRows, refreshMs);
+  const { data: offers } = useRead<Api["OfferState"]>("waiting-list/offers", refreshMs);
   const remove = ({ id, name: item, customer: who = "The customer" }: Entry): JSX.Element => {
     const run = async (): Promise<string> => {
       await request("DELETE", `waiting-list/${id}`);
@@ -32,7 +76,12 @@ export function WaitingLists(): JSX.Element {
   };
   return (
     <div class="stack">
-      <Heading title="Waiting lists" />
+      <Heading title={`Waiting lists${offers?.paused ? " (offers are paused)" : ""}`}>
+        {may("stock") && offers && <PauseOffers {...offers} />}
+        {may("checkout") && (customer ?? name) !== undefined && Boolean(list.data?.rows.length) && (
+          <RemoveAll name={name} customer={customer} />
+        )}
+      </Heading>
       <div class="card">
         <Filters
           path="/waiting"

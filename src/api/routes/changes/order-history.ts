@@ -1,4 +1,5 @@
 /** `GET /orders/<number>/history`: the changes of the feed that concern one order. */
+import { unitsWrittenOff } from "../../../features/orders/write-off.ts";
 import { DecodeError } from "../../../lib/bytes.ts";
 import type { OrderNumber } from "../../../lib/units.ts";
 import { orderCancelled, orderPlaced, unitsReturned } from "../../../market/changes/order-changes.ts";
@@ -14,7 +15,12 @@ import { failWith, uncachedHeaders, whenCurrent } from "../../http/reads/read-se
 import type { Call } from "../../http/route.ts";
 
 /** The same commands may also end a hold, or offer units to a waiting list. */
-const shownKinds: ReadonlySet<string> = new Set([orderPlaced.name, unitsReturned.name, orderCancelled.name]);
+const shownKinds: ReadonlySet<string> = new Set([
+  orderPlaced.name,
+  unitsReturned.name,
+  orderCancelled.name,
+  unitsWrittenOff.name,
+]);
 
 const noHistory = problem("unavailable", "No replica could answer in time. Try again shortly.");
 
