@@ -83,7 +83,7 @@ const restrictions: Readonly<Record<string, readonly [files: RegExp, ...allowed:
     /^src\/replication\/raft\/lease-times\.ts$/,
   ],
   "the protocol, storage, HTTP and processes know features only through app": [
-    /^src\/(protocol|storage|api\/(?!routes\/)[^/]+|processes)\//,
+    /^src\/(protocol|storage|api\/(http|dialects|openapi)|processes)\//,
     /^(?!src\/features\/)/,
   ],
   "servers do not use the client": [/^src\/(?!(client|ui|cli)\/)/, /^(?!src\/client\/)/],
