@@ -33,3 +33,6 @@ export const requestId: fc.Arbitrary<RequestId> = fc.oneof(
       };
     }),
 );
+
+/** The optional field of releases and cancellations. */
+export const writeOff = fc.constantFrom<{ readonly writeOff?: true }>({}, {}, {}, { writeOff: true });

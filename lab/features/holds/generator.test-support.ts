@@ -4,7 +4,7 @@ import fc from "fast-check";
 import type { CommandOf } from "../../../src/app/schema.ts";
 import type { holds } from "../../../src/features/holds/feature.ts";
 import type { Hash128 } from "../../../src/lib/hash128.ts";
-import { type CommandGenerator, requestId } from "../generator.test-support.ts";
+import { type CommandGenerator, requestId, writeOff } from "../generator.test-support.ts";
 import { placeCommand } from "../orders/generator.test-support.ts";
 
 /** Few ids, so that holds are confirmed, released and extended, also twice. */
@@ -30,8 +30,8 @@ const confirmCommand: fc.Arbitrary<CommandOf<"confirm-hold">> = fc
     ...(version !== null && { version }),
   }));
 const releaseCommand: fc.Arbitrary<CommandOf<"release-hold">> = fc
-  .tuple(requestId, holdId)
-  .map(([id, hold]) => ({ kind: "release-hold", id, hold }));
+  .tuple(requestId, holdId, writeOff)
+  .map(([id, hold, more]) => ({ kind: "release-hold", id, hold, ...more }));
 const extendCommand: fc.Arbitrary<CommandOf<"extend-hold">> = fc
   .tuple(requestId, holdId, holdTicks)
   .map(([id, hold, ticks]) => ({ kind: "extend-hold", id, hold, ticks, ticksMax: 5 }));
@@ -53,6 +53,7 @@ const releaseManyCommand: fc.Arbitrary<CommandOf<"release-holds">> = fc.record(
     customer: fc.constantFrom("ann", "Bob"),
     name: fc.constantFrom("Lamp", "Rope"),
     ids: fc.array(holdId, { minLength: 1, maxLength: 3 }),
+    writeOff: fc.constant(true as const),
   },
   { requiredKeys: ["kind", "id"], noNullPrototype: true },
 );

@@ -20,6 +20,10 @@ function suppliedBy(change: JournalChange): readonly Units[] {
     }
     case "item-restocked":
       return [atDefault(change.item, change.units)];
+    case "units-written-off":
+      return change.lines
+        .flatMap((line) => takenBy(line))
+        .flatMap((units) => (units.isUnstocked ? [] : { ...units, quantity: -units.quantity }));
     case "units-transferred":
       return change.transfer.lines.flatMap(({ id, quantity }) => [
         { id, location: change.transfer.from.name, quantity: -quantity },

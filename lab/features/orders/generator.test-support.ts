@@ -7,7 +7,7 @@ import type { orders } from "../../../src/features/orders/feature.ts";
 import type { LineRequest } from "../../../src/features/orders/order-request.ts";
 import { anyCharacter } from "../../../src/lib/characters.test-support.ts";
 import { orderNumber } from "../../../src/lib/units.ts";
-import { type CommandGenerator, requestId } from "../generator.test-support.ts";
+import { type CommandGenerator, requestId, writeOff } from "../generator.test-support.ts";
 import { locationNames, reference } from "../items/generator.test-support.ts";
 
 const line: fc.Arbitrary<LineRequest> = fc.record(
@@ -53,8 +53,8 @@ export const placeCommand: fc.Arbitrary<CommandOf<"place">> = fc.oneof(
   fc.tuple(plainCommand, sourcing).map(([command, choice]) => ({ ...command, sourcing: choice })),
 );
 const cancelCommand: fc.Arbitrary<CommandOf<"cancel">> = fc
-  .tuple(requestId, fc.constantFrom(0, 0, 0, 1, 1, 2, 3, 9))
-  .map(([id, number]) => ({ kind: "cancel", id, order: orderNumber(number) }));
+  .tuple(requestId, fc.constantFrom(0, 0, 0, 1, 1, 2, 3, 9), writeOff)
+  .map(([id, number, more]) => ({ kind: "cancel", id, order: orderNumber(number), ...more }));
 
 export const generator: CommandGenerator<typeof orders> = {
   place: { weight: 24, arbitrary: placeCommand },

@@ -54,6 +54,9 @@ export class Market {
   sale: Sale | undefined;
   /** When each tick was applied, in virtual milliseconds. */
   readonly ticksMs: number[] = [];
+  areOffersPaused = false;
+  /** By the id of each entry so far: the position at which its customer began to wait. */
+  readonly #ranks = new Map<string, number>();
   readonly #orders = new Map<number, Purchase>();
   readonly #retired = new Set<string>();
 
@@ -115,7 +118,7 @@ export class Market {
   }
 
   applyChange(change: FeedChange, names: readonly string[]): void {
-    const { kind, stock, hold, order, entry, sale, item } = change;
+    const { kind, stock, hold, order, sale, item } = change;
     for (const { id, quantity } of stock) {
       const name = names[id - 1] ?? "";
       if (goods[name]?.quantity !== undefined) this.free.set(name, (this.free.get(name) ?? 0) + quantity);
@@ -123,10 +126,21 @@ export class Market {
     if (hold !== undefined) this.holds.set(hold.id, hold);
     if (kind === "order-cancelled") this.#orders.delete(order?.number ?? -1);
     else if (order?.customer !== undefined) this.#orders.set(order.number, { ...order, status: "filled" });
-    if (entry !== undefined && kind === "waiting-list-joined") this.entries.set(entry.id, entry);
-    else this.entries.delete((entry ?? hold)?.id ?? "");
     if (item !== undefined) this.#retired[item.retired === true ? "add" : "delete"](item.name);
     if (sale !== undefined) this.#applySale(sale, change.position);
+  }
+
+  /** An entry that replaces a withdrawn offer has the rank of that offer's entry. */
+  applyToLists({ kind, entry, hold, offers, position }: FeedChange, { changes }: Step): void {
+    this.areOffersPaused = offers?.paused ?? this.areOffersPaused;
+    if (entry === undefined || kind === "waiting-list-left") this.entries.delete((entry ?? hold)?.id ?? "");
+    else this.entries.set(entry.id, entry);
+    if (entry === undefined || kind !== "waiting-list-joined") return;
+    const withdrawn = changes.find((each) => each.kind === "hold-ended")?.hold;
+    const rank = this.#ranks.get(withdrawn?.id ?? "") ?? position;
+    this.#ranks.set(entry.id, rank);
+    for (const [id, other] of [...this.entries])
+      if ((this.#ranks.get(id) ?? 0) > rank && this.entries.delete(id)) this.entries.set(id, other);
   }
 
   #applySale(shown: ShownSale, id: number): void {
@@ -160,6 +174,7 @@ export function replay(
     for (const change of step.changes) {
       for (const judge of judges) judge.change?.(change, step);
       market.applyChange(change, names);
+      market.applyToLists(change, step);
     }
     for (const judge of judges) judge.after?.(step);
   }

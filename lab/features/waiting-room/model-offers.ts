@@ -4,7 +4,7 @@
  * The command that frees units offers them to the oldest entry that fits, within its customer's limit, unless a sale has a
  * queue. Nobody overtakes an entry, and no unit is withheld without one.
  */
-import { compete, takesFrom } from "./model-goods.ts";
+import { compete, takesFrom, unitsOf } from "./model-goods.ts";
 import type { Judge, Market, Step } from "./model-market.ts";
 import {
   callsOf,
@@ -54,8 +54,9 @@ export class OfferJudge implements Judge {
     this.#reached = reached;
   }
 
-  before({ calls }: Step): void {
+  before({ calls, changes }: Step): void {
     const market = this.#market;
+    this.#checkPurchase(changes);
     for (const call of callsOf(calls, "claim")) {
       const { asked, error } = call;
       if (error?.reason !== "insufficient-stock" || asked.hold !== undefined || !market.hasStock(asked.lines))
@@ -91,10 +92,11 @@ export class OfferJudge implements Judge {
   after(step: Step): void {
     const market = this.#market;
     if (step.changes.length === 0 && step.thresholds === undefined) return;
+    this.#checkWithdrawal(step.changes);
     const freed = this.#freedBy(step);
     const dueSince = new Map<ListEntry, number>();
     for (const entry of market.entries.values()) {
-      if (!market.fits([entry], entry.customer)) continue;
+      if (market.areOffersPaused || !market.fits([entry], entry.customer)) continue;
       const isFreed = takesFrom([entry], freed);
       if (market.isQueuedFor([entry])) {
         if (isFreed) this.#reached("freed units went to a sale's queue instead of an entry");
@@ -109,6 +111,28 @@ export class OfferJudge implements Judge {
   end(): void {
     for (const [entry, tick] of this.#dueSince)
       demand(this.#market.tick - tick < offerWithinTicks, "an entry that fits gets no offer", entry);
+  }
+
+  #checkPurchase(changes: readonly FeedChange[]): void {
+    const { customer, lines = [] } = changes.find(({ kind }) => kind === "order-placed")?.order ?? {};
+    for (const entry of this.#market.entries.values()) {
+      if (entry.customer !== customer) continue;
+      const left = Math.max(0, entry.quantity - unitsOf(lines, (name) => name === entry.name));
+      const change = changes.find((each) => each.entry?.id === entry.id);
+      const awaited = change?.kind === "waiting-list-left" ? 0 : (change?.entry ?? entry).quantity;
+      demand(awaited === left, "an entry was not lowered by the units bought", entry, changes);
+    }
+  }
+
+  #checkWithdrawal(changes: readonly FeedChange[]): void {
+    const { offer, customer } = changes.find(({ kind }) => kind === "hold-ended")?.hold ?? {};
+    if (offer !== true || !changes.some(({ kind }) => kind === "units-written-off")) return;
+    const entries = [...this.#market.entries.values(), ...changes.map(({ entry }) => entry)];
+    demand(
+      entries.some((entry) => entry?.customer === customer),
+      "a write-off cost a customer their place",
+      changes,
+    );
   }
 
   #dueRivals(lines: readonly Line[]): readonly ListEntry[] {
@@ -137,6 +161,7 @@ export class OfferJudge implements Judge {
     );
     demand(market.fits([entry], customer), "an offer is beyond the stock or a limit", change);
     demand(!market.isQueuedFor([entry]), "an offer took units from a sale's queue", change, market.sale);
+    demand(!market.areOffersPaused, "an offer was made during a pause", change);
     const [first] = this.#dueRivals([entry]);
     demand(first === entry, "an offer passed over an older entry that fits", first, change);
     for (const situation of this.#situationsOf(entry, step)) this.#reached(situation);

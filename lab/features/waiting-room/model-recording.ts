@@ -62,6 +62,7 @@ export interface FeedChange {
   readonly hold?: Purchase;
   readonly order?: Purchase;
   readonly entry?: ListEntry;
+  readonly offers?: { readonly paused: boolean };
   readonly sale?: ShownSale;
   readonly item?: ShownItem;
 }

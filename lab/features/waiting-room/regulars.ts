@@ -1,6 +1,8 @@
 /** A few customers who buy scarce goods without a ticket again and again, and join the waiting list when they are refused. */
+
 import { sent } from "../../sim/market/writes.ts";
 import type { Checkout } from "./checkout.ts";
+import { demandOf } from "./model-goods.ts";
 import type { Line, Purchase } from "./model-recording.ts";
 import type { Storefront } from "./storefront.ts";
 
@@ -20,6 +22,7 @@ const wanted = [
 const seconds = [1, 2] as const;
 /** How often a customer looks at their entry. */
 const looks = 3;
+const breakChance = 0.15;
 
 export class Regulars {
   readonly #store: Storefront;
@@ -39,8 +42,22 @@ export class Regulars {
     const expiresIn = schedule.pick([undefined, ...seconds]);
     const { data } = await store.claim({ customer, lines: [line] }, expiresIn);
     const got = data ?? (await this.wait(customer, line));
+    if (got !== undefined && schedule.chance(breakChance)) return this.#writeOff(got);
     const order = got?.status === "active" ? await this.#checkout.complete(got) : data;
-    if (order !== undefined) await store.cancelLater(order);
+    return order && store.cancelLater(order);
+  }
+
+  /** The units of a hold or an order break. The shop replaces them later, so that the goods do not run out. */
+  async #writeOff({ id, number, lines }: Purchase): Promise<void> {
+    const store = this.#store;
+    const body = { restock: false };
+    const { error } = await (number === undefined
+      ? store.ask("other", {}, sent("DELETE", `/holds/${id}`, body))
+      : store.ask("cancel", { number }, sent("POST", `/orders/${number}/cancel`, body)));
+    if (error !== undefined) return;
+    await store.pause(1_000);
+    for (const [name, delta] of demandOf(lines))
+      await store.ask("other", {}, sent("PATCH", store.clients.pathOf(name), { delta }));
   }
 
   /** Joins the list, and resolves with the offer if it comes soon. Otherwise the customer leaves, or forgets the entry. */

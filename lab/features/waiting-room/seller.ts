@@ -59,6 +59,7 @@ export class Seller {
   async changeTerms(): Promise<void> {
     const store = this.#store;
     const { schedule } = store.clients;
+    if (schedule.chance(0.15)) return this.#pauseOffers();
     if (schedule.chance(0.7))
       return this.#edit(schedule.pick(Object.keys(goods)), { priceMinor: schedule.between(100, 999) });
     await this.#edit("Vinyl-red", { retired: true });
@@ -78,6 +79,14 @@ export class Seller {
     );
     const claim = { customer, ticket: data?.ticket, lines: [{ name: "Pin", quantity: 1 }] };
     await Promise.all([store.claim(claim, 1), store.claim(claim, 1)]);
+  }
+
+  async #pauseOffers(): Promise<void> {
+    const set = (paused: boolean) =>
+      this.#store.ask("other", {}, sent("PATCH", "/waiting-list/offers", { paused }));
+    await set(true);
+    await this.#store.pause(2_000);
+    await set(false);
   }
 
   #bringBuyer(sale: string, i: number): Promise<void> {

@@ -45,7 +45,10 @@ const entryChange = <const Kind extends string>(kind: Kind, code: number, status
   });
 
 export const listJoined = entryChange("waiting-list-joined", 110, "waiting");
-export const listChanged = entryChange("waiting-list-changed", 152, "waiting");
+export const listChanged = {
+  ...entryChange("waiting-list-changed", 152, "waiting"),
+  followsStockRelease: true,
+} as const;
 export const listLeft = entryChange("waiting-list-left", 111, "left");
 export const holdOffered = { ...holdChange("hold-offered", 112, 1), followsStockRelease: true } as const;
 

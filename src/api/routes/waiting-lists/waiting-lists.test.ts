@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, type TestContext, test } from "node:test";
+import { BazaarClient } from "../../../client/index.ts";
 import { shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
 import { addKey, bearer, buyerOf, local, setAccess } from "../access/access.test-support.ts";
 
@@ -13,7 +14,11 @@ async function soldOut(t: TestContext, fields: object = {}) {
     (await shop.ok("GET /holds?limit=1000", undefined, local)).flatMap(
       (hold: { offer?: true; customer: string }) => (hold.offer ? hold.customer : []),
     );
-  return { ...shop, join, restock, offered };
+  const waiting = async (query = ""): Promise<string[]> =>
+    (await shop.ok(`GET /waiting-list${query}`)).map(
+      (entry: Record<string, string>) => `${entry.place} ${entry.customer} ${entry.quantity} ${entry.name}`,
+    );
+  return { ...shop, join, waiting, restock, offered };
 }
 
 describe("a waiting list", { concurrency: true }, () => {
@@ -127,4 +132,110 @@ describe("a waiting list", { concurrency: true }, () => {
     );
     assert.doesNotMatch(JSON.stringify(changes), /"cy"/);
   });
+});
+
+describe("a waiting customer's place", { concurrency: true }, () => {
+  test("survives the write-off of a held, a sold and an offered unit", async (t) => {
+    const { ok, refused, join, restock, offered, waiting, world } = await soldOut(t, { quantity: 2 });
+    const one = { name: "Rare", quantity: 1 };
+    const [hold, order] = [await ok("POST /holds", one), await ok("POST /orders", one)];
+    const ann = await join("ann");
+    await join("bob");
+    const advice = await refused("insufficient-stock", "PATCH /stocks/Rare", { delta: -1 });
+    assert.match(advice.message, /"restock": false/);
+    const after = world.market.position;
+    await ok(`DELETE /holds/${hold.id}`, { restock: false });
+    await ok(`POST /orders/${order.number}/cancel`, { restock: false });
+    const changes: { kind: string; stock: [{ quantity: number }] }[] = await ok(
+      `GET /changes?after=${after}`,
+    );
+    assert.deepEqual(
+      changes.map(({ kind, stock }) => `${kind} ${stock[0].quantity}`),
+      ["hold-ended 1", "units-written-off -1", "order-cancelled 1", "units-written-off -1"],
+    );
+    assert.equal((await ok(`GET /orders/${order.number}/history`)).at(-1).kind, "units-written-off");
+    await restock(1);
+    await ok("POST /holds/release", { ids: [ann], restock: false });
+    assert.deepEqual(await waiting(), ["1 ann 1 Rare", "2 bob 1 Rare"]);
+    await refused("refund-due", `POST /holds/${ann}/confirm`, {
+      ifExpired: "retake",
+      reference: "p1",
+      totalMinor: 100,
+    });
+    const [{ id }] = await ok("GET /waiting-list");
+    await restock(1);
+    assert.deepEqual(await offered(), ["ann"]);
+    assert.equal((await ok(`POST /holds/${id}/confirm`)).customer, "ann");
+  });
+
+  test("survives releases during a pause, in which nobody else can buy", async (t) => {
+    const { ok, send, refused, join, restock, offered, waiting, world } = await soldOut(t);
+    const client = new BazaarClient({ url: world.url });
+    t.after(() => client.close());
+    for (const name of ["ann", "bob", "cy"]) await join(name);
+    await restock(2);
+    assert.partialDeepStrictEqual(await client.setOffers({ paused: true }), { offers: { paused: true } });
+    for (const remaining of [1, 0])
+      assert.deepEqual(await ok("POST /holds/release", { name: "Rare" }), { released: 1, remaining });
+    world.market.tick();
+    assert.deepEqual([await client.offerState(), await offered()], [{ paused: true }, []]);
+    const { next } = await send("GET /waiting-list?limit=1");
+    assert.deepEqual(await waiting(`?after=${next}`), ["2 bob 1 Rare", "3 cy 1 Rare"]);
+    await refused("insufficient-stock", "POST /orders", { name: "Rare", quantity: 1 });
+    await restock(-1);
+    await client.setOffers({ paused: false });
+    world.market.tick();
+    assert.deepEqual(await offered(), ["ann"]);
+    assert.partialDeepStrictEqual(await client.removeWaitingListEntries({ name: "Rare", customer: "bob" }), {
+      removed: 1,
+      remaining: 0,
+    });
+    await refused("item-not-found", "POST /waiting-list/remove", { name: "Rar" });
+    assert.deepEqual(await waiting(), ["1 cy 1 Rare"]);
+  });
+
+  test("counts all who wait for the same sold-out stock, except for retired items", async (t) => {
+    const { ok, add, join, waiting } = await soldOut(t);
+    await add("Hall", { quantity: 9 });
+    for (const name of ["Adult", "Child"]) await add(name, { uses: [{ name: "Rare" }] });
+    for (const name of ["A1", "A2"]) await add(name, { quantity: 0, uses: [{ name: "Hall" }] });
+    for (const name of ["Child", "A1", "A2"]) await join("ann", { name });
+    assert.equal((await ok("POST /waiting-list", { name: "Adult", customer: "bob" })).place, 2);
+    await ok("PATCH /stocks/Child", { name: "Kid", retired: true });
+    assert.deepEqual(await waiting(), ["1 ann 1 Kid", "1 ann 1 A1", "1 ann 1 A2", "1 bob 1 Adult"]);
+  });
+
+  test("ends with purchases in a sale, so a cancelled unit is offered to the next customer", async (t) => {
+    const { ok, join, restock, offered, waiting, world } = await soldOut(t);
+    await join("ann", { quantity: 3 });
+    await join("bob");
+    await ok("POST /sales", { name: "drop", items: ["Rare"], opensAt: "2030-01-01T00:00:00Z" });
+    await restock(3);
+    const one = { name: "Rare", quantity: 1, customer: "ann" };
+    const { number } = await ok("POST /orders", one, local);
+    const [first, second] = [await ok("POST /holds", one, local), await ok("POST /holds", one, local)];
+    assert.deepEqual(await waiting(), ["1 ann 2 Rare", "2 bob 1 Rare"]);
+    await ok(`POST /holds/${first.id}/confirm`);
+    await ok(`POST /holds/${second.id}/confirm`, { ifExpired: "retake", reference: "p1", totalMinor: 100 });
+    await ok("POST /sales/drop/end");
+    await ok(`POST /orders/${number}/cancel`);
+    world.market.tick();
+    assert.deepEqual([await offered(), await waiting()], [["bob"], []]);
+  });
+});
+
+test("a write-off takes what a bundle uses, and is refused for buyers, unnamed holds and sell orders", async (t) => {
+  const { ok, refused, add, quantities, world } = await soldOut(t, { quantity: 9 });
+  await add("Pair", { uses: [{ name: "Rare", units: 2 }] });
+  const { number } = await ok("POST /orders", { name: "Pair", quantity: 3 });
+  await ok(`POST /orders/${number}/return`, { lines: [{ line: 0, quantity: 1 }] });
+  await ok(`POST /orders/${number}/cancel`, { restock: false });
+  assert.deepEqual(await quantities("Rare", "Pair"), [5, 2]);
+  const sold = await ok("POST /orders", { name: "Rare", quantity: 1, type: "sell" });
+  await refused("nothing-to-write-off", `POST /orders/${sold.number}/cancel`, { restock: false });
+  await refused("malformed", "POST /holds/release", { name: "Rare", restock: false });
+  const ann = await buyerOf(await addKey(world, "checkout"), "ann");
+  await setAccess(world, { kind: "shop", requestsPerBuyer: 0 });
+  const { id } = await ok("POST /holds", { name: "Rare", quantity: 1 }, ann);
+  await refused("forbidden", `DELETE /holds/${id}`, { restock: false }, ann);
 });

@@ -1,0 +1,97 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { importPart } from "../../../lab/features/imports/generator.test-support.ts";
+import { goods, inSession, openShop, tick } from "../../app/fixture.test-support.ts";
+import { itemId } from "../../lib/units.ts";
+import { rowsOf } from "../../market/state/market.ts";
+import { integritySince, salesSince } from "../../market/versions.ts";
+import { holdsTable } from "../holds/tables.ts";
+import { entriesTable } from "./tables.ts";
+
+const byId = (id: number) => ({ kind: "id", id: itemId(id) }) as const;
+
+function soldOut(rules = integritySince) {
+  const { restock: _, ...definition } = goods;
+  const items = Array.from({ length: 51 }, (_, i) => ({ name: `item-${i + 1}`, priceMinor: 5, quantity: 0 }));
+  const shop = openShop({ ...definition, items }, rules);
+  let sequence = 0;
+  const id = () => inSession(sequence++);
+  const join = (item: number, customer: string) =>
+    shop.runOne({
+      kind: "join-waiting-list",
+      id: id(),
+      item: byId(item),
+      quantity: 1,
+      customer,
+      ticks: 9,
+      hold: [sequence, 0, 0, 0],
+    });
+  return { shop, id, join, entries: () => rowsOf(shop.market, entriesTable).all() };
+}
+
+for (const [rules, price] of [
+  [salesSince, 5],
+  [integritySince, 70],
+])
+  test(`under rules ${rules}, an import that adds units before it raises their price makes an offer at ${price}`, () => {
+    const { shop, id, join } = soldOut(rules);
+    shop.run([
+      {
+        kind: "add-item",
+        id: id(),
+        item: { name: "Ticket", priceMinor: 5, quantity: 1, uses: [{ id: itemId(2), units: 1 }] },
+      },
+    ]);
+    join(52, "bob");
+    const offer = { kind: "make-offers", items: [itemId(52)] } as const;
+    shop.run([
+      importPart(id(), 0, [{ kind: "edit-item", item: byId(2), delta: 1, supplied: 0 }]),
+      importPart(id(), 1, [{ kind: "edit-item", item: byId(52), priceMinor: 70 }]),
+      { kind: "commit-import", id: id(), import: [1, 2, 3, 4], parts: 2 },
+    ]);
+    shop.run([{ kind: "apply-import" }, offer, { kind: "apply-import" }, offer]);
+    assert.deepEqual(
+      rowsOf(shop.market, holdsTable)
+        .all()
+        .map(({ totalMinor }) => totalMinor),
+      [price],
+    );
+  });
+
+test("entries for items that are no longer sold stay until their customer or the market needs room", () => {
+  const { shop, id, join, entries } = soldOut();
+  const firstItems = () =>
+    entries()
+      .slice(0, 3)
+      .map(({ item }) => item);
+  for (let item = 1; item <= 50; item++) join(item, "ann");
+  assert.partialDeepStrictEqual(join(51, "ann"), { refusal: { reason: "waiting-list-full" } });
+  for (const item of [2, 3, 4])
+    shop.run([
+      {
+        kind: "edit-item",
+        id: id(),
+        item: byId(item),
+        terms: item === 3 ? { availableUntil: 1 } : { retired: true },
+      },
+      tick,
+    ]);
+  assert.deepEqual(firstItems(), [1, 2, 3]);
+  assert.equal(join(51, "ann").kind, "waiting-list-entry");
+  assert.deepEqual(firstItems(), [1, 3, 4]);
+  Object.assign(shop.market, { rules: { ...shop.market.rules, entriesBeforeEviction: 49 } });
+  shop.run([tick, tick]);
+  assert.deepEqual(firstItems(), [1, 4, 5]);
+});
+
+test("an offer that was made under rules 8 returns to its place when it is written off", () => {
+  const { shop, id, join, entries } = soldOut(salesSince);
+  join(1, "ann");
+  const { position, hold } = entries()[0] ?? assert.fail();
+  shop.run([
+    { kind: "edit-item", id: id(), item: byId(1), delta: 1 },
+    { kind: "adopt-rules", rules: integritySince },
+  ]);
+  shop.run([{ kind: "release-hold", id: id(), hold, writeOff: true }]);
+  assert.partialDeepStrictEqual(entries(), [{ customer: "ann", rank: position, quantity: 1, ticks: 9 }]);
+});
