@@ -4,7 +4,7 @@ import { change } from "../../market/changes/change.ts";
 import { itemWithId } from "../../market/state/market.ts";
 import { refusal } from "../../market/state/reply.ts";
 import { recordChange, type Transaction } from "../../market/state/transaction.ts";
-import { moveUnits } from "../../market/stock/ledger.ts";
+import { countWriteOff, moveUnits } from "../../market/stock/ledger.ts";
 import { lineMovements, type OrderLine, orderLines, partsOf } from "../../market/tables/order-line.ts";
 
 export const writeOffField = (bit: number) => ({ writeOff: optional(bit, constant(true)) });
@@ -25,8 +25,11 @@ export const unitsWrittenOff = change({
 /** Removes units that the current command has freed. `number` is the order's number, or the hold's position. */
 export function writeOff(transaction: Transaction, number: number, freed: readonly OrderLine[]): void {
   const lines = freed.filter(({ quantity }) => quantity > 0);
-  for (const { id, quantity, location, isUnstocked } of partsOf(lines))
-    if (!isUnstocked)
-      moveUnits(transaction, itemWithId(transaction.market, id), "free", "supply", quantity, location);
+  for (const { id, quantity, location, isUnstocked } of partsOf(lines)) {
+    if (isUnstocked) continue;
+    const item = itemWithId(transaction.market, id);
+    countWriteOff(transaction.market, item, quantity, location);
+    moveUnits(transaction, item, "free", "supply", quantity, location);
+  }
   if (lines.length > 0) recordChange(transaction, unitsWrittenOff, { number, lines });
 }

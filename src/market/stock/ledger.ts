@@ -63,7 +63,7 @@ export function moveUnits(
   recordItemChange(transaction, item);
 }
 
-/** Counts units of an order or hold that have just left the supply. Imports tell them from edits of the stock by this. */
+/** Counts units of an order or hold that leave the supply, so that imports can tell them from edits. The caller moves them. */
 export function countWriteOff(
   market: Market,
   item: Mutable<Item>,

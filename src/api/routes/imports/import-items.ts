@@ -170,23 +170,18 @@ export class ItemImports {
       : undefined;
     if (early !== undefined) return respondProblem(exchange, early);
     let position: Position | undefined;
-    if (!dryRun) {
-      if (plan.problemCount > 0)
-        return respondProblem(exchange, refusedFile(plan.problems, plan.problemCount));
-      const submitted =
-        plan.parts.length === 0
-          ? undefined
-          : await submitImport(this.#context, plan.parts, actorOf(this.#context, exchange, note));
-      if (typeof submitted === "object") return respondProblem(exchange, submitted);
-      position = submitted;
-    } else if (hasIntegrityRules && plan.problemCount === 0 && plan.parts.length > 0) {
-      const checked = await submitImport(
+    if (!dryRun && plan.problemCount > 0)
+      return respondProblem(exchange, refusedFile(plan.problems, plan.problemCount));
+    if (plan.problemCount === 0 && plan.parts.length > 0 && (hasIntegrityRules || !dryRun)) {
+      const result = await submitImport(
         this.#context,
         plan.parts,
         actorOf(this.#context, exchange, note),
-        true,
+        dryRun,
       );
-      if (typeof checked === "object") plan.refuse(checked.message);
+      if (typeof result !== "object") position = result;
+      else if (dryRun && isAboutFile(result)) plan.refuse(result.message);
+      else return respondProblem(exchange, result);
     }
     const summary = { dryRun, ...importSummary(file, plan, setStock), addedLocations: locations.added };
     return respondData(
@@ -247,6 +242,10 @@ export class ItemImports {
     return first && second && [...first, ...second];
   }
 }
+
+/** Other problems concern the caller, or pass by themselves. */
+const isAboutFile = ({ status, reason }: Problem): boolean =>
+  [404, 409, 422].includes(status) && !reason.startsWith("import-");
 
 type Keys = Readonly<Record<string, readonly unknown[]>>;
 

@@ -26,7 +26,7 @@ const unknownOutcome = problem(
   "No answer came in time, so the file may have been imported. Import it again: what is there already is not changed.",
 );
 
-/** The file was right when it was compared with the items. So either it is too much at once, or something has changed. */
+/** The market makes checks of its own, and may have changed since the file was compared with it. */
 function refused(context: ChangeContext, refusal: Refusal): Problem {
   const found = explainRefusal(context, refusal);
   if (refusal.reason === "stock-changed") {
@@ -34,8 +34,7 @@ function refused(context: ChangeContext, refusal: Refusal): Problem {
     return { ...found, message };
   }
   if (found.status === 401) return found;
-  const why = refusal.reason === "out-of-range" ? "" : "The market has just changed: ";
-  return { ...found, message: `Nothing was imported. ${why}${found.message}` };
+  return { ...found, message: `Nothing was imported. ${found.message}` };
 }
 
 /** The market's reply to a command with an id. A repeated answer counts like the first. */

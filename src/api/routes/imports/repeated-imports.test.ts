@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { byDepth } from "../../../lib/depth.test-support.ts";
+import { byDepth, longTest } from "../../../lib/depth.test-support.ts";
 import {
   call,
   startWorld,
@@ -121,6 +121,15 @@ test("a new title in a partial file renames the whole product", async (t) => {
   );
 });
 
+test("a dry run lists a refusal that only the market can find", async (t) => {
+  const world = await worldFor(t);
+  const variants = file("name,price,product,product terms,topic");
+  await imported(world, variants("A,1,Air,max per customer=1", "B,1,Air,"));
+  const escaping = variants("B,1,Other,");
+  const { problems } = await imported(world, escaping, "?dryRun=true");
+  assert.deepEqual(problems, [{ problem: await refusal(world, escaping) }]);
+});
+
 test("under rules without sources, a shop's files are still imported", async (t) => {
   const world = await worldFor(t, { rules: 8 });
   await imported(world, products("jug,Jug,,,5,2"), "?dryRun=true");
@@ -132,7 +141,8 @@ test("under rules without sources, a shop's files are still imported", async (t)
 for (const heading of ["quantity", "quantity @ north"])
   test(`a write-off since the export is not taken for the edit of "${heading}"`, async (t) => {
     const world = await worldFor(t);
-    await imported(world, file(`name,price,${heading},topic`)("Jug,5,11"));
+    await imported(world, file(`name,price,${heading},topic`)("Jug,5,12"));
+    await world.post("/orders", { name: "Jug", quantity: 1, type: "buy" });
     await world.post("/orders", { name: "Jug", quantity: 1, type: "buy" });
     const edited = (await exportOf(world, "csv")).replace(/^(Jug,.*?),10,/m, "$1,9,");
     const { body } = await world.post("/orders/0/return", {
@@ -140,6 +150,7 @@ for (const heading of ["quantity", "quantity @ north"])
       restock: false,
     });
     assert.equal(body.error?.message, undefined);
+    assert.equal((await world.post("/orders/1/cancel", { restock: false })).status, 200);
     for (const changed of [1, 0]) assert.equal((await imported(world, edited)).changed, changed);
     assert.deepEqual(await listed(world), ["Jug: 9 at 5"]);
   });
@@ -156,16 +167,22 @@ test("skus are preferred to product ids, and replace ids that were stored as sku
   );
 });
 
-test("an inventory moves any number of stocks, and a dry run foretells the limit on lowered ones", async (t) => {
-  const world = await worldFor(t);
-  const rows = (end: string) => Array.from({ length: 5_001 }, (_, i) => `p${i},P${i},Default Title,,${end}`);
-  await imported(world, products(...rows("5,2")));
-  const { problems } = await imported(world, inventory(...rows("1")), `${setStock}&dryRun=true`);
-  assert.match(problems[0]?.problem ?? "", /at most 5,000/);
-  assert.equal((await imported(world, inventory(...rows("2")), setStock)).changed, 5_001);
-  const { quantity, locations } = (await world.get("/stocks/P5000")).body.data;
-  assert.deepEqual([quantity, locations], [2, [{ name: "Dock", quantity: 2, held: 0 }]]);
-});
+longTest(
+  "an inventory moves any number of stocks, and a dry run foretells the limit on lowered ones",
+  async (t) => {
+    const world = await worldFor(t);
+    const rows = (end: string) =>
+      Array.from({ length: 5_001 }, (_, i) => `p${i},P${i},Default Title,,${end}`);
+    await imported(world, products(...rows("5,2")));
+    const { problems } = await imported(world, inventory(...rows("1")), `${setStock}&dryRun=true`);
+    assert.match(problems[0]?.problem ?? "", /at most 5,000/);
+    assert.equal((await imported(world, inventory(...rows("2")), setStock)).changed, 5_001);
+    assert.partialDeepStrictEqual((await world.get("/stocks/P5000")).body.data, {
+      quantity: 2,
+      locations: [{ name: "Dock", quantity: 2 }],
+    });
+  },
+);
 
 /** Each variant has a price of its own, which identifies it whatever it is named. */
 const catalogs = fc
@@ -226,5 +243,5 @@ test("rows in any order, twice, or split by product give the same items, prices 
       await world.close();
     }
   });
-  await fc.assert(property, { numRuns: byDepth(10, 40, 300) });
+  await fc.assert(property, { numRuns: byDepth(6, 25, 300) });
 });

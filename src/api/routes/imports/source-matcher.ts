@@ -26,6 +26,9 @@ export interface Match {
 /** An item, none, or a question for the user. */
 type Answer = ItemRow | undefined | string;
 
+/** If more rows have the name of an item, their prices are not compared, and the import asks. */
+const claimsMax = 100;
+
 const productOf = (item: ItemRow | undefined): string | undefined => item?.links?.product?.name;
 
 const isSame = (a: string | undefined, b: string | undefined): boolean =>
@@ -141,7 +144,8 @@ export class SourceMatcher {
     const suffix = /-(\d{1,2}|copy)$/.exec(handle)?.[1];
     const isCopy = suffix !== undefined && !nameKey(plain.product ?? plain.name).includes(suffix);
     if (claims.length === 1 && (!isCopy || this.#sharedNames.has(nameKey(plain.name)))) return item;
-    const [only, other] = claims.filter(({ priceMinor }) => priceMinor === item.priceMinor);
+    const [only, other] =
+      claims.length > claimsMax ? [] : claims.filter(({ priceMinor }) => priceMinor === item.priceMinor);
     if (only !== undefined && other === undefined) return only.line === row.line ? item : undefined;
     return `The row may be about ${quoted(item.name)}, or about another product with that title. If it is about that item, give both the same sku, or rename the item to ${quoted(coded.name)}. If no row is, give the item any other name.`;
   }
