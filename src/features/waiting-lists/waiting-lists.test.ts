@@ -39,7 +39,7 @@ for (const [rules, price] of [
       {
         kind: "add-item",
         id: id(),
-        item: { name: "Ticket", priceMinor: 5, quantity: 1, uses: [{ id: itemId(2), units: 1 }] },
+        item: { name: "Ticket", priceMinor: 5, quantity: 1, uses: [{ item: byId(2), units: 1 }] },
       },
     ]);
     join(52, "bob");
@@ -90,7 +90,7 @@ test("an offer that was made under rules 8 returns to its place when it is writt
   const { position, hold } = entries()[0] ?? assert.fail();
   shop.run([
     { kind: "edit-item", id: id(), item: byId(1), delta: 1 },
-    { kind: "adopt-rules", rules: integritySince },
+    { kind: "adopt-rules", version: integritySince },
   ]);
   shop.run([{ kind: "release-hold", id: id(), hold, writeOff: true }]);
   assert.partialDeepStrictEqual(entries(), [{ customer: "ann", rank: position, quantity: 1, ticks: 9 }]);

@@ -74,7 +74,7 @@ describe("a waiting list", { concurrency: true }, () => {
     await join("cy", { quantity: 2 });
     await restock(2);
     assert.deepEqual([await offered(), await quantities("Rare")], [["bob"], [1]]);
-    await ok("POST /orders", { name: "Rare", quantity: 1, customer: "ann" });
+    await ok("POST /holds", { name: "Rare", quantity: 1, customer: "ann" });
     await restock(3);
     assert.deepEqual(
       [await offered(), (await ok("GET /waiting-list?name=Rare"))[0].customer],
