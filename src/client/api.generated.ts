@@ -11,10 +11,10 @@ export interface components {
             readonly quantity: number;
             /** @description Units that holds reserve. */
             readonly held: number;
-            /** @description Units that all orders have traded. */
-            readonly volume: number;
-            /** @description Units that customers have bought, also through `uses`, less cancellations, returns and units sold to the market. */
-            readonly unitsSold: number;
+            /** @description Units that all orders have traded. Absent only if sales figures are hidden from the caller. */
+            readonly volume?: number;
+            /** @description Units that customers have bought, also through `uses`, less cancellations, returns and units sold to the market. Absent like `volume`. */
+            readonly unitsSold?: number;
             readonly title?: string;
             readonly topic?: string;
             /** @description The seller's own identifier for the item, such as a barcode. */
@@ -694,10 +694,10 @@ export interface components {
             readonly admissionSeconds: number;
             /** @description The SHA-256 of the text of `seed`. */
             readonly seedHash: string;
-            /** @description How many buyers were let in. */
-            readonly admitted: number;
-            /** @description How many of them have ordered or made a hold. */
-            readonly buyers: number;
+            /** @description How many buyers were let in. Absent only if sales figures are hidden from the caller. */
+            readonly admitted?: number;
+            /** @description How many of them have ordered or made a hold. Absent like `admitted`. */
+            readonly buyers?: number;
             /** @description What the lots are drawn from. It is shown from two seconds after the opening on. */
             readonly seed?: string;
             /** @description Units that can be bought now. */

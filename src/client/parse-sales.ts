@@ -1,6 +1,6 @@
 /** Parses sales, their queues and waiting lists, as parse.ts does other replies. Words of a newer service are passed on. */
 
-import { fields, integer, list, number, optionalFields, text } from "./fields.ts";
+import { fields, integer, list, number, optionalFields, optionalInteger, text } from "./fields.ts";
 import { parseHold } from "./parse.ts";
 import type { Admission, OfferState, QueueState, SaleState } from "./sale-types.ts";
 import type { Hold, Sale, WaitingListEntry } from "./types.ts";
@@ -15,8 +15,8 @@ export function parseSale(value: unknown): Sale {
     opensAt: text(sale, "opensAt"),
     admissionSeconds: integer(sale, "admissionSeconds"),
     seedHash: text(sale, "seedHash"),
-    admitted: integer(sale, "admitted"),
-    buyers: integer(sale, "buyers"),
+    admitted: optionalInteger(sale, "admitted") ?? 0,
+    buyers: optionalInteger(sale, "buyers") ?? 0,
     ...optionalFields(sale, { seed: text, issued: integer }),
   };
 }

@@ -65,7 +65,7 @@ export function parseItem(value: unknown): Item {
     quantity: integer(item, "quantity"),
     // Older services have no holds.
     held: optionalInteger(item, "held") ?? 0,
-    volume: integer(item, "volume"),
+    volume: optionalInteger(item, "volume") ?? 0,
     retired: item.retired === true,
     maxPerOrder: optionalInteger(item, "maxPerOrder"),
     maxPerCustomer: optionalInteger(item, "maxPerCustomer"),

@@ -36,7 +36,10 @@ export const generator: CommandGenerator<typeof access> = {
     arbitrary: fc
       .tuple(
         requestId,
-        fc.record({ kind, unitsPerBuyer: limit, secondsPerItem: limit }, { requiredKeys: [], ...plain }),
+        fc.record(
+          { kind, unitsPerBuyer: limit, secondsPerItem: limit, hideSalesFigures: fc.boolean() },
+          { requiredKeys: [], ...plain },
+        ),
       )
       .map(([id, changes]) => ({ kind: "set-access", id, changes })),
   },

@@ -74,6 +74,7 @@ const changeItemCommand: fc.Arbitrary<CommandOf<"change-item">> = fc.record(
 const nullable = <T>(values: fc.Arbitrary<T>): fc.Arbitrary<T | null> => fc.option(values, { freq: 3 });
 export const terms: fc.Arbitrary<TermsChange> = fc.record(
   {
+    hidden: fc.constantFrom(true as const, null, null, null),
     retired: fc.constantFrom(true as const, null, null, null),
     maxPerOrder: nullable(fc.integer({ min: 1, max: 30 })),
     maxPerCustomer: nullable(fc.integer({ min: 1, max: 30 })),

@@ -51,6 +51,8 @@ const healthy: Facts = {
   ...frontendWith({}),
   ...measured("bazaar_certificate_left_seconds", 7 * 86_400),
   fileSystemProblem: undefined,
+  access: { kind: "shop", hideSalesFigures: true },
+  retiredItems: [{ name: "Draft", hidden: true }],
   keys: [{ status: "active", scopes: ["checkout"] }],
   webhooks: [{ id: 4, status: "active" }],
 };
@@ -60,8 +62,17 @@ test("a healthy market passes the topics that apply to it", () => {
   assert.deepEqual(diagnose(healthy), { findings: [], unchecked: [], passed });
 });
 
+test("missing facts for suggestions leave nothing unchecked, which would change the exit code", () => {
+  assert.deepEqual(
+    diagnose({ ...healthy, access: "no answer", retiredItems: "no answer" }),
+    diagnose(healthy),
+  );
+});
+
 test("each fault is found once, under its topic", () => {
   const cases: readonly (readonly [Partial<Facts>, ...string[]])[] = [
+    [{ access: { kind: "shop" } }, "notice access: Strangers can see your sales figures"],
+    [{ retiredItems: [{ name: "Draft" }] }, "notice access: Strangers can see retired items"],
     [frontendWith({ access: "open" }), "warning access: The market is open"],
     [
       frontendWith({ access: "open", warnings: ["The market is open, and so on. Close it."] }),

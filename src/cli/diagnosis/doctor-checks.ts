@@ -27,6 +27,9 @@ export interface Facts {
   readonly fileSystemProblem: string | undefined;
   /** As the API lists them, or why it did not. */
   readonly keys: readonly { readonly status: string; readonly scopes: readonly string[] }[] | string;
+  /** These two only lead to suggestions, so nothing counts as unchecked without them. */
+  readonly access: { readonly kind: string; readonly hideSalesFigures?: boolean } | string;
+  readonly retiredItems: readonly { readonly name: string; readonly hidden?: boolean }[] | string;
   readonly webhooks:
     | readonly { readonly id: number; readonly status: string; readonly error?: string }[]
     | string;
@@ -120,6 +123,34 @@ const checkoutKey: Check = ({ cluster, keys }) => {
       title: "No key has the scope checkout",
       meaning: "Your shop can order only with a token that may do everything.",
       remedy: { advice: "Give it a key: `bazaar key add web --scope checkout`." },
+    },
+  ];
+};
+
+const publicFigures: Check = ({ access }) => {
+  if (typeof access === "string" || access.kind === "open" || access.hideSalesFigures) return [];
+  return [
+    {
+      topic: "access",
+      severity: "notice",
+      title: `${access.kind === "shop" ? "Strangers" : "Buyers"} can see your sales figures`,
+      meaning: "Prices and units sold give your revenue.",
+      remedy: { advice: "To hide them, run `bazaar access --sales-figures hidden` (docs/access.md)." },
+    },
+  ];
+};
+
+const publicDrafts: Check = ({ access, retiredItems }) => {
+  if (typeof access === "string" || access.kind === "open" || typeof retiredItems === "string") return [];
+  const visible = retiredItems.find(({ hidden }) => !hidden);
+  if (visible === undefined) return [];
+  return [
+    {
+      topic: "access",
+      severity: "notice",
+      title: `${access.kind === "shop" ? "Strangers" : "Buyers"} can see retired items`,
+      meaning: `One of them is ${JSON.stringify(visible.name)}.`,
+      remedy: { advice: 'Give unreleased items `"hidden": true` (docs/access.md).' },
     },
   ];
 };
@@ -259,7 +290,16 @@ const laggingWebhooks: Check = (facts) =>
 const checks: readonly Check[] = [
   ({ cluster }) => problemsOf(cluster),
   ...[redundancy, rules, openAccess, checkoutKey, encryption, certificates, diskSpace, fileSystem],
-  ...[logWrites, archive, openFiles, purchaseCounts, failingWebhooks, laggingWebhooks],
+  ...[
+    logWrites,
+    archive,
+    openFiles,
+    purchaseCounts,
+    failingWebhooks,
+    laggingWebhooks,
+    publicFigures,
+    publicDrafts,
+  ],
 ];
 
 function asFinding({

@@ -12,12 +12,12 @@ import { diagnose, type Facts, type Report } from "../diagnosis/doctor-checks.ts
 /** A paused front-end accepts the connection, and never answers. */
 const replyWithinMs = 10_000;
 
-/** The elements of a list of the API, or why there are none. */
-async function list<Elements>(data: string, path: string): Promise<Elements | string> {
+/** The `data` of a reply of the API, or why there is none. */
+async function read<Data>(data: string, path: string): Promise<Data | string> {
   try {
     const response = await requestAsOperator(data, path, { signal: AbortSignal.timeout(replyWithinMs) });
     return response.ok
-      ? ((await response.json()) as { readonly data: Elements }).data
+      ? ((await response.json()) as { readonly data: Data }).data
       : await messageOf(response);
   } catch (error) {
     return error instanceof Error ? error.message : String(error);
@@ -26,13 +26,15 @@ async function list<Elements>(data: string, path: string): Promise<Elements | st
 
 async function gather(data: string): Promise<Facts> {
   const cluster = await askStatus(data);
-  const [metrics, keys, webhooks] = await Promise.all([
+  const [metrics, keys, webhooks, access, retiredItems] = await Promise.all([
     ask(data, { verb: "metrics" }),
-    list<Facts["keys"]>(data, "-/keys"),
-    list<Facts["webhooks"]>(data, "webhooks"),
+    read<Facts["keys"]>(data, "-/keys"),
+    read<Facts["webhooks"]>(data, "webhooks"),
+    read<Facts["access"]>(data, "-/access"),
+    read<Facts["retiredItems"]>(data, "-/items?retired=true&limit=1000"),
   ]);
   return {
-    ...{ cluster, keys, webhooks },
+    ...{ cluster, keys, webhooks, access, retiredItems },
     metrics: metrics.kind === "metrics" ? metrics.processes : [],
     fileSystemProblem: fileSystemProblem(resolve(data)),
   };

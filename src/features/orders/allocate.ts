@@ -4,6 +4,7 @@
  */
 import type { ItemId } from "../../lib/units.ts";
 import { defaultLocation, stockAt, stocksOf } from "../../market/items/item-stock.ts";
+import { isHidden } from "../../market/items/item-table.ts";
 import { type Item, indexOf, itemWithId, type Market } from "../../market/state/market.ts";
 import type { OneOf } from "../../market/state/reply.ts";
 import { findLocation, locationsTable } from "../../market/stock/locations.ts";
@@ -81,7 +82,9 @@ export function allocate(
     const { uses, hasNoStock } = itemWithId(market, line.id).links ?? {};
     const own = hasNoStock ? { from: [] } : take(line.id, line.quantity);
     const used = uses?.map(({ id, units }) => {
-      return { id, name: itemWithId(market, id).name, units, ...take(id, units * line.quantity) };
+      const item = itemWithId(market, id);
+      const use = { id, name: item.name, units, ...take(id, units * line.quantity) };
+      return isHidden(item) ? { ...use, hidden: true as const } : use;
     });
     return { ...line, ...own, ...(used && { uses: used }) };
   });

@@ -1,11 +1,12 @@
 /** What front-ends ask the leader about sales. */
 import { type Described, flag, optional, record, varint } from "../../lib/codec.ts";
 import { query } from "../../market/core/query.ts";
-import { type Market, rowsOf } from "../../market/state/market.ts";
+import { isHidden, variantsOf } from "../../market/items/item-table.ts";
+import { itemWithId, type Market, rowsOf } from "../../market/state/market.ts";
 import { commandPosition } from "../../market/values/field-codecs.ts";
 import { census, waitingAhead } from "./census.ts";
 import { noteReport, queueOf } from "./pace.ts";
-import { stockOf } from "./stock.ts";
+import { type Goods, stockOf } from "./stock.ts";
 import { factsOf, findSale, type SaleRow, saleFacts, salesTable, thresholdOf, viewedSale } from "./tables.ts";
 
 /** A sale as it is now. `waiting` is known only to the leader. */
@@ -18,15 +19,30 @@ export const saleView = record("a sale's state", {
   waiting: varint(),
   /** Of those who wait. */
   census: optional(1, census),
+  /** What strangers and buyers see of its goods, if some are hidden. */
+  visible: optional(64, record("visible goods", { items: saleFacts.items, products: saleFacts.products })),
 });
 export type SaleView = Described<typeof saleView>;
 
+function visibleGoods(market: Market, sale: Goods): Pick<SaleView, "visible"> {
+  const items = sale.items.filter(({ id }) => !isHidden(itemWithId(market, id)));
+  const products = sale.products.filter((name) => {
+    const variants = variantsOf(market, name);
+    return variants.length === 0 || !variants.every(isHidden);
+  });
+  return items.length < sale.items.length || products.length < sale.products.length
+    ? { visible: { items, products } }
+    : {};
+}
+
 function viewOf(market: Market, sale: SaleRow, withCensus: boolean): SaleView {
   const threshold = thresholdOf(sale);
+  const facts = factsOf(market, sale);
   const queue = queueOf(market, sale);
   return {
-    ...{ sale: { ...sale, ...factsOf(market, sale) }, time: market.time, ticks: market.ticks },
+    ...{ sale: { ...sale, ...facts }, time: market.time, ticks: market.ticks },
     ...{ ...stockOf(market, sale), waiting: waitingAhead(queue, threshold, Number.MAX_SAFE_INTEGER) },
+    ...visibleGoods(market, facts),
     ...(withCensus && { census: queue }),
   };
 }

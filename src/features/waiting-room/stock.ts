@@ -1,7 +1,7 @@
 /** How many units a sale has left. A stock that several of its items share counts once. */
 import type { ItemId } from "../../lib/units.ts";
 import { stocksTaken } from "../../market/items/item-stock.ts";
-import { isOnSale, variantsOf } from "../../market/items/item-table.ts";
+import { isHidden, isOnSale, variantsOf } from "../../market/items/item-table.ts";
 import { stricterTerms } from "../../market/items/item-terms.ts";
 import { type Item, indexOf, itemWithId, type Market } from "../../market/state/market.ts";
 import { holdsTable } from "../holds/tables.ts";
@@ -21,9 +21,12 @@ export function itemsOf(market: Market, { items, products }: Goods): readonly It
 function countedItems(market: Market, sale: Goods, isSold: (item: Item) => boolean): readonly Item[] {
   const ids = new Set(itemsOf(market, sale).flatMap(({ id }) => [id, ...(market.users.get(id) ?? [])]));
   const shared = ({ links }: Item): number => links?.uses?.reduce((sum, { units }) => sum + units, 0) ?? 0;
-  return Array.from(ids, (id) => itemWithId(market, id))
-    .filter(isSold)
-    .sort((a, b) => shared(a) - shared(b) || a.id - b.id);
+  const all = Array.from(ids, (id) => itemWithId(market, id));
+  // A sale of hidden items alone is not sold out: they are yet to be revealed, or the shop's server sells them.
+  const sold = all.filter(isSold);
+  return (sold.every(isHidden) ? sold : sold.filter((item) => !isHidden(item))).sort(
+    (a, b) => shared(a) - shared(b) || a.id - b.id,
+  );
 }
 
 /** How many units of the items can be taken together, if each stock has `unitsOf` it. */

@@ -41,6 +41,12 @@ export function TermFields({ terms }: { readonly terms: Terms }): JSX.Element {
         type="checkbox"
         value={terms.retired ? "on" : ""}
       />
+      <Field
+        label="Hidden from strangers and buyers"
+        name="hidden"
+        type="checkbox"
+        value={terms.hidden ? "on" : ""}
+      />
     </>
   );
 }

@@ -44,6 +44,7 @@ export const termPairs = (terms: NonNullable<Item["productTerms"]>): Pairs => [
   ["On sale from", terms.availableFrom && when(terms.availableFrom)],
   ["On sale until", terms.availableUntil && when(terms.availableUntil)],
   ["Retired", terms.retired && "It cannot be ordered"],
+  ["Hidden", terms.hidden && "Strangers and buyers cannot see it, unless the market is open"],
 ];
 
 function ProductTerms({ name }: { readonly name: string }): JSX.Element {
@@ -176,7 +177,7 @@ export function ItemList(): JSX.Element {
                   ["Price", ({ priceMinor }) => money(priceMinor), "number"],
                   ["Available", unitsOf, "number"],
                   ["Held", ({ held }) => formatInteger(held), "number extra"],
-                  ["Sold", ({ unitsSold }) => formatInteger(unitsSold), "number extra"],
+                  ["Sold", ({ unitsSold = 0 }) => formatInteger(unitsSold), "number extra"],
                 ]}
               />
               <Pager path="/items" cursor="after" next={next} />

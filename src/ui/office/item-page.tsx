@@ -102,7 +102,7 @@ function Details({ item }: { readonly item: Item }): JSX.Element {
             ["Price", money(item.priceMinor)],
             ["Available", unitsOf(item)],
             ["Held", formatInteger(item.held)],
-            ["Sold", formatInteger(item.unitsSold)],
+            ["Sold", formatInteger(item.unitsSold ?? 0)],
           ]}
         />
         <DescriptionList

@@ -26,8 +26,11 @@ const kinds: Readonly<Record<Api["Access"]["kind"], string>> = {
 function Strangers(): JSX.Element {
   const { request } = useOffice();
   const access = useRead<Api["Access"]>("access");
-  const run = async ({ kind }: Values): Promise<string> => {
-    await request("PATCH", "access", { kind });
+  const run = async ({ kind }: Values, { figures }: Values): Promise<string> => {
+    await request("PATCH", "access", {
+      kind,
+      ...(figures !== undefined && { hideSalesFigures: figures !== "" }),
+    });
     return `The access is now ${kind}.`;
   };
   const choice = (
@@ -40,12 +43,22 @@ function Strangers(): JSX.Element {
         access.data && (
           <DialogButton label="Change" title="Change the access" run={run}>
             {choice}
+            <Field
+              label="Hide sales figures from strangers and buyers"
+              name="figures"
+              type="checkbox"
+              value={access.data.hideSalesFigures ? "on" : ""}
+            />
           </DialogButton>
         )
       }
     >
       <Await loaded={access}>
-        {({ kind }) => <p class={kind === "open" ? "odd" : ""}>{kinds[kind]}.</p>}
+        {({ kind, hideSalesFigures }) => (
+          <p class={kind === "open" ? "odd" : ""}>
+            {kinds[kind]}.{hideSalesFigures && kind !== "open" && " Sales figures are hidden."}
+          </p>
+        )}
       </Await>
     </Section>
   );

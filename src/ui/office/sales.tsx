@@ -109,7 +109,7 @@ function SaleItems({ sale: { items, products } }: { readonly sale: Sale }): JSX.
               ["Item", itemLink],
               ["Available", ({ quantity }) => formatInteger(quantity), "number"],
               ["Held", ({ held }) => formatInteger(held), "number"],
-              ["Sold", ({ unitsSold }) => formatInteger(unitsSold), "number"],
+              ["Sold", ({ unitsSold = 0 }) => formatInteger(unitsSold), "number"],
             ]}
           />
         )}
@@ -219,7 +219,7 @@ function SaleList(): JSX.Element {
                 ["Status", ({ status }) => <Badge status={status} />, "plain"],
                 ["Opening", ({ opensAt }) => when(opensAt), "extra"],
                 ["Of", ({ items, products }) => [...products, ...items].join(", "), "wraps extra"],
-                ["Buyers", ({ buyers }) => formatInteger(buyers), "number"],
+                ["Buyers", ({ buyers = 0 }) => formatInteger(buyers), "number"],
               ]}
             />
           )}

@@ -40,13 +40,16 @@ export const itemReply = named(
       currency: string,
       quantity: describe("Units that can be bought now.", integer),
       held: describe("Units that holds reserve.", integer),
-      volume: describe("Units that all orders have traded.", integer),
-      unitsSold: describe(
-        "Units that customers have bought, also through `uses`, less cancellations, returns and units sold to the market.",
-        integer,
-      ),
     },
     {
+      volume: describe(
+        "Units that all orders have traded. Absent only if sales figures are hidden from the caller.",
+        integer,
+      ),
+      unitsSold: describe(
+        "Units that customers have bought, also through `uses`, less cancellations, returns and units sold to the market. Absent like `volume`.",
+        integer,
+      ),
       title: string,
       topic: string,
       sku: describe("The seller's own identifier for the item, such as a barcode.", string),

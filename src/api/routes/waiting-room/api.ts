@@ -7,7 +7,7 @@ import { type SaleFacts, saleLimits } from "../../../features/waiting-room/table
 import { customerKey } from "../../../market/values/customer-key.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { integritySince, salesSince } from "../../../market/versions.ts";
-import { openly, operators, visitors } from "../../http/exchange/caller.ts";
+import { audienceOf, openly, operators, visitors } from "../../http/exchange/caller.ts";
 import {
   type Exchange,
   reject,
@@ -65,8 +65,16 @@ function show(
   return renderSale(sale, time, { ...(isDrawn && { seed: seedOf(idempotencyKeys, sale.nonce) }), ...more });
 }
 
-const showView = (context: ViewContext, { sale, time, available, held, waiting }: SaleView): string =>
-  show(context, sale, time, { available, held, waiting });
+const withoutFigures = { admitted: undefined, buyers: undefined, issued: undefined };
+
+function showView(
+  { context, exchange }: Call,
+  { sale, visible, time, available, held, waiting }: SaleView,
+): string {
+  const audience = audienceOf(exchange.caller);
+  const more = { available, held, waiting, ...(audience === "public-without-figures" && withoutFigures) };
+  return show(context, audience === "staff" ? sale : { ...sale, ...visible }, time, more);
+}
 
 /** `body` gives the whole reply. */
 function answerWith(
@@ -179,7 +187,7 @@ const routes: readonly Route<Rooms>[] = [
             views,
             more,
             size,
-            (view) => showView(call.context, view),
+            (view) => showView(call, view),
             ({ sale }) => sale.id,
           ),
         ),
@@ -200,7 +208,7 @@ const routes: readonly Route<Rooms>[] = [
         answerWith(call, ({ views: [view] }) =>
           view === undefined
             ? explainRefusal(call.context, { reason: "sale-not-found", sale: call.parameter })
-            : `{"data":${showView(call.context, view)}}`,
+            : `{"data":${showView(call, view)}}`,
         ),
       ),
   }),

@@ -106,10 +106,13 @@ export const shownSale = named(
       ...{ name: string, status: saleStatus, items: array(string), products: array(string) },
       ...{ opensAt: timestamp, admissionSeconds: integer },
       seedHash: describe("The SHA-256 of the text of `seed`.", string),
-      admitted: describe("How many buyers were let in.", integer),
-      buyers: describe("How many of them have ordered or made a hold.", integer),
     },
     {
+      admitted: describe(
+        "How many buyers were let in. Absent only if sales figures are hidden from the caller.",
+        integer,
+      ),
+      buyers: describe("How many of them have ordered or made a hold. Absent like `admitted`.", integer),
       seed: describe(
         "What the lots are drawn from. It is shown from two seconds after the opening on.",
         string,

@@ -1,0 +1,204 @@
+import assert from "node:assert/strict";
+import { describe, type TestContext, test } from "node:test";
+import { parseItem } from "../../../client/parse.ts";
+import { parseSale } from "../../../client/parse-sales.ts";
+import type { WorldOptions } from "../../../processes/frontend/testing/fake-world.test-support.ts";
+import { linesOf, shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
+import { openPage } from "../live/page.test-support.ts";
+import { addKey, buyerOf, local, setAccess } from "./access.test-support.ts";
+
+type Headers = Record<string, string>;
+
+/** A closed market with a cache. Of the product Air, Secret is hidden and Plain is not. */
+async function closedShop(t: TestContext, options?: WorldOptions) {
+  const prepare: WorldOptions["prepare"] = (replica) => {
+    replica.leases.remainingMs = 600_000;
+  };
+  const shop = await shopFor(t, { cache: 64, prepare, ...options });
+  const variant = { quantity: 5, topic: "shoes", product: "Air" };
+  const { id } = await shop.add("Secret", { ...variant, sku: "s-1", options: { size: "1" }, hidden: true });
+  await shop.add("Plain", { ...variant, options: { size: "2" } });
+  const buyer = await buyerOf(await addKey(shop.world, "checkout"), "ann");
+  await setAccess(shop.world, { kind: "shop", requestsPerBuyer: 0, requestsPerAddress: 0 });
+  const admin = (request: string, body?: object) => shop.ok(request, body, local);
+  const read = async (path: string, headers: Headers = {}) =>
+    (await fetch(shop.world.url + path, { headers })).text();
+  const warm = async (path: string, headers: Headers = {}) => {
+    for (let isHit = false; !isHit; )
+      isHit = (await shop.world.get(path, { headers })).headers.get("x-cache") === "hit";
+  };
+  return { ...shop, id, buyer, admin, read, warm };
+}
+
+describe("privacy", { concurrency: true }, () => {
+  test("no read shows a hidden item to strangers or buyers, whoever has filled the cache", async (t) => {
+    const { id, buyer, admin, read, warm, ok, refused } = await closedShop(t);
+    await admin("POST /stocks", {
+      name: "Secret draft",
+      priceMinor: 1,
+      quantity: 1,
+      retired: true,
+      hidden: true,
+    });
+    await admin("POST /sales", { name: "drop", items: ["Secret", "Plain"] });
+    const pages = ["", "?topic=shoes", "?product=Air"].map((query) => `/stocks${query}`);
+    const others = [
+      `/${id}`,
+      `/${id}?consistency=stale`,
+      "?q=secr",
+      "?sku=s-1",
+      "?sort=name",
+      "?maxQuantity=5",
+    ];
+    const paths = [...pages, ...others.map((rest) => `/stocks${rest}`), "/sales/drop"];
+    for (const path of [...pages, "/stocks/Secret"]) await warm(path, local);
+    for (const path of pages) await warm(path);
+    for (const path of [...paths, "/stocks?retired=true"]) {
+      for (const headers of [{}, buyer]) assert.doesNotMatch(await read(path, headers), /Secret/, path);
+      assert.match(await read(path, local), /Secret/, path);
+    }
+    assert.equal(await read("/stocks/Secret"), (await read("/stocks/Absent")).replaceAll("Absent", "Secret"));
+    for (const sort of ["", "&sort=stock"])
+      assert.equal((await ok(`GET /stocks?topic=shoes&limit=1${sort}`))[0].name, "Plain");
+    assert.equal((await ok("GET /product-groups/Air")).variants, 1);
+    assert.equal((await ok("GET /sales/drop")).available, 5);
+
+    await admin("PATCH /stocks/Secret", { hidden: false });
+    for (const path of paths) assert.match(await read(path), /Secret/, path);
+    await admin("PATCH /product-groups/Air", { hidden: true });
+    for (const path of paths) assert.doesNotMatch(await read(path), /Secret|Plain/, path);
+    await refused("product-not-found", "GET /product-groups/Air");
+  });
+
+  test("a buyer is answered as for an absent item, and keeps units that were held before", async (t) => {
+    const { id, buyer, admin, send, ok, refused } = await closedShop(t);
+    await admin("POST /sales", { name: "drop", items: ["Secret"] });
+    const hold = await ok("POST /holds", linesOf({ Plain: 2 }), buyer);
+    const change = `PATCH /holds/${hold.id}`;
+    for (const request of ["POST /holds", change, "POST /waiting-list"]) {
+      for (const quantity of [1, 11]) {
+        const answer = async (name: string) =>
+          JSON.stringify(
+            await send(
+              request,
+              request === change ? linesOf({ [name]: quantity }) : { name, quantity },
+              buyer,
+            ),
+          );
+        assert.equal(await answer("Secret"), (await answer("Absent")).replaceAll("Absent", "Secret"));
+      }
+    }
+    for (const item of [{ id }, { sku: "s-1" }])
+      await refused("item-not-found", "POST /holds", { lines: [{ ...item, quantity: 1 }] }, buyer);
+    await admin("PATCH /stocks/Plain", { hidden: true });
+    await refused("item-not-found", change, linesOf({ Plain: 3 }), buyer);
+    await ok(change, linesOf({ Plain: 1 }), buyer);
+    await admin(`POST /holds/${hold.id}/confirm`, {});
+  });
+
+  test("a buyer waits while the item is hidden, and gets the offer afterwards", async (t) => {
+    const { buyer, admin, ok } = await closedShop(t);
+    const { id } = await ok("POST /waiting-list", { name: "Plain", quantity: 6 }, buyer);
+    for (const [hidden, status] of [
+      [true, "waiting"],
+      [false, "offered"],
+    ]) {
+      await admin("PATCH /stocks/Plain", { hidden, delta: 1 });
+      assert.equal((await admin(`GET /waiting-list/${id}`)).status, status);
+    }
+  });
+
+  test("a bundle is sold without naming the hidden item that it uses", async (t) => {
+    const { buyer, admin, ok, read, refused } = await closedShop(t);
+    await admin("POST /stocks", { name: "Box", priceMinor: 1, uses: [{ name: "Secret", units: 2 }] });
+    const hold = () =>
+      ok("POST /holds", linesOf({ Box: 1 }), { ...buyer, "idempotency-key": "the-first-box-of-ann" });
+    const [made, repeated] = [await hold(), await hold()];
+    const short = await refused("insufficient-stock", "POST /holds", linesOf({ Box: 2 }), buyer);
+    assert.deepEqual([short.name, short.requested, short.available, short.held], ["Box", 2, 1, 1]);
+    assert.doesNotMatch(JSON.stringify([made, repeated, short, await read("/holds", buyer)]), /Secret/);
+    const { number } = await admin(`POST /holds/${made.id}/confirm`, {});
+    for (const path of ["/stocks/Box", `/holds/${made.id}`, `/orders/${number}`, "/orders"]) {
+      assert.match(await read(path, local), /Secret/, path);
+      assert.match(await read(path, buyer), /^(?!.*Secret).*Box/, path);
+    }
+  });
+
+  test("live stock follows what is hidden, and a stranger's stream ends when the market closes", async (t) => {
+    const { world, admin, refused } = await closedShop(t);
+    const open = (headers?: Headers) => openPage(`${world.url}/live?product=Air`, headers);
+    const [own, strangers] = [await open(local), await open()];
+    assert.equal((await own.next())?.items.length, 2);
+    assert.equal((await strangers.next())?.items.length, 1);
+    await refused("item-not-found", "GET /live?name=Secret");
+    await admin("PATCH /stocks/Plain", { hidden: true });
+    await strangers.until({ items: [] });
+    await setAccess(world, { kind: "open" });
+    const early = await open();
+    assert.equal((await early.next())?.items.length, 2);
+    await setAccess(world, { kind: "shop" });
+    while ((await early.next()) !== undefined);
+    own.close();
+  });
+
+  test("hidden sales figures reach only keys, also from the cache and in a dialect", async (t) => {
+    const { world, buyer, admin, read, warm, ok, refused } = await closedShop(t, { dialect: "flask" });
+    await admin("POST /sales", { name: "drop", items: ["Plain"] });
+    const figures = /volume|unitsSold|admitted|buyers/;
+    const paths = [
+      "/stocks/Plain",
+      "/stocks",
+      "/stocks?sort=name",
+      "/stocks?stock_name=Plain",
+      "/sales/drop",
+    ];
+    await setAccess(world, { hideSalesFigures: true });
+    for (const path of paths.slice(0, 2)) for (const headers of [local, {}]) await warm(path, headers);
+    for (const path of paths) {
+      assert.match(await read(path, local), figures, path);
+      for (const headers of [{}, buyer]) assert.doesNotMatch(await read(path, headers), figures, path);
+    }
+    await refused("forbidden", "GET /stocks?sort=sales");
+    await admin("GET /stocks?sort=sales");
+    assert.match(await read("/stocks?stock_name=Secret"), /Stock not found/);
+    assert.equal(parseItem(await ok("GET /stocks/Plain")).name, "Plain");
+    assert.equal(parseSale(await ok("GET /sales/drop")).name, "drop");
+    await setAccess(world, { hideSalesFigures: false });
+    for (const path of paths) assert.match(await read(path), figures, path);
+  });
+
+  test("an export carries `hidden`, and importing it changes only what was edited", async (t) => {
+    const [first, second] = [await shopFor(t), await shopFor(t)];
+    const exported = async () => (await fetch(`${first.world.url}/stocks?format=csv`)).text();
+    const hiddenAfter = async ({ world, ok }: typeof first, body: string) => {
+      const reply = await world.get("/stocks/import", {
+        method: "POST",
+        headers: { "content-type": "text/csv" },
+        body,
+      });
+      assert.equal(reply.status, 200, reply.body.error?.message);
+      return (await ok("GET /stocks/FishCo")).hidden;
+    };
+    const before = await exported();
+    assert.doesNotMatch(before, /hidden/);
+    await first.ok("PATCH /stocks/FishCo", { hidden: true });
+    await first.add("Draft", { quantity: 1, hidden: true });
+    const file = await exported();
+    assert.equal(await hiddenAfter(first, before), true);
+    assert.equal(await hiddenAfter(first, file), true);
+    assert.equal(await hiddenAfter(first, file.replace(",yes,", ",,")), undefined);
+    assert.equal(await hiddenAfter(first, file), undefined);
+    await hiddenAfter(second, file);
+    assert.equal((await second.ok("GET /stocks/Draft")).hidden, true);
+  });
+
+  test("both settings wait for rules 9", async (t) => {
+    const { send } = await shopFor(t, { rules: 8 });
+    const requests = [
+      ["PATCH /stocks/FishCo", { hidden: true }],
+      ["PATCH /access", { hideSalesFigures: true }],
+    ] as const;
+    for (const [request, body] of requests)
+      assert.match((await send(request, body, local)).error.message, /upgrade/i);
+  });
+});
