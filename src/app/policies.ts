@@ -39,6 +39,7 @@ import {
 import { endBoughtEntries } from "../features/waiting-lists/removal.ts";
 import { requeueWithdrawnOffer } from "../features/waiting-lists/withdrawal.ts";
 import { saleAdmission, saleAdmissionOnChange } from "../features/waiting-room/gate.ts";
+import { newerQueuesFirst } from "../features/waiting-room/late-payments.ts";
 import {
   importLockOnSale,
   pendingQuotas,
@@ -75,7 +76,12 @@ export const policies = {
     "extend-hold": [offerDeadline, ownerAndLimitsOnExtension],
     "confirm-hold": [ownerOnly, endBoughtEntries],
     "release-hold": [ownerOnly, requeueWithdrawnOffer],
-    "settle-hold": [ownerOnly, beforeRetake(waitingListsFirst), endBoughtEntries],
+    "settle-hold": [
+      ownerOnly,
+      beforeRetake(waitingListsFirst),
+      beforeRetake(newerQueuesFirst),
+      endBoughtEntries,
+    ],
     "keep-refund": [dropRefundedEntry],
     "release-holds": [requeueWithdrawnOffer],
     "expire-holds": [],

@@ -60,6 +60,14 @@ function parseChange(value: unknown): Change {
       return { ...common, kind, hold: parseHold(change.hold) };
     case "refund-due":
       return { ...common, kind, hold: parseHold(change.hold), cause: text(change, "cause") };
+    case "payment-refused":
+      return {
+        ...common,
+        kind,
+        hold: parseHold(change.hold),
+        cause: text(change, "cause"),
+        reference: text(change, "reference"),
+      };
     case "sale-changed":
       return { ...common, kind, sale: parseSale(change.sale) };
     case "offers-changed":

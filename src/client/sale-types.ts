@@ -108,6 +108,7 @@ export interface Payment {
 /**
  * What a payment has become. `cause` is `paid-twice` if another payment has bought the hold, `hold-changed` if it was for
  * other lines or another amount, and otherwise why the units of an ended hold could not be taken again.
+ * `order` is as it is now: look at its `status` and `returns` before you deliver.
  */
 export type Settlement =
   | { readonly outcome: "ordered"; readonly order: Order }

@@ -466,6 +466,13 @@ export type Change = {
   | { readonly kind: "hold-offered" | "hold-retaken"; readonly hold: Hold }
   /** A payment came after its hold had ended, and the units could not be taken again. */
   | { readonly kind: "refund-due"; readonly hold: Hold; readonly cause: string }
+  /** Any other payment that must be refunded. `reference` is empty if its customer was erased. */
+  | {
+      readonly kind: "payment-refused";
+      readonly hold: Hold;
+      readonly cause: string;
+      readonly reference: string;
+    }
   | { readonly kind: "sale-changed"; readonly sale: Sale }
   | { readonly kind: "offers-changed"; readonly offers: Api["OfferState"] }
   | {

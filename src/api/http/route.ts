@@ -28,7 +28,7 @@ import {
 } from "./schemas/reader.ts";
 import { type PathParameter, queryReader, readSegment } from "./schemas/url.ts";
 import type { ChangeContext } from "./writes/change-context.ts";
-import { readChangeBody, submitChange } from "./writes/submit-change.ts";
+import { type Answering, readChangeBody, submitChange } from "./writes/submit-change.ts";
 
 type Method = "GET" | "POST" | "PATCH" | "DELETE";
 
@@ -173,23 +173,15 @@ export function outcomesOf({ context, route: { changes, path } }: AnyCall): Chan
   return countsOf(context.metrics, present(changes, `the changes of ${path}`).counter);
 }
 
-interface Submitting {
+interface Submitting extends Answering {
   /** Why the stock changes, for the feed. */
   readonly note?: string | undefined;
-  /** The request is answered so long after the market has. */
-  readonly delayMs?: number;
-  /** Added to the `data` of a successful reply. */
-  readonly replyFields?: object;
 }
 
 /** Submits the command, and answers the request with the market's reply. */
-export function submit(
-  call: AnyCall,
-  command: NewCommand,
-  { note, delayMs, replyFields }: Submitting = {},
-): void {
+export function submit(call: AnyCall, command: NewCommand, options: Submitting = {}): void {
   const { context, exchange } = call;
-  const by = actorOf(context, exchange, note);
+  const by = actorOf(context, exchange, options.note);
   if (by !== undefined) Object.assign(command, { by });
   const early = unsupported(context.replicas.rules, requiredRules(command));
   if (early !== undefined) return reject(exchange, early);
@@ -198,8 +190,7 @@ export function submit(
     exchange,
     outcomesOf(call),
     ({ id }) => Object.assign(command, { id: id(0) }),
-    delayMs,
-    replyFields,
+    options,
   );
 }
 

@@ -6,14 +6,17 @@ import type { ItemId } from "../../lib/units.ts";
 import type { AnyCommand } from "../../market/core/command.ts";
 import type { Policy } from "../../market/core/policy.ts";
 import { stricterTerms } from "../../market/items/item-terms.ts";
-import { indexOf, itemWithId, type Market, resolveItem } from "../../market/state/market.ts";
+import { type Item, indexOf, itemWithId, type Market, resolveItem } from "../../market/state/market.ts";
 import type { OneOf } from "../../market/state/reply.ts";
 import type { Transaction } from "../../market/state/transaction.ts";
 import { partsOf } from "../../market/tables/order-line.ts";
+import { canBeShortened } from "../holds/change-hold.ts";
 import type { holds } from "../holds/feature.ts";
 import { inactiveRefusals } from "../holds/replies.ts";
+import { holdRules } from "../holds/requests.ts";
 import { currentHold } from "../holds/rules.ts";
 import { type HoldRow, holdsTable, partialTick } from "../holds/tables.ts";
+import { takenLines } from "../holds/taking-policies.ts";
 import { saleEndedRefusals } from "../orders/replies.ts";
 import { itemsPerBuyerMax, keptItems, storeKeptItems } from "./buyer-holds.ts";
 import { buyerLimit } from "./replies.ts";
@@ -95,9 +98,14 @@ function allowedTicks(
 /** Used items count too. Otherwise a buyer could keep a shared quota for ever, by holding its users in turn. */
 const heldItems = ({ lines }: HoldRow): readonly ItemId[] => [...new Set(partsOf(lines).map(({ id }) => id))];
 
+const withUsedItems = ({ id, links }: Item): readonly ItemId[] => [
+  id,
+  ...(links?.uses ?? []).map((use) => use.id),
+];
+
 function requestedItems(market: Market, { lines }: HoldCommand<"hold" | "change-hold">): readonly ItemId[] {
   const items = lines.flatMap(({ item }) => resolveItem(market, item) ?? []);
-  return items.flatMap(({ id, links }) => [id, ...(links?.uses ?? []).map((use) => use.id)]);
+  return items.flatMap(withUsedItems);
 }
 
 /** Counts the time for which the hold is active. Time in which another hold has the item counts once. */
@@ -194,6 +202,29 @@ function timeRefusal(
   return typeof granted === "number" ? undefined : granted;
 }
 
+/** The change with the time for which the buyer may hold the units that it adds. */
+function withTimeLimit(
+  market: Market,
+  buyer: string,
+  command: HoldCommand<"change-hold">,
+  hold: HoldRow,
+): HoldCommand<"change-hold"> | Limited {
+  const { seconds } = limitsOf(market);
+  if (seconds === 0) return command;
+  if (!holdRules.of(market).limitsAddedUnits) {
+    const before = heldItems(hold);
+    const further = requestedItems(market, command).filter((id) => !before.includes(id));
+    return timeRefusal(market, buyer, further, hold) ?? command;
+  }
+  const added = takenLines(market, command.lines, hold).flatMap(({ item }) => withUsedItems(item));
+  const left = hold.expires - market.ticks - partialTick;
+  const ticksMax =
+    canBeShortened(hold) || left > seconds
+      ? allowedTicks(market, buyer, added, left)
+      : (timeRefusal(market, buyer, added, hold) ?? left);
+  return typeof ticksMax === "number" ? { ...command, ticksMax } : ticksMax;
+}
+
 /** A buyer changes only their own hold, within their limits of units and time. */
 export const ownerAndLimitsOnChange: Policy<
   HoldCommand<"change-hold">,
@@ -205,14 +236,12 @@ export const ownerAndLimitsOnChange: Policy<
     if (buyer !== undefined && currentHold(market, command.hold)?.customer !== buyer) return notFound;
     const hold = activeHold(market, command.hold);
     if (hold === undefined) return decide(command);
-    const before = heldItems(hold);
-    const added = requestedItems(market, command).filter((id) => !before.includes(id));
-    const refused =
+    const limited =
       buyer === undefined
-        ? undefined
+        ? command
         : (unitsRefusal(market, buyer, unitsIn(command.lines) - unitsIn(hold.lines)) ??
-          timeRefusal(market, buyer, added, hold));
-    const result = refused ?? decide(command);
+          withTimeLimit(market, buyer, command, hold));
+    const result = "reason" in limited ? limited : decide(limited);
     if (!("kind" in result) || limitsOf(market).seconds === 0) return result;
     refund(transaction, hold);
     if (buyer !== undefined) charge(transaction, buyer, command.hold);

@@ -2,7 +2,9 @@
  * Replaces the lines of a hold in one step. Units that stay keep their price and their location. Only added units are
  * checked, as if the dropped ones were free already. So a buyer can swap a size without racing others.
  */
+
 import type { RecordOf, ValueOf } from "../../lib/codec.ts";
+import { type Ticks, ticks } from "../../lib/units.ts";
 import { referenceText } from "../../market/items/item-reference.ts";
 import { defaultLocation } from "../../market/items/item-stock.ts";
 import { indexOf, type Market, resolveItem } from "../../market/state/market.ts";
@@ -15,14 +17,20 @@ import { countLines } from "../customers/purchases.ts";
 import { type LineRequest, orderRules, type Sourcing } from "../orders/order-request.ts";
 import { selectLines, totalOf } from "../orders/place-order.ts";
 import type { lineRefusals } from "../orders/replies.ts";
-import { type holdChanged, holdRevised, type inactiveRefusals, type limitRefusals } from "./replies.ts";
+import {
+  type holdCannotGrow,
+  type holdChanged,
+  holdRevised,
+  type inactiveRefusals,
+  type limitRefusals,
+} from "./replies.ts";
 import { type changeBody, holdRules } from "./requests.ts";
 import { findActive, type Held, versionRefusal } from "./rules.ts";
-import { countedAt, type HoldRow, holdsTable, sizeOf, versionOf } from "./tables.ts";
+import { countedAt, type HoldRow, holdsTable, partialTick, sizeOf, versionOf } from "./tables.ts";
 
 type Refusal =
   | OneOf<typeof lineRefusals | typeof inactiveRefusals | typeof limitRefusals>
-  | ValueOf<typeof holdChanged>;
+  | ValueOf<typeof holdChanged | typeof holdCannotGrow>;
 
 /** A requested line: the units that the hold has for it, and how many it needs besides. */
 interface Match {
@@ -45,6 +53,8 @@ export function changeHold(transaction: Transaction, request: RecordOf<typeof ch
   const requested = request.lines.reduce((sum, { quantity }) => sum + quantity, 0);
   if (wanted.length > 0 && requested > request.unitsMax)
     return { reason: "hold-too-large", requested, available: request.unitsMax };
+  const expires = wanted.length === 0 ? hold.expires : expiryAfterAdding(market, hold, request.ticksMax);
+  if (typeof expires !== "number") return expires;
   const basket = { kept, dropped, since: countedAt(hold) };
   const sourcing = sourcingOf(hold, kept);
   const added = selectLines(market, "buy", { ...hold, lines: wanted, ...(sourcing && { sourcing }) }, basket);
@@ -64,12 +74,27 @@ export function changeHold(transaction: Transaction, request: RecordOf<typeof ch
     ...hold,
     shape: lines.length === 1 ? hold.shape : "lines",
     lines,
+    expires,
     totalMinor: totalOf(lines),
     revision: { version: versionOf(hold) + 1, position: market.position },
   };
   putRow(transaction, holdsTable, changed);
   recordChange(transaction, holdRevised, { hold: changed, before: hold.lines });
   return { kind: "hold", hold: changed };
+}
+
+/** Only an offer can. The time of any other hold was asked for, and a payment may rely on it. */
+export const canBeShortened = ({ marks, extended }: HoldRow): boolean =>
+  marks?.isOffer === true && extended === undefined;
+
+function expiryAfterAdding(
+  market: Market,
+  hold: HoldRow,
+  ticksMax = Number.POSITIVE_INFINITY,
+): Ticks | Refusal {
+  const latest = market.ticks + ticksMax + partialTick;
+  if (hold.expires <= latest) return hold.expires;
+  return canBeShortened(hold) ? ticks(latest) : { reason: "hold-cannot-grow", ticks: ticksMax };
 }
 
 /** Each requested line takes the held units of its item, the first ones first. The units that none takes are dropped. */

@@ -19,6 +19,7 @@ import { unitsWrittenOff, writeOffField } from "../orders/write-off.ts";
 import { changeHold } from "./change-hold.ts";
 import {
   describeHold,
+  holdCannotGrow,
   holdChanged,
   holdEnded,
   holdExtended,
@@ -28,6 +29,7 @@ import {
   holdTooLong,
   inactiveRefusals,
   limitRefusals,
+  refundRefusal,
   releasedReply,
 } from "./replies.ts";
 import { changeBody, confirmationBody, extensionBody, holdBody, holdRules, lengthSince } from "./requests.ts";
@@ -114,7 +116,7 @@ const confirm = command({
   },
   workIn: heldWork,
   replies: [placedReply],
-  refusals: [...inactiveRefusals, holdChanged],
+  refusals: [...inactiveRefusals, holdChanged, refundRefusal],
   changes: [holdEnded, orderPlaced],
   decide: confirmHold,
   describe: ({ hold }) => `confirm ${describeHold(hold)}`,
@@ -156,17 +158,21 @@ const revise = command({
   ...common,
   kind: "change-hold",
   code: 53,
-  since: (request) => linesSince(request, stockSince),
+  since: (request) =>
+    Math.max(linesSince(request, stockSince), request.ticksMax === undefined ? 0 : integritySince),
   body: changeBody,
   affects(request, writeSet) {
     affectsHeld(request, writeSet);
     affectsLines(request, writeSet);
     writeSet.forecast.revised.push(request.hold[0]);
+    // The change may shorten an offer.
+    if (indexOf(writeSet.market, holdsTable).find(request.hold)?.marks?.isOffer)
+      writeSet.forecast.shortestTimer = Math.min(writeSet.forecast.shortestTimer, 1);
   },
   work: (request) => unknownLinesWork + orderWork(request),
   workIn: (market, request) => heldWork(market, request) + stockWork(market, request),
   replies: [holdReply],
-  refusals: [...inactiveRefusals, holdChanged, ...limitRefusals, ...lineRefusals],
+  refusals: [...inactiveRefusals, holdChanged, holdCannotGrow, ...limitRefusals, ...lineRefusals],
   changes: [holdRevised],
   decide: changeHold,
   describe: (request) => `change ${describeHold(request.hold)} to ${describeLines(request)}`,

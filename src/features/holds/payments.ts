@@ -16,14 +16,24 @@ import { indexOf, type Market } from "../../market/state/market.ts";
 import { type AnyRefusal, refusal, reply, transient } from "../../market/state/reply.ts";
 import { journalRow, type Transaction } from "../../market/state/transaction.ts";
 import { tradeLine } from "../../market/stock/ledger.ts";
-import { text } from "../../market/values/field-codecs.ts";
+import type { OrderLine } from "../../market/tables/order-line.ts";
 import { unknownLinesWork } from "../../market/values/work.ts";
 import { salesSince } from "../../market/versions.ts";
 import { countLines } from "../customers/purchases.ts";
 import { addOrder, selectLines } from "../orders/place-order.ts";
 import { placedReply } from "../orders/replies.ts";
 import { affectsHeld, heldWork } from "./feature.ts";
-import { finalRefund, keepRefund, refundDue } from "./refunds.ts";
+import { hasOutcome, paymentDigest, refusalCause, refusedPaymentsMax } from "./payment-outcomes.ts";
+import {
+  finalRefund,
+  finalRefusal,
+  keepRefund,
+  paymentRefused,
+  refundDue,
+  refusePayment,
+  renewedEnd,
+  retakeBefore,
+} from "./refunds.ts";
 import {
   describeHold,
   holdChange,
@@ -32,14 +42,12 @@ import {
   holdIn,
   inactiveRefusals,
   keyedByHold,
+  refundRefusal,
 } from "./replies.ts";
 import { confirmationBody, holdRules } from "./requests.ts";
 import { expireHold, orderHeld, storeEnded, versionRefusal } from "./rules.ts";
-import { type HoldEnd, type HoldRow, holdsTable } from "./tables.ts";
+import { type HoldEnd, type HoldRow, holdsTable, versionOf } from "./tables.ts";
 import { type TakenLine, takenLines } from "./taking-policies.ts";
-
-/** For how long after its end a hold can be taken again: 30 days. */
-const retakeTicks = 30 * 24 * 60 * 60;
 
 const settlementBody = {
   ...confirmationBody,
@@ -51,7 +59,11 @@ const settlementBody = {
 export type Settlement = RecordOf<typeof settlementBody>;
 
 /** Returns the reason why a late payment may not take these units, if there is one. */
-export type RetakeCheck = (market: Market, lines: readonly TakenLine[]) => AnyRefusal | undefined;
+export type RetakeCheck = (
+  market: Market,
+  lines: readonly TakenLine[],
+  hold: HoldRow,
+) => AnyRefusal | undefined;
 type CheckedSettlement = AnyCommand & Settlement & { readonly retakeCheck?: RetakeCheck };
 
 /**
@@ -63,7 +75,7 @@ export const beforeRetake = (check: RetakeCheck): Policy<CheckedSettlement> => (
   decide: (_, request, decide) =>
     decide({
       ...request,
-      retakeCheck: (market, lines) => request.retakeCheck?.(market, lines) ?? check(market, lines),
+      retakeCheck: (...taken) => request.retakeCheck?.(...taken) ?? check(...taken),
     }),
 });
 
@@ -86,11 +98,33 @@ function recordedHold(
       ? []
       : (journalRow(transaction, recorded)?.entries ?? []);
   const found = changes.findLast((each) => hasKey(market.schema, each, id));
-  return found && holdIn(found);
+  const hold = found && holdIn(found);
+  // A row from before the hold's end is not its newest.
+  return hold !== undefined && hold.end === undefined ? unloaded : hold;
 }
 
 const settled = (hold: HoldRow, reference: string | undefined): HoldRow =>
   reference === undefined ? hold : { ...hold, marks: { ...hold.marks, isSettled: true } };
+
+/** What one unit of the line consists of, wherever it comes from. */
+const contentsOf = ({ from, uses = [] }: OrderLine): string =>
+  [from?.length === 0, ...uses.map(({ id, units }) => `${id}×${units}`).sort()].join();
+
+function selectAgain(
+  market: Market,
+  hold: HoldRow,
+  check: RetakeCheck | undefined,
+): readonly OrderLine[] | AnyRefusal {
+  const requested = hold.lines.map(({ id, quantity }) => ({ item: { kind: "id", id } as const, quantity }));
+  const selected =
+    check?.(market, takenLines(market, requested), hold) ??
+    selectLines(market, "buy", { ...hold, lines: requested });
+  if ("reason" in selected || !holdRules.of(market).retakesOnlyAsHeld) return selected;
+  const held = hold.lines.map(contentsOf);
+  return selected.every((line, i) => contentsOf(line) === held[i])
+    ? selected
+    : { reason: "contents-changed" };
+}
 
 /** Takes the units again, at the hold's prices. The order, or else the hold, gets the payment's reference. */
 function retake(
@@ -101,12 +135,8 @@ function retake(
 ) {
   const { market, at } = transaction;
   const paid = reference === undefined ? hold : { ...hold, reference };
-  const requested = hold.lines.map(({ id, quantity }) => ({ item: { kind: "id", id } as const, quantity }));
-  const selected =
-    retakeCheck?.(market, takenLines(market, requested)) ??
-    selectLines(market, "buy", { ...hold, lines: requested });
-  // The new position and tick keep the hold in memory, like one that has just ended.
-  const end = { ...ended, position: market.position, tick: market.ticks };
+  const selected = selectAgain(market, hold, retakeCheck);
+  const end = renewedEnd(market, ended);
   if ("reason" in selected) {
     storeEnded(transaction, refundDue, {
       ...paid,
@@ -124,6 +154,51 @@ function retake(
     end: { ...end, how: "confirmed", at, order: placed.order.number },
   });
   return placed;
+}
+
+/** Decides the hold's outcome, or repeats it. `payment`: the digest that is stored with a new outcome. */
+function settleHold(transaction: Transaction, found: HoldRow, request: CheckedSettlement, payment?: number) {
+  const { market } = transaction;
+  const { reference } = request;
+  const paid = (hold: HoldRow): HoldRow =>
+    payment === undefined ? hold : { ...hold, marks: { ...hold.marks, payment } };
+  if (found.end === undefined && found.expires > market.ticks)
+    return orderHeld(transaction, settled(paid(found), reference), reference);
+  const hold = found.end === undefined ? expireHold(transaction, found) : found;
+  const end = hold.end as HoldEnd;
+  if (end.order !== undefined) return { kind: "ordered-before", number: end.order } as const;
+  if (hold.marks?.refundCause !== undefined)
+    return { reason: "refund-due", cause: hold.marks.refundCause } as const;
+  if (market.ticks >= retakeBefore(hold, end)) return { reason: "hold-not-found" } as const;
+  return retake(transaction, paid(hold), end, request);
+}
+
+/** A second payment is answered with the order of the first, unless a restore has dropped that. */
+function refundAnswer(hold: HoldRow, cause: string) {
+  const { end, marks, totalMinor } = hold;
+  if (cause === "hold-changed") return { reason: cause, version: versionOf(hold), totalMinor } as const;
+  if (end?.order !== undefined && marks?.isSettled)
+    return { kind: "ordered-before", number: end.order } as const;
+  return { reason: "refund-due", cause } as const;
+}
+
+/** A payment that has an outcome gets it again, whatever amount and version it names now. */
+function settlePayment(transaction: Transaction, hold: HoldRow, request: CheckedSettlement) {
+  const { reference } = request;
+  const earlier = refusalCause(hold, reference);
+  if (earlier !== undefined) return refundAnswer(hold, earlier);
+  const changed = versionRefusal(hold, request);
+  if (reference === undefined || !holdRules.of(transaction.market).keepsPayments)
+    return changed ?? settleHold(transaction, hold, request);
+  const payment = paymentDigest(hold, reference);
+  // An outcome that names no payment may be this one's. The client compares the order's reference.
+  const { payment: first = payment, refundCause, refused = [] } = hold.marks ?? {};
+  if (hasOutcome(hold) ? first === payment : changed === undefined)
+    return settleHold(transaction, hold, request, payment);
+  if (refused.length >= refusedPaymentsMax) return { reason: "too-many-payments" } as const;
+  const cause = changed?.reason ?? refundCause ?? "paid-twice";
+  refusePayment(transaction, hold, { payment, cause }, reference);
+  return refundAnswer(hold, cause);
 }
 
 const settle = command({
@@ -156,27 +231,16 @@ const settle = command({
   refusals: [
     inactiveRefusals[0],
     holdChanged,
-    refusal("refund-due", 120, { cause: text("a reason") }, ({ cause }) => cause),
+    refundRefusal,
+    refusal("too-many-payments", 160, {}),
     transient(refusal("hold-unloaded", 121, {})),
   ],
-  changes: [holdEnded, holdRetaken, refundDue, orderPlaced],
+  changes: [holdEnded, holdRetaken, refundDue, paymentRefused, orderPlaced],
   decide(transaction, request) {
     const { market } = transaction;
     const found = indexOf(market, holdsTable).find(request.hold) ?? recordedHold(transaction, request);
     if (found === undefined) return { reason: "hold-not-found" } as const;
-    if ("reason" in found) return found;
-    const changed = versionRefusal(found, request);
-    if (changed !== undefined) return changed;
-    const { reference } = request;
-    if (found.end === undefined && found.expires > market.ticks)
-      return orderHeld(transaction, settled(found, reference), reference);
-    const hold = found.end === undefined ? expireHold(transaction, found) : found;
-    const end = hold.end as HoldEnd;
-    if (end.order !== undefined) return { kind: "ordered-before", number: end.order } as const;
-    if (hold.marks?.refundCause !== undefined)
-      return { reason: "refund-due", cause: hold.marks.refundCause } as const;
-    if (market.ticks - end.tick > retakeTicks) return { reason: "hold-not-found" } as const;
-    return retake(transaction, hold, end, request);
+    return "reason" in found ? found : settlePayment(transaction, found, request);
   },
   describe: ({ hold }) => `confirm or retake ${describeHold(hold)}`,
 });
@@ -186,5 +250,5 @@ export const payments = {
   tables: [],
   commands: [settle, keepRefund],
   queries: [],
-  rewind: { final: [finalRefund] },
+  rewind: { final: [finalRefund, finalRefusal] },
 } as const satisfies Feature;

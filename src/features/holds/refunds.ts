@@ -1,15 +1,27 @@
-/** A refund that is due is final: the shop has paid the money back. So a restore to an earlier moment keeps it. */
-import type { ValueOf } from "../../lib/codec.ts";
+/** Records that a payment must be refunded. That is final, because the shop pays the money back. So a restore keeps it. */
+
+import { type Codec, optional, record, type ValueOf } from "../../lib/codec.ts";
 import { ticks } from "../../lib/units.ts";
 import { change } from "../../market/changes/change.ts";
+import { withoutCustomer } from "../../market/changes/erased-rows.ts";
 import { allItemsAffected, command, nothing } from "../../market/core/command.ts";
 import type { FinalChange } from "../../market/core/feature.ts";
-import { indexOf } from "../../market/state/market.ts";
+import { indexOf, type Market } from "../../market/state/market.ts";
+import { putRow, recordChange, type Transaction } from "../../market/state/transaction.ts";
+import { text } from "../../market/values/field-codecs.ts";
 import { workPerTurn } from "../../market/values/work.ts";
 import { integritySince } from "../../market/versions.ts";
+import { hasOutcome } from "./payment-outcomes.ts";
 import { describeHold, holdEnded, holdIn, keyedByHold, showHold } from "./replies.ts";
-import { expireHold, storeEnded } from "./rules.ts";
-import { type HoldEnd, type HoldRow, holdRow, holdsTable } from "./tables.ts";
+import { expireHold, forgetOldestEnded, storeEnded } from "./rules.ts";
+import {
+  type HoldEnd,
+  type HoldRow,
+  holdRow,
+  holdsTable,
+  type RefusedPayment,
+  refusedPayment,
+} from "./tables.ts";
 
 export const refundDue = keyedByHold(
   change({
@@ -25,8 +37,82 @@ export const refundDue = keyedByHold(
   }),
 );
 
-const hasOutcome = (hold: HoldRow | undefined): boolean =>
-  (hold?.end?.order ?? hold?.marks?.refundCause) !== undefined;
+const paymentReference = record("a payment", { payment: optional(1, text("a reference")) });
+
+/** The payment's reference is inside the row, so that it is erased with the customer. */
+const holdWithPayment: Codec<HoldRow & { readonly payment?: string }> = {
+  write(writer, row) {
+    holdRow.write(writer, row);
+    paymentReference.write(writer, row);
+  },
+  read: (reader) => ({ ...holdRow.read(reader), ...paymentReference.read(reader) }),
+};
+
+/** A refund that does not decide the hold's outcome. It is for the hold's last refused payment. */
+export const paymentRefused = keyedByHold(
+  change({
+    kind: "payment-refused",
+    code: 160,
+    fields: { hold: holdWithPayment },
+    personal: "hold",
+    movements: () => [],
+    show(shown, renderer) {
+      const { number, details } = showHold(shown, renderer);
+      const { payment: reference = "", marks } = shown.hold;
+      const facts = JSON.stringify({ reference, cause: marks?.refused?.at(-1)?.cause ?? "" });
+      return { number, details: `${details},${facts.slice(1, -1)}` };
+    },
+  }),
+);
+
+/** For how long after its end a hold can be taken again: 30 days. */
+const retakeTicks = 30 * 24 * 60 * 60;
+
+export const retakeBefore = ({ marks }: HoldRow, end: HoldEnd): number =>
+  marks?.retakeBefore ?? end.tick + retakeTicks + 1;
+
+/** The new position and tick keep the hold in memory, like one that has just ended. */
+export const renewedEnd = (market: Market, end: HoldEnd): HoldEnd => ({
+  ...end,
+  position: market.position,
+  tick: market.ticks,
+});
+
+const knowsPayment = (hold: HoldRow | undefined, { payment }: RefusedPayment): boolean =>
+  hold?.marks?.payment === payment || hold?.marks?.refused?.some((each) => each.payment === payment) === true;
+
+function withRefused(hold: HoldRow, payments: readonly RefusedPayment[] = []): HoldRow {
+  const added = payments.filter((each) => !knowsPayment(hold, each));
+  if (added.length === 0) return hold;
+  return { ...hold, marks: { ...hold.marks, refused: [...(hold.marks?.refused ?? []), ...added] } };
+}
+
+/** Another payment can still buy the hold, for as long as it could before. */
+export function refusePayment(
+  transaction: Transaction,
+  hold: HoldRow,
+  refused: RefusedPayment,
+  reference: string | undefined,
+): void {
+  const { end, marks } = hold;
+  const renewed = end && {
+    end: renewedEnd(transaction.market, end),
+    marks: { ...marks, retakeBefore: retakeBefore(hold, end) },
+  };
+  const stored = withRefused({ ...hold, ...renewed }, [refused]);
+  putRow(transaction, holdsTable, stored);
+  recordChange(transaction, paymentRefused, {
+    hold: reference === undefined ? stored : { ...stored, payment: reference },
+  });
+  forgetOldestEnded(transaction);
+}
+
+/** No row may be newer than the market. The hold's ticks move together, so that its `expiresAt` stays. */
+function restoredHold(market: Market, hold: HoldRow, position = market.position): HoldRow {
+  const ahead = Math.max(0, hold.tick - market.ticks);
+  const expires = ticks(Math.max(0, hold.expires - (hold.extended === undefined ? ahead : 0)));
+  return { ...hold, position, tick: ticks(hold.tick - ahead), expires };
+}
 
 /** In the restored market the hold may be active, ended, forgotten or not yet made. */
 export const keepRefund = command({
@@ -34,10 +120,16 @@ export const keepRefund = command({
   code: 127,
   since: integritySince,
   from: "leader",
-  /** The hold as the dropped `refund-due` shows it. */
-  body: { refunded: holdRow },
-  problem: ({ refunded: { end, marks } }) =>
-    end === undefined || end.order !== undefined || marks?.refundCause === undefined
+  body: {
+    /** The hold as the dropped `refund-due` shows it. With `refused`: the row to use if the market has none. */
+    refunded: holdRow,
+    /** The payment of a dropped `payment-refused`, and its reference. */
+    refused: optional(1, refusedPayment),
+    reference: optional(2, text("a reference")),
+  },
+  problem: ({ refunded: { end, marks }, refused }) =>
+    end === undefined ||
+    (refused === undefined && (end.order !== undefined || marks?.refundCause === undefined))
       ? "a hold for which no refund is due"
       : undefined,
   loads: nothing,
@@ -45,22 +137,19 @@ export const keepRefund = command({
   work: workPerTurn,
   replies: [],
   refusals: [],
-  changes: [holdEnded, refundDue],
-  decide(transaction, { refunded }) {
+  changes: [holdEnded, refundDue, paymentRefused],
+  decide(transaction, { refunded, refused, reference }) {
     const { market } = transaction;
     const known = indexOf(market, holdsTable).find(refunded.hold);
+    const restored = restoredHold(market, refunded, known?.position);
+    if (refused !== undefined) {
+      if (!knowsPayment(known, refused)) refusePayment(transaction, known ?? restored, refused, reference);
+      return;
+    }
     if (hasOutcome(known)) return;
     if (known !== undefined && known.end === undefined) expireHold(transaction, known);
-    // No row may be newer than the market. The hold's ticks move together, so that its `expiresAt` stays.
-    const { extended } = refunded;
-    const ahead = Math.max(0, refunded.tick - market.ticks);
-    storeEnded(transaction, refundDue, {
-      ...refunded,
-      position: known?.position ?? market.position,
-      tick: ticks(refunded.tick - ahead),
-      expires: ticks(Math.max(0, refunded.expires - (extended === undefined ? ahead : 0))),
-      end: { ...(refunded.end as HoldEnd), position: market.position, tick: market.ticks },
-    });
+    const end = renewedEnd(market, refunded.end as HoldEnd);
+    storeEnded(transaction, refundDue, withRefused({ ...restored, end }, known?.marks?.refused));
   },
   describe: ({ refunded }) => `keep the refund for ${describeHold(refunded.hold)}`,
 });
@@ -69,4 +158,23 @@ export const finalRefund: FinalChange<ValueOf<typeof refundDue>> = {
   change: refundDue,
   keep: ({ hold }, own) =>
     own.some((each) => hasOutcome(holdIn(each))) ? undefined : { kind: keepRefund.name, refunded: hold },
+};
+
+/** A hold from after the restored moment only keeps its refunds. No payment can buy it. */
+function droppedHold(hold: HoldRow): HoldRow {
+  const { position, at, tick } = hold.end ?? hold;
+  return { ...hold, end: { how: "released", position, at, tick }, marks: { retakeBefore: 0 } };
+}
+
+export const finalRefusal: FinalChange<ValueOf<typeof paymentRefused>> = {
+  change: paymentRefused,
+  keep({ hold: { payment: reference, ...hold } }, own) {
+    const refused = hold.marks?.refused?.at(-1);
+    const last = own.map(holdIn).at(-1);
+    if (refused === undefined || knowsPayment(last, refused)) return undefined;
+    const row = last?.end === undefined ? droppedHold(hold) : last;
+    // The customer may have been erased after the moment.
+    const refunded = row.customer === hold.customer ? row : withoutCustomer(row);
+    return { kind: keepRefund.name, refunded, refused, ...(reference !== undefined && { reference }) };
+  },
 };

@@ -10,6 +10,7 @@ import type { StockMovement } from "../../market/items/item-stock.ts";
 import { refusal, reply } from "../../market/state/reply.ts";
 import { ofUnits } from "../../market/stock/stock-refusals.ts";
 import { lineMovements, orderLines } from "../../market/tables/order-line.ts";
+import { text } from "../../market/values/field-codecs.ts";
 import type { HoldRow } from "./tables.ts";
 import { heldUntil, holdRow, versionOf } from "./tables.ts";
 
@@ -21,7 +22,8 @@ export function renderHold(hold: HoldRow, renderer: Renderer): string {
     settled: marks.isSettled,
     refundDue: marks.refundCause !== undefined || undefined,
   };
-  const marked = flags === undefined ? "" : `,${JSON.stringify(flags).slice(1, -1)}`;
+  const shown = flags === undefined ? "" : JSON.stringify(flags).slice(1, -1);
+  const marked = shown === "" ? "" : `,${shown}`;
   const order = end?.order === undefined ? "" : `,"order":${end.order}`;
   const ended = end === undefined ? "" : `,"endedAt":"${new Date(end.at).toISOString()}"${order}`;
   const expires = new Date(heldUntil(hold)).toISOString();
@@ -71,7 +73,7 @@ function netMovements(movements: readonly StockMovement[]): readonly StockMoveme
 export const holdMade = holdChange("hold-made", 4, 1);
 export const holdExtended = holdChange("hold-extended", 5, 0);
 
-/** For a change that shows an ended hold, so that the hold is found when the market has forgotten it. */
+/** For a change that shows an ended hold or a payment, so that the hold is found when the market has forgotten it. */
 export const keyedByHold = <T extends { readonly hold: HoldRow }>(kind: ChangeKind<T>): ChangeKind<T> => ({
   ...kind,
   key: ({ hold }) => hold.hold,
@@ -117,6 +119,16 @@ export const holdTooLong = refusal(
   ({ ticks }) => `${ticks} s at most`,
 );
 
+/** The hold lasts longer than the `ticks` for which this client may hold added units. */
+export const holdCannotGrow = refusal(
+  "hold-cannot-grow",
+  161,
+  { ticks: varint() },
+  ({ ticks }) => `${ticks} s at most`,
+);
+
+export const refundRefusal = refusal("refund-due", 120, { cause: text("a reason") }, ({ cause }) => cause);
+
 export const limitRefusals = [
   /** The market has as many holds as it can remember, or another hold has this id. */
   refusal("too-many-holds", 11, {}),
@@ -138,5 +150,11 @@ export const inactiveRefusals = [
   refusal("hold-confirmed", 15, { order: varint<OrderNumber>() }, ({ order }) => `${order}`),
 ] as const;
 
-/** The hold that a change shows, if any. */
-export const holdIn = ({ hold }: AnyChange & { readonly hold?: HoldRow }): HoldRow | undefined => hold;
+/** The hold that a change shows, if any, without the reference of a refused payment. */
+export function holdIn({
+  hold,
+}: AnyChange & { readonly hold?: HoldRow & { readonly payment?: string } }): HoldRow | undefined {
+  if (hold === undefined) return undefined;
+  const { payment: _, ...row } = hold;
+  return row;
+}

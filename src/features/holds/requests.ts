@@ -4,7 +4,7 @@ import { integer, optional, varint } from "../../lib/codec.ts";
 import { outsideBody } from "../../market/core/command.ts";
 import { ruleSet } from "../../market/rules.ts";
 import { hash, orderFields } from "../../market/values/field-codecs.ts";
-import { journalSince, salesSince } from "../../market/versions.ts";
+import { integritySince, journalSince, salesSince } from "../../market/versions.ts";
 import { linesBody, requestedLines } from "../orders/order-request.ts";
 
 /** Entries of existing logs are validated against these, so they may rise but never fall. */
@@ -48,6 +48,8 @@ export const changeBody = {
   version: expectations.version,
   unitsMax,
   admission: linesBody.admission,
+  /** For how long from now this client may hold added units. Absent: for as long as the hold lasts. */
+  ticksMax: outsideBody(optional(2, ticks)),
 };
 
 /** The first version of the rules that allows these lengths. */
@@ -68,6 +70,15 @@ export const holdRules = ruleSet(
     expiredLinesPerCommand: 500,
     /** The same for a command that releases many holds. */
     releasedLinesPerCommand: 2_000,
+    /** Whether a hold keeps the outcome of each of its payments. */
+    keepsPayments: false,
+    /** Whether a late payment is refunded if a bundle has other contents by now, or a newer sale has a queue. */
+    retakesOnlyAsHeld: false,
+    /** Whether a buyer's time limit applies to all units that a change adds, and not only to further items. */
+    limitsAddedUnits: false,
   },
-  { [journalSince]: { activeHoldLinesMax: 100_000 } },
+  {
+    [journalSince]: { activeHoldLinesMax: 100_000 },
+    [integritySince]: { keepsPayments: true, retakesOnlyAsHeld: true, limitsAddedUnits: true },
+  },
 );

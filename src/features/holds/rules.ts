@@ -25,6 +25,7 @@ import type { Placed } from "../orders/place-order.ts";
 import { addOrder, selectLines, setOrderTexts, totalOf } from "../orders/place-order.ts";
 import type { lineRefusals } from "../orders/replies.ts";
 import { writeOff } from "../orders/write-off.ts";
+import { refusalCause } from "./payment-outcomes.ts";
 import {
   type holdChanged,
   holdEnded,
@@ -33,6 +34,7 @@ import {
   type holdTooLong,
   type inactiveRefusals,
   type limitRefusals,
+  type refundRefusal,
   type releasedReply,
 } from "./replies.ts";
 import {
@@ -107,9 +109,11 @@ export function versionRefusal(
 export function confirmHold(
   transaction: Transaction,
   request: RecordOf<typeof confirmationBody>,
-): Placed | Inactive | Changed {
+): Placed | Inactive | Changed | ValueOf<typeof refundRefusal> {
   const hold = findActive(transaction.market, request.hold);
   if ("reason" in hold) return hold;
+  const cause = refusalCause(hold, request.reference);
+  if (cause !== undefined) return { reason: "refund-due", cause };
   return versionRefusal(hold, request) ?? orderHeld(transaction, hold, request.reference);
 }
 
@@ -227,14 +231,19 @@ function endHold(transaction: Transaction, hold: HoldRow, how: HoldEnd["how"], o
 
 /** Its end must have the current position. The oldest ended holds make room for it. */
 export function storeEnded(transaction: Transaction, kind: HoldChange, hold: HoldRow): Held {
-  const { market } = transaction;
   const held = storeHold(transaction, kind, hold);
+  forgetOldestEnded(transaction);
+  return held;
+}
+
+/** Keeps the ended holds in memory within their limit. */
+export function forgetOldestEnded(transaction: Transaction): void {
+  const { market } = transaction;
   const { ended } = indexOf(market, holdsTable);
   for (const oldest of ended.byId.values()) {
     if (ended.lines <= holdRules.of(market).endedHoldLinesMax) break;
     removeRows(transaction, holdsTable, oldest.position);
   }
-  return held;
 }
 
 /** The active holds that have expired at this tick, in the order of their positions. */

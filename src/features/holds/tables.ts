@@ -4,7 +4,7 @@
  */
 
 import type { Described } from "../../lib/codec.ts";
-import { checked, choice, constant, flag, optional, record, varint } from "../../lib/codec.ts";
+import { checked, choice, constant, flag, list, optional, record, varint } from "../../lib/codec.ts";
 import type { Hash128 } from "../../lib/hash128.ts";
 import { formatHash } from "../../lib/hash128.ts";
 import type { ItemId, OrderNumber, Position, Ticks } from "../../lib/units.ts";
@@ -31,6 +31,10 @@ const holdEnd = checked(
       : "the order of a hold that was not confirmed",
 );
 export type HoldEnd = Described<typeof holdEnd>;
+
+/** `payment`: a `paymentDigest`. `cause`: `hold-changed`, `paid-twice`, or the hold's `refundCause`. */
+export const refusedPayment = record("a refused payment", { payment: varint(), cause: text("a reason") });
+export type RefusedPayment = Described<typeof refusedPayment>;
 
 export const holdRow = record("a hold", {
   shape: orderFields.shape,
@@ -63,6 +67,12 @@ export const holdRow = record("a hold", {
       refundCause: optional(2, text("a reason")),
       /** A settlement has confirmed it, so its order has the reference of a payment. */
       isSettled: optional(4, constant(true)),
+      /** The `paymentDigest` of the settlement that led to its order or its `refundCause`. */
+      payment: optional(16, varint()),
+      /** Its other payments, which are to be refunded. Oldest first. */
+      refused: optional(32, list(refusedPayment, 1)),
+      /** From this tick on it cannot be taken again. Absent: that follows from the tick of its end. */
+      retakeBefore: optional(512, varint()),
       /** What puts an offer's entry back on its list, if the shop withdraws the offer. */
       entry: optional(
         8,

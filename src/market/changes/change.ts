@@ -15,6 +15,8 @@ export interface AnyChange {
 
 /** A row that may name a customer. The position of the command that made it identifies it. */
 export interface PersonalRow {
+  /** The reference of a payment, if that is not the row's own. */
+  readonly payment?: string;
   readonly position: Position;
   readonly customer?: string;
   readonly reference?: string;

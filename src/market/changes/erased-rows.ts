@@ -44,8 +44,8 @@ export function* erasuresIn(journal: readonly JournalRow[]): Iterable<Erasure> {
 export function withoutCustomer<Row extends Omit<PersonalRow, "position">>(
   row: Row,
 ): Omit<Row, "customer" | "reference"> {
-  const { customer: _, reference: __, ...others } = row;
-  return others;
+  const { customer: _, reference: __, payment: ___, ...others } = row;
+  return others as Omit<Row, "customer" | "reference">;
 }
 
 /** Knows which changes may name a customer. */

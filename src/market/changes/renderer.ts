@@ -22,7 +22,7 @@ export interface Renderer {
   /** Its decimals. */
   readonly digits: number;
   /** The value of `data` for an order that was placed. */
-  placed(order: OrderRow, secret?: string): string;
+  placed(order: OrderRow, secret?: string, current?: OrderState): string;
   /** The value of `data` for an order that was looked up or cancelled. */
   order(state: OrderState): string;
   /** The value of `data` for an item. */
@@ -137,9 +137,9 @@ function audienceRenderer(currency: string, digits: number, audience: Audience):
   return {
     currency,
     digits,
-    placed: (order, secret) => {
+    placed: (order, secret, current) => {
       const proof = secret === undefined ? "" : `"secret":"${secret}",`;
-      return `{"number":${order.number},"order_number":${order.number},"transaction_number":${order.number},${proof}${orderFacts(order)}`;
+      return `{"number":${order.number},"order_number":${order.number},"transaction_number":${order.number},${proof}${orderFacts(order, current?.cancellation?.at, current?.returns)}`;
     },
     order: ({ order, cancellation, returns }) =>
       `{"number":${order.number},"order_number":${order.number},${orderFacts(order, cancellation?.at, returns)}`,

@@ -113,7 +113,7 @@ const outside = new WeakSet<Codec<unknown>>();
  * Excludes a field from the body's hash, so that a retry may differ in it: a random id, or a limit that the operator may
  * change.
  */
-export function outsideBody<T>(codec: Codec<T>): Codec<T> {
+export function outsideBody<C extends Codec<unknown>>(codec: C): C {
   const marked = { ...codec };
   outside.add(marked);
   return marked;
@@ -139,10 +139,7 @@ export function command<
 ): CommandKind<CommandOf<Kind, From, Body & Later>, NoInfer<Replies>, NoInfer<Refusals>, NoInfer<Changes>> {
   const { kind, code, body, later: more, problem, ...behaviour } = description;
   const fields: AnyFields = description.from === "client" ? { ...body, ...idField } : body;
-  const bodyOnly = Object.entries(fields).map(([name, codec]) => [
-    name,
-    outside.has(codec) ? { ...codec, write() {} } : codec,
-  ]);
+  const bodyOnly = Object.entries(fields).filter(([, codec]) => !outside.has(codec));
   const encoding = (of: AnyFields): Member<never> => {
     const base = member("kind", kind, code, of) as Member<never>;
     const valid = problem === undefined ? base : { ...base, codec: checked(base.codec, problem) };

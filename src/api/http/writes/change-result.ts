@@ -109,6 +109,7 @@ export function determineResult(
   { outcome, pending }: SubmissionResult,
   identity: RequestIdentity,
   then: (result: ChangeResult) => void,
+  showsCurrentOrder = false,
 ): void {
   const reply = outcome.kind === "reply" ? tryReadReply(outcome.reply) : undefined;
   if (reply?.kind === "replayed") {
@@ -123,7 +124,8 @@ export function determineResult(
           ? failed(outcomeUnknown)
           : { ...resultOf(context, identity, whole), position, replayed: true },
       );
-    if (earlier.kind !== "reply") return fetchOrder(context, earlier, position, freshness, repeat);
+    if (earlier.kind !== "reply")
+      return fetchOrder(context, earlier, position, freshness, showsCurrentOrder, repeat);
     const view = replyView(context, earlier.reply);
     if (view?.complete === undefined) repeat(earlier.reply);
     else view.complete(earlier.reply, context, freshness, repeat);
@@ -137,7 +139,7 @@ export function determineResult(
     const order = earlierOrder(context, { kind: "reply", reply });
     if (order === undefined) then(resultOf(context, identity, reply));
     else
-      fetchOrder(context, order, position, { kind: "at-least", position }, (placed) =>
+      fetchOrder(context, order, position, { kind: "at-least", position }, showsCurrentOrder, (placed) =>
         then(
           placed === undefined
             ? failed(outcomeUnknown)
@@ -194,13 +196,14 @@ function tooOldResult(
 /**
  * A repeated answer contains only the order's number. The client is told the same as the first time, even if
  * the order was cancelled since. So any replica that has reached the position can answer, and the leader is
- * spared the orders of whole batches.
+ * spared the orders of whole batches. With `isCurrent`, a placed order has its cancellation and returns.
  */
 function fetchOrder(
   context: ChangeContext,
   { kind, number }: Exclude<Outcome, { readonly kind: "reply" }>,
   position: Position,
   freshness: Freshness,
+  isCurrent: boolean,
   then: (reply: Decision | undefined) => void,
 ): void {
   const deadlineMs = context.now() + orderTimes.readDeadlineMs;
@@ -208,7 +211,7 @@ function fetchOrder(
     const state = found.kind === "rows" ? tryReadOrder(found.rows) : undefined;
     if (state === undefined) return then(undefined);
     const { order } = state;
-    if (kind === "order") return then({ kind: "placed", position, order });
+    if (kind === "order") return then({ kind: "placed", position, order, ...(isCurrent && state) });
     const { cancellation, returns = [] } = changesAsOf(state, position);
     return then({
       kind: "returned",

@@ -41,13 +41,21 @@ export function readChangeBody(
   readJson(exchange, handle, { empty });
 }
 
+export interface Answering {
+  /** The request is answered so long after the market has. */
+  readonly delayMs?: number;
+  /** Added to the `data` of a successful reply. */
+  readonly replyFields?: object;
+  /** Whether a repetition shows the order with its cancellation and returns, and not as it was placed. */
+  readonly showsCurrentOrder?: boolean;
+}
+
 export function submitChange(
   context: ChangeContext,
   exchange: Exchange,
   counts: ChangeCounts,
   createCommand: CreateCommand,
-  delayMs = 0,
-  replyFields?: object,
+  { delayMs = 0, showsCurrentOrder, replyFields }: Answering = {},
 ): void {
   const nowMs = context.now();
   const identity = identifyRequest(context, exchange, nowMs, "single");
@@ -60,7 +68,7 @@ export function submitChange(
       answerChange(context, exchange, identity, result, settledMs - nowMs, replyFields);
     };
     const conclude = (): void =>
-      runStep(exchange, () => determineResult(context, settlement, identity, answer));
+      runStep(exchange, () => determineResult(context, settlement, identity, answer, showsCurrentOrder));
     if (delayMs === 0) conclude();
     else setTimeout(conclude, delayMs);
   };

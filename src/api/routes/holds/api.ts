@@ -30,7 +30,7 @@ import { orderCounter } from "../orders/api.ts";
 import { restock, writeOffUnless } from "../orders/restock.ts";
 import { placedOrder } from "../orders/schemas.ts";
 import { invalidTicket, withAdmission } from "../waiting-room/ticket.ts";
-import { holdLimits, type Limits, longestHold, secondsWithoutToken } from "./limits.ts";
+import { addedUnitsLimit, holdLimits, type Limits, longestHold, secondsWithoutToken } from "./limits.ts";
 import { findRecordedHold } from "./recorded-hold.ts";
 import { withTexts } from "./replayed-hold.ts";
 import {
@@ -181,7 +181,13 @@ const routes: readonly Route<Limits>[] = [
       if ("lines" in body) {
         const change = withAdmission(call.context, body);
         if ("status" in change) return reject(call.exchange, change);
-        return submit(call, { kind: "change-hold", hold, ...change, unitsMax: limits.unitsMax });
+        return submit(call, {
+          kind: "change-hold",
+          hold,
+          ...change,
+          ...addedUnitsLimit(call),
+          unitsMax: limits.unitsMax,
+        });
       }
       const ticksMax = longestHold(call, limits, body.seconds);
       if (typeof ticksMax !== "number") return reject(call.exchange, ticksMax);
@@ -268,7 +274,7 @@ export const api = featureApi({
       meaning: "The hold has another `version` or `totalMinor` than the request expects.",
       facts: { version: integer, totalMinor: integer },
       message: ({ version, totalMinor }) =>
-        `This hold has version ${version} and totalMinor ${totalMinor}. The request expects another, or lacks version although the lines were changed. Nothing happened. Look at the hold, and name its version only if it is what was agreed and paid.`,
+        `This hold has version ${version} and totalMinor ${totalMinor}. The request expects another, or lacks version although the lines were changed. Nothing was ordered or changed. A payment that was settled with ifExpired keeps this answer: refund it. Otherwise look at the hold, and name its version only if it is what was agreed and paid.`,
     },
     "hold-too-long": {
       status: 409,
@@ -281,6 +287,14 @@ export const api = featureApi({
           : "";
         return `These units can be held for ${ticks} seconds from now at most.${why}`;
       },
+    },
+    "hold-cannot-grow": {
+      status: 409,
+      meaning: "The hold lasts longer than the `secondsLeft` for which this client may hold further units.",
+      facts: { secondsLeft: integer },
+      values: ({ ticks }) => ({ secondsLeft: ticks }),
+      message: ({ ticks }) =>
+        `You can hold further units for ${ticks} seconds, and the shop has made this hold last longer. Put them into a new hold.`,
     },
     "hold-too-large": {
       status: 409,

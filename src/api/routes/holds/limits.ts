@@ -2,7 +2,7 @@
 import { holdRequestLimits } from "../../../features/holds/requests.ts";
 import { holdSettings } from "../../../features/holds/settings.ts";
 import { settingsOf } from "../../../lib/command-line/setting.ts";
-import { salesSince } from "../../../market/versions.ts";
+import { integritySince, salesSince } from "../../../market/versions.ts";
 import { operators } from "../../http/exchange/caller.ts";
 import { malformed, type Problem } from "../../http/exchange/problem.ts";
 import type { AnyCall } from "../../http/route.ts";
@@ -36,4 +36,12 @@ export function longestHold({ context, exchange }: AnyCall, limits: Limits, requ
   const refused = exchange.caller.lacks(operators("checkout"));
   if (refused === undefined) return ticksMax;
   return refused.reason === "invalid-token" ? refused : Math.min(ticksMax, secondsWithoutToken);
+}
+
+/** For how long this client may hold units that it adds to a hold. The shop has no such limit. */
+export function addedUnitsLimit({ context, exchange }: AnyCall): { readonly ticksMax?: number } {
+  const isLimited =
+    (context.replicas.rules?.version ?? 1) >= integritySince &&
+    exchange.caller.lacks(operators("checkout")) !== undefined;
+  return isLimited ? { ticksMax: secondsWithoutToken } : {};
 }

@@ -1,13 +1,16 @@
 /** How the outcomes of late payments are shown. The route is that of holds: `POST /holds/:id/confirm` with `ifExpired`. */
+import { refusedPaymentsMax } from "../../../features/holds/payment-outcomes.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { describe } from "../../http/schemas/reader.ts";
 import { string } from "../../http/schemas/replies.ts";
 import { shownHold } from "./schemas.ts";
 
 const cause = describe(
-  "The reason of the error that a new order would have got, such as `insufficient-stock`.",
+  "`contents-changed`, `hold-changed`, `paid-twice`, or the reason of the error that a new order would have got, such as `insufficient-stock`.",
   string,
 );
+
+const reference = describe("That of the payment. Empty if its customer was erased.", string);
 
 export const api = featureApi({
   routes: [],
@@ -15,11 +18,16 @@ export const api = featureApi({
   refusals: {
     "refund-due": {
       status: 409,
-      meaning: "A late payment cannot become an order: refund it (docs/payments.md).",
+      meaning: "A payment cannot become an order: refund it (docs/payments.md).",
       isFinal: true,
       facts: { cause },
       message: (refusal) =>
-        `This hold had ended, and its units could not be taken again (${refusal.cause}). It will never become an order: refund the payment.`,
+        `This payment could not buy the hold's units (${refusal.cause}). It will never become an order: refund the payment.`,
+    },
+    "too-many-payments": {
+      status: 409,
+      meaning: `The hold has refused ${refusedPaymentsMax} payments, and cannot record another refund.`,
+      message: `This payment cannot buy the hold, which has refused ${refusedPaymentsMax} others and cannot record more. Nothing was decided. Find out where these payments come from before you refund it.`,
     },
     "hold-unloaded": {
       status: 503,
@@ -28,5 +36,9 @@ export const api = featureApi({
         "The market moved this hold to its disk while the request was under way. Nothing happened; send it again.",
     },
   },
-  changes: { "hold-retaken": { hold: shownHold }, "refund-due": { hold: shownHold, cause } },
+  changes: {
+    "hold-retaken": { hold: shownHold },
+    "refund-due": { hold: shownHold, cause },
+    "payment-refused": { hold: shownHold, cause, reference },
+  },
 });

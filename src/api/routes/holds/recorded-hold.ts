@@ -17,7 +17,7 @@ export interface Search {
   readonly hold: HoldRow | undefined;
 }
 
-/** A hold has two rows at most: its end, and the outcome of a late payment. */
+/** A hold has few rows: its end, and the outcomes of its payments. */
 const rowsPerPage = 10;
 
 /** Searches at least up to `through`. Calls `then` exactly once; with `undefined` if no replica answers. */

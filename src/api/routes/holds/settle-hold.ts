@@ -23,12 +23,16 @@ export function settleHold(call: AnyCall, request: Omit<Settlement, "searched" |
   const deadlineMs = readDeadlineMs(exchange);
   const send = (searched: number, recorded: number): void =>
     runStep(exchange, () =>
-      submit(call, {
-        kind: "settle-hold",
-        ...request,
-        searched: position(searched),
-        recorded: position(recorded),
-      }),
+      submit(
+        call,
+        {
+          kind: "settle-hold",
+          ...request,
+          searched: position(searched),
+          recorded: position(recorded),
+        },
+        { showsCurrentOrder: true },
+      ),
     );
   return replicas.ask(
     { kind: "hold", hold: request.hold },

@@ -116,8 +116,12 @@ export const api = featureApi({
   replies: {
     placed: {
       // Without a token, everybody may see everything.
-      show: ({ order }, { renderer, hasToken, idempotencyKeys }) =>
-        renderer.placed(order, hasToken ? idempotencyKeys.orderSecret(order.number) : undefined),
+      show: (state, { renderer, hasToken, idempotencyKeys }) =>
+        renderer.placed(
+          state.order,
+          hasToken ? idempotencyKeys.orderSecret(state.order.number) : undefined,
+          state,
+        ),
     },
     cancelled: {
       show: ({ order, position, at }, { renderer }) =>

@@ -77,20 +77,6 @@ const orderFacts = {
   ...purchaseFacts,
 };
 
-export const placedOrder = named(
-  "PlacedOrder",
-  reply(
-    { ...orderFacts, transaction_number: describe("The same as `number`.", integer) },
-    {
-      ...purchaseDetails,
-      secret: describe(
-        "Lets its owner see the order's `customer` and `reference` without the token.",
-        secret,
-      ),
-    },
-  ),
-);
-
 export const returnedUnits = {
   lines: array(reply({ line: describe("Its place in the order, from 0.", integer), quantity: integer })),
   restocked: describe("Whether the units returned to the stock. Otherwise they were written off.", boolean),
@@ -99,6 +85,22 @@ export const returnedUnits = {
 export const returnedTo = { location: describe("Absent: the units went to where they came from.", string) };
 
 const orderReturn = named("OrderReturn", reply({ at: timestamp, ...returnedUnits }, returnedTo));
+
+export const placedOrder = named(
+  "PlacedOrder",
+  reply(
+    { ...orderFacts, transaction_number: describe("The same as `number`.", integer) },
+    {
+      ...purchaseDetails,
+      cancelledAt: describe("This and `returns` appear only when a payment is settled again.", timestamp),
+      returns: array(orderReturn),
+      secret: describe(
+        "Lets its owner see the order's `customer` and `reference` without the token.",
+        secret,
+      ),
+    },
+  ),
+);
 
 export const orderReply = named(
   "Order",
