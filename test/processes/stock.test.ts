@@ -240,7 +240,7 @@ test("a restart with the same file, and a restored backup, keep products with th
   assert.equal((await first.changeHold(id, { lines })).kind, "held");
   const { number } = boxes.order;
   await first.returnUnits(number, { lines: [{ line: 0, quantity: 1 }], location: "damaged" });
-  assert.equal((await first.changeItem("Box", { uses: [{ name: "Tea", units: 3 }] })).kind, "changed");
+  assert.equal((await first.changeItem("Box", { uses: [{ name: "Tea", units: 1 }] })).kind, "changed");
 
   const stateOf = async (client: BazaarClient) => ({
     items: await client.allItems(),

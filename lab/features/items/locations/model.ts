@@ -161,6 +161,11 @@ function adjust(stock: Stock, items: Factors, locations: Factors, maxQuantity: n
 function edit(stock: Stock, { kind: _, ...change }: RequestOf<"edit">): Decision {
   const before = stock.items.get(change.item);
   if (before === undefined) return { answers: [{ reason: "item-not-found" }] };
+  const usesMore = Object.entries(change.uses ?? {}).some(
+    ([pool, units]) => units > (before.uses[pool] ?? 0),
+  );
+  if (usesMore && heldUnits(stock, change.item).length > 0)
+    return { answers: [{ reason: "item-protected", name: change.item }] };
   const { product, hasStock, ...facts } = { ...before, ...change };
   const item = {
     ...facts,

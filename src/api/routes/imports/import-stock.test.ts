@@ -94,7 +94,16 @@ test("edits of an export change only what was edited, also after a sale, and onl
     .replace(",Air,size=43,", ",,,")
     .replace(/^Hall,/m, "Arena,")
     .replace(",Hall=1,", ",Arena=2,");
+  assert.match(await refusal(world, edited), /"Air - 43" would escape the limits/);
+  const limit = (maxPerCustomer: number | null) =>
+    world.get("/product-groups/Air", {
+      method: "PATCH",
+      headers: { "content-type": "application/json" },
+      body: JSON.stringify({ maxPerCustomer }),
+    });
+  await limit(null);
   assert.equal((await imported(world, edited)).changed, 4);
+  await limit(1);
   const after = await itemsOf(world);
   const quantities = { "quantity @ north": "7", "not for sale @ damaged": "0", "quantity @ empty": "6" };
   assert.deepEqual(after["Air - 42 / a=b"], { ...before["Air - 42 / a=b"], ...quantities });

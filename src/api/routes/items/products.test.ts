@@ -43,7 +43,9 @@ describe("a product", { concurrency: true }, () => {
     await ok("POST /orders", buy("Air42"));
     await ok(`POST /orders/${early.number}/cancel`);
     await refused("customer-limit", "POST /orders", buy("Air44"));
-    assert.equal((await ok("PATCH /stocks/Air44", { product: null })).maxPerCustomer, undefined);
+    await ok("PATCH /product-groups/Air", { maxPerCustomer: null });
+    await ok("PATCH /stocks/Air44", { product: null });
+    await ok("PATCH /product-groups/Air", { maxPerCustomer: 1 });
     await ok("POST /orders", buy("Air44"));
   });
 
@@ -71,6 +73,7 @@ describe("a product", { concurrency: true }, () => {
   test("begins without counts after its last variant has left", async (t) => {
     const { ok, buy } = await sneakers(t);
     await ok("POST /orders", buy("Air42"));
+    await ok("PATCH /product-groups/Air", { maxPerCustomer: null });
     for (const name of ["Air42", "Air43"]) await ok(`PATCH /stocks/${name}`, { product: null });
     await ok("PATCH /stocks/Air43", { product: "Air" });
     await ok("PATCH /product-groups/Air", { maxPerCustomer: 1 });

@@ -62,11 +62,14 @@ test("no edit takes an item out of its sale, or puts it into two", async (t) => 
     "two-sales",
   );
   await refused("product-exists", "PATCH /product-groups/A", { name: "b" });
-  assert.partialDeepStrictEqual(await importFile("name,price,product\nA1,1,B\nA2,1,B\nB1,1,A"), {
-    why: "leaves-sale",
-  });
   assert.partialDeepStrictEqual(
-    await importFile("name,price,quantity,product,uses\nPool,1,1,B,\nSet,1,1,A,Pool=1"),
+    await importFile("name,price,product,options\nA1,1,B,n=1\nA2,1,B,n=2\nB1,1,A,n=3"),
+    {
+      why: "leaves-sale",
+    },
+  );
+  assert.partialDeepStrictEqual(
+    await importFile("name,price,quantity,product,options,uses\nPool,1,1,B,n=4,\nSet,1,1,A,n=5,Pool=1"),
     { why: "two-sales" },
   );
   await ok("PATCH /stocks/BoarCo", { name: "Boar", product: "A" });
