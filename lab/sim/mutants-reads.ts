@@ -75,7 +75,7 @@ export const readMutants: MutantTable = {
   "claimed-reply-sent": {
     rule: "a prepared reply is not sent while its item is claimed",
     file: "processes/frontend/reads/cached-replies.ts",
-    from: "if (leased.isClaimed(slot)) return undefined;",
+    from: " && !leased.isClaimed(slot)",
     to: "",
     needsOvertakenOrders: true,
   },

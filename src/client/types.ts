@@ -35,7 +35,7 @@ export interface ReplyFacts {
   readonly attempts: number;
 }
 
-/** Of these, a service that knows locations always sends `unitsSold`. */
+/** Of these, a service that knows locations sends `unitsSold`, unless it hides sales figures. */
 type StockFields =
   | "unitsSold"
   | "hidden"
@@ -46,7 +46,9 @@ type StockFields =
   | "ownQuantity"
   | "locations";
 
-export interface Item extends Omit<Read<Api["Item"], StockFields>, "price" | "retired"> {
+export interface Item extends Omit<Read<Api["Item"], StockFields>, "price" | "retired" | "volume"> {
+  /** Units that all orders have traded. 0 if sales figures are hidden from the caller. */
+  readonly volume: number;
   /** A retired item cannot be ordered, and is missing from lists. */
   readonly retired: boolean;
 }
@@ -84,7 +86,11 @@ export interface Hold
 }
 
 /** A sale with a waiting room. */
-export type Sale = Omit<Api["Sale"], "available" | "held" | "waiting">;
+export type Sale = Omit<Api["Sale"], "available" | "held" | "waiting"> & {
+  /** Like `buyers`, 0 if sales figures are hidden from the caller. */
+  readonly admitted: number;
+  readonly buyers: number;
+};
 
 /** A customer's wish for an item that is sold out. */
 export type WaitingListEntry = Api["WaitingListEntry"];

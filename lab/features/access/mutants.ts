@@ -29,8 +29,8 @@ export const mutants: MutantTable = {
   "cache-skips-the-gate": {
     rule: "a cached reply is only for callers who may read it",
     file: "processes/frontend/reads/cached-replies.ts",
-    from: "gate.pass(request, peer, visitors) === undefined",
-    to: "false",
+    from: "gate.pass(request, peer, isUsable(visible) || gate.isOpen ? visitors : staff)",
+    to: "{ actor: undefined, lacks: () => undefined }",
   },
   "waiting-read-not-checked-again": {
     rule: "a stranger's read gets no answer if the market was closed while it waited",

@@ -93,7 +93,7 @@ describe("privacy", { concurrency: true }, () => {
     await admin("PATCH /stocks/Plain", { hidden: true });
     await refused("item-not-found", change, linesOf({ Plain: 3 }), buyer);
     await ok(change, linesOf({ Plain: 1 }), buyer);
-    await admin(`POST /holds/${hold.id}/confirm`, {});
+    await admin(`POST /holds/${hold.id}/confirm`, { version: 2 });
   });
 
   test("a buyer waits while the item is hidden, and gets the offer afterwards", async (t) => {
@@ -199,6 +199,6 @@ describe("privacy", { concurrency: true }, () => {
       ["PATCH /access", { hideSalesFigures: true }],
     ] as const;
     for (const [request, body] of requests)
-      assert.match((await send(request, body, local)).error.message, /upgrade/i);
+      assert.match((await send(request, body, local)).error.message, /does not support this request yet/);
   });
 });
