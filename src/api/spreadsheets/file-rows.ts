@@ -30,7 +30,7 @@ export function cellsOf(record: readonly string[], { columns, stores }: TableHea
 interface Reading {
   readonly header: TableHeader;
   readonly format: RowFormat;
-  readonly shopRows: ShopRows | undefined;
+  readonly reader: Pick<ShopRows, "read">;
   readonly notes: FileNotes;
 }
 
@@ -68,7 +68,7 @@ export function* readRows(records: InTurns<TableRecord>, reading: Reading): InTu
 /** Returns what is wrong, as sentences; `undefined` for a row that says nothing. */
 function readRecord(
   { line, cells, isUnclosed }: TableRecord,
-  { header, format, shopRows, notes }: Reading,
+  { header, format, reader, notes }: Reading,
 ): ItemFileRow | SkippedRow | string | undefined {
   if (isUnclosed)
     return "A quotation mark that begins here has no end. Close it, or double it if it is part of a text.";
@@ -76,7 +76,7 @@ function readRecord(
     return "The row has more cells than there are column names. Put quotation marks around values that contain the separator, such as decimal commas.";
   const note = (sentence: string): void => notes.add(line, sentence);
   const given = cellsOf(cells, header);
-  const own = shopRows?.read(cells, given, note) ?? given;
+  const own = reader.read(cells, given, note);
   if (typeof own === "string") {
     note(`The row is skipped, because ${own}.`);
     return { line, isSkipped: true };

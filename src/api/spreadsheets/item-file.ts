@@ -23,6 +23,7 @@ import { cellsOf, type FileRow, joinLocations, readRows } from "./file-rows.ts";
 import type { FileSources } from "./file-sources.ts";
 import { findTable, type TableOptions } from "./found-table.ts";
 import { headerProblem } from "./header-problem.ts";
+import { PlainRows } from "./plain-rows.ts";
 import { ShopRows } from "./shop-rows.ts";
 import type { ShopFormat } from "./shops/shop-format.ts";
 import type { TableHeader } from "./table-header.ts";
@@ -89,19 +90,29 @@ export async function openItemFile(
   if (wrong !== undefined) return { ...wrong, headings: offeredHeadings(header.headings) };
   const mark = options.decimalMark ?? (await findDecimalMark(records(), header, options, pause));
   if (typeof mark === "object") return mark;
-  const { shop, headings, stores } = header;
+  const { headings, stores, restrictions } = header;
+  const survey = (reader: PlainRows | ShopRows): Promise<number> =>
+    visitRecords(records(), pause, ({ cells }) => reader.survey(cells, cellsOf(cells, header).cells));
+  const plainRows = new PlainRows(header);
+  if (header.shop === undefined) await survey(plainRows);
+  const shop = header.shop ?? plainRows.asShop();
   const shopRows = shop && new ShopRows(header, shop, namedColumns);
-  if (shopRows !== undefined)
-    await visitRecords(records(), pause, ({ cells }) => shopRows.survey(cells, cellsOf(cells, header).cells));
+  if (shopRows !== undefined) await survey(shopRows);
   const format = {
     ...{ currency, decimals, mark, location: options.location ?? defaultLocation },
-    ...{ hasNegativeStocks: shop !== undefined, roundsPrices: shop?.format.roundsPrices === true },
+    ...{
+      hasNegativeStocks: !header.columns.has("exported"),
+      roundsPrices: shop?.format.roundsPrices === true,
+    },
   };
   const notes = new FileNotes();
-  const read = readRows(records(), { header, format, shopRows, notes });
+  const read = readRows(records(), { header, format, reader: shopRows ?? plainRows, notes });
   const rows = header.columns.has("location") ? await joinLocations(read, pause) : read;
   const columns = new Map(Array.from(header.columns, ([column, i]) => [column, headings[i] ?? ""]));
-  const used = new Set([...header.columns.values(), ...stores.map(({ place }) => place)]);
+  const used = new Set([
+    ...header.columns.values(),
+    ...[...stores, ...restrictions.filter(({ read }) => read)].map(({ place }) => place),
+  ]);
   const unread = sheet?.others.length ? [`These sheets were not read: ${listHeadings(sheet.others)}.`] : [];
   return {
     shop: shop?.format,
@@ -114,7 +125,7 @@ export async function openItemFile(
     addsLocations: isLocationMeant || mayBeShelves,
     ignoredColumns: () =>
       headings.filter((heading, i) => heading !== "" && !used.has(i) && !shopRows?.placesRead.has(i)),
-    mayBeYesNo: header.mayBeYesNo && shop === undefined,
+    mayBeYesNo: header.mayBeYesNo && header.shop === undefined,
     doubts: [...unread, ...header.doubts],
     notes,
     hasMereIds: !namedColumns.has("sku") && /product ?id/.test(foldHeading(columns.get("sku") ?? "")),

@@ -19,6 +19,7 @@ import {
   variantName,
 } from "./columns/item-row.ts";
 import type { NamedColumns } from "./columns/named-columns.ts";
+import { restrictedCells } from "./columns/restrictions.ts";
 import { FileSources, storedSource } from "./file-sources.ts";
 import type { ShopFormat, ShopItem, ShopReader, ShopRow, ShopSource } from "./shops/shop-format.ts";
 import type { ShopHeader } from "./shops/shop-header.ts";
@@ -28,7 +29,7 @@ import { withoutNumberSign } from "./xlsx/workbook-cells.ts";
 const { nameCodePoints, optionsPerItem } = requestLimits;
 
 /** So much of a text is searched for its first words. */
-const charactersRead = 8_000;
+export const charactersRead = 8_000;
 
 /** What follows a shortened name keeps so many code points. */
 const endingCodePoints = 80;
@@ -44,7 +45,7 @@ function withEnding(start: string, ending: string, note: Note): string {
   return shortened(start, nameCodePoints - [...end].length) + end;
 }
 
-const withCode = (name: string, code: string, note: Note): string =>
+export const withCode = (name: string, code: string, note: Note): string =>
   withEnding(name, ` (${tidy(code)})`, note);
 
 const ignore: Note = () => {};
@@ -91,6 +92,7 @@ export class ShopRows {
   readonly placesRead = new Set<number>();
   readonly sources = new FileSources();
   readonly #shop: ShopHeader;
+  readonly #restrictions: TableHeader["restrictions"];
   readonly #values: readonly (readonly [keyof ColumnCells, NonNullable<ShopFormat["values"]>["name"]])[];
   readonly #reader: ShopReader;
   readonly #products = new UniqueNames();
@@ -101,6 +103,7 @@ export class ShopRows {
 
   constructor(header: TableHeader, shop: ShopHeader, named: NamedColumns) {
     this.#shop = shop;
+    this.#restrictions = header.restrictions;
     const { values = {} } = shop.format;
     this.#values = [...header.columns.keys()]
       .filter((one) => !named.has(one))
@@ -111,7 +114,7 @@ export class ShopRows {
   /** Must be called for all records before the first is read. */
   survey(record: readonly string[], cells: ColumnCells): void {
     const row = this.#row(record);
-    const own = this.#translate(row, cells, ignore);
+    const own = this.#translate(record, cells, ignore);
     this.#reader.survey?.(row, own);
     const source = this.#shop.format.sourceOf?.(row, own);
     if (source !== undefined) this.sources.add(source, own.sku);
@@ -121,7 +124,7 @@ export class ShopRows {
   read(record: readonly string[], given: RowCells, note: Note): RowCells | string {
     const { format } = this.#shop;
     const row = this.#row(record);
-    const own = this.#translate(row, given.cells, note);
+    const own = this.#translate(record, given.cells, note);
     const item = this.#reader.item(row, own, note);
     if (typeof item === "string") return item;
     const cells = { ...own, ...item.cells };
@@ -148,11 +151,12 @@ export class ShopRows {
     };
   }
 
-  #translate(row: ShopRow, given: Readonly<ColumnCells>, note: Note): ColumnCells {
+  #translate(record: readonly string[], given: Readonly<ColumnCells>, note: Note): ColumnCells {
+    const row = this.#row(record);
     const cells = { ...given };
     for (const [column, value] of this.#values)
       if (value) cells[column] = value(cells[column] ?? "", row, note);
-    return cells;
+    return Object.assign(cells, restrictedCells(record, this.#restrictions, note));
   }
 
   /** Gives the cells their final name, sku and links. Returns what they would be if an earlier row had the name. */

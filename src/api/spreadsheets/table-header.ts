@@ -6,6 +6,7 @@ import { type ColumnChoice, chooseColumns } from "./columns/column-choice.ts";
 import { headingMeanings } from "./columns/heading-meaning.ts";
 import type { ItemColumn } from "./columns/item-columns.ts";
 import { columnFlag, type NamedColumns, placesOf } from "./columns/named-columns.ts";
+import { findRestrictions, type Restriction } from "./columns/restrictions.ts";
 import { type FileLocation, storeOf } from "./columns/store-columns.ts";
 import { recognizeShop, type ShopHeader } from "./shops/shop-header.ts";
 
@@ -18,6 +19,7 @@ export interface TableHeader extends ColumnChoice {
   /** The columns that have the quantities of one location. */
   readonly stores: readonly (FileLocation & { readonly place: number; readonly heading: string })[];
   readonly shop: ShopHeader | undefined;
+  readonly restrictions: readonly Restriction[];
 }
 
 /** In the order in which they are preferred if several would do. */
@@ -73,9 +75,11 @@ export function findHeader(
   const meanings = headings.map(meaningOf);
   for (const { place } of stores) meanings[place] = undefined;
   const choice = chooseColumns({ headings, meanings, rows }, named, shop && knownPlaces(shop, named));
-  return typeof choice === "string"
-    ? { line, problem: choice, headings: offeredHeadings(headings) }
-    : { ...best, ...choice, stores, shop };
+  if (typeof choice === "string") return { line, problem: choice, headings: offeredHeadings(headings) };
+  const applied = shop?.format.applies?.flatMap((heading) => shop.placeOf(heading) ?? []) ?? [];
+  const used = [...applied, ...choice.columns.values(), ...stores.map(({ place }) => place)];
+  const restrictions = shop?.format.isInventory ? [] : findRestrictions(headings, used, named);
+  return { ...best, ...choice, stores, shop, restrictions };
 }
 
 /** A shop's variants are named after its own column of names. With another, the file is read as a plain table. */

@@ -226,6 +226,8 @@ export class ImportPlan {
       if (warning !== undefined && ++this.warningCount <= importLimits.listed)
         this.warnings.push({ line, warning });
       if (keptStock) this.keptStocks++;
+      if (compared.edit.priceMinor === 0)
+        this.#file.notes.add(line, "The price falls to 0, so the item is given away.");
     }
     if (compared.kind === "unchanged") return source && { line, source, change: compared };
     if (this.changes.length < importLimits.listed) this.changes.push(listedChange(line, compared));

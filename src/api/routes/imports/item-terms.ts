@@ -6,13 +6,11 @@ import { newTextProblem, textProblem } from "../../../market/values/names.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import { time } from "../../http/schemas/fields.ts";
 import { readValue } from "../../http/schemas/reader.ts";
+import { no, yes } from "../../spreadsheets/cells/yes-no.ts";
 import { comparableText } from "../../spreadsheets/columns/exported-item.ts";
 import type { ItemFileRow } from "../../spreadsheets/columns/item-row.ts";
 import { type TermColumn, termCell, termColumns } from "../../spreadsheets/columns/term-columns.ts";
 import { periodProblem } from "../items/item-body.ts";
-
-const yes = /^(?:yes|y|true|1|x|ja|j|wahr|oui|vrai|sí|si|verdadero|vero)$/i;
-const no = /^(?:no|n|false|0|nein|falsch|non|faux|falso)$/i;
 
 /** The value of a cell; `null` for a term that does not apply. Otherwise what is wrong, as a sentence. */
 function readTerm(

@@ -150,9 +150,23 @@ function currencyProblem(given: string, expected: string | undefined): string | 
   return mayMean(given, expected) ? undefined : `is not in ${expected}, the market's currency`;
 }
 
+/** Signs that formats of cells show, besides those that people type. */
+const formatSigns: Readonly<Record<string, string>> = {
+  ...{ US$: "USD", R$: "BRL", A$: "AUD", CA$: "CAD", HK$: "HKD", NT$: "TWD", NZ$: "NZD", MX$: "MXN" },
+  ...{ 円: "JPY", "JP¥": "JPY", "CN¥": "CNY", 원: "KRW", R: "ZAR", Rp: "IDR", RM: "MYR" },
+};
+
+/** The currencies for which a sign, code or word may stand. */
+export function currenciesOf(sign: string): readonly string[] {
+  const code = Object.hasOwn(formatSigns, sign) ? String(formatSigns[sign]) : sign;
+  if (/^[A-Z]{3}$/.test(code) && isCurrency(code)) return [code];
+  const key = sign.toLowerCase();
+  return (Object.hasOwn(currencySigns, key) && currencySigns[key]) || [];
+}
+
 /** Whether a sign, code or word may stand for the currency. */
 export function mayMean(sign: string, currency: string): boolean {
-  return sign === currency || currencySigns[sign.toLowerCase()]?.includes(currency) === true;
+  return sign === currency || currenciesOf(sign).includes(currency);
 }
 
 /**

@@ -60,8 +60,11 @@ export function chooseColumns(
         : column === "sku" && idPlace !== undefined
           ? meant.filter((i) => saysSku(headings[i]))
           : meant;
-    const [chosen, other] =
-      column === "price" ? pricePlaces(places, free, table) : mostCertain(places, table);
+    const rivals = column === "price" ? pricePlaces(places, free, table) : mostCertain(places, table);
+    const filled = rivals.filter((i) => filledCells(i, table.rows).length > 0);
+    // An empty regular price does not make a discount the price.
+    const isDiscount = filled.some((i) => salePrice.test(foldHeading(headings[i] ?? "")));
+    const [chosen, other] = isDiscount ? rivals : filled.length > 0 ? filled : rivals.slice(0, 1);
     if (chosen === undefined) continue;
     if (other !== undefined) return bothMayBe(column, [chosen, other], headings);
     if ((column === "options" || column === "uses") && isProse(chosen, table)) {
@@ -72,7 +75,11 @@ export function chooseColumns(
       continue;
     }
     columns.set(column, chosen);
-    const rival = places.find((i) => i !== chosen && !salePrice.test(foldHeading(headings[i] ?? "")));
+    if (rivals.length > 1)
+      doubts.push(
+        `${JSON.stringify(headings[chosen])} was read as the ${itemColumns[column][0]}, because the first rows have nothing under ${listHeadings(rivals.filter((i) => i !== chosen).map((i) => headings[i] ?? ""))}.`,
+      );
+    const rival = places.find((i) => !rivals.includes(i) && !salePrice.test(foldHeading(headings[i] ?? "")));
     if (rival !== undefined && (column === "price" || column === "quantity"))
       doubts.push(
         `${JSON.stringify(headings[chosen])} was read. ${bothMayBe(column, [chosen, rival], headings)}`,

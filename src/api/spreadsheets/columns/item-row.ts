@@ -6,9 +6,9 @@ import { cleanName, foldName } from "../../../market/values/names.ts";
 import type { Note } from "../cells/file-notes.ts";
 import { oneLine, shortened } from "../cells/fitted-text.ts";
 import { restoreFormulas } from "../cells/formula-text.ts";
-import { type DecimalMark, readNumber } from "../cells/numbers.ts";
+import { type DecimalMark, mayMean, readNumber } from "../cells/numbers.ts";
 import { type Pair, readPairs } from "../cells/pair-list.ts";
-import { withoutNumberSign } from "../xlsx/workbook-cells.ts";
+import { shownAs, uncomputed, withoutNumberSign } from "../xlsx/workbook-cells.ts";
 import { type ExportedItem, parseExported } from "./exported-item.ts";
 import { type ColumnCells, itemColumns } from "./item-columns.ts";
 import { columnFlag } from "./named-columns.ts";
@@ -84,7 +84,7 @@ export interface RowFormat {
 }
 
 /** Names and skus are looked up, many at once. No item has one that is nearly as long. Of titles, no more is read. */
-const textCharactersMax = 1_000;
+export const textCharactersMax = 1_000;
 
 /** Of the columns with pairs: several times what an item can have. */
 const pairCharactersMax = 20_000;
@@ -149,6 +149,10 @@ export function readItemRow(
   note: Note,
 ): ItemFileRow | string | undefined {
   const { cells } = row;
+  if (
+    [...Object.values(cells), ...row.stores.map(({ cell }) => cell)].some((cell) => cell.includes(uncomputed))
+  )
+    return "The row has a formula that was not computed. Open the workbook in a spreadsheet, recalculate it, and save it.";
   const read = readTexts(cells, note);
   if (typeof read === "string") return read;
   const { location = format.location, options, productTerms, uses, product, ...texts } = read;
@@ -175,7 +179,7 @@ export function readItemRow(
   const terms: Partial<Record<TermColumn, string>> = {};
   for (const column of termColumns) {
     const cell = column in numbers ? String(numbers[column as keyof typeof numbers]) : cells[column];
-    if (cell) terms[column] = restoreFormulas(oneLine(withoutNumberSign(cell)));
+    if (cell) terms[column] = termText(column, cell, note);
   }
   const exported = parseExported(cells.exported ?? "");
   if (cells.exported && exported === undefined)
@@ -196,6 +200,17 @@ export function readItemRow(
   };
 }
 
+function termText(column: TermColumn, cell: string, note: Note): string {
+  const text = restoreFormulas(oneLine(withoutNumberSign(cell)));
+  if (shownAs(cell) !== "date" || (column !== "availableFrom" && column !== "availableUntil")) return text;
+  note(
+    "A date cell has no time zone, and is read as UTC. For another zone, enter a text such as 2027-03-01T10:00+01:00.",
+  );
+  if (text.includes(" ")) return `${text}Z`;
+  // The last day is included.
+  return `${text} ${column === "availableUntil" ? "23:59:59.999" : "00:00:00"}Z`;
+}
+
 const wrongNumber = (what: string, cell: string, why: string): string =>
   `The ${what} ${JSON.stringify(withoutNumberSign(cell).slice(0, 60))} ${why}.`;
 
@@ -208,6 +223,9 @@ function numberIn(cell: string, { mark }: RowFormat, decimals: number, currency?
 const shopDecimals = 6;
 
 function readPrice(cell: string, format: RowFormat, note: Note): number | string {
+  const sign = shownAs(cell);
+  if (sign !== "" && sign !== "date" && !mayMean(sign, format.currency))
+    return `is formatted as ${sign}, but the market's currency is ${format.currency}. Convert it, or change the cell's format`;
   const price = numberIn(cell, format, format.decimals, format.currency);
   if (typeof price === "number" || !format.roundsPrices) return price;
   const exact = numberIn(cell, format, shopDecimals, format.currency);
@@ -215,6 +233,12 @@ function readPrice(cell: string, format: RowFormat, note: Note): number | string
   note(`The price is rounded to ${format.decimals} decimals.`);
   return Math.round(exact / 10 ** (shopDecimals - format.decimals));
 }
+
+export const untrackedNote =
+  "The file does not count this stock. An existing item keeps its own, and a new one starts with 0.";
+
+const untracked = /^(?:in[ _]?stock|unlimited|infinite|∞|untracked|not tracked|unbegrenzt|illimité)$/i;
+const soldOut = /^(?:out[ _]?of[ _]?stock|sold out)$/i;
 
 function readStocks(
   cells: RowCells["stores"],
@@ -224,7 +248,13 @@ function readStocks(
   const stocks = new Map<string, FileStock>();
   for (const { location, cell } of cells) {
     if (cell === "") continue;
-    let quantity = numberIn(format.hasNegativeStocks ? restoreFormulas(cell) : cell, format, 0);
+    if (untracked.test(cell)) {
+      note(untrackedNote);
+      continue;
+    }
+    let quantity = soldOut.test(cell)
+      ? 0
+      : numberIn(format.hasNegativeStocks ? restoreFormulas(cell) : cell, format, 0);
     if (quantity === "is negative" && format.hasNegativeStocks) {
       note("A negative quantity is read as 0.");
       quantity = 0;

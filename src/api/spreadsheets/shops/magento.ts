@@ -71,6 +71,7 @@ export const magentoCatalog: ShopFormat = {
     quantity: unlessOut("is_in_stock"),
     retired: retiredBy([1], [0, 2]),
   },
+  applies: ["is_in_stock"],
   open,
 };
 

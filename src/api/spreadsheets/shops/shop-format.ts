@@ -55,8 +55,12 @@ export interface ShopFormat {
    * that are not found are recognised as in any file, unless their list is empty.
    */
   readonly columns: Readonly<Partial<Record<ItemColumn, readonly string[]>>>;
+  /** Other spellings of headings, such as those in other languages. `#` stands for a number. */
+  readonly translations?: Readonly<Record<string, readonly string[]>>;
   /** Translates cells, unless the user has named their column. */
   readonly values?: Readonly<Partial<Record<ItemColumn, (cell: string, row: ShopRow, note: Note) => string>>>;
+  /** Headings that restrict selling, and that `values` applies. */
+  readonly applies?: readonly string[];
   /** The file has only stocks, of items that exist. */
   readonly isInventory?: true;
   /** The file's stores have all units of the shop, also those that another file has put at `default`. */

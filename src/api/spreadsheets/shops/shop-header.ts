@@ -1,5 +1,6 @@
 /** Recognises the files of other shop systems by their headings. */
 import { foldHeading } from "../columns/heading-meaning.ts";
+import { describedShops } from "./described-shops.ts";
 import { magentoCatalog, magentoSources } from "./magento.ts";
 import { prestaShop } from "./prestashop.ts";
 import type { ShopFormat } from "./shop-format.ts";
@@ -12,6 +13,7 @@ import { wooCommerce } from "./woocommerce.ts";
 const formats: readonly ShopFormat[] = [
   ...[shopifyInventoryRows, shopifyInventoryColumns, shopifyProducts],
   ...[wooCommerce, magentoCatalog, magentoSources, square, prestaShop, vendure],
+  ...describedShops,
 ];
 
 export const shopNames: readonly string[] = [...new Set(formats.map(({ name }) => name))];
@@ -24,24 +26,42 @@ export interface ShopHeader {
 
 const keyOf = (heading: string): string => foldHeading(heading).replaceAll(" ", "");
 
+function spellings(heading: string, { translations }: ShopFormat): readonly string[] {
+  const [number = "#"] = /\d+/.exec(heading) ?? [];
+  const others = translations?.[heading.replace(number, "#")] ?? [];
+  return [heading, ...others.map((other) => other.replace("#", number))];
+}
+
+export function shopHeader(
+  format: ShopFormat,
+  headings: readonly string[],
+  keys = headings.map(keyOf),
+): ShopHeader {
+  const { bareHeading } = format;
+  const own = bareHeading === undefined ? keys : headings.map((heading) => keyOf(bareHeading(heading)));
+  // Names of stores may differ only in punctuation.
+  const find = (heading: string): number =>
+    headings.includes(heading) ? headings.indexOf(heading) : own.indexOf(keyOf(heading));
+  // Each row asks for the same few headings.
+  const places = new Map<string, number | undefined>();
+  const placeOf = (heading: string): number | undefined => {
+    if (!places.has(heading))
+      places.set(
+        heading,
+        spellings(heading, format)
+          .map(find)
+          .find((place) => place >= 0),
+      );
+    return places.get(heading);
+  };
+  return { format, placeOf };
+}
+
 export function recognizeShop(headings: readonly string[]): ShopHeader | undefined {
   const keys = headings.map(keyOf);
-  for (const format of formats) {
-    const { bareHeading } = format;
-    const own = bareHeading === undefined ? keys : headings.map((heading) => keyOf(bareHeading(heading)));
-    // Each row asks for the same few headings.
-    const places = new Map<string, number>();
-    const placeOf = (heading: string): number | undefined => {
-      let place = places.get(heading);
-      if (place === undefined) {
-        // Names of stores may differ only in punctuation.
-        place = headings.includes(heading) ? headings.indexOf(heading) : own.indexOf(keyOf(heading));
-        places.set(heading, place);
-      }
-      return place < 0 ? undefined : place;
-    };
-    if (format.signs.every((sign) => sign.split("|").some((heading) => placeOf(heading) !== undefined)))
-      return { format, placeOf };
-  }
-  return undefined;
+  return formats
+    .map((format) => shopHeader(format, headings, keys))
+    .find(({ format, placeOf }) =>
+      format.signs.every((sign) => sign.split("|").some((heading) => placeOf(heading) !== undefined)),
+    );
 }

@@ -51,7 +51,7 @@ function open(): ShopReader {
         note("The variant's product is not in the file, so it is read as an item by itself.");
         return { id, hint: row("ID"), cells: { quantity } };
       }
-      const { name: product = "", sku, title = "", topic = "", retired } = parent.cells;
+      const { name: product = "", sku, title = "", topic = "", retired, maxPerOrder } = parent.cells;
       const options = numberedPairs(attributesRead, (n) => ({
         name: row(`Attribute ${n} name`),
         value: row(`Attribute ${n} value(s)`).replaceAll("\\,", ","),
@@ -66,6 +66,7 @@ function open(): ShopReader {
           topic: cells.topic || topic,
           ...(cells.name === product && { name: "" }),
           ...(retired === "yes" && { retired }),
+          ...(maxPerOrder && { maxPerOrder }),
         },
         variant: { productId: parent.id, product, options },
         ...(isPooled && { pool: { id: parent.id, name: product, hint: sku || parent.id.slice(3) } }),
@@ -85,6 +86,21 @@ export const wooCommerce: ShopFormat = {
     price: ["Regular price"],
     quantity: ["Stock"],
     retired: ["Published"],
+  },
+  translations: {
+    Type: ["Typ", "Tipo"],
+    SKU: ["Artikelnummer", "UGS"],
+    Name: ["Nom", "Nome"],
+    Published: ["Veröffentlicht", "Publié", "Pubblicato"],
+    Description: ["Beschreibung", "Descrizione"],
+    "Short description": ["Kurzbeschreibung", "Description courte", "Breve descrizione"],
+    Categories: ["Kategorien", "Catégories", "Categorie"],
+    "Regular price": ["Regulärer Preis", "Tarif régulier", "Prezzo di listino"],
+    "Sale price": ["Angebotspreis", "Tarif promo", "Prezzo in offerta"],
+    Stock: ["Bestand", "Lager", "Lagerbestand", "Magazzino"],
+    Parent: ["Übergeordnetes Produkt", "Genitore"],
+    "Attribute # name": ["Attribut # Name", "Nom de l’attribut #", "Nome dell’attributo #"],
+    "Attribute # value(s)": ["Attribut # Wert(e)", "Valeur(s) de l’attribut #", "Valore dell’attributo #"],
   },
   values: {
     // The export writes line breaks as `\n`.

@@ -1,56 +1,111 @@
-/** Turns the sheets of a workbook into text with commas. It blocks for seconds, so it runs in a thread of its own. */
-import readSheets from "read-excel-file/universal";
+/** Turns the sheets of a workbook into text with commas, cell by cell. It takes seconds, so it runs in a thread. */
 import { type FileProblem, saveAsCsv } from "../cells/file-problem.ts";
-import { checkedWorkbook } from "./workbook-archive.ts";
-import { numberCell, rowLine } from "./workbook-cells.ts";
+import { openArchive, WorkbookRefusal, type XmlVisitor } from "./workbook-archive.ts";
+import { csvCell, dateCell, numberCell, serialTime, uncomputed } from "./workbook-cells.ts";
+import { readContents, valuesOf, type WorkbookContents } from "./workbook-contents.ts";
 import { workbookLimits } from "./workbook-limits.ts";
 
 export interface SheetText {
   readonly name: string;
-  /** In UTF-8. Its lines are the sheet's rows. */
+  /** In UTF-8. Its lines are the sheet's rows. All sheets share one buffer. */
   readonly bytes: Uint8Array<ArrayBuffer>;
 }
 
 export async function readSheetTexts(bytes: Uint8Array): Promise<readonly SheetText[] | FileProblem> {
   try {
-    const archive = await checkedWorkbook(bytes);
-    if (typeof archive === "string") return { problem: `${archive} ${saveAsCsv}` };
-    return textsOf(await parseSheets(archive));
+    const read = await openArchive(bytes);
+    const contents = await readContents(read);
+    const writer = new SheetWriter();
+    const sheets: SheetText[] = [];
+    for (const [path, name] of contents.sheets) {
+      if (!(await read(path, cellsOf(contents, writer)))) throw new Error(`${path} is missing`);
+      sheets.push({ name, bytes: writer.endSheet() });
+    }
+    return sheets;
   } catch (error) {
+    if (error instanceof WorkbookRefusal) return { problem: `${error.message} ${saveAsCsv}` };
     const cause = (error instanceof Error ? error.message : String(error)).slice(0, 200);
     return { problem: `The workbook cannot be read (${cause}). ${saveAsCsv}` };
   }
 }
 
-/** The names of the sheets, by their rows. */
-type Sheets = ReadonlyMap<readonly (readonly unknown[])[], string>;
-
-/**
- * Works around a fault of `read-excel-file` 9.3 (`parseXmlInChunks`), which has no option for it. The library halves the
- * size of its chunks of XML whenever one takes more than 7 ms by `Date.now`. On a busy machine, or after very many rows,
- * every chunk takes that long, and the parser never reaches the end. While the clock stands still, the chunks only grow.
- */
-async function parseSheets(archive: Uint8Array): Promise<Sheets> {
-  const { now } = Date;
-  Date.now = () => 0;
-  try {
-    const all = await readSheets(archive, { parseNumber: numberCell });
-    // A sheet with only a chart has no data, whatever the library's types say. Rows with several names are read once.
-    return new Map(all.filter(({ data }) => Array.isArray(data)).map(({ sheet, data }) => [data, sheet]));
-  } finally {
-    Date.now = now;
-  }
+interface StoredCell {
+  readonly type: string;
+  readonly style: number;
+  isFormula: boolean;
 }
 
-function textsOf(sheets: Sheets): readonly SheetText[] | FileProblem {
-  // A workbook stores a repeated text once, so its size does not limit that of the texts.
-  let characters = 0;
-  for (const rows of sheets.keys())
-    for (const row of rows) for (const cell of row) if (typeof cell === "string") characters += cell.length;
-  if (characters > workbookLimits.unpackedBytes)
-    return {
-      problem: `The workbook has more than ${workbookLimits.unpackedBytes / 2 ** 20} MiB of text. Split it.`,
-    };
-  const encoder = new TextEncoder();
-  return Array.from(sheets, ([rows, name]) => ({ name, bytes: encoder.encode(rows.map(rowLine).join("")) }));
+function cellsOf(contents: WorkbookContents, writer: SheetWriter): XmlVisitor {
+  let [row, column] = [0, 0];
+  let cell: StoredCell = { type: "n", style: 0, isFormula: false };
+  const values = valuesOf("c", (value) => writer.write(row, column, cellText(value, cell, contents).trim()));
+  return {
+    ...values,
+    open(name, attribute) {
+      values.open(name, attribute);
+      if (name === "row") [row, column] = [Number(attribute("r") ?? row + 1), 0];
+      if (name === "f") cell.isFormula = true;
+      if (name !== "c") return;
+      const [, letters = "", digits = row] = /^([A-Z]+)(\d+)$/.exec(attribute("r") ?? "") ?? [];
+      row = Number(digits);
+      column = [...letters].reduce((sum, letter) => sum * 26 + letter.charCodeAt(0) - 64, 0) || column + 1;
+      cell = { type: attribute("t") ?? "n", style: Number(attribute("s") ?? 0), isFormula: false };
+    },
+  };
+}
+
+function cellText(value: string, { type, style, isFormula }: StoredCell, contents: WorkbookContents): string {
+  // Programs that write formulas without computing them store nothing, or 0.
+  if (isFormula && (value === "" ? type === "n" : value === "0" && contents.needsCalculation))
+    return uncomputed;
+  if (value === "") return "";
+  if (type === "s") return contents.strings[Number(value)] ?? "#REF!";
+  if (type === "b") return value === "1" || value === "true" ? "TRUE" : "FALSE";
+  if (type === "d") return dateCell(Date.parse(value.replace(/T[\d:.]+$/, "$&Z")));
+  if (type !== "n") return value;
+  const { isDate, digits = 0, currency } = contents.formats[style] ?? {};
+  if (isDate) return dateCell(serialTime(Number(value), contents.countsFrom1904));
+  return numberCell(/^\d+$/.test(value) ? value.padStart(digits, "0") : value, currency);
+}
+
+class SheetWriter {
+  /** Only the pages that are written take memory. */
+  readonly #buffer = Buffer.alloc(workbookLimits.textBytes);
+  #length = 0;
+  #earlierCells = 0;
+  #sheet = { start: 0, row: 1, column: 0, width: 0 };
+
+  /** Rows and columns count from 1. */
+  write(row: number, column: number, text: string): void {
+    if (text === "") return;
+    const sheet = this.#sheet;
+    const { cells, columns } = workbookLimits;
+    sheet.width = Math.max(sheet.width, column);
+    if (!(this.#earlierCells + row * sheet.width <= cells && column <= columns))
+      throw new WorkbookRefusal(
+        `The workbook's sheets span more than ${cells} cells or ${columns} columns. Delete what is far from the table.`,
+      );
+    if (row > sheet.row) sheet.column = 0;
+    if (row < sheet.row || column <= sheet.column)
+      throw new Error(`the cells of row ${row} are out of order`);
+    this.#append("\n".repeat(row - sheet.row) + ",".repeat(column - (sheet.column || 1)) + csvCell(text));
+    sheet.row = row;
+    sheet.column = column;
+  }
+
+  endSheet(): Uint8Array<ArrayBuffer> {
+    const { start, row, width } = this.#sheet;
+    if (width > 0) this.#append("\n");
+    this.#earlierCells += row * width;
+    this.#sheet = { start: this.#length, row: 1, column: 0, width: 0 };
+    return this.#buffer.subarray(start, this.#length);
+  }
+
+  #append(text: string): void {
+    if (this.#length + Buffer.byteLength(text) > this.#buffer.length)
+      throw new WorkbookRefusal(
+        `The workbook has more than ${this.#buffer.length / 2 ** 20} MiB of text. Split it.`,
+      );
+    this.#length += this.#buffer.write(text, this.#length);
+  }
 }

@@ -6,4 +6,7 @@ import { readSheetTexts } from "./workbook-sheets.ts";
 
 lowerThreadPriority();
 const outcome = await readSheetTexts((workerData as ThreadData<Uint8Array>).data);
-parentPort?.postMessage(outcome, "problem" in outcome ? [] : outcome.map(({ bytes }) => bytes.buffer));
+parentPort?.postMessage(
+  outcome,
+  "problem" in outcome ? [] : outcome.slice(0, 1).map(({ bytes }) => bytes.buffer),
+);

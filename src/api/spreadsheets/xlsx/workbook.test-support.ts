@@ -20,17 +20,18 @@ export function sheetXml(rows: readonly (readonly Cell[])[]): string {
   return `<worksheet><sheetData>${xml.join("")}</sheetData></worksheet>`;
 }
 
-/** Style 1 fills numbers with zeros, and style 2 shows them as dates. */
-export function workbook(sheets: Readonly<Record<string, string>>): Uint8Array {
+/** Style 1 fills numbers with zeros, style 2 shows them as dates, and style 3 as yen. */
+export function workbook(sheets: Readonly<Record<string, string>>, settings = "", strings = ""): Uint8Array {
   const each = (xml: (name: string, n: number) => string): string =>
     Object.keys(sheets)
       .map((name, i) => xml(name, i + 1))
       .join("");
   const parts = {
-    "xl/workbook.xml": `<workbook xmlns:r="${relations}"><sheets>${each((name, n) => `<sheet name="${name}" sheetId="${n}" r:id="s${n}"/>`)}</sheets></workbook>`,
+    "xl/workbook.xml": `<workbook xmlns:r="${relations}"><sheets>${each((name, n) => `<sheet name="${name}" sheetId="${n}" r:id="s${n}"/>`)}</sheets>${settings}</workbook>`,
     "xl/_rels/workbook.xml.rels": `<Relationships><Relationship Id="f" Type="${relations}/styles" Target="styles.xml"/>${each((_, n) => `<Relationship Id="s${n}" Type="${relations}/worksheet" Target="worksheets/${n}.xml"/>`)}</Relationships>`,
+    "xl/sharedStrings.xml": `<sst>${strings}</sst>`,
     "xl/styles.xml":
-      '<styleSheet><numFmts><numFmt numFmtId="164" formatCode="00000"/></numFmts><cellXfs><xf numFmtId="0"/><xf numFmtId="164"/><xf numFmtId="14"/></cellXfs></styleSheet>',
+      '<styleSheet><numFmts><numFmt numFmtId="164" formatCode="00000"/><numFmt numFmtId="165" formatCode="[$¥-411]#,##0"/></numFmts><cellXfs><xf numFmtId="0"/><xf numFmtId="164"/><xf numFmtId="14"/><xf numFmtId="165"/></cellXfs></styleSheet>',
     ...Object.fromEntries(Object.values(sheets).map((xml, i) => [`xl/worksheets/${i + 1}.xml`, xml])),
   };
   return zipSync(Object.fromEntries(Object.entries(parts).map(([name, xml]) => [name, Buffer.from(xml)])));

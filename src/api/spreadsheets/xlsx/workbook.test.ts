@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { zipSync } from "fflate";
-import { readFile } from "../read-file.test-support.ts";
+import { openItemFile } from "../item-file.ts";
+import { readFile, rowsOf } from "../read-file.test-support.ts";
+import { cellFormat } from "./cell-format.ts";
 import { number, sheetXml, workbook } from "./workbook.test-support.ts";
-import { checkedWorkbook } from "./workbook-archive.ts";
 import { workbookLimits } from "./workbook-limits.ts";
 import { readSheetTexts } from "./workbook-sheets.ts";
 
@@ -51,16 +52,22 @@ test("a workbook is refused while it is unpacked, whatever size its directory st
   const file = Buffer.from(workbook({ Items: " ".repeat(2 ** 20) }));
   const lastEntry = file.lastIndexOf("PK\u0001\u0002");
   file.writeUInt32LE(10, lastEntry + 24);
-  assert.match(String(await checkedWorkbook(file)), /larger than 1 MiB when it is unpacked/);
+  assert.match(JSON.stringify(await readSheetTexts(file)), /larger than 1 MiB when it is unpacked/);
 });
 
-test("a value far from the table, and another kind of archive, are refused before they are parsed", async () => {
+test("a value far from the table, and another kind of archive, are refused", async () => {
   const far =
     '<worksheet><sheetData><row r="900000"><c r="XFD900000"><v>1</v></c></row></sheetData></worksheet>';
-  assert.match(String(await checkedWorkbook(workbook({ Items: far }))), /span more than 20000000 cells/);
-  const farRow = '<worksheet><sheetData><row><c r="A900000000"/></row></sheetData></worksheet>';
-  assert.match(String(await checkedWorkbook(workbook({ Items: farRow }))), /span more than/);
-  assert.match(String(await checkedWorkbook(zipSync({ "content.xml": Buffer.from("<a/>") }))), /not \.xlsx/);
+  assert.match(
+    JSON.stringify(await readSheetTexts(workbook({ Items: far }))),
+    /span more than 20000000 cells/,
+  );
+  const farRow = '<worksheet><sheetData><row><c r="A900000000"><v>1</v></c></row></sheetData></worksheet>';
+  assert.match(JSON.stringify(await readSheetTexts(workbook({ Items: farRow }))), /span more than/);
+  assert.match(
+    JSON.stringify(await readSheetTexts(zipSync({ "content.xml": Buffer.from("<a/>") }))),
+    /not \.xlsx/,
+  );
 });
 
 async function textOf(sheet: string): Promise<string> {
@@ -68,19 +75,83 @@ async function textOf(sheet: string): Promise<string> {
   return "problem" in sheets ? sheets.problem : new TextDecoder().decode(sheets[0]?.bytes);
 }
 
-test("a sheet is read to its end, however slow the machine is", async (t) => {
-  let nowMs = Date.now();
-  t.mock.method(Date, "now", () => (nowMs += 100));
-  const rows = Array.from({ length: 200 }, () => ["x".repeat(1_000)]);
-  assert.equal(await textOf(sheetXml(rows)), `${rows.join("\n")}\n`);
-  assert.notEqual(Date.now(), 0);
-});
-
 test("a formula without a saved value is an error, but one whose value is an empty text is not", async () => {
   const cells = [
     '<c r="A1"><f>2+3</f><v>5</v></c><c r="B1"><f>2+3</f><v></v></c><c r="C1" t="str"><f>""</f><v/></c>',
     '<c r="D1" t="n"><f t="shared" si="0"/></c>',
   ];
   const sheet = `<worksheet><sheetData><row r="1">${cells.join("")}</row></sheetData></worksheet>`;
-  assert.equal(await textOf(sheet), "5,#N/A,,#N/A\n");
+  assert.equal(await textOf(sheet), "5,#FORMULA!,,#FORMULA!\n");
+});
+
+test("a formula stored as 0 is refused if the workbook asks to be computed, and only where it is read", async () => {
+  const rows = [
+    ["name", "price", "margin"],
+    ["A", number("0")],
+    ["B", number("2"), number("0")],
+  ];
+  const Items = sheetXml(rows).replaceAll("<v>", "<f>X1</f><v>");
+  const lazy = await readFile(workbook({ Items }, '<calcPr fullCalcOnLoad="1"/>'));
+  assert.match(lazy.rows.join("\n"), /^2: .* not computed.*\nB 200$/);
+  assert.equal(await textOf(Items), "name,price,margin\nA,0\nB,2,0\n");
+});
+
+test("a price that is formatted in another currency is refused", async () => {
+  const file = workbook({
+    Items: sheetXml([
+      ["name", "price"],
+      ["A", ['s="3"', "1200"]],
+    ]),
+  });
+  assert.match((await readFile(file)).rows.join(), /^2: The price "1200" is formatted as ¥, .* USD/);
+  assert.deepEqual((await readFile(file, { currency: "CNY" })).rows, ["A 120000"]);
+  const signs = { '"R$" 0.00': "R$", '#,##0"円"': "円", "0\\ [$CHF]": "CHF", "\\£0;[Red]0": "£" };
+  for (const [code, currency] of Object.entries(signs)) assert.deepEqual(cellFormat(164, code), { currency });
+  for (const code of ["[$-411]0", "0.00\\ _€", '0 "PCS"', "General"])
+    assert.deepEqual(cellFormat(164, code), {});
+  assert.deepEqual(cellFormat(164, "[$-407]d/\\ mmm\\ yy;@"), { isDate: true });
+});
+
+test("date cells are read as UTC in both systems of dates, and the last day is included", async () => {
+  for (const [day, settings] of [
+    [46_447, ""],
+    [44_985, '<workbookPr date1904="1"/>'],
+  ] as const) {
+    const Items = sheetXml([
+      ["name", "available from", "available until"],
+      ["A", ['s="2"', `${day}.4166666666`], ['s="2"', `${day}`]],
+    ]);
+    const file = await openItemFile(
+      workbook({ Items }, settings),
+      { currency: "USD", decimals: 2 },
+      async () => {},
+    );
+    assert.ok(!("problem" in file));
+    const terms = { availableFrom: "2027-03-01 10:00:00Z", availableUntil: "2027-03-01 23:59:59.999Z" };
+    assert.deepEqual(rowsOf(file), [{ line: 2, name: "A", terms }]);
+    assert.match(file.notes.warnings()[0]?.warning ?? "", /read as UTC/);
+  }
+});
+
+test("shared texts are joined from their runs, and count each time they are used", async (t) => {
+  const limits: { textBytes: number } = workbookLimits;
+  t.mock.property(limits, "textBytes", 100);
+  const strings =
+    "<si><r><t>Tea</t></r><r><t> </t></r><r><t>&#127861;_x0021_</t></r><rPh><t>cha</t></rPh></si>";
+  const read = (length: number): ReturnType<typeof readSheetTexts> =>
+    readSheetTexts(
+      workbook({ Items: sheetXml(Array.from({ length }, () => [['t="s"', "0"]])) }, "", strings),
+    );
+  assert.deepEqual(await read(10), [{ name: "Items", bytes: Buffer.from("Tea 🍵!\n".repeat(10)) }]);
+  assert.match(JSON.stringify(await read(11)), /MiB of text/);
+});
+
+test("a sheet that is larger than the reader's heap is read", async (t) => {
+  const limits: { heapMiB: number } = workbookLimits;
+  t.mock.property(limits, "heapMiB", 24);
+  const Items = sheetXml([["name"], ["A"]]).replace(
+    "</sheetData>",
+    `$&${`<x>${" ".repeat(2 ** 15)}</x>`.repeat(1_000)}`,
+  );
+  assert.deepEqual((await readFile(workbook({ Items }))).rows, ["A"]);
 });

@@ -1,0 +1,110 @@
+/**
+ * Columns with which other systems restrict selling. Each is read, or warned of. They only ever add a restriction, so an
+ * old file cannot put on sale what was retired here.
+ */
+import type { Note } from "../cells/file-notes.ts";
+import { no, yes } from "../cells/yes-no.ts";
+import { foldHeading } from "./heading-meaning.ts";
+import type { ColumnCells } from "./item-columns.ts";
+import { columnFlag, type NamedColumns } from "./named-columns.ts";
+
+interface Rule {
+  /** Matches the heading in lower case, without spaces. */
+  readonly heading: RegExp;
+  /** Cells that restrict nothing. */
+  readonly free: RegExp;
+  /** Cells that are understood, and what they set. All others are warned of. */
+  readonly read?: {
+    readonly cell: RegExp;
+    readonly column: "retired" | "maxPerOrder";
+    readonly value: string;
+  };
+}
+
+const called = (names: string): RegExp => new RegExp(`^(?:product|variant|item)?(?:is)?(?:${names})$`);
+const or = (pattern: RegExp, words: string): RegExp => new RegExp(`${pattern.source}|^(?:${words})$`, "i");
+const retires = (cell: RegExp): NonNullable<Rule["read"]> => ({ cell, column: "retired", value: "yes" });
+const onSale = or(
+  yes,
+  "active|enabled|publish(?:ed)?|public|visible|live|available|in[ _]?stock|both|catalog, search",
+);
+const offSale = "draft|inactive|disabled|archived|discontinued|unpublished|private|proposed|rejected|deleted";
+
+/** The first rule that matches a heading applies. */
+const rules: readonly Rule[] = [
+  {
+    heading: called(
+      "active|enabled|visible|published(?:ononlinestore)?|(?:available)?forsale|sellable|allowpurchases|aktiv|sichtbar|veröffentlicht|actif|publié|activo|publicado|attivo|pubblicato",
+    ),
+    free: onSale,
+    read: retires(or(no, offSale)),
+  },
+  { heading: called(`${offSale}|notforsale|inaktiv|gesperrt`), free: no, read: retires(yes) },
+  {
+    heading: called("(?:post)?status|statut"),
+    free: onSale,
+    read: retires(new RegExp(`^(?:${offSale})$`, "i")),
+  },
+  {
+    heading: called("soldindividually|nureinzelnverkaufen|vendreindividuellement|vendutosingolarmente"),
+    free: no,
+    read: { cell: yes, column: "maxPerOrder", value: "1" },
+  },
+  {
+    heading:
+      /visibilit|sichtbarkeit|availab(?:lefor|ility)|^(?:is)?(?:available|instock|enstock|vorrätig|stockstatus|online|activeonline)$/,
+    free: or(onSale, "[1-9][\\d.,]*"),
+  },
+  {
+    heading: /^min.*(?:order|purchase|cart|sale)|^minimalquantity|^moq$|mindestbestell|^qtyincrements/,
+    free: or(no, "1(?:[.,]0+)?"),
+  },
+  {
+    heading:
+      /^max.*(?:order|purchase|cart|sale|customer|qty|quantity)|^limit|(?:order|purchase)limit|restrict|membersonly|minimumage|^(?:is)?hidden$|^preorder(?:enabled)?$|(?:release|launch|available)date|dateavailable/,
+    free: no,
+  },
+];
+
+export interface Restriction extends Pick<Rule, "free" | "read"> {
+  readonly place: number;
+  readonly heading: string;
+}
+
+/** `used`: the places of the columns that are read otherwise. */
+export function findRestrictions(
+  headings: readonly string[],
+  used: readonly number[],
+  named: NamedColumns,
+): readonly Restriction[] {
+  return headings.flatMap((heading, place) => {
+    const key = foldHeading(heading.slice(0, 100).replace(/\(.*\)/, "")).replaceAll(" ", "");
+    const rule = used.includes(place) ? undefined : rules.find((one) => one.heading.test(key));
+    if (rule === undefined) return [];
+    const { free, read } = rule;
+    return [
+      { place, heading: heading.slice(0, 100), free, ...(read && !named.has(read.column) && { read }) },
+    ];
+  });
+}
+
+/** The cells that replace the record's own. */
+export function restrictedCells(
+  record: readonly string[],
+  restrictions: readonly Restriction[],
+  note: Note,
+): ColumnCells {
+  const cells: ColumnCells = {};
+  for (const { place, heading, free, read } of restrictions) {
+    const cell = record[place] ?? "";
+    if (cell === "" || free.test(cell)) continue;
+    if (read?.cell.test(cell)) {
+      cells[read.column] = read.value;
+      note(
+        `The item is ${read.column === "retired" ? "retired" : "limited to one per order"} because of ${JSON.stringify(heading)}. To prevent that, say ${columnFlag(read.column, "")}.`,
+      );
+    } else
+      note(`${JSON.stringify(heading)} may restrict selling, but is not applied. Check the item's terms.`);
+  }
+  return cells;
+}

@@ -1,0 +1,84 @@
+/**
+ * Fits the rows of a table of unknown origin to a market, with a warning for each change. A name is changed only if the
+ * market could not take it, and never depends on the order of the rows.
+ */
+import { foldName } from "../../market/values/names.ts";
+import { requestLimits } from "../../market/values/request-limits.ts";
+import type { Note } from "./cells/file-notes.ts";
+import { oneLine, shortened, textOfHtml, withoutInvisibles } from "./cells/fitted-text.ts";
+import type { ColumnCells } from "./columns/item-columns.ts";
+import { fitted, optionsLabel, type RowCells, textCharactersMax } from "./columns/item-row.ts";
+import { restrictedCells } from "./columns/restrictions.ts";
+import { charactersRead, withCode } from "./shop-rows.ts";
+import { tableLayout, variantTable } from "./shops/described-shops.ts";
+import { optionsOf } from "./shops/row-layout.ts";
+import type { ShopRow } from "./shops/shop-format.ts";
+import { type ShopHeader, shopHeader } from "./shops/shop-header.ts";
+import type { TableHeader } from "./table-header.ts";
+import { withoutNumberSign } from "./xlsx/workbook-cells.ts";
+
+const htmlTag = /<\/(?:p|div|span|li|ul|b|i|a|strong|em|h\d|td)>|<(?:p|br ?\/?)>/i;
+
+const keyOf = (name: string): string => foldName(shortened(name));
+
+export class PlainRows {
+  readonly #header: TableHeader;
+  readonly #shop: ShopHeader;
+  /** An export says exactly what its items are. */
+  readonly #isExport: boolean;
+  readonly #names = new Map<string, { sku: string; readonly label: string; hasSeveralSkus: boolean }>();
+  readonly #parents = new Set<string>();
+  readonly #priceless = new Set<string>();
+  #hasVariants = false;
+
+  constructor(header: TableHeader) {
+    this.#header = header;
+    this.#shop = shopHeader(variantTable, header.headings);
+    this.#isExport = header.columns.has("exported");
+  }
+
+  /** Must be called for all records before the first is read. */
+  survey(record: readonly string[], { name, sku = "", price }: ColumnCells): void {
+    if (name === undefined || this.#isExport || this.#names.size > requestLimits.itemsMax) return;
+    const row: ShopRow = (...headings) =>
+      record[headings.map(this.#shop.placeOf).find((place) => place !== undefined) ?? -1] ?? "";
+    const label = optionsLabel(optionsOf(row, tableLayout));
+    const parent = row(...tableLayout.parent);
+    if (parent !== "") this.#parents.add(parent);
+    if (name === "") {
+      this.#hasVariants ||= parent !== "" || (label !== "" && this.#names.size > 0);
+      return;
+    }
+    if (price === "") for (const key of [name, sku, row("ID")]) this.#priceless.add(key);
+    const key = keyOf(name);
+    const first = this.#names.get(key) ?? { sku, label, hasSeveralSkus: false };
+    this.#names.set(key, first);
+    first.sku ||= sku;
+    first.hasSeveralSkus ||= sku !== "" && sku !== first.sku;
+    this.#hasVariants ||= label !== first.label;
+  }
+
+  /** If some rows make sense only as variants of others, the table is to be read as this shop's file. */
+  asShop(): ShopHeader | undefined {
+    const hasVariants = this.#hasVariants || [...this.#parents].some((key) => this.#priceless.has(key));
+    return hasVariants && !this.#header.columns.has("product") ? this.#shop : undefined;
+  }
+
+  read(record: readonly string[], given: RowCells, note: Note): RowCells {
+    const cells = { ...given.cells, ...restrictedCells(record, this.#header.restrictions, note) };
+    if (this.#isExport) return { ...given, cells };
+    const { name, sku, title = "" } = cells;
+    // A much longer name suggests a missing quotation mark, and is refused.
+    if (name && name.length <= textCharactersMax) {
+      if (sku && this.#names.get(keyOf(name))?.hasSeveralSkus) {
+        note("Rows with different skus have this name, so the sku is added to it.");
+        cells.name = withCode(oneLine(withoutNumberSign(name)), sku, note);
+      } else cells.name = fitted(name, "name", note);
+    }
+    if (htmlTag.test(title)) {
+      note("The description is HTML, of which only the text is read.");
+      cells.title = withoutInvisibles(textOfHtml(title.slice(0, charactersRead)));
+    }
+    return { ...given, cells };
+  }
+}

@@ -1,0 +1,186 @@
+/**
+ * Systems that need no reader of their own. To add one, describe it here. Columns that are not listed, and those that
+ * restrict selling, are recognised as in any table.
+ */
+
+import { no } from "../cells/yes-no.ts";
+import type { ItemColumn } from "../columns/item-columns.ts";
+import { LayoutReader, optionsOf, type RowLayout } from "./row-layout.ts";
+import type { ShopFormat } from "./shop-format.ts";
+
+interface ShopDescription extends RowLayout, Pick<ShopFormat, "name" | "signs" | "columns" | "translations"> {
+  /** Captures the store in the heading of its quantities. */
+  readonly stores?: RegExp;
+  /** The part of a heading that does not count. */
+  readonly remark?: RegExp;
+  /** The part of a cell that does not count. */
+  readonly dropped?: Readonly<Partial<Record<ItemColumn, RegExp>>>;
+  /** Every row has its product's handle, which identifies it in later files. */
+  readonly hasHandles?: true;
+}
+
+function formatOf(description: ShopDescription): ShopFormat {
+  const { name, hasHandles, handle = [], tracking = [], stores, remark, dropped = {} } = description;
+  return {
+    ...description,
+    values: Object.fromEntries(
+      Object.entries(dropped).map(([column, part]) => [column, (cell: string) => cell.replace(part, "")]),
+    ),
+    ...(stores && { listsAllStores: true, storeOf: (heading) => stores.exec(heading)?.[1] }),
+    ...(remark && { bareHeading: (heading) => heading.replace(remark, "") }),
+    storeValue: (cell, _, row) => (no.test(row(...tracking)) ? "" : cell),
+    sourceOf(row) {
+      if (!hasHandles || row(...handle) === "") return undefined;
+      return {
+        system: name,
+        product: [row(...handle)],
+        options: optionsOf(row, description).map(({ value }) => value),
+      };
+    },
+    open: () => new LayoutReader(description),
+  };
+}
+
+/** `#` stands for each number. */
+const numbered = (name: string, value: string, numbers = [..."123456"]): NonNullable<RowLayout["options"]> =>
+  numbers.map((n) => [name.replace("#", n), value.replace("#", n)]);
+
+const bundle = "it is a bundle or lists a part of one";
+
+const descriptions: readonly ShopDescription[] = [
+  {
+    name: "etsy",
+    signs: ["Title", "Currency code", "Materials", "Image1"],
+    columns: { name: ["Title"], title: ["Description"] },
+    // A listing with variations has a list of skus.
+    dropped: { sku: /^.*,.*/s },
+    hasChoices: [/./, "Variation 1 values"],
+  },
+  {
+    name: "wix",
+    signs: ["handleId|handle", "fieldType", "name"],
+    columns: {
+      name: ["name"],
+      title: ["description", "plainDescription"],
+      topic: ["collection", "categorySlugs"],
+      quantity: ["inventory"],
+    },
+    translations: { "productOptionDescription#": ["productOptionChoices#"] },
+    dropped: { topic: /;.*/s },
+    handle: ["handleId", "handle"],
+    hasHandles: true,
+    isProduct: [/^product$/i, "fieldType"],
+    options: numbered("productOptionName#", "productOptionDescription#"),
+    hasChoices: [/./, "productOptionName1"],
+    surcharge: "surcharge",
+    discounts: ["discountValue"],
+    skipped: { "it has only a picture": [/^media$/i, "fieldType"] },
+  },
+  {
+    name: "squarespace",
+    signs: ["Product ID [Non Editable]", "Title", "SKU"],
+    columns: {
+      name: ["Title"],
+      sku: ["SKU"],
+      title: ["Description"],
+      topic: ["Categories"],
+      price: ["Price"],
+    },
+    dropped: { topic: /^\/|,.*/gs },
+    handle: ["Product ID [Non Editable]"],
+    options: numbered("Option Name #", "Option Value #"),
+    discounts: ["Sale Price"],
+  },
+  {
+    name: "bigcommerce",
+    signs: ["Item", "ID", "Name", "Options", "Inventory Tracking"],
+    columns: { name: ["Name"], price: ["Price"], quantity: ["Current Stock"] },
+    handle: ["ID"],
+    isChild: [/^variant$/i, "Item"],
+    optionList: [/Name=([^|]*)\|Value=(.*?)(?=[:[]#|\[http|\|?Type=|$)/g, "Options"],
+    tracking: ["Inventory Tracking"],
+    discounts: ["Sale Price"],
+    skipped: { "it has only a picture": [/^(?:image|video)$/i, "Item"] },
+  },
+  {
+    name: "bigcommerce",
+    signs: ["Item Type", "Product Name", "Product Code/SKU"],
+    columns: { name: ["Product Name"], sku: ["Product Code/SKU"], price: ["Price"] },
+    dropped: { topic: /;.*/s, price: /^\[FIXED\]/ },
+    handle: ["Product ID"],
+    isChild: [/^sku$/i, "Item Type"],
+    isProduct: [/^product$/i, "Item Type"],
+    optionList: [/\[\w+\]([^=]*)=(.*?)(?=:#|,\[|$)/g, "Product Name"],
+    tracking: ["Track Inventory"],
+    discounts: ["Sale Price"],
+    skipped: {
+      "it is a rule, whose change of price or availability is not applied": [/^rule$/i, "Item Type"],
+    },
+  },
+  {
+    name: "lightspeed",
+    signs: ["handle", "variant_option_one_name", "retail_price"],
+    columns: { name: ["name"], topic: ["product_category", "type"], price: ["retail_price"] },
+    stores: /^inventory[_ ](.+)$/i,
+    handle: ["handle"],
+    hasHandles: true,
+    options: numbered("variant_option_#_name", "variant_option_#_value", ["one", "two", "three"]),
+    tracking: ["track_inventory"],
+    skipped: { [bundle]: [/./, "composite_sku"] },
+  },
+  {
+    name: "loyverse",
+    signs: ["Handle", "Name", "Sold by weight"],
+    columns: { name: ["Name"], price: ["Default price", "Price"] },
+    remark: /(?<=^price) ?\[.*/is,
+    stores: /^in[ _]?stock[ _]?\[(.+)\]$/i,
+    dropped: { price: /^variable$/i },
+    handle: ["Handle"],
+    hasHandles: true,
+    options: numbered("Option # name", "Option # value"),
+    tracking: ["Track stock"],
+    skipped: {
+      [bundle]: [/./, "SKU of included item"],
+      "it is sold by weight": [/^[yt1]/i, "Sold by weight"],
+    },
+  },
+  {
+    name: "medusa",
+    signs: ["Product Handle", "Product Title", "Variant Title"],
+    columns: { name: ["Product Title"], sku: ["Variant SKU"] },
+    translations: {
+      "Variant Option # Name": ["Option # Name"],
+      "Variant Option # Value": ["Option # Value"],
+    },
+    handle: ["Product Handle"],
+    hasHandles: true,
+    options: numbered("Variant Option # Name", "Variant Option # Value"),
+    tracking: ["Variant Manage Inventory"],
+  },
+];
+
+export const describedShops: readonly ShopFormat[] = descriptions.map(formatOf);
+
+/** How tables of unknown origin list variants. */
+export const tableLayout = {
+  handle: ["Handle"],
+  parent: ["Parent", "Parent SKU", "Parent ID"],
+  options: [
+    ...numbered("Option # Name", "Option # Value", [..."123"]),
+    ...numbered("Option Name #", "Option Value #", [..."123"]),
+    ...[
+      "Variant",
+      "Variation",
+      "Size",
+      "Color",
+      "Colour",
+      "Variante",
+      "Größe",
+      "Farbe",
+      "Taille",
+      "Couleur",
+    ].map((heading) => ["", heading] as const),
+  ],
+} as const satisfies RowLayout;
+
+export const variantTable: ShopFormat = formatOf({ name: "table", signs: [], columns: {}, ...tableLayout });

@@ -1,0 +1,191 @@
+/** Reads the rows of any system from a description of how they belong together. Lists of headings are alternatives. */
+import type { Note } from "../cells/file-notes.ts";
+import { decimalMarkIn, readNumber } from "../cells/numbers.ts";
+import type { Pair } from "../cells/pair-list.ts";
+import { no } from "../cells/yes-no.ts";
+import type { ColumnCells } from "../columns/item-columns.ts";
+import { untrackedNote } from "../columns/item-row.ts";
+import { numberCell, shownAs, withoutNumberSign } from "../xlsx/workbook-cells.ts";
+import { noteOtherPrice, type ShopItem, type ShopReader, type ShopRow } from "./shop-format.ts";
+
+/** Holds for a row whose cell under one of the headings matches. */
+type Condition = readonly [cell: RegExp, ...headings: string[]];
+
+export interface RowLayout {
+  /** What the rows of a product share. Default: the name. A row with neither belongs to the product above. */
+  readonly handle?: readonly string[];
+  /** Where a variant has the sku, id or name of its product. */
+  readonly parent?: readonly string[];
+  /** Rows that belong to the product above, whatever their name and handle say. */
+  readonly isChild?: Condition;
+  /** Rows that list all choices of their options. */
+  readonly isProduct?: Condition;
+  /** The headings of each option's name and value. If no row has the name, the value's heading is the name. */
+  readonly options?: readonly (readonly [name: string, value: string])[];
+  /** A cell with all options. The pattern captures each name and value. */
+  readonly optionList?: Condition;
+  /** What a variant costs more than its product. */
+  readonly surcharge?: string;
+  /** Says no or `none` if stock is not counted, and `product` if the variants share one. */
+  readonly tracking?: readonly string[];
+  readonly discounts?: readonly string[];
+  /** Rows that are skipped, by the reason. */
+  readonly skipped?: Readonly<Record<string, Condition>>;
+  /** Rows with choices that the file does not list as variants. */
+  readonly hasChoices?: Condition;
+}
+
+const holds = (row: ShopRow, [cell, ...headings]: Condition | [] = []): boolean =>
+  cell?.test(row(...headings)) === true;
+
+/** `names`: those that the product's first row gives to the options. */
+export function optionsOf(row: ShopRow, layout: RowLayout, names: readonly string[] = []): readonly Pair[] {
+  if (holds(row, layout.isProduct)) return [];
+  if (layout.optionList !== undefined) {
+    const [pattern, ...headings] = layout.optionList;
+    return Array.from(
+      row(...headings)
+        .slice(0, 1_000)
+        .matchAll(pattern),
+      ([, name = "", value = ""]) => ({ name, value }),
+    );
+  }
+  return (layout.options ?? []).flatMap(([name, heading], i) => {
+    // A colour may follow its code: `#ffffff:white`.
+    const value = row(heading).replace(/^(?:#\w+|rgb\(.*?\)):/i, "");
+    if (/^(?:default (?:title|option value))?$/i.test(value)) return [];
+    return [{ name: (name && row(name)) || names[i] || heading, value }];
+  });
+}
+
+/** If either number is unclear, the result is a text that the import refuses. */
+function withSurcharge(price: string, surcharge: string): string {
+  if (surcharge === "") return price;
+  const [base, extra] = [withoutNumberSign(price), surcharge.replace(/^[-−]/, "")].map((cell) =>
+    decimalMarkIn(cell) === "either" ? cell : readNumber(cell, { mark: ".", decimals: 6 }),
+  );
+  if (typeof base !== "number" || typeof extra !== "number")
+    return `${withoutNumberSign(price)} plus ${surcharge}`;
+  return numberCell(String((/^[-−]/.test(surcharge) ? base - extra : base + extra) / 1e6), shownAs(price));
+}
+
+interface Product {
+  readonly id: string;
+  /** What its variants may call it. */
+  readonly keys: readonly string[];
+  readonly cells: ColumnCells;
+  readonly optionNames: readonly string[];
+  readonly tracking: string;
+  /** Its row is also its first variant. */
+  readonly isVariant: boolean;
+}
+
+export class LayoutReader implements ShopReader {
+  readonly #layout: RowLayout;
+  readonly #products = new Map<string, Product>();
+  /** For each product with variants, whether any of them has a quantity. */
+  readonly #variants = new Map<string, boolean>();
+  readonly #above = { survey: "", item: "" };
+
+  constructor(layout: RowLayout) {
+    this.#layout = layout;
+  }
+
+  survey(row: ShopRow, cells: ColumnCells): void {
+    if (this.#skipped(row) !== undefined) return;
+    const { options = [], tracking = [], parent } = this.#layout;
+    const { key, isChild, isVariant } = this.#place(row, cells, "survey");
+    if (isVariant) this.#variants.set(key, this.#variants.get(key) || Boolean(cells.quantity));
+    const known = this.#products.get(key);
+    if (isChild || !cells.name || (known !== undefined && (isVariant || !known.isVariant))) return;
+    const keys = [key, ...(parent ? [cells.sku ?? "", row("ID")] : [])].filter((one) => one !== "");
+    const optionNames = options.map(([name]) => name && row(name));
+    const product = { id: key, keys, cells, optionNames, tracking: row(...tracking), isVariant };
+    for (const one of keys) this.#products.set(one, product);
+  }
+
+  item(row: ShopRow, own: ColumnCells, note: Note): ShopItem | string {
+    const layout = this.#layout;
+    const skipped = this.#skipped(row);
+    if (skipped !== undefined) return skipped;
+    noteOtherPrice(row, note, ...(layout.discounts ?? []));
+    const { key, isVariant } = this.#place(row, own, "item");
+    const product = this.#products.get(key);
+    const tracking = row(...(layout.tracking ?? [])) || product?.tracking || "";
+    const isUntracked = no.test(tracking) || /^none$/i.test(tracking);
+    if (isUntracked) note(untrackedNote);
+    const cells = isUntracked ? { ...own, quantity: "" } : own;
+    if (product === undefined || (!isVariant && !own.name)) return { id: "", cells };
+    const counts = product.keys.flatMap((one) => this.#variants.get(one) ?? []);
+    const isPooled =
+      !isUntracked &&
+      !product.isVariant &&
+      /\d/.test(product.cells.quantity ?? "") &&
+      (/product$/i.test(tracking) || !counts.includes(true));
+    if (isVariant) return this.#variant(row, cells, product, isPooled, note);
+    if (counts.length === 0) {
+      if (holds(row, layout.hasChoices))
+        note("The file has no rows for the product's variants, so it becomes one item.");
+      // Without a handle, neither the name nor the sku need be unique.
+      return row(...(layout.handle ?? []))
+        ? { id: key, cells }
+        : { id: `${key}\n${own.sku}`, hint: "", cells };
+    }
+    if (!isPooled) return "it is a product, whose variants are the items";
+    note("The product's stock becomes a retired item, which its variants use.");
+    return { id: key, cells: { price: "0", retired: "yes" } };
+  }
+
+  #variant(row: ShopRow, own: ColumnCells, product: Product, isPooled: boolean, note: Note): ShopItem {
+    const { surcharge, optionList, parent } = this.#layout;
+    const { id, cells: shared } = product;
+    const { name = "" } = shared;
+    const given = optionsOf(row, this.#layout, product.optionNames);
+    const options = given.length > 0 ? given : [{ name: "Variant", value: own.sku || own.name || "" }];
+    const cells = { ...own };
+    if (optionList !== undefined || own.name === name) cells.name = "";
+    // A sibling's price is its own, and so are its terms if each row is complete.
+    const terms =
+      product.isVariant && own.name
+        ? []
+        : ([
+            "retired",
+            "hidden",
+            "maxPerOrder",
+            "maxPerCustomer",
+            "availableFrom",
+            "availableUntil",
+          ] as const);
+    const prices = product.isVariant ? [] : (["price", "priceMinor"] as const);
+    for (const column of ["title", "topic", "currency", ...terms, ...prices] as const)
+      cells[column] ||= shared[column] ?? "";
+    if (surcharge !== undefined && !own.price) cells.price = withSurcharge(cells.price ?? "", row(surcharge));
+    if (isPooled) cells.quantity = "";
+    if (parent !== undefined) note("The row is read as a variant of its product.");
+    return {
+      id: [id, ...options.map(({ value }) => value)].join("\n"),
+      hint: id,
+      cells,
+      variant: { productId: id, product: name, options },
+      ...(isPooled && { pool: { id, name, hint: shared.sku || id } }),
+    };
+  }
+
+  #skipped(row: ShopRow): string | undefined {
+    return Object.entries(this.#layout.skipped ?? {}).find(([, condition]) => holds(row, condition))?.[0];
+  }
+
+  /** Finds the key of the row's product. */
+  #place(
+    row: ShopRow,
+    { name }: ColumnCells,
+    pass: "survey" | "item",
+  ): { readonly key: string; readonly isChild: boolean; readonly isVariant: boolean } {
+    const layout = this.#layout;
+    const parent = row(...(layout.parent ?? [])).replace(/^0$/, "");
+    const isChild = parent !== "" || holds(row, layout.isChild);
+    const key = (isChild ? parent : row(...(layout.handle ?? [])) || name) || this.#above[pass];
+    this.#above[pass] = key;
+    return { key, isChild, isVariant: isChild || optionsOf(row, layout).length > 0 };
+  }
+}

@@ -1,0 +1,32 @@
+/** What the format of a cell says about its number (ECMA-376, part 1, 18.8.30 and 18.8.31). */
+import { currenciesOf } from "../cells/numbers.ts";
+
+export interface CellFormat {
+  readonly isDate?: true;
+  /** The width to which an integer is filled with zeros. */
+  readonly digits?: number;
+  /** The sign or code that is shown beside it. */
+  readonly currency?: string;
+}
+
+/** Ranges of ids. Those from 27 to 36 and from 50 are East Asian and Thai. */
+const builtInDates = [
+  [14, 22],
+  [27, 36],
+  [45, 47],
+  [50, 58],
+  [71, 81],
+] as const;
+
+/** `code`: absent for built-in formats, whose currency is that of whoever opens the file. */
+export function cellFormat(id: number, code: string | undefined): CellFormat {
+  if (code === undefined)
+    return builtInDates.some(([from, to]) => id >= from && id <= to) ? { isDate: true } : {};
+  if (/^0{2,15}$/.test(code)) return { digits: code.length };
+  const symbols = code.replace(/"[^"]*"|[\\_*].|\[[^\]]*\]|(?<=s)[.,]0+/g, "");
+  if (/[dmyhs]/i.test(symbols) && !/[0#?]|general|standard/i.test(symbols)) return { isDate: true };
+  // `[$¥-411]` shows a sign, and `[$-411]` only names a language. `_€` is a space as wide as that sign.
+  const shown = code.replace(/[_*].|\[(?:\$([^\]-]*))?[^\]]*\]|["\\]/g, "$1").normalize("NFKC");
+  const currency = shown.match(/[\p{L}\p{Sc}]+/gu)?.find((sign) => currenciesOf(sign).length > 0);
+  return currency === undefined ? {} : { currency };
+}

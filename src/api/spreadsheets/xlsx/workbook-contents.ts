@@ -1,0 +1,92 @@
+/** Reads what the sheets of a workbook have in common. */
+import { posix } from "node:path";
+import { type CellFormat, cellFormat } from "./cell-format.ts";
+import { type ReadPart, WorkbookRefusal, type XmlVisitor } from "./workbook-archive.ts";
+import { workbookLimits } from "./workbook-limits.ts";
+
+export interface WorkbookContents {
+  /** Their names, by their paths in the archive. */
+  readonly sheets: ReadonlyMap<string, string>;
+  readonly strings: readonly string[];
+  readonly formats: readonly CellFormat[];
+  readonly countsFrom1904: boolean;
+  /** Its writer asks that all formulas be computed when it is opened. */
+  readonly needsCalculation: boolean;
+}
+
+/** Calls `take` with the value of each `element`: its texts, without formulas and phonetic guides. */
+export function valuesOf(element: string, take: (value: string) => void): Required<XmlVisitor> {
+  let [value, isValue, isPhonetic] = ["", false, false];
+  return {
+    open(name) {
+      if (name === element || name === "is") value = "";
+      if (name === "rPh") isPhonetic = true;
+      isValue = (name === "t" || name === "v") && !isPhonetic;
+    },
+    text(text) {
+      if (isValue) value += text;
+      if (value.length > workbookLimits.tokenBytes)
+        throw new WorkbookRefusal("The workbook has a text that is too long for a cell.");
+    },
+    close(name) {
+      isValue = false;
+      if (name === "rPh") isPhonetic = false;
+      if (name === element)
+        take(
+          value.replace(/_x([\dA-Fa-f]{4})_/g, (_, hex: string) => String.fromCharCode(Number(`0x${hex}`))),
+        );
+    },
+  };
+}
+
+const isTrue = (value: string | undefined): boolean => value === "1" || value === "true";
+
+export async function readContents(read: ReadPart): Promise<WorkbookContents> {
+  const pathsById = new Map<string | undefined, string>();
+  const pathsByType = new Map<string, string>();
+  await read("xl/_rels/workbook.xml.rels", {
+    open(_, attribute) {
+      const path = posix.resolve("/xl", attribute("Target") ?? "").slice(1);
+      const type = posix.basename(attribute("Type") ?? "");
+      if (type === "worksheet") pathsById.set(attribute("Id"), path);
+      else pathsByType.set(type, path);
+    },
+  });
+  const sheets = new Map<string, string>();
+  let [countsFrom1904, needsCalculation] = [false, false];
+  const isWorkbook = await read("xl/workbook.xml", {
+    open(name, attribute) {
+      if (name === "workbookPr") countsFrom1904 ||= isTrue(attribute("date1904"));
+      if (name === "calcPr") needsCalculation = isTrue(attribute("fullCalcOnLoad"));
+      const path = name === "sheet" ? pathsById.get(attribute("id")) : undefined;
+      if (path !== undefined) sheets.set(path, attribute("name") ?? "");
+    },
+  });
+  if (!isWorkbook)
+    throw new WorkbookRefusal("The file is an archive or a workbook such as .ods, but not .xlsx.");
+  const strings: string[] = [];
+  await read(
+    pathsByType.get("sharedStrings") ?? "xl/sharedStrings.xml",
+    valuesOf("si", (text) => strings.push(text)),
+  );
+  const formats = await readFormats(read, pathsByType.get("styles") ?? "xl/styles.xml");
+  return { sheets, strings, formats, countsFrom1904, needsCalculation };
+}
+
+/** Excel allows no more. */
+const formatCharactersMax = 255;
+
+async function readFormats(read: ReadPart, path: string): Promise<readonly CellFormat[]> {
+  const codes = new Map<number, string | undefined>();
+  const formats: CellFormat[] = [];
+  let isOfCells = false;
+  await read(path, {
+    open(name, attribute) {
+      const id = Number(attribute("numFmtId"));
+      if (name.endsWith("Xfs")) isOfCells = name === "cellXfs";
+      if (name === "numFmt") codes.set(id, attribute("formatCode")?.slice(0, formatCharactersMax));
+      if (name === "xf" && isOfCells) formats.push(cellFormat(id, codes.get(id)));
+    },
+  });
+  return formats;
+}
