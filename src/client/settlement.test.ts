@@ -52,6 +52,7 @@ test("every other reply throws", async (t) => {
   const cases: readonly (readonly [Answer, string])[] = [
     [ok(order), "undecided"],
     [refusal(404, "hold-not-found"), "undecided"],
+    [refusal(409, "too-many-payments"), "undecided"],
     [refusal(409, "hold-expired"), "undecided"],
     [refusal(400, "invalid-request"), "undecided"],
     [refusal(422, "idempotency-key-reused"), "undecided"],

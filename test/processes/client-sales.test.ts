@@ -184,6 +184,15 @@ test("each payment is one order or one refund, however often and with whichever 
   });
   assert.deepEqual(others, []);
 
+  assert.partialDeepStrictEqual(await feed(/^payment-refused/), [
+    { reference: "short", cause: "hold-changed" },
+    { reference: "second", cause: "paid-twice" },
+  ]);
+  const repeated = await server.settlePayment(eve.id, { ...paymentOf(eve, "first"), totalMinor: 1 });
+  assert.ok(repeated.outcome === "ordered");
+  await server.cancel(repeated.order.number);
+  await settles(eve, paymentOf(eve, "first"), { outcome: "ordered", order: { status: "cancelled" } });
+
   const undecided = { code: "undecided" };
   await assert.rejects(server.settlePayment("0".repeat(32), paymentOf(eve, "first")), {
     ...undecided,

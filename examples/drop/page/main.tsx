@@ -6,6 +6,7 @@ import { type Action, stepOf } from "./step.ts";
 /** By the outcome with which the shop's server sends a buyer back from the payment. */
 const outcomeTexts = new Map([
   ["#refunded", "This payment could not buy a pair, so we have refunded it."],
+  ["#cancelled", "This order was cancelled. You get your money back."],
   ["#failed", "The payment has failed. Nothing was charged."],
   ["#unknown", "We are still checking your payment. You will get the pair or your money."],
   ["#pending", "Your basket ended before you paid. When the money arrives, you get the pair or a refund."],

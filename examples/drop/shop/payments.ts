@@ -6,7 +6,8 @@ import type { BazaarClient, Hold } from "bazaar";
 import Stripe from "stripe";
 import { settings } from "./settings.ts";
 
-export type Outcome = "unpaid" | "pending" | "failed" | "ordered" | "refunded";
+/** `cancelled`: its order was cancelled since, and changes.ts refunds it. */
+export type Outcome = "unpaid" | "pending" | "failed" | "ordered" | "cancelled" | "refunded";
 
 /** Stripe's shortest session has 30 minutes, so it outlasts the hold. One more allows for a clock that is behind. */
 const sessionSeconds = 31 * 60;
@@ -79,7 +80,7 @@ export async function settle(market: BazaarClient, sessionId: string): Promise<O
   if (session.payment_status === "paid") {
     const paid = { reference: payment.id, totalMinor: session.amount_total ?? 0, version: Number(version) };
     const settled = await market.settlePayment(hold, paid);
-    if (settled.outcome === "ordered") return "ordered";
+    if (settled.outcome === "ordered") return settled.order.status === "cancelled" ? "cancelled" : "ordered";
     await refund(payment.id, settled.cause);
     return "refunded";
   }

@@ -37,9 +37,10 @@ const extendCommand: fc.Arbitrary<CommandOf<"extend-hold">> = fc
   .map(([id, hold, ticks]) => ({ kind: "extend-hold", id, hold, ticks, ticksMax: 5 }));
 
 const changeCommand: fc.Arbitrary<CommandOf<"change-hold">> = fc
-  .tuple(placeCommand, holdId)
-  .map(([{ id, lines, admission }, hold]) => ({
+  .tuple(placeCommand, holdId, fc.constantFrom({}, {}, { ticksMax: 2 }))
+  .map(([{ id, lines, admission }, hold, limit]) => ({
     kind: "change-hold",
+    ...limit,
     id,
     hold,
     lines,

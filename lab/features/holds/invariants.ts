@@ -5,6 +5,7 @@
 
 import { isDeepStrictEqual } from "node:util";
 import type { JournalChange } from "../../../src/app/schema.ts";
+import { holdIn } from "../../../src/features/holds/replies.ts";
 import type { HoldRow } from "../../../src/features/holds/tables.ts";
 import { holdsTable } from "../../../src/features/holds/tables.ts";
 import type { OrderRow } from "../../../src/market/tables/rows.ts";
@@ -42,7 +43,7 @@ export function journalProblem(rows: ReplicaRows): string | undefined {
     const problem = historyProblem(history, orders, confirmed);
     if (problem !== undefined) return `the hold of position ${position} ${problem}`;
     const now = holds.get(position);
-    if (now !== undefined && !isDeepStrictEqual(now, history.at(-1)?.hold))
+    if (now !== undefined && !isDeepStrictEqual(now, history.map(holdIn).at(-1)))
       return `the hold of position ${position} is ${JSON.stringify(now)}, not as the journal says: ${JSON.stringify(history.at(-1))}`;
   }
   return undefined;
@@ -53,7 +54,9 @@ function historyProblem(
   orders: readonly OrderRow[],
   confirmed: Set<number>,
 ): string | undefined {
-  const kinds = history.map(({ kind }) => (kind === "hold-offered" ? "hold-made" : kind));
+  const kinds = history
+    .map(({ kind }) => (kind === "hold-offered" ? "hold-made" : kind))
+    .filter((kind) => kind !== "payment-refused");
   if (kinds.indexOf("hold-made") !== 0 || kinds.lastIndexOf("hold-made") !== 0) return "was not made once";
   const end = kinds.indexOf("hold-ended");
   const isPaidLate = kinds.at(-1) === "hold-retaken" || kinds.at(-1) === "refund-due";

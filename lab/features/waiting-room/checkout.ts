@@ -11,7 +11,14 @@ const forgottenAfterMs = 1_000 * (endedHoldTicks + 1);
 const searchAfterMs = 0.7;
 
 const delaysMs = [300, 300, 3_000, 6_000] as const;
-const chances = { release: 0.3, payment: 0.7, wrong: 0.1, second: 0.15, stall: 0.2 } as const;
+const chances = {
+  release: 0.3,
+  payment: 0.7,
+  wrong: 0.1,
+  second: 0.15,
+  stall: 0.2,
+  otherValues: 0.3,
+} as const;
 
 export class Checkout {
   readonly #store: Storefront;
@@ -40,12 +47,18 @@ export class Checkout {
         ...schedule.pick([{ version: 3 - version }, { totalMinor: totalMinor + 1 }]),
       });
     const orders = await Promise.all(
-      payments.map((each) => this.#pay({ ...each, reference: store.newName("payment") })),
+      payments.map((each) =>
+        this.#pay(
+          { ...each, reference: store.newName("payment") },
+          each === right ? { totalMinor: totalMinor + 1 } : right,
+        ),
+      ),
     );
     return orders.find(Boolean);
   }
 
-  async #pay(payment: Payment): Promise<Purchase | undefined> {
+  /** `otherValues`: what some repetitions name instead. */
+  async #pay(payment: Payment, otherValues: Partial<Payment>): Promise<Purchase | undefined> {
     const store = this.#store;
     const { schedule, ports } = store.clients;
     const delayMs = schedule.pick(delaysMs);
@@ -57,7 +70,8 @@ export class Checkout {
     if (isStalled) await this.#callBack(payment, schedule.pick(ports.filter((other) => other !== port)));
     const repeat = async (): Promise<unknown> => {
       await store.pause(schedule.pick([5, 500, 2 * forgottenAfterMs]));
-      return this.#callBack(payment, schedule.pick(ports));
+      const repeated = schedule.chance(chances.otherValues) ? { ...payment, ...otherValues } : payment;
+      return this.#callBack(repeated, schedule.pick(ports));
     };
     await Promise.all(Array.from({ length: schedule.between(0, 2) }, repeat));
     return first;

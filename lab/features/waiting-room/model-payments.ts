@@ -1,7 +1,7 @@
 /**
  * Judges that each payment ends as one order or one refund, however late and however often its callback comes.
  *
- * An order has the held prices. A refund is due exactly if the stock, a limit or a waiting list requires it.
+ * An order has the held prices. A refund is due exactly if the stock, a limit, a waiting list or a newer sale requires it.
  */
 import { isDeepStrictEqual } from "node:util";
 import type { Judge, Market } from "./model-market.ts";
@@ -24,6 +24,7 @@ export const paymentSituations = [
   "a refund was due for a limit or a retired item",
   "a refund was due for the waiting list",
   "a payment's callback was repeated under another key",
+  "a payment was repeated with other values",
   "a hold was paid twice",
   "a payment had the wrong amount or version",
 ] as const;
@@ -42,6 +43,10 @@ export class PaymentJudge implements Judge {
   readonly #outcomes = new Map<string, FeedChange>();
   /** By hold: as it was while it was active. */
   readonly #held = new Map<string, Purchase>();
+  /** By hold: the position at which its lines were last asked for. */
+  readonly #askedAt = new Map<string, number>();
+  /** The references of the payments whose order or refund is in the feed. */
+  readonly #decided = new Set<string | undefined>();
 
   constructor(market: Market, recording: Recording, reached: Reached) {
     this.#market = market;
@@ -50,7 +55,10 @@ export class PaymentJudge implements Judge {
   }
 
   change(change: FeedChange): void {
-    const { kind, hold, order } = change;
+    const { kind, hold, order, entry } = change;
+    if (["hold-made", "hold-changed", "waiting-list-joined"].includes(kind))
+      this.#askedAt.set((hold ?? entry)?.id ?? "", change.position);
+    if (kind === "payment-refused") this.#decide(change.reference, change);
     if (hold?.status === "active") this.#held.set(hold.id, hold);
     if (kind === "hold-ended" && hold?.status === "confirmed") this.#reached("a payment came in time");
     if (hold !== undefined && kind === "hold-retaken") this.#checkRetaken(hold);
@@ -59,6 +67,7 @@ export class PaymentJudge implements Judge {
     if (id === undefined) return;
     demand(!this.#outcomes.has(id), "a hold has two outcomes", this.#outcomes.get(id), change);
     this.#outcomes.set(id, change);
+    this.#decide((order ?? hold)?.reference, change);
     const held = this.#held.get(id);
     const isAsHeld = held !== undefined && isDeepStrictEqual(pricedLines(held), pricedLines(order ?? held));
     demand(isAsHeld, "an order has other lines or prices than its hold", held, change);
@@ -66,14 +75,26 @@ export class PaymentJudge implements Judge {
 
   end(): void {
     const callbacks = callsOf(this.#recording.calls, "pay");
-    for (const callback of callbacks) this.#checkAnswer(callback);
-    for (const repeated of Map.groupBy(callbacks, ({ asked }) => asked.reference).values())
+    for (const [reference, repeated] of Map.groupBy(callbacks, ({ asked }) => asked.reference)) {
+      const first = repeated.reduce((a, b) => (b.position < a.position ? b : a));
+      for (const callback of repeated) this.#checkAnswer(first, callback);
+      demand(this.#decided.has(reference), "the feed lacks the outcome of a payment", first);
       if (repeated.length > 1) this.#reached("a payment's callback was repeated under another key");
+    }
     for (const [hold, outcome] of this.#outcomes) {
       const { reference } = outcome.order ?? outcome.hold ?? {};
       const isPaid = callbacks.some(({ asked }) => asked.hold === hold && asked.reference === reference);
       demand(isPaid, "the outcome of a hold names none of its payments", outcome);
     }
+  }
+
+  #decide(reference: string | undefined, change: FeedChange): void {
+    demand(!this.#decided.has(reference), "the feed has a payment twice", change);
+    this.#decided.add(reference);
+  }
+
+  #passesQueue({ id, lines }: Purchase): boolean {
+    return this.#market.isQueuedFor(lines) && (this.#askedAt.get(id) ?? 0) < (this.#market.sale?.id ?? 0);
   }
 
   #checkRetaken(hold: Purchase): void {
@@ -82,6 +103,7 @@ export class PaymentJudge implements Judge {
     demand(market.fits(lines, customer), "a late payment took units beyond the stock or a limit", hold);
     const passed = overtaken(market, lines, fittingRivals(market, lines));
     demand(passed === undefined, "a late payment overtook the waiting list", passed, hold);
+    demand(!this.#passesQueue(hold), "a hold from before the sale overtook its queue", hold);
     const hadExpired = market.holds.get(id)?.status === "expired";
     this.#reached(hadExpired ? "an expired hold was taken again" : "a released hold was taken again");
     if (market.isQueuedFor(lines)) this.#reached("a hold was taken again during a sale");
@@ -94,13 +116,15 @@ export class PaymentJudge implements Judge {
     if (!market.hasStock(lines)) return this.#reached("a refund was due for want of stock");
     if (!market.allows(lines, customer))
       return this.#reached("a refund was due for a limit or a retired item");
+    if (this.#passesQueue(hold)) return;
     demand(fittingRivals(market, lines).length > 0, "a refund is due although the units are free", hold);
     return this.#reached("a refund was due for the waiting list");
   }
 
-  /** Every answer follows from the hold's one outcome. So all callbacks of a payment agree. */
-  #checkAnswer(callback: CallOf<"pay">): void {
-    const { asked, data, error } = callback;
+  /** Every answer follows from the hold's one outcome, and from the values in the payment's first callback. */
+  #checkAnswer({ asked }: CallOf<"pay">, callback: CallOf<"pay">): void {
+    const { data, error } = callback;
+    if (!isDeepStrictEqual(asked, callback.asked)) this.#reached("a payment was repeated with other values");
     const held = this.#held.get(asked.hold);
     const outcome = this.#outcomes.get(asked.hold);
     const { order } = outcome ?? {};

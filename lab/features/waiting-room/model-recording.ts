@@ -65,6 +65,8 @@ export interface FeedChange {
   readonly offers?: { readonly paused: boolean };
   readonly sale?: ShownSale;
   readonly item?: ShownItem;
+  /** Of a refused payment. */
+  readonly reference?: string;
 }
 
 /** A request for units. Its `reference` is unique, and so is the `hold` whose lines it changes. */

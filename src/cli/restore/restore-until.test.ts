@@ -142,6 +142,28 @@ test("a refund stays final, whatever its hold was at the moment", async (t) => {
   assert.deepEqual(await outcomes(await restored.restore(), ...all.map(settle)), refunds);
 });
 
+test("a wrong or second payment stays refunded, and the right one can still buy a restored hold", async (t) => {
+  const shop = await ArchivedShop.create(t, latestRules);
+  const [active, ended, later] = [1, 2, 3] as const;
+  const payAll = (values: object) => [active, ended, later].map((word) => ({ ...settle(word), ...values }));
+  await shop.run(hold(active), hold(ended), release(ended));
+  const moment = Date.now();
+  await shop.run(tick, hold(later), ...payAll({ reference: "short", totalMinor: 1 }));
+  await shop.run(...payAll({}), ...payAll({ reference: "second" }));
+
+  const restored = await (await shop.restore(moment)).restore();
+  assert.deepEqual(
+    await outcomes(restored, ...payAll({ reference: "short" })),
+    Array(3).fill("hold-changed"),
+  );
+  assert.deepEqual(await outcomes(restored, ...payAll({ reference: "second" })), Array(3).fill("refund-due"));
+  assert.deepEqual(await outcomes(restored, ...payAll({})), [3, 4, "hold-not-found"]);
+  const { market, store } = restored.state;
+  const recorded = await findChanges(store, { key: holdId(later), through: market.position, limit: 9 });
+  assert.deepEqual(JSON.stringify(recorded).match(/short|second/g), ["short", "second"]);
+  assert.deepEqual((await store.digest()).problems, []);
+});
+
 test("numbers and erasures beyond damage count too", async (t) => {
   const shop = await ArchivedShop.create(t, latestRules);
   const moment = Date.now();

@@ -18,9 +18,9 @@ function holdAndRelease(shop: Shop, word: number): number {
   return shop.runOne({ kind: "release-hold", id: id(), hold }).position;
 }
 
-function settle(shop: Shop, word: number, searched = 0, recorded = 0): string {
+function settle(shop: Shop, word: number, searched = 0, recorded = 0, payment = {}): string {
   const found = { searched: position(searched), recorded: position(recorded) };
-  const reply = shop.runOne({ kind: "settle-hold", id: id(), hold: holdId(word), ...found });
+  const reply = shop.runOne({ kind: "settle-hold", id: id(), hold: holdId(word), ...found, ...payment });
   return reply.kind === "refused" ? reply.refusal.reason : reply.kind;
 }
 
@@ -46,6 +46,15 @@ test("a hold can be taken again for 30 days", () => {
   assert.equal(settle(shop, 1, shop.market.position, first), "placed");
   shop.runOne(tick);
   assert.equal(settle(shop, 2, shop.market.position, second), "hold-not-found");
+});
+
+test("a refused payment does not prolong the 30 days", () => {
+  const shop = openShop();
+  holdAndRelease(shop, 1);
+  shop.market.ticks = ticks(30 * 86_400);
+  assert.equal(settle(shop, 1, 0, 0, { reference: "short", totalMinor: 1 }), "hold-changed");
+  shop.runOne(tick);
+  assert.equal(settle(shop, 1), "hold-not-found");
 });
 
 test("a restarted replica forgets ended holds in the same order as one that has settled them", () => {

@@ -10,11 +10,13 @@ const settle: fc.Arbitrary<CommandOf<"settle-hold">> = fc
   .tuple(
     requestId,
     holdId,
-    fc.option(fc.constant("paid")),
+    fc.option(fc.constantFrom("paid", "paid again")),
     fc.constantFrom(0, 1_000),
     fc.constantFrom(0, 0, 5),
+    fc.constantFrom({}, {}, { totalMinor: 1 }),
   )
-  .map(([id, hold, reference, searched, recorded]) => ({
+  .map(([id, hold, reference, searched, recorded, amount]) => ({
+    ...amount,
     ...({
       kind: "settle-hold",
       id,
@@ -25,16 +27,21 @@ const settle: fc.Arbitrary<CommandOf<"settle-hold">> = fc
     ...(reference !== null && { reference }),
   }));
 
-const keepRefund: fc.Arbitrary<CommandOf<"keep-refund">> = holdId.map((hold) => ({
-  kind: "keep-refund",
-  refunded: {
-    ...{ hold, position: position(5), at: 1, tick: ticks(7), expires: ticks(9), totalMinor: 1 },
-    shape: "single",
-    lines: [{ id: itemId(2), name: "Rope", quantity: 1, priceMinor: 1 }],
-    end: { how: "expired", position: position(900), at: 2, tick: ticks(9) },
-    marks: { refundCause: "insufficient-stock" },
-  },
-}));
+const keptPayment = fc.constantFrom({}, { refused: { payment: 7, cause: "paid-twice" }, reference: "kept" });
+
+const keepRefund: fc.Arbitrary<CommandOf<"keep-refund">> = fc
+  .tuple(holdId, keptPayment)
+  .map(([hold, payment]) => ({
+    ...payment,
+    kind: "keep-refund",
+    refunded: {
+      ...{ hold, position: position(5), at: 1, tick: ticks(7), expires: ticks(9), totalMinor: 1 },
+      shape: "single",
+      lines: [{ id: itemId(2), name: "Rope", quantity: 1, priceMinor: 1 }],
+      end: { how: "expired", position: position(900), at: 2, tick: ticks(9) },
+      marks: { refundCause: "insufficient-stock" },
+    },
+  }));
 
 export const generator: CommandGenerator<typeof payments> = {
   "settle-hold": { weight: 6, arbitrary: settle },

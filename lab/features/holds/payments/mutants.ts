@@ -16,6 +16,12 @@ export const mutants: MutantTable = ofScarceGoods({
     from: "if (hold.marks?.refundCause !== undefined)",
     to: "if (false)",
   },
+  "refused-payment-forgotten": {
+    rule: "a refused payment keeps its answer, and is in the feed once",
+    file,
+    from: "if (earlier !== undefined)",
+    to: "if (false)",
+  },
   "retaken-twice": {
     rule: "a hold that was taken again returns its order, under every key",
     file,

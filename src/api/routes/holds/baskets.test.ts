@@ -130,6 +130,46 @@ describe("a basket", { concurrency: true }, () => {
     assert.ok(!(await isNamed()), "an erasure also removes the note");
   });
 
+  for (const [secondsPerItem, secondsLeft] of [
+    [1_800, 1_800],
+    [0, 900],
+  ] as const)
+    test(`gets a buyer's added units for ${secondsLeft} seconds at most, if secondsPerItem is ${secondsPerItem}`, async (t) => {
+      const { ok, refused, world } = await shopFor(t, {
+        config: { access: "shop", run: 1 },
+        longestHold: 14 * 86_400,
+      });
+      const ann = await buyerOf(await addKey(world, "web", "checkout"), "ann");
+      await setAccess(world, { secondsPerItem });
+      const long = `PATCH /holds/${(await ok("POST /holds", linesOf({ FishCo: 1 }), ann)).id}`;
+      const { expiresAt } = await ok(long, { expiresIn: 13 * 86_400 }, local);
+      assert.partialDeepStrictEqual(await refused("hold-cannot-grow", long, linesOf({ FishCo: 10 }), ann), {
+        secondsLeft,
+      });
+      await ok(long, linesOf({ FishCo: 3 }), local);
+      assert.equal((await ok(long, linesOf({ FishCo: 2 }), ann)).expiresAt, expiresAt);
+      await refused("hold-cannot-grow", long, linesOf({ FishCo: 3 }), ann);
+
+      await ok("POST /stocks", { name: "Rare", priceMinor: 1, quantity: 0 }, local);
+      await ok("POST /stocks", { name: "Socks", priceMinor: 1, quantity: 9 }, local);
+      const offer = `PATCH /holds/${(await ok("POST /waiting-list", { name: "Rare" }, ann)).id}`;
+      await ok("PATCH /stocks/Rare", { delta: 1 }, local);
+      for (const Socks of [1, 2]) {
+        const changed = await ok(offer, linesOf({ Rare: 1, Socks }), ann);
+        assert.equal(Date.parse(changed.expiresAt) - Date.parse(changed.at), 1_000 * secondsLeft);
+      }
+      await ok(offer, { expiresIn: 86_400 }, local);
+      await refused("hold-cannot-grow", offer, linesOf({ Rare: 1, Socks: 3 }), ann);
+    });
+
+  test("that the shop has extended gets no further units from a stranger", async (t) => {
+    const { ok, refused } = await shopFor(t, { token: "the-shop-s-token" });
+    const change = `PATCH /holds/${(await ok("POST /holds", { ...linesOf({ FishCo: 1 }), expiresIn: 900 })).id}`;
+    await ok(change, linesOf({ FishCo: 2 }));
+    await ok(change, { expiresIn: 86_400 }, local);
+    await refused("hold-cannot-grow", change, linesOf({ FishCo: 3 }));
+  });
+
   test("of a buyer is theirs alone, and stays within their limits", async (t) => {
     const { ok, refused, world } = await shopFor(t, { config: { access: "shop", run: 1 } });
     const key = await addKey(world, "web", "checkout");

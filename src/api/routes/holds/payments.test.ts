@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { describe, type TestContext, test } from "node:test";
 import type { WorldOptions } from "../../../processes/frontend/testing/fake-world.test-support.ts";
 import { linesOf, shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
+import { local } from "../access/access.test-support.ts";
 
 async function withHold(t: TestContext, options?: WorldOptions) {
   const shop = await shopFor(t, options);
@@ -30,11 +31,10 @@ describe("a payment", { concurrency: true }, () => {
     assert.deepEqual([(await ok("GET /orders")).length, (await ok(`GET /holds/${id}`)).settled], [1, true]);
   });
 
-  test("that is late takes the units again at the held price, without a ticket", async (t) => {
+  test("that is late takes the units again at the held price", async (t) => {
     const { ok, pay, id, kinds, quantities, world } = await withHold(t);
     world.market.tick(2);
     await ok("PATCH /stocks/Rare", { priceMinor: 900 });
-    await ok("POST /sales", { name: "drop", items: ["Rare"] });
     const { totalMinor, customer, reference, number } = await ok(...pay({ totalMinor: 100 }));
     assert.deepEqual([totalMinor, customer, reference, await quantities("Rare")], [100, "ann", "pay-1", [0]]);
     assert.deepEqual((await kinds()).slice(-2), ["hold-retaken", "order-placed"]);
@@ -89,6 +89,96 @@ describe("a payment", { concurrency: true }, () => {
     await ok(...pay({ version: 2, reference: "pay-2" }));
     await refused("hold-changed", ...pay());
     await refused("hold-changed", ...pay({ version: 2, totalMinor: 1 }));
+  });
+
+  test("that is repeated shows its order as it is now, under any key", async (t) => {
+    const { ok } = await shopFor(t);
+    const { id } = await ok("POST /holds", { name: "FishCo", quantity: 2 });
+    const pay = (key: string) =>
+      ok(
+        `POST /holds/${id}/confirm`,
+        { ifExpired: "retake", reference: "pay-1" },
+        { "idempotency-key": key },
+      );
+    const { number } = await pay("first");
+    const { returns } = await ok(`POST /orders/${number}/return`, { lines: [{ line: 0, quantity: 1 }] });
+    for (const key of ["first", "second"]) assert.partialDeepStrictEqual(await pay(key), { returns });
+    const { cancelledAt } = await ok(`POST /orders/${number}/cancel`);
+    for (const key of ["first", "second", "third"])
+      assert.partialDeepStrictEqual(await pay(key), {
+        status: "cancelled",
+        cancelledAt,
+        transaction_number: number,
+      });
+  });
+
+  test("keeps its outcome with other values, also when its hold is forgotten or erased, and each refund is in the feed once", async (t) => {
+    const { ok, refused, pay, id, forget } = await withHold(t);
+    await refused("hold-changed", ...pay({ totalMinor: 99 }));
+    await refused("hold-changed", ...pay({ totalMinor: 100 }));
+    await refused("refund-due", `POST /holds/${id}/confirm`, { reference: "pay-1" });
+    await ok(`DELETE /holds/${id}`);
+    await forget();
+    await refused("hold-changed", ...pay({ reference: "pay-2", version: 2 }));
+    const repeatAll = async (): Promise<void> => {
+      await forget();
+      for (const reference of ["pay-1", "pay-2"]) await refused("hold-changed", ...pay({ reference }));
+      for (const reference of ["pay-3", "pay-4"])
+        for (const totalMinor of [100, 1])
+          assert.equal((await ok(...pay({ reference, totalMinor }))).number, 0);
+    };
+    const refunds = async (): Promise<string[]> =>
+      (await ok("GET /changes?after=0")).flatMap(({ cause, reference }: Record<string, string>) =>
+        cause === undefined ? [] : `${reference}:${cause}`,
+      );
+    await repeatAll();
+    await repeatAll();
+    assert.deepEqual(await refunds(), ["pay-1:hold-changed", "pay-2:hold-changed", "pay-4:paid-twice"]);
+    await ok("POST /customers/forget", { customer: "ann" });
+    await repeatAll();
+    assert.deepEqual(await refunds(), [":hold-changed", ":hold-changed", ":paid-twice"]);
+  });
+
+  test("that a plain confirmation has ordered is not refunded for its amount", async (t) => {
+    const { ok, pay, id } = await withHold(t);
+    const order = await ok(`POST /holds/${id}/confirm`, { reference: "pay-1" });
+    assert.deepEqual(await ok(...pay({ totalMinor: 1 })), order);
+  });
+
+  test("is not told to refund if the hold cannot record that, and the right one still buys it", async (t) => {
+    const { ok, refused, pay } = await withHold(t);
+    for (let i = 0; i <= 16; i++)
+      await refused(
+        i < 16 ? "hold-changed" : "too-many-payments",
+        ...pay({ reference: `short-${i}`, totalMinor: 1 }),
+      );
+    await ok(...pay());
+  });
+
+  for (const [rules, contents, queue] of [[8], [9, "contents-changed", "not-admitted"]] as const)
+    test(`that is late ${contents ? "gets no" : "gets"} new contents or units of a newer sale under rules ${rules}`, async (t) => {
+      const { ok, send, add, pay, world } = await withHold(t, { rules });
+      await add("Box", { uses: [{ name: "FishCo" }] });
+      const box = await ok("POST /holds", { name: "Box", quantity: 1, expiresIn: 1 });
+      world.market.tick(2);
+      await ok("PATCH /stocks/Box", { uses: [{ name: "FishCo", units: 3 }] });
+      await ok("POST /sales", { name: "drop", items: ["Rare"] });
+      const replies = [
+        await send(`POST /holds/${box.id}/confirm`, { ifExpired: "retake" }),
+        await send(...pay()),
+      ];
+      assert.deepEqual(
+        replies.map(({ data, error }) => data?.status ?? error.cause),
+        [contents ?? "filled", queue ?? "filled"],
+      );
+    });
+
+  test("that is late needs no ticket if its hold was made during the sale", async (t) => {
+    const { ok } = await shopFor(t);
+    await ok("POST /sales", { name: "drop", items: ["FishCo"] });
+    const { id } = await ok("POST /holds", { name: "FishCo", quantity: 1 }, local);
+    await ok(`DELETE /holds/${id}`);
+    await ok(`POST /holds/${id}/confirm`, { ifExpired: "retake" });
   });
 
   test("by bank transfer gets a hold of 14 days only if the operator allows it", async (t) => {
