@@ -33,6 +33,7 @@ const used = [
   ...["Webhook", "Imported", "StockMovement", "Key", "NewKey", "Access", "AccessChange", "Actor", "Caller"],
   ...["Product", "ProductChange", "Location", "NewLocation", "Transfer", "NewTransfer", "HoldRelease"],
   ...["Sale", "NewSale", "Place", "WaitingListEntry", "NewWaitingListEntry", "SalesReport"],
+  ...["WaitingListRemoval", "RemovedEntries", "OfferState"],
 ];
 
 export async function clientTypes(): Promise<string> {

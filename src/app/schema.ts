@@ -36,6 +36,7 @@ export const knowsRules = (version: number): boolean => version >= 1 && version 
 type Listed = (typeof features)[number];
 type Commands = Listed["commands"][number];
 type Policies = (typeof policies.commands)[Command["kind"]][number];
+type Recording = Extract<Policies, { readonly changes: unknown }>;
 type Ticking = Extract<Listed, { readonly tick: unknown }>["tick"];
 
 export type Command = (KernelCommand | ValueOf<Commands>) & { readonly by?: Actor };
@@ -52,7 +53,7 @@ export type Reply =
   | Replayed<Decision>
   | OneOf<typeof plainReplies>
   | ValueOf<typeof sessionOpened>;
-export type JournalChange = OneOf<(Commands | Ticking)["changes"]> | ValueOf<typeof acted>;
+export type JournalChange = OneOf<(Commands | Recording | Ticking)["changes"]> | ValueOf<typeof acted>;
 export type FeatureQuery = OneOf<Listed["queries"]>;
 
 /** The market before its first command. */

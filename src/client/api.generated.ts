@@ -488,7 +488,7 @@ export interface components {
             readonly warningCount: number;
             /** @description What is skipped, shortened, or perhaps not imported as you meant it, such as new items without stock. At most 100. */
             readonly warnings: readonly components["schemas"]["FileWarning"][];
-            /** @description Whose file it is: `shopify-inventory`, `shopify-products`, `woocommerce`, `magento-catalog`, `magento-stock-sources`, `square`, `prestashop`, `vendure`, `bazaar` for an export, or `table` for any other. */
+            /** @description Whose file it is: `shopify-inventory`, `shopify-products`, `woocommerce`, `magento-catalog`, `magento-stock-sources`, `square`, `prestashop`, `vendure`, `etsy`, `wix`, `squarespace`, `bigcommerce`, `lightspeed`, `loyverse`, `medusa`, `bazaar` for an export, or `table` for any other. */
             readonly format: string;
             readonly encoding: string;
             /** @description Which heading was read as which column. */
@@ -816,6 +816,22 @@ export interface components {
                 readonly units: number;
                 readonly revenueMinor: number;
             }[];
+        };
+        /**
+         * @example {
+         *       "customer": "ann@example.com"
+         *     }
+         */
+        readonly WaitingListRemoval: {
+            readonly name?: string;
+            readonly customer?: string;
+        };
+        readonly RemovedEntries: {
+            readonly removed: number;
+            readonly remaining: number;
+        };
+        readonly OfferState: {
+            readonly paused: boolean;
         };
         readonly LocationStock: {
             readonly name: string;

@@ -29,5 +29,8 @@ export const stockSince = 7;
 /** Sales with a waiting room, waiting lists, late payments, and holds of more than a day. */
 export const salesSince = 8;
 
-/** A restore to an earlier moment keeps refunds, and reuses no order number or item id. */
+/**
+ * A restore to an earlier moment keeps refunds, and reuses no order number or item id.
+ * Releases and cancellations can write units off. Offers can be paused, and purchases end entries of waiting lists.
+ */
 export const integritySince = 9;

@@ -63,8 +63,8 @@ export const mutants: MutantTable = {
   "release-not-announced": {
     rule: "caches drop an item before a hold of it ends",
     file: "features/holds/feature.ts",
-    from: "affects: affectsHeld,",
-    to: "affects: noItems,",
+    from: "affectsWithdrawn : affectsHeld",
+    to: "affectsWithdrawn : noItems",
     without: assertions.writeSet,
   },
   "confirmed-whatever-the-version": {

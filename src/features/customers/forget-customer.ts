@@ -39,7 +39,9 @@ export function forgetCustomer(
   const id = customerId(market, customer);
   const isTheirs = (row: PersonalRow | undefined): row is PersonalRow =>
     // What this entry has made was not there when the customer asked.
-    row?.customer !== undefined && customerId(market, row.customer) === id && row.position <= positionBefore;
+    row?.customer !== undefined &&
+    customerId(market, row.customer) === id &&
+    (row.rank ?? row.position) <= positionBefore;
   const orders: OrderNumber[] = [];
   for (const number of listedOrders) {
     const order = orderState(transaction, number)?.order;

@@ -48,7 +48,7 @@ export function dropObsoleteEntries(transaction: Transaction): void {
 }
 
 /** Subtracts the units of a new order from its customer's entries for the same items. */
-export const endBoughtEntries: Policy<AnyCommand> = {
+export const endBoughtEntries = {
   refusals: [],
   changes: [listLeft, listChanged],
   decide(transaction, request, decide) {
@@ -72,7 +72,7 @@ export const endBoughtEntries: Policy<AnyCommand> = {
     }
     return decision;
   },
-};
+} as const satisfies Policy<AnyCommand>;
 
 const removedReply = reply({
   kind: "entries-removed",

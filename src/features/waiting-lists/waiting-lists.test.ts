@@ -95,3 +95,16 @@ test("an offer that was made under rules 8 returns to its place when it is writt
   shop.run([{ kind: "release-hold", id: id(), hold, writeOff: true }]);
   assert.partialDeepStrictEqual(entries(), [{ customer: "ann", rank: position, quantity: 1, ticks: 9 }]);
 });
+
+test("an erased customer does not return to a list, in either order of erasure and write-off", () => {
+  for (const isErasedFirst of [true, false]) {
+    const { shop, id, join, entries } = soldOut();
+    join(1, "ann");
+    const { hold } = entries()[0] ?? assert.fail();
+    shop.run([{ kind: "edit-item", id: id(), item: byId(1), delta: 1 }]);
+    const erase = { kind: "forget-customer", customer: "ann", orders: [], changes: [] } as const;
+    const release = { kind: "release-hold", id: id(), hold, writeOff: true } as const;
+    shop.run(isErasedFirst ? [erase, release, tick] : [release, erase, tick]);
+    assert.deepEqual(entries(), []);
+  }
+});
