@@ -53,3 +53,18 @@ test("a file is read no further once it adds more items than a market can have",
   assert.match(problems[0]?.problem ?? "", /more than 300 items/);
   assert.equal((await plan(`name,price\n${rows.join("\n")}`, 1_000)).problemCount, 0);
 });
+
+test("a price that falls to 0 is warned of", async () => {
+  const file = await openItemFile(
+    Buffer.from("name,price\nA,2\nB,0\n"),
+    { currency: "USD", decimals: 2 },
+    async () => {},
+  );
+  assert.ok(!("problem" in file));
+  await new ImportPlan(file, { setStock: false, market: "here", maxStock: 100, decimals: 2 }, 10).compare(
+    async () => items,
+  );
+  assert.deepEqual(file.notes.warnings(), [
+    { line: 3, warning: "The price falls to 0, so the item is given away." },
+  ]);
+});

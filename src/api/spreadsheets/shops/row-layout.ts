@@ -85,6 +85,8 @@ export class LayoutReader implements ShopReader {
   readonly #products = new Map<string, Product>();
   /** For each product with variants, whether any of them has a quantity. */
   readonly #variants = new Map<string, boolean>();
+  /** Products with several rows. */
+  readonly #repeated = new Set<string>();
   readonly #above = { survey: "", item: "" };
 
   constructor(layout: RowLayout) {
@@ -97,6 +99,7 @@ export class LayoutReader implements ShopReader {
     const { key, isChild, isVariant } = this.#place(row, cells, "survey");
     if (isVariant) this.#variants.set(key, this.#variants.get(key) || Boolean(cells.quantity));
     const known = this.#products.get(key);
+    if (isChild || known !== undefined) this.#repeated.add(key);
     if (isChild || !cells.name || (known !== undefined && (isVariant || !known.isVariant))) return;
     const keys = [key, ...(parent ? [cells.sku ?? "", row("ID")] : [])].filter((one) => one !== "");
     const optionNames = options.map(([name]) => name && row(name));
@@ -116,6 +119,8 @@ export class LayoutReader implements ShopReader {
     if (isUntracked) note(untrackedNote);
     const cells = isUntracked ? { ...own, quantity: "" } : own;
     if (product === undefined || (!isVariant && !own.name)) return { id: "", cells };
+    // In a plain table, a size or colour alone makes no variant: the row has the name that it has in any other table.
+    if (layout.parent && isVariant && !this.#repeated.has(key)) return { id: key, cells };
     const counts = product.keys.flatMap((one) => this.#variants.get(one) ?? []);
     const isPooled =
       !isUntracked &&

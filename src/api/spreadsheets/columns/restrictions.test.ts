@@ -1,0 +1,45 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { openItemFile } from "../item-file.ts";
+import { readFile, rowsOf } from "../read-file.test-support.ts";
+
+async function termsOf(text: string): Promise<readonly unknown[]> {
+  const file = await openItemFile(Buffer.from(text), { currency: "USD", decimals: 2 }, async () => {});
+  assert.ok(!("problem" in file));
+  return rowsOf(file).flatMap((row) => ("name" in row ? [row.terms] : []));
+}
+
+const retired = { retired: "yes" };
+
+test("a column that takes an item off sale retires it, and never puts one on sale", async () => {
+  for (const [heading, off, on] of [
+    ["active", "false", "true"],
+    ["Published", "FALSE", "TRUE"],
+    ["is_disabled", "1", "0"],
+    ["Status", "Draft", "active"],
+  ])
+    assert.deepEqual(await termsOf(`name,${heading}\nA,${off}\nB,${on}`), [retired, undefined], heading);
+});
+
+test("a product's restrictions apply to all its variants", async () => {
+  const shopify = "Handle,Title,Option1 Value,Published,Status\ntop,Top,S,FALSE,active\ntop,,M,,";
+  assert.deepEqual(await termsOf(shopify), [retired, retired]);
+  const woo =
+    "ID,Type,Name,Regular price,Parent,Sold individually?\n1,variable,Top,,,1\n2,variation,Top S,5,id:1,0\n3,simple,Hat,5,,0";
+  assert.deepEqual(await termsOf(woo), [{ maxPerOrder: "1" }, undefined]);
+});
+
+test("a restriction that is not applied is warned of, in the rows that have it", async () => {
+  const namedColumns = new Map([["retired", ""]] as const);
+  for (const [heading, free, cell] of [
+    ["active", "1", "0"],
+    ["Visibility in catalog", "visible", "hidden"],
+    ["Minimum order quantity", "1", "6"],
+    ["max_cart_qty", "0", "2"],
+    ["In stock?", "1", "0"],
+  ]) {
+    const { rows, warnings } = await readFile(`name,${heading}\nA,${free}\nB,${cell}`, { namedColumns });
+    assert.deepEqual(rows, ["A", "B"]);
+    assert.match(warnings.join(), /^3: .* may restrict selling/, heading);
+  }
+});

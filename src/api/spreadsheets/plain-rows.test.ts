@@ -1,0 +1,47 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { readFile } from "./read-file.test-support.ts";
+
+const tables: Readonly<Record<string, readonly [file: string, rows: readonly string[], warning: RegExp]>> = {
+  "a long name": [`name\n${"a".repeat(140)}`, [`${"a".repeat(127)}…`], /name is too long/],
+  "one name with several skus": [
+    "name,sku\nMug,A\nCup,C\nMug,B",
+    ["Mug (A) [A]", "Cup [C]", "Mug (B) [B]"],
+    /sku is added/,
+  ],
+  "variants below their product": [
+    "name,size,price,stock\nTop,,5,7\n,S,,3\n,M,6,4\nHat,L,2,1",
+    ["Top - S 500 3 of Top (Size=S)", "Top - M 600 4 of Top (Size=M)", "Hat 200 1"],
+    /read as a variant/,
+  ],
+  "variants that name their product": [
+    "name,sku,parent sku,size,price\nSmall top,T1,T,S,5\nTop,T,,,",
+    ["Small top [T1] 500 of Top (Size=S)"],
+    /whose variants are the items/,
+  ],
+  "variants of one name": [
+    "name,colour\nTop,red\nTop,blue",
+    ["Top - red of Top (Colour=red)", "Top - blue of Top (Colour=blue)"],
+    /read as a variant/,
+  ],
+  "a negative stock": ["name,stock\nMug,-2", ["Mug 0"], /negative quantity/],
+  "an untracked stock": ["name,stock\nMug,Unlimited", ["Mug"], /does not count this stock/],
+  HTML: [
+    "name,description\nMug,<p>Tall &amp; blue</p>\nCup,size <M>",
+    ['Mug "Tall & blue"', 'Cup "size <M>"'],
+    /is HTML/,
+  ],
+  "an empty rival column": ["name,EAN,UPC\nMug,,42", ["Mug [42]"], /"UPC" was read .* nothing under "EAN"/],
+};
+
+for (const [what, [file, rows, warning]] of Object.entries(tables))
+  test(`a plain table is read with a warning: ${what}`, async () => {
+    const read = await readFile(file);
+    assert.deepEqual(read.rows, rows);
+    assert.match(read.warnings.join("\n"), warning);
+  });
+
+test("rows that are items by themselves keep their names", async () => {
+  const { rows, warnings } = await readFile("name,sku,parent,size,price\nTop,T,,,5\nSmall top,T1,T,S,5");
+  assert.deepEqual([rows, warnings], [["Top [T] 500", "Small top [T1] 500"], []]);
+});
