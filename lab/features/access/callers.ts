@@ -121,6 +121,7 @@ function answerOf(url: string, outcome: Outcome): Partial<Call> {
     reason: error?.reason,
     position: headers.has("bazaar-position") ? Number(headers.get("bazaar-position")) : undefined,
     isSlowed: headers.get("ratelimit-policy")?.includes("wrong-credentials") === true,
+    hasFigures: body.includes('"unitsSold":'),
     isReplayed: headers.has("idempotent-replayed"),
     shown: shown as Required<Call>["shown"],
   };

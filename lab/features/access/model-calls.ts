@@ -33,6 +33,8 @@ export interface Call {
   readonly isSlowed?: boolean;
   readonly position?: number | undefined;
   readonly isReplayed?: boolean;
+  /** Whether the reply says how much of an item was sold. */
+  readonly hasFigures?: boolean;
   /** The orders and holds in the reply. Only orders have a number. */
   readonly shown?: readonly { readonly number?: number; readonly id?: unknown; readonly customer?: string }[];
 }

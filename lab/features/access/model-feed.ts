@@ -7,7 +7,7 @@ export interface FeedChange {
   readonly kind: string;
   readonly by?: Author;
   readonly key?: { readonly id: number; readonly status: string };
-  readonly access?: { readonly kind: string };
+  readonly access?: { readonly kind: string; readonly hideSalesFigures?: boolean };
   readonly hold?: { readonly status: string };
   readonly order?: { readonly number: number };
 }
@@ -67,6 +67,7 @@ export function authorProblem(feed: readonly FeedChange[], calls: readonly Call[
 /** A change of the access. It took effect between these times, as far as the operator's calls tell. */
 interface AccessChange {
   readonly kind: string;
+  readonly hideSalesFigures?: boolean;
   readonly sent: number;
   readonly answered: number;
 }
@@ -78,11 +79,11 @@ function accessChanges(feed: readonly FeedChange[], calls: readonly Call[]): rea
     const answer = attempts.find((call) => call.status === 200 && call.position === position);
     const own = attempts.filter((call) => call.idempotencyKey === answer?.idempotencyKey);
     const sent = answer === undefined ? 0 : Math.min(...own.map(({ start }) => start));
-    return { kind: access.kind, sent, answered: answer?.end ?? Number.POSITIVE_INFINITY };
+    return { ...access, sent, answered: answer?.end ?? Number.POSITIVE_INFINITY };
   });
 }
 
-/** A stranger's read that was answered although the market was private throughout. Strangers send no stale reads. */
+/** A stranger's read that got more than the access allowed at any moment of it. Strangers send no stale reads. */
 export function strangerProblem(feed: readonly FeedChange[], calls: readonly Call[]): string | undefined {
   const changes = accessChanges(feed, calls);
   for (const call of calls) {
@@ -93,6 +94,11 @@ export function strangerProblem(feed: readonly FeedChange[], calls: readonly Cal
     const possible = changes.slice(known).filter(({ sent }) => sent <= end);
     if (possible.every(({ kind }) => kind === "private"))
       return `a stranger read a private market: ${describeCall(call)}`;
+    if (
+      call.hasFigures &&
+      possible.every(({ kind, hideSalesFigures }) => kind !== "open" && hideSalesFigures)
+    )
+      return `a stranger read hidden sales figures: ${describeCall(call)}`;
   }
   return undefined;
 }

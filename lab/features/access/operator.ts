@@ -39,12 +39,13 @@ export class Operator {
     await this.#change(sent("PATCH", "/access", { kind, ...limits }));
   }
 
-  /** Changes the kind of access again and again. */
+  /** Changes the kind of access again and again, and whether sales figures are hidden. */
   switchAccess(): void {
+    let changes = 0;
     const change = async (): Promise<void> => {
       const kind = this.#clients.schedule.pick(["open", "open", "shop", "private", "private"]);
       this.#hideFrontend();
-      await this.#change(sent("PATCH", "/access", { kind }));
+      await this.#change(sent("PATCH", "/access", { kind, hideSalesFigures: ++changes % 3 !== 0 }));
       this.#scene.reached("the kind of access was changed");
     };
     this.#clients.repeat(switchEveryMs, () => void change());

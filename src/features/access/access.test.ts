@@ -7,6 +7,7 @@ import { position } from "../../lib/units.ts";
 import type { Actor } from "../../market/changes/actor.ts";
 import { counters, marketState, rowsOf } from "../../market/state/market.ts";
 import { buyersTable } from "./buyer-holds.ts";
+import { access } from "./feature.ts";
 import { accessOf, keysMax, keysTable } from "./tables.ts";
 
 const operator: Actor = { key: { id: 0, name: "local" } };
@@ -211,4 +212,16 @@ test("a restored key is suspended, and a revoked one stays revoked", () => {
   const restored = (status: typeof row.status) =>
     keysTable.restored?.({ ...row, status }, counters(shop.market), 0).status;
   assert.deepEqual([restored("active"), restored("revoked")], ["suspended", "revoked"]);
+});
+
+test("a restore to an earlier moment keeps the newest choice about sales figures", () => {
+  for (const hideSalesFigures of [true, false]) {
+    const [earlier, newest] = [
+      closedShop({ hideSalesFigures: !hideSalesFigures }),
+      closedShop({ hideSalesFigures }),
+    ];
+    for (const command of access.rewind.carryOver(earlier.shop.market, newest.shop.market))
+      earlier.run(command);
+    assert.equal(accessOf(earlier.shop.market).hideSalesFigures === true, hideSalesFigures);
+  }
 });

@@ -44,7 +44,7 @@ export const termPairs = (terms: NonNullable<Item["productTerms"]>): Pairs => [
   ["On sale from", terms.availableFrom && when(terms.availableFrom)],
   ["On sale until", terms.availableUntil && when(terms.availableUntil)],
   ["Retired", terms.retired && "It cannot be ordered"],
-  ["Hidden", terms.hidden && "Strangers and buyers cannot see it, unless the market is open"],
+  ["Hidden", terms.hidden && "Buyers cannot see it, nor can strangers unless the market is open"],
 ];
 
 function ProductTerms({ name }: { readonly name: string }): JSX.Element {

@@ -32,7 +32,7 @@ async function closedShop(t: TestContext, options?: WorldOptions) {
 
 describe("privacy", { concurrency: true }, () => {
   test("no read shows a hidden item to strangers or buyers, whoever has filled the cache", async (t) => {
-    const { id, buyer, admin, read, warm, ok, refused } = await closedShop(t);
+    const { id, buyer, admin, read, warm, send, ok, refused } = await closedShop(t);
     await admin("POST /stocks", {
       name: "Secret draft",
       priceMinor: 1,
@@ -68,6 +68,8 @@ describe("privacy", { concurrency: true }, () => {
     await admin("PATCH /product-groups/Air", { hidden: true });
     for (const path of paths) assert.doesNotMatch(await read(path), /Secret|Plain/, path);
     await refused("product-not-found", "GET /product-groups/Air");
+    await send("PATCH /stocks/Plain", { product: null }, local);
+    await refused("item-not-found", "GET /stocks/Plain");
   });
 
   test("a buyer is answered as for an absent item, and keeps units that were held before", async (t) => {
