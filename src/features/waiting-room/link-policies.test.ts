@@ -30,6 +30,8 @@ const hold = (sequence: number): Command => ({
   shape: "single",
   lines: [named("Lamp", 1)],
   ticks: 60,
+  ticksMax: 60,
+  unitsMax: 10,
 });
 const linking = stage(move(3, "Old"), {
   kind: "edit-item",

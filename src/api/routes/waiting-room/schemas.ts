@@ -63,7 +63,7 @@ export const newSale = annotate(
   {
     title: "NewSale",
     not: { properties: { items: false, products: false } },
-    examples: [{ name: "drop", items: ["Rare"], opensAt: "2030-01-01T12:00:00Z" }],
+    examples: [{ name: "drop", items: ["Rare"], opensAt: "2030-01-01T12:00:00Z", presale: true }],
   },
 );
 
