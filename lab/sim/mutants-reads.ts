@@ -35,8 +35,8 @@ export const readMutants: MutantTable = {
   "clock-not-read-again": {
     rule: "a cache hit checks the lease after the request was parsed",
     file: "processes/frontend/reads/cached-replies.ts",
-    from: "if (content === undefined || !leased.holds(startedMs)) return undefined;",
-    to: "if (content === undefined) return undefined;",
+    from: "if (!leased.holds(startedMs)) return undefined;",
+    to: "",
   },
   "cache-kept-across-sessions": {
     rule: "the cache is dropped when a lease session ends",

@@ -17,7 +17,7 @@ export const mutants: MutantTable = {
   "new-variant-not-announced": {
     rule: "caches drop a product's page before an item joins it",
     file: "features/items/feature.ts",
-    from: " || product !== undefined)",
-    to: ")",
+    from: "terms?.hidden, product]",
+    to: "terms?.hidden]",
   },
 };
