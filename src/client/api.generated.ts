@@ -715,7 +715,8 @@ export interface components {
          *       "items": [
          *         "Rare"
          *       ],
-         *       "opensAt": "2030-01-01T12:00:00Z"
+         *       "opensAt": "2030-01-01T12:00:00Z",
+         *       "presale": true
          *     }
          */
         readonly NewSale: {
