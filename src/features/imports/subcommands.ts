@@ -25,7 +25,7 @@ export const importSubcommands = {
     },
     notes: [
       "The market must run. FILE is text or an .xlsx workbook, or - for standard input.",
-      "Files of Shopify, WooCommerce, Magento, Square, PrestaShop and Vendure are recognised. docs/files.md has the details.",
+      "Files of Shopify, WooCommerce, Magento, Square, Wix and other shops are recognised. docs/files.md has the details.",
     ],
     after: "log",
   },

@@ -216,7 +216,7 @@ export function Import(): JSX.Element {
           <input type="file" accept=".csv,.tsv,.txt,.xlsx" onChange={onChange} />
         </label>
         <p class="muted">
-          A spreadsheet, or an export of Shopify, WooCommerce, Magento, Square, PrestaShop or Vendure. You see
+          A spreadsheet, or an export of Shopify, WooCommerce, Magento, Square, Etsy or another shop. You see
           what would change before anything does.
         </p>
       </div>
