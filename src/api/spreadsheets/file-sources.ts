@@ -2,17 +2,13 @@
 import type { ItemSource } from "../../features/imports/sources.ts";
 import { formatHash, hash128 } from "../../lib/hash128.ts";
 import { nameKey } from "./columns/exported-item.ts";
-import type { ShopSource } from "./shops/shop-format.ts";
+import type { ColumnCells } from "./columns/item-columns.ts";
+import type { RowSource } from "./columns/item-row.ts";
+import type { ShopFormat, ShopItem } from "./shops/shop-format.ts";
 
 /** Markets store these digests, so they must never change. */
 const digest = (texts: readonly string[]): string =>
   texts.length === 0 ? "" : formatHash(hash128(Buffer.from(JSON.stringify(texts.map(nameKey)))));
-
-export const storedSource = ({ system, product, options = [] }: ShopSource): ItemSource => ({
-  system,
-  handle: digest([system, ...product]),
-  variant: digest(options),
-});
 
 export const sourceKey = ({ handle, variant }: ItemSource): string => handle + variant;
 
@@ -21,8 +17,41 @@ export class FileSources {
   /** `null`: several sources have the sku. */
   readonly #skus = new Map<string, string | null>();
 
-  add(source: ShopSource, sku: string | undefined): void {
-    const key = sourceKey(storedSource(source));
+  /** The ids of the products whose variants share a stock. They use it by its name, so all of them are found by name. */
+  readonly #pools = new Set<string>();
+  readonly #system: string;
+
+  constructor(format: ShopFormat) {
+    this.#system = format.name.replace(/-.*/, "");
+  }
+
+  /** `undefined` if only its sku or name identifies the item. */
+  of(
+    { id, variant }: ShopItem,
+    { name = "", sku }: ColumnCells,
+  ): Omit<RowSource, "plain" | "coded"> | undefined {
+    const system = this.#system;
+    const [key, title] = variant ? [variant.productId, variant.product] : [id.replace(/\n.*/s, ""), name];
+    const isTitle = key === title && /[\s\p{Lu}]/u.test(key);
+    if (system === "table" || key === "" || isTitle || this.#pools.has(key) || (!variant && id === sku))
+      return undefined;
+    // Other shops use the same numbers, so a number identifies a product only together with its title.
+    const isNumber = system !== "shopify" && /^(?:id:)?\d+$/.test(key);
+    const hasOwnId = (isNumber || variant !== undefined) && /^.+$/.test(id);
+    const values = variant?.options.map(({ value }) => value) ?? id.split("\n").slice(1);
+    const stored = {
+      system,
+      handle: digest([system, key, ...(isNumber ? [title] : [])]),
+      variant: digest(hasOwnId ? [id] : values.filter((value) => !/^default title$/i.test(value))),
+    };
+    return { stored, ...(!hasOwnId && { handle: key }) };
+  }
+
+  add(item: ShopItem, cells: ColumnCells): void {
+    if (item.pool !== undefined) this.#pools.add(item.pool.id);
+    const source = this.of(item, cells);
+    if (source === undefined) return;
+    const [key, { sku }] = [sourceKey(source.stored), cells];
     this.#keys.add(key);
     if (sku) this.#skus.set(sku, this.#skus.has(sku) && this.#skus.get(sku) !== key ? null : key);
   }

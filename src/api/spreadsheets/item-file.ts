@@ -98,6 +98,10 @@ export async function openItemFile(
   const shop = header.shop ?? plainRows.asShop();
   const shopRows = shop && new ShopRows(header, shop, namedColumns);
   if (shopRows !== undefined) await survey(shopRows);
+  if (shopRows !== undefined)
+    await visitRecords(records(), pause, ({ cells }) =>
+      shopRows.addSource(cells, cellsOf(cells, header).cells),
+    );
   const format = {
     ...{ currency, decimals, mark, location: options.location ?? defaultLocation },
     ...{

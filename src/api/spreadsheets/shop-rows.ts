@@ -20,8 +20,8 @@ import {
 } from "./columns/item-row.ts";
 import type { NamedColumns } from "./columns/named-columns.ts";
 import { restrictedCells } from "./columns/restrictions.ts";
-import { FileSources, storedSource } from "./file-sources.ts";
-import type { ShopFormat, ShopItem, ShopReader, ShopRow, ShopSource } from "./shops/shop-format.ts";
+import { FileSources } from "./file-sources.ts";
+import type { ShopFormat, ShopItem, ShopReader, ShopRow } from "./shops/shop-format.ts";
 import type { ShopHeader } from "./shops/shop-header.ts";
 import type { TableHeader } from "./table-header.ts";
 import { withoutNumberSign } from "./xlsx/workbook-cells.ts";
@@ -50,24 +50,24 @@ export const withCode = (name: string, code: string, note: Note): string =>
 
 const ignore: Note = () => {};
 
-function rowSource(
-  source: ShopSource | undefined,
+/** The names that the item would have as the first of its name, and as a later one. */
+function possibleNames(
   { id, hint = id, variant }: ShopItem,
   cells: ColumnCells,
-): RowSource | undefined {
-  if (source === undefined || (variant && !source.options)) return undefined;
-  const title = fitted(tidy(variant?.product ?? cells.name ?? ""), "name", ignore);
-  const values = variant?.options.map(({ name, value }) => ({ name, value: shortened(tidy(value)) }));
-  const ending = values && variantName("", tidy(optionsLabel(values)));
-  const names = (text: string): CodedNames => {
-    const product = restoreFormulas(text).normalize("NFC");
-    return ending === undefined ? { name: product } : { name: withEnding(product, ending, ignore), product };
-  };
+): Pick<RowSource, "plain" | "coded"> {
+  const read = (text: string): string => restoreFormulas(shortened(tidy(text))).normalize("NFC");
+  const own = read(cells.name ?? "");
+  if (variant === undefined) return { plain: { name: own }, coded: { name: withCode(own, hint, ignore) } };
+  const options = variant.options
+    .slice(0, optionsPerItem)
+    .map(({ name, value }) => ({ name, value: shortened(tidy(value)) }));
+  const ending = variantName("", tidy(variant.label ?? optionsLabel(options)));
+  const title = read(variant.product);
+  const coded = withCode(title, variant.productId, ignore);
+  const plain = /^\d+$/.test(title) ? coded : title;
   return {
-    stored: storedSource(source),
-    ...(source.options && { handle: hint }),
-    plain: names(variant && /^\d+$/.test(title) ? withCode(title, hint, ignore) : title),
-    coded: names(withCode(title, hint, ignore)),
+    plain: { name: own || withEnding(plain, ending, ignore), product: plain },
+    coded: { name: own ? withCode(own, hint, ignore) : withEnding(coded, ending, ignore), product: coded },
   };
 }
 
@@ -90,11 +90,13 @@ class UniqueNames {
 export class ShopRows {
   /** The places of the columns that the format has looked at. */
   readonly placesRead = new Set<number>();
-  readonly sources = new FileSources();
+  readonly sources: FileSources;
   readonly #shop: ShopHeader;
   readonly #restrictions: TableHeader["restrictions"];
   readonly #values: readonly (readonly [keyof ColumnCells, NonNullable<ShopFormat["values"]>["name"]])[];
   readonly #reader: ShopReader;
+  /** A reader may remember the row above, so each pass has its own. */
+  readonly #sourceReader: ShopReader;
   readonly #products = new UniqueNames();
   readonly #items = new UniqueNames();
   readonly #skuOwners = new Map<string, string>();
@@ -104,20 +106,28 @@ export class ShopRows {
   constructor(header: TableHeader, shop: ShopHeader, named: NamedColumns) {
     this.#shop = shop;
     this.#restrictions = header.restrictions;
+    this.sources = new FileSources(shop.format);
     const { values = {} } = shop.format;
     this.#values = [...header.columns.keys()]
       .filter((one) => !named.has(one))
       .map((one) => [one, values[one]]);
     this.#reader = shop.format.open();
+    this.#sourceReader = shop.format.open();
   }
 
   /** Must be called for all records before the first is read. */
   survey(record: readonly string[], cells: ColumnCells): void {
     const row = this.#row(record);
     const own = this.#translate(record, cells, ignore);
-    this.#reader.survey?.(row, own);
-    const source = this.#shop.format.sourceOf?.(row, own);
-    if (source !== undefined) this.sources.add(source, own.sku);
+    for (const reader of [this.#reader, this.#sourceReader]) reader.survey?.(row, own);
+  }
+
+  /** Must be called for all records after the survey, and before the first is read. */
+  addSource(record: readonly string[], cells: ColumnCells): void {
+    const row = this.#row(record);
+    const own = this.#translate(record, cells, ignore);
+    const item = this.#sourceReader.item(row, own, ignore);
+    if (typeof item !== "string") this.sources.add(item, { ...own, ...item.cells });
   }
 
   /** Returns the item's cells, or why the record is skipped. */
@@ -128,7 +138,8 @@ export class ShopRows {
     const item = this.#reader.item(row, own, note);
     if (typeof item === "string") return item;
     const cells = { ...own, ...item.cells };
-    const source = rowSource(format.sourceOf?.(row, own), item, cells);
+    const identity = this.sources.of(item, cells);
+    const source = identity && { ...identity, ...possibleNames(item, cells) };
     const coded = this.#name(cells, item, note);
     if (cells.title) cells.title = this.#title(cells.title, note);
     if (cells.topic) cells.topic = tidy(cells.topic);

@@ -13,7 +13,7 @@ export const itemSource = record("an item's source", {
   system: text("a shop system"),
   /** A digest of the system and of the product's handle or id there. */
   handle: text("a handle"),
-  /** A digest of the values of the options. */
+  /** A digest of the values of the options, or of the item's own id. */
   variant: text("a variant"),
 });
 export type ItemSource = Described<typeof itemSource>;

@@ -83,6 +83,18 @@ test("the ids of other shops tell items of one name apart", async (t) => {
   }
 });
 
+test("variants with ids of their own are found in any order, and without their product", async (t) => {
+  const world = await worldFor(t);
+  const woo = file("ID,Type,Name,Parent,Attribute 1 name,Attribute 1 value(s),Regular price,Categories");
+  const rows = [1, 3].flatMap((id) => [
+    `${id},variable,Tee,,Size,S,`,
+    `${id + 1},variation,Tee - S,id:${id},Size,S,${id}`,
+  ]);
+  await imported(world, woo(...rows));
+  for (const order of [rows.toReversed(), rows.slice(3), rows.slice(1, 2), rows])
+    assert.partialDeepStrictEqual(await imported(world, woo(...order)), { added: 0, changed: 0 });
+});
+
 test("another handle with the same title is another item, and an item without a source is asked about", async (t) => {
   const world = await worldFor(t);
   await imported(world, products("clock,Clock,,,900,1"));

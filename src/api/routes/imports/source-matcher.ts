@@ -119,7 +119,12 @@ export class SourceMatcher {
 
   #unclaimed(name: string, source: RowSource, found: Candidates): ItemRow | undefined {
     const item = found.items.named(name);
-    return item && !sourceOf(item, source, found) && !this.#matchedIds.has(item.id) ? item : undefined;
+    if (item === undefined || this.#matchedIds.has(item.id)) return undefined;
+    const before = sourceOf(item, source, found);
+    if (before === undefined) return item;
+    // A variant with an id of its own may get a new one, or be exported without its product.
+    const isRelated = before.handle === source.stored.handle || before.variant === source.stored.variant;
+    return source.handle === undefined && isRelated && !this.#file.sources?.has(before) ? item : undefined;
   }
 
   #defer(row: ItemFileRow, source: RowSource, found: Candidates): boolean {
@@ -152,7 +157,7 @@ export class SourceMatcher {
 
   /** A variant whose option was renamed looks like a new one, and its units would count twice. */
   #variantQuestion(row: ItemFileRow, siblings: readonly ItemRow[], found: Candidates): string | undefined {
-    if (row.priceMinor === undefined) return undefined;
+    if (row.priceMinor === undefined || row.source?.handle === undefined) return undefined;
     const missing = siblings.find((item) => {
       const source = found.sources.get(item.id);
       return source && !this.#file.sources?.has(source) && !isRetired(item) && !(item.sku && row.sku);
@@ -194,7 +199,8 @@ export class SourceMatcher {
     const isFree = (name: string): boolean =>
       !found.items.named(name) && !this.#addedNames.has(nameKey(name));
     const mayBePlain =
-      !/^\d+$/.test(plain.name) && (product ? product === plain.product : isSame(row.name, plain.name));
+      !/^\d+$/.test(plain.name) &&
+      (product && row.coded?.product ? product === plain.product : isSame(row.name, plain.name));
     const names = [...(mayBePlain ? [plain.name] : []), row.coded?.name ?? coded.name];
     const name = names.find(isFree) ?? coded.name;
     if (name !== plain.name && name !== row.name)

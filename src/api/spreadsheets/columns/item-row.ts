@@ -26,6 +26,7 @@ export interface CodedNames {
 /** What a row is in its shop. Unlike the row's name, this does not depend on other rows. */
 export interface RowSource {
   readonly stored: ItemSource;
+  /** Absent if the item has an id of its own, instead of a handle and options. */
   readonly handle?: string;
   /** Its names without a code, and with its handle or id. */
   readonly plain: CodedNames;

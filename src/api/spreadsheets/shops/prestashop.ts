@@ -23,10 +23,6 @@ export const prestaShop: ShopFormat = {
     retired: retiredBy([1], [0]),
   },
   roundsPrices: true,
-  sourceOf(row, { name = "" }) {
-    const id = row("Product ID", "ID");
-    return id ? { system: "prestashop", product: [id, name] } : undefined;
-  },
   open: () => ({
     item(row, _, note) {
       noteOtherPrice(row, note, "Discount amount", "Discount percent");

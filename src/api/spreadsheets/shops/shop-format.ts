@@ -10,7 +10,7 @@ import type { ColumnCells, ItemColumn } from "../columns/item-columns.ts";
 export type ShopRow = (...headings: readonly string[]) => string;
 
 export interface ShopItem {
-  /** Tells the item from others of the same name or sku. Empty: its sku does. */
+  /** Tells the item from others of the same name or sku. Empty: its sku does. Options follow a handle on further lines. */
   readonly id: string;
   /** What tells it from others of the same name in a few characters, if it has no sku. Default: `id`. */
   readonly hint?: string;
@@ -26,15 +26,6 @@ export interface ShopItem {
   };
   /** The `id` and name of the item whose stock it shares, instead of having its own. */
   readonly pool?: { readonly id: string; readonly name: string; readonly hint: string };
-}
-
-/** What identifies an item in all files of its shop. */
-export interface ShopSource {
-  readonly system: string;
-  /** The product's handle, or its id. If ids are numbers, which other shops use too, also its name. */
-  readonly product: readonly string[];
-  /** The values of the options. Only systems that have handles give them, and only their variants have sources. */
-  readonly options?: readonly string[];
 }
 
 /** Reads one file. */
@@ -73,7 +64,6 @@ export interface ShopFormat {
   storeOf?(heading: string): string | undefined;
   /** Translates a cell of such a column. */
   storeValue?(cell: string, store: string, row: ShopRow, note: Note): string;
-  sourceOf?(row: ShopRow, cells: ColumnCells): ShopSource | undefined;
   open(): ShopReader;
 }
 

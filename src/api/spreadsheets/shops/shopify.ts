@@ -12,14 +12,10 @@ import {
   type ShopFormat,
   type ShopReader,
   type ShopRow,
-  type ShopSource,
   wholeIn,
 } from "./shop-format.ts";
 
 const optionNumbers = [1, 2, 3] as const;
-
-/** Shopify gives this option to a product without variants. */
-const isDefault = (value: string): boolean => /^default title$/i.test(value);
 
 function open(): ShopReader {
   const products = new Map<string, { readonly cells: ColumnCells; readonly optionNames: string[] }>();
@@ -51,7 +47,9 @@ function open(): ShopReader {
       const { name = "", ...shared } = product?.cells ?? {};
       const values = options.map(({ value }) => value);
       const item = { id: handle && [handle, ...values].join("\n"), hint: handle };
-      if (name === "" || values.every(isDefault)) return { ...item, cells: { ...shared, name } };
+      // Shopify gives this option to a product without variants.
+      if (name === "" || values.every((value) => /^default title$/i.test(value)))
+        return { ...item, cells: { ...shared, name } };
       return {
         ...item,
         cells: { ...shared, name: "" },
@@ -59,13 +57,6 @@ function open(): ShopReader {
       };
     },
   };
-}
-
-function sourceOf(row: ShopRow, { name, sku, price, quantity }: ColumnCells): ShopSource | undefined {
-  const handle = row("Handle", "URL handle");
-  const values = optionNumbers.map((n) => row(`Option${n} Value`)).filter((value) => value !== "");
-  if (handle === "" || !(values.length > 0 || name || sku || price || quantity)) return undefined;
-  return { system: "shopify", product: [handle], options: values.filter((value) => !isDefault(value)) };
 }
 
 /** Exports put an apostrophe before codes of digits, so that spreadsheets keep them. */
@@ -86,7 +77,6 @@ export const shopifyProducts: ShopFormat = {
     retired: ["Status"],
   },
   values: { sku, retired: retiredBy(["active", "unlisted"], ["draft", "archived"]) },
-  sourceOf,
   open,
 };
 
@@ -105,13 +95,7 @@ function available(cell: string, row: ShopRow): string {
 
 const quantities = ["Available (not editable)", "Available", "On hand (current)", "On hand", "On hand (new)"];
 
-const inventory = {
-  name: "shopify-inventory",
-  isInventory: true,
-  listsAllStores: true,
-  sourceOf,
-  open,
-} as const;
+const inventory = { name: "shopify-inventory", isInventory: true, listsAllStores: true, open } as const;
 const identity = { name: ["Title"], sku: ["SKU"], title: [] } as const;
 
 export const shopifyInventoryRows: ShopFormat = {

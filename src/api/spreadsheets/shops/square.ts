@@ -52,6 +52,5 @@ export const square: ShopFormat = {
     if (/[1-9]/.test(quantity)) note("A quantity is left out, because the item is not enabled at its store.");
     return "";
   },
-  sourceOf: (row) => (row("Token") ? { system: "square", product: [row("Token")] } : undefined),
   open,
 };

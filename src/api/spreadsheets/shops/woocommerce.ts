@@ -108,7 +108,5 @@ export const wooCommerce: ShopFormat = {
     topic: (cell) => (cell.split(/(?<!\\),/, 1)[0] ?? "").replaceAll("\\,", ",").replace(/^.*>/s, "").trim(),
     retired: retiredBy([1], [0, -1, 2]),
   },
-  sourceOf: (row, { name = "" }) =>
-    is("simple", row) && row("ID") ? { system: "woocommerce", product: [row("ID"), name] } : undefined,
   open,
 };
