@@ -178,6 +178,10 @@ export class ShopRows {
       note("The sku is also that of an earlier row, so this item gets none.");
       cells.sku = "";
     }
+    if ([...(cells.sku ?? "")].length > requestLimits.skuCodePoints) {
+      note("The sku is too long, so this item gets none.");
+      cells.sku = "";
+    }
     if (cells.sku) this.#skuOwners.set(cells.sku, id);
     const own = fitted(tidy(cells.name ?? ""), "name", note);
     const asVariant = variant && this.#variant(cells, variant, note);

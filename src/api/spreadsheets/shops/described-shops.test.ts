@@ -77,7 +77,7 @@ const files: readonly (readonly [format: string, lines: readonly string[], rows:
     [
       "Handle,SKU,Name,Sold by weight,Option 1 name,Option 1 value,Price [Quay],In stock [Quay]",
       "tea,1,Tea,N,Size,S,2.50,4.000",
-      "tea,2,,,,L,variable,",
+      "Tea,2,,,,L,variable,",
       "nuts,3,Nuts,Y,,,9.00,0.350",
     ],
     ["Tea - S [1] 250 Quay:4 of Tea (Size=S)", "Tea - L [2] of Tea (Size=L)"],
@@ -108,3 +108,10 @@ for (const [format, lines, rows] of files)
     const read = await readFile(lines.join("\n"));
     assert.deepEqual([read.format, read.rows], [format, rows]);
   });
+
+test("a sku that is too long is left out, and options of one name are numbered", async () => {
+  const headings = "Handle,SKU,Name,Sold by weight,Option 1 name,Option 1 value,Option 2 name,Option 2 value";
+  const { rows, warnings } = await readFile(`${headings}\nrug,${"x".repeat(65)},Rug,N,Size,2,Size,3`);
+  assert.deepEqual(rows, ["Rug - 2 / 3 of Rug (Size=2; Size 2=3)"]);
+  assert.match(warnings.join(), /sku is too long/);
+});

@@ -1,4 +1,6 @@
 /** Reads the rows of any system from a description of how they belong together. Lists of headings are alternatives. */
+
+import { foldName } from "../../../market/values/names.ts";
 import type { Note } from "../cells/file-notes.ts";
 import { decimalMarkIn, readNumber } from "../cells/numbers.ts";
 import type { Pair } from "../cells/pair-list.ts";
@@ -101,9 +103,12 @@ export class LayoutReader implements ShopReader {
     const known = this.#products.get(key);
     if (isChild || known !== undefined) this.#repeated.add(key);
     if (isChild || !cells.name || (known !== undefined && (isVariant || !known.isVariant))) return;
-    const keys = [key, ...(parent ? [cells.sku ?? "", row("ID")] : [])].filter((one) => one !== "");
+    const keys = [key, ...(parent ? [cells.sku ?? "", row("ID")].map(foldName) : [])].filter(
+      (one) => one !== "",
+    );
     const optionNames = options.map(([name]) => name && row(name));
-    const product = { id: key, keys, cells, optionNames, tracking: row(...tracking), isVariant };
+    const id = row(...(this.#layout.handle ?? [])) || cells.name;
+    const product = { id, keys, cells, optionNames, tracking: row(...tracking), isVariant };
     for (const one of keys) this.#products.set(one, product);
   }
 
@@ -118,9 +123,11 @@ export class LayoutReader implements ShopReader {
     const isUntracked = no.test(tracking) || /^none$/i.test(tracking);
     if (isUntracked) note(untrackedNote);
     const cells = isUntracked ? { ...own, quantity: "" } : own;
+    if (product === undefined && isVariant)
+      note("The variant's product is not in the file, so it is read as an item by itself.");
     if (product === undefined || (!isVariant && !own.name)) return { id: "", cells };
     // In a plain table, a size or colour alone makes no variant: the row has the name that it has in any other table.
-    if (layout.parent && isVariant && !this.#repeated.has(key)) return { id: key, cells };
+    if (layout.parent && isVariant && !this.#repeated.has(key)) return { id: product.id, cells };
     const counts = product.keys.flatMap((one) => this.#variants.get(one) ?? []);
     const isPooled =
       !isUntracked &&
@@ -133,19 +140,24 @@ export class LayoutReader implements ShopReader {
         note("The file has no rows for the product's variants, so it becomes one item.");
       // Without a handle, neither the name nor the sku need be unique.
       return row(...(layout.handle ?? []))
-        ? { id: key, cells }
+        ? { id: product.id, cells }
         : { id: `${key}\n${own.sku}`, hint: "", cells };
     }
     if (!isPooled) return "it is a product, whose variants are the items";
     note("The product's stock becomes a retired item, which its variants use.");
-    return { id: key, cells: { price: "0", retired: "yes" } };
+    return { id: product.id, cells: { price: "0", retired: "yes" } };
   }
 
   #variant(row: ShopRow, own: ColumnCells, product: Product, isPooled: boolean, note: Note): ShopItem {
     const { surcharge, optionList, parent } = this.#layout;
     const { id, cells: shared } = product;
     const { name = "" } = shared;
-    const given = optionsOf(row, this.#layout, product.optionNames);
+    // Some systems allow two options of one name.
+    const given = optionsOf(row, this.#layout, product.optionNames).map((option, i, all) =>
+      all.findIndex((other) => foldName(other.name) === foldName(option.name)) < i
+        ? { ...option, name: `${option.name} ${i + 1}` }
+        : option,
+    );
     const options = given.length > 0 ? given : [{ name: "Variant", value: own.sku || own.name || "" }];
     const cells = { ...own };
     if (optionList !== undefined || own.name === name) cells.name = "";
@@ -189,7 +201,7 @@ export class LayoutReader implements ShopReader {
     const layout = this.#layout;
     const parent = row(...(layout.parent ?? [])).replace(/^0$/, "");
     const isChild = parent !== "" || holds(row, layout.isChild);
-    const key = (isChild ? parent : row(...(layout.handle ?? [])) || name) || this.#above[pass];
+    const key = foldName(isChild ? parent : row(...(layout.handle ?? [])) || name || "") || this.#above[pass];
     this.#above[pass] = key;
     return { key, isChild, isVariant: isChild || optionsOf(row, layout).length > 0 };
   }

@@ -11,6 +11,7 @@ export const workbookLimits = {
   cells: 20_000_000,
   /** Of a sheet, as in Excel. */
   columns: 16_384,
-  heapMiB: 192,
+  /** For the shared texts, at up to two bytes a character. */
+  heapMiB: 320,
   readMs: 120_000,
 } as const;
