@@ -33,7 +33,7 @@ const used = [
   ...["Webhook", "Imported", "StockMovement", "Key", "NewKey", "Access", "AccessChange", "Actor", "Caller"],
   ...["Product", "ProductChange", "Location", "NewLocation", "Transfer", "NewTransfer", "HoldRelease"],
   ...["Sale", "NewSale", "Place", "WaitingListEntry", "NewWaitingListEntry", "SalesReport"],
-  ...["WaitingListRemoval", "RemovedEntries", "OfferState"],
+  ...["WaitingListRemoval", "RemovedEntries", "OfferState", "SaleChange", "Admission"],
 ];
 
 export async function clientTypes(): Promise<string> {

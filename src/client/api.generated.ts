@@ -834,6 +834,24 @@ export interface components {
         readonly OfferState: {
             readonly paused: boolean;
         };
+        /**
+         * @example {
+         *       "opensAt": "2030-01-02T12:00:00Z"
+         *     }
+         */
+        readonly SaleChange: {
+            /**
+             * Format: date-time
+             * @description A past time means now.
+             */
+            readonly opensAt: string;
+        };
+        readonly Admission: {
+            /** @description Send it with the customer's order or hold. */
+            readonly ticket: string;
+            /** @description Seconds for which the admission lasts, from when it was issued. */
+            readonly expiresIn: number;
+        };
         readonly LocationStock: {
             readonly name: string;
             readonly quantity: number;
