@@ -73,6 +73,8 @@ export const holdRow = record("a hold", {
       refused: optional(32, list(refusedPayment, 1)),
       /** From this tick on it cannot be taken again. Absent: that follows from the tick of its end. */
       retakeBefore: optional(512, varint()),
+      /** The ids of the sales that have let it take units. */
+      sales: optional(2048, list(commandPosition, 1)),
       /** What puts an offer's entry back on its list, if the shop withdraws the offer. */
       entry: optional(
         8,

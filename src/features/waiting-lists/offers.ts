@@ -22,7 +22,7 @@ import { type HoldRow, holdsTable, partialTick, sizeOf } from "../holds/tables.t
 import type { TakenLine } from "../holds/taking-policies.ts";
 import { partsTable } from "../imports/tables.ts";
 import { selectLines, setOrderTexts, totalOf } from "../orders/place-order.ts";
-import { isQueuedFor } from "../waiting-room/gate.ts";
+import { isQueuedFor, withSaleMarks } from "../waiting-room/gate.ts";
 import { type Goods, itemsOf } from "../waiting-room/stock.ts";
 import { areOffersPaused } from "./pause.ts";
 import { holdOffered } from "./replies.ts";
@@ -138,7 +138,7 @@ export function makeOffers(transaction: Transaction, items: readonly Item[]): vo
       };
     }
     setOrderTexts(hold, row);
-    storeHold(transaction, holdOffered, hold);
+    storeHold(transaction, holdOffered, withSaleMarks(market, hold, [itemWithId(market, row.item)]));
     if (--left === 0) return;
   }
 }

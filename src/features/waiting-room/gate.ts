@@ -7,6 +7,8 @@ import { putRow, type Transaction } from "../../market/state/transaction.ts";
 import { outOfRange } from "../../market/stock/stock-refusals.ts";
 import { isSameCustomer } from "../../market/values/customer-key.ts";
 import { keysTable } from "../access/tables.ts";
+import { holdRules } from "../holds/requests.ts";
+import { type HoldRow, holdsTable } from "../holds/tables.ts";
 import { type TakenLine, type Taking, takenLines, takingPolicies } from "../holds/taking-policies.ts";
 import type { Admission } from "../orders/admission.ts";
 import { arrivalAt, clockLagMs, rankOf } from "./admission.ts";
@@ -38,6 +40,30 @@ export function salesTaken(market: Market, item: Item): readonly SaleRow[] {
 /** Whether the item's free units belong to the buyers in a sale's queue. */
 export function isQueuedFor(market: Market, item: Item): boolean {
   return salesTaken(market, item).some((sale) => isPaused(sale) || sale.hasQueue);
+}
+
+/** The hold with a mark for each sale of the items that it has just taken. late-payments.ts reads these marks. */
+export function withSaleMarks(market: Market, hold: HoldRow, taken: readonly Item[]): HoldRow {
+  const added = taken.flatMap((item) => salesTaken(market, item)).map(({ id }) => id);
+  if (added.length === 0 || !holdRules.of(market).retakesOnlyAsHeld) return hold;
+  const kept = hold.marks?.sales?.filter((id) => rowsOf(market, salesTable).get(id) !== undefined) ?? [];
+  return { ...hold, marks: { ...hold.marks, sales: [...new Set([...kept, ...added])] } };
+}
+
+/** Stores the marks, if the decision has made or changed a hold. */
+function markHold<Decision extends object>(
+  transaction: Transaction,
+  { lines }: Taking,
+  decision: Decision,
+): Decision {
+  if (!("hold" in decision)) return decision;
+  const marked = withSaleMarks(
+    transaction.market,
+    decision.hold as HoldRow,
+    lines.map(({ item }) => item),
+  );
+  if (marked !== decision.hold) putRow(transaction, holdsTable, marked);
+  return decision;
 }
 
 /** How many units of the sale's items the lines take. */
@@ -99,7 +125,7 @@ export const { making: saleAdmission, changing: saleAdmissionOnChange } = taking
   applies: (market) => indexOf(market, salesTable).byName.size > 0,
   decide(transaction, taking, decide) {
     const { market } = transaction;
-    if (isAdministrator(transaction)) return decide();
+    if (isAdministrator(transaction)) return markHold(transaction, taking, decide());
     let spent: SaleRow | undefined;
     for (const sale of new Set(taking.lines.flatMap(({ item }) => salesTaken(market, item)))) {
       const why = verdictOf(market, sale, taking);
@@ -110,7 +136,7 @@ export const { making: saleAdmission, changing: saleAdmissionOnChange } = taking
     if (spent === undefined || admission === undefined) return decide();
     if (rowsOf(market, usesTable).size >= saleLimits.uses)
       return { reason: "out-of-range", what: "the number of customers" };
-    const result = decide();
+    const result = markHold(transaction, taking, decide());
     if ("reason" in result) return result;
     const position = hold?.position ?? market.position;
     const issued = isIssued(spent, admission) && rowsOf(market, issuedTable).get(spent.id, admission.lot);
