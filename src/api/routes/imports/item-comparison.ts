@@ -116,10 +116,7 @@ export function compareRow(row: ItemFileRow, found: FoundItems, options: Compari
   if (bySku !== undefined && byName !== undefined && bySku !== byName) return impossible(skuOfOther(bySku));
   const item = bySku ?? byName;
   const byId = item || row.formerSku === undefined ? undefined : found.withSku(row.formerSku);
-  if (byId !== undefined)
-    return impossible(
-      `The row's id is the sku of ${quoted(byId.name)}. If the row is about that item, give both the same name or sku. If not, delete the column of ids.`,
-    );
+  if (byId !== undefined) return impossible(formerSkuQuestion(byId));
   if (item === undefined) return newItem(foreign, options);
   const compared = compareItem(foreign, item, options);
   if (
@@ -148,6 +145,9 @@ export function compareMatched(
   if (wrong !== undefined) return impossible(wrong);
   return item === undefined ? newItem(row, options) : compareItem(row, item, options);
 }
+
+export const formerSkuQuestion = ({ name }: ItemRow): string =>
+  `The row's id is the sku of ${quoted(name)}. If the row is about that item, give both the same name or sku. If not, delete the column of ids.`;
 
 const skuOfOther = ({ sku = "", name }: ItemRow): string =>
   `The sku ${quoted(sku)} belongs to ${quoted(name)}, but the row is about another item. Correct one of them.`;

@@ -172,6 +172,12 @@ test("skus are preferred to product ids, and replace ids that were stored as sku
   await imported(world, file("Product ID,Name,Price,Category")("71,Jug,5"));
   const both = file("Product ID,Product Code/SKU,Name,Price,Category,Product UPC/EAN");
   assert.match(await refusal(world, both("71,J,Pitcher,5")), /id is the sku of "Jug"/);
+  const bigCommerce = file("Item Type,Product ID,Product Code/SKU,Product Name,Price,Category");
+  assert.match(await refusal(world, bigCommerce("Product,71,J,Pitcher,5")), /id is the sku of "Jug"/);
+  assert.partialDeepStrictEqual(await imported(world, bigCommerce("Product,71,J,Jug,5"), "?dryRun=true"), {
+    added: 0,
+    changed: 1,
+  });
   await imported(world, both("71,J,Jug,5", "72,M,Mug,3"));
   assert.deepEqual(
     (await itemsOf(world)).map(({ sku }) => sku),

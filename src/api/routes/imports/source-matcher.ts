@@ -11,6 +11,7 @@ import { nameKey } from "../../spreadsheets/columns/exported-item.ts";
 import type { ItemFileRow, RowSource } from "../../spreadsheets/columns/item-row.ts";
 import { sourceKey } from "../../spreadsheets/file-sources.ts";
 import type { ItemFile } from "../../spreadsheets/item-file.ts";
+import { formerSkuQuestion } from "./item-comparison.ts";
 import { quoted } from "./quoted.ts";
 import type { Candidates } from "./source-lookup.ts";
 
@@ -74,6 +75,8 @@ export class SourceMatcher {
     if (item === undefined && this.#mayDefer && this.#defer(row, source, found)) return undefined;
     item ??= this.#byName(row, source, found) ?? this.#variantQuestion(row, siblings, found);
     if (typeof item === "string") return item;
+    const byId = item || row.formerSku === undefined ? undefined : found.items.withSku(row.formerSku);
+    if (byId && !sourceOf(byId, source, found)) return formerSkuQuestion(byId);
     const product =
       row.product && this.#product(row.line, source, item ? [item, ...siblings] : siblings, found);
     const name = item?.name ?? (row.name && this.#newName(row, source, product, found));

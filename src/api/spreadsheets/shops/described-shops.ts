@@ -5,7 +5,7 @@
 
 import { no } from "../cells/yes-no.ts";
 import type { ItemColumn } from "../columns/item-columns.ts";
-import { LayoutReader, optionsOf, type RowLayout } from "./row-layout.ts";
+import { LayoutReader, type RowLayout } from "./row-layout.ts";
 import type { ShopFormat } from "./shop-format.ts";
 
 interface ShopDescription extends RowLayout, Pick<ShopFormat, "name" | "signs" | "columns" | "translations"> {
@@ -15,12 +15,10 @@ interface ShopDescription extends RowLayout, Pick<ShopFormat, "name" | "signs" |
   readonly remark?: RegExp;
   /** The part of a cell that does not count. */
   readonly dropped?: Readonly<Partial<Record<ItemColumn, RegExp>>>;
-  /** Every row has its product's handle, which identifies it in later files. */
-  readonly hasHandles?: true;
 }
 
 function formatOf(description: ShopDescription): ShopFormat {
-  const { name, hasHandles, handle = [], tracking = [], stores, remark, dropped = {} } = description;
+  const { tracking = [], stores, remark, dropped = {} } = description;
   return {
     ...description,
     values: Object.fromEntries(
@@ -29,14 +27,6 @@ function formatOf(description: ShopDescription): ShopFormat {
     ...(stores && { listsAllStores: true, storeOf: (heading) => stores.exec(heading)?.[1] }),
     ...(remark && { bareHeading: (heading) => heading.replace(remark, "") }),
     storeValue: (cell, _, row) => (no.test(row(...tracking)) ? "" : cell),
-    sourceOf(row) {
-      if (!hasHandles || row(...handle) === "") return undefined;
-      return {
-        system: name,
-        product: [row(...handle)],
-        options: optionsOf(row, description).map(({ value }) => value),
-      };
-    },
     open: () => new LayoutReader(description),
   };
 }
@@ -68,7 +58,6 @@ const descriptions: readonly ShopDescription[] = [
     translations: { "productOptionDescription#": ["productOptionChoices#"] },
     dropped: { topic: /;.*/s },
     handle: ["handleId", "handle"],
-    hasHandles: true,
     isProduct: [/^product$/i, "fieldType"],
     options: numbered("productOptionName#", "productOptionDescription#"),
     hasChoices: [/./, "productOptionName1"],
@@ -123,7 +112,6 @@ const descriptions: readonly ShopDescription[] = [
     columns: { name: ["name"], topic: ["product_category", "type"], price: ["retail_price"] },
     stores: /^inventory[_ ](.+)$/i,
     handle: ["handle"],
-    hasHandles: true,
     options: numbered("variant_option_#_name", "variant_option_#_value", ["one", "two", "three"]),
     tracking: ["track_inventory"],
     skipped: { [bundle]: [/./, "composite_sku"] },
@@ -136,7 +124,6 @@ const descriptions: readonly ShopDescription[] = [
     stores: /^in[ _]?stock[ _]?\[(.+)\]$/i,
     dropped: { price: /^variable$/i },
     handle: ["Handle"],
-    hasHandles: true,
     options: numbered("Option # name", "Option # value"),
     tracking: ["Track stock"],
     skipped: {
@@ -153,7 +140,6 @@ const descriptions: readonly ShopDescription[] = [
       "Variant Option # Value": ["Option # Value"],
     },
     handle: ["Product Handle"],
-    hasHandles: true,
     options: numbered("Variant Option # Name", "Variant Option # Value"),
     tracking: ["Variant Manage Inventory"],
   },
