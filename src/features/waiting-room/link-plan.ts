@@ -130,7 +130,15 @@ function findRenames(before: Plan, after: Plan): Refusal | undefined {
 
 function saleRefusal(before: Plan, after: Plan, key: Key): Refusal | undefined {
   const [had, has] = [allSales(before, key), allSales(after, key)];
-  const left = firstMissing(ownSales(before, key), ownSales(after, key)) ?? firstMissing(had, has);
+  const own = ownSales(after, key);
+  // An import may apply this item's row before the row that puts its new quota into the sale.
+  const meanwhile = usesOf(after, key).flatMap(({ id }) =>
+    ownSales(typeof id === "string" ? after : before, id),
+  );
+  const left =
+    firstMissing(ownSales(before, key), own) ??
+    firstMissing(had, has) ??
+    firstMissing(had, [...own, ...meanwhile]);
   if (left !== undefined) return refuse(after.market, key, "leaves-sale", left.name);
   const second = has.length > 1 ? firstMissing(has, had) : undefined;
   return second && refuse(after.market, key, "two-sales", second.name);
@@ -169,6 +177,13 @@ function termsRefusal(after: Plan, { item, product, terms = {} }: LinkEdit): Ref
   return isLooser || losesCounts ? refuse(market, item, "loses-terms", link.name) : undefined;
 }
 
+/** If all variants of a product are replaced, the order of the rows would decide whether the new ones get its terms. */
+function joiningRefusal(after: Plan, { item, product }: LinkEdit): Refusal | undefined {
+  const link = product && variantsOf(after.market, product.name)[0]?.links?.product;
+  if (!link?.terms || after.renames.has(foldName(link.name))) return undefined;
+  return termsOnJoining(after, link) ? undefined : refuse(after.market, item, "loses-terms", link.name);
+}
+
 /** A hold keeps the units that it took when it was made, so a quota that is linked later would not count it. */
 function holdRefusal(before: Plan, after: Plan): Refusal | undefined {
   const { market } = after;
@@ -204,5 +219,6 @@ export function planLinks(market: Market, edits: readonly LinkEdit[]): Refusal |
   let refused = findRenames(before, after);
   if (hasSales) for (const key of affectedItems(before, after)) refused ??= saleRefusal(before, after, key);
   for (const edit of after.edits.values()) refused ??= termsRefusal(after, edit);
+  for (const edit of edits) refused ??= joiningRefusal(after, edit);
   return refused ?? holdRefusal(before, after) ?? after.renames;
 }
