@@ -1,0 +1,124 @@
+/** The goods as the shopkeeper means them. Terms and sales belong to an item or a product, whatever its name. */
+import type { ImportRow } from "../../src/features/imports/import-rows.ts";
+import type { ItemEdit } from "../../src/features/items/edit-fields.ts";
+import { present } from "../../src/lib/assert.ts";
+import { type ItemId, itemId } from "../../src/lib/units.ts";
+import type { ItemReference } from "../../src/market/items/item-reference.ts";
+import type { TermsChange } from "../../src/market/items/item-terms.ts";
+
+/** An item or a product. */
+export interface Goods {
+  name: string;
+  terms: TermsChange;
+  /** The position at which it first had a limit per customer. Earlier purchases need not count. */
+  limitedAt?: number;
+  /** A variant has left this product since `limitedAt`. What was taken of it stays counted (docs/stock.md). */
+  hasLostVariant?: true;
+  /** The ids of the sales that it has entered. No edit removes one. */
+  readonly sales: Set<number>;
+}
+
+export interface Item extends Goods {
+  readonly id: ItemId;
+  priceMinor: number;
+  onHand: number;
+  product: Goods | undefined;
+  /** The position at which it joined its product. Undefined until the import that moves it has finished. */
+  joinedAt: number | undefined;
+  uses: readonly { readonly id: ItemId; readonly units: number }[];
+}
+
+export type Catalog = Item[];
+
+export const isSameName = (a: string | undefined, b: string): boolean => a?.toLowerCase() === b.toLowerCase();
+
+export const itemOf = (catalog: Catalog, id: number): Item => present(catalog[id - 1], `item ${id}`);
+
+export function resolve(catalog: Catalog, reference: ItemReference): Item {
+  if (reference.kind === "id") return itemOf(catalog, reference.id);
+  return present(
+    catalog.find(({ name }) => reference.kind === "name" && name === reference.name),
+    "a named item",
+  );
+}
+
+export const productNamed = (catalog: Catalog, name: string): Goods | undefined =>
+  catalog.find(({ product }) => isSameName(product?.name, name))?.product;
+
+export const withProduct = (item: Item): readonly Goods[] => (item.product ? [item, item.product] : [item]);
+
+const newGoods = (name: string): Goods => ({ name, terms: {}, sales: new Set() });
+
+/** A sale of a product includes its variants, and a sale of a quota includes its users. */
+export function spreadSales(catalog: Catalog): void {
+  for (const item of catalog)
+    for (const { sales } of [item, ...item.uses.map(({ id }) => itemOf(catalog, id))].flatMap(withProduct))
+      for (const sale of sales) item.sales.add(sale);
+}
+
+/** Records that all edits so far are in force from this position on. */
+export function markInForce(catalog: Catalog, position: number): void {
+  for (const item of catalog) {
+    item.joinedAt ??= position;
+    for (const goods of withProduct(item)) if (goods.terms.maxPerCustomer) goods.limitedAt ??= position;
+  }
+}
+
+/** Moving all variants to one unused name renames their product. If two products move there, one with something to keep wins. */
+function renameProducts(catalog: Catalog, edits: ReadonlyMap<Item, ItemEdit>): void {
+  const taken = catalog.map(({ product }) => product?.name);
+  for (const [{ product }, { product: target }] of edits) {
+    if (!product || !target || taken.some((name) => isSameName(name, target.name))) continue;
+    if (product.sales.size === 0 && !product.limitedAt && !Object.values(product.terms).some(Boolean))
+      continue;
+    const variants = catalog.filter((item) => item.product === product);
+    if (!variants.every((item) => isSameName(edits.get(item)?.product?.name, target.name))) continue;
+    product.name = target.name;
+    taken.push(target.name);
+  }
+}
+
+/** Applies the edits as one step: their order does not matter. */
+export function applyEdits(catalog: Catalog, edits: ReadonlyMap<Item, ItemEdit>): void {
+  renameProducts(catalog, edits);
+  const before = catalog.map((item) => ({ ...item }));
+  for (const [item, { priceMinor, delta = 0, stocks = [], texts, terms, product, uses }] of edits) {
+    item.name = texts?.name ?? item.name;
+    item.priceMinor = priceMinor ?? item.priceMinor;
+    item.onHand += stocks.reduce((sum, stock) => sum + stock.delta, delta);
+    item.terms = { ...item.terms, ...terms };
+    item.uses = uses?.map((use) => ({ id: resolve(before, use.item).id, units: use.units })) ?? item.uses;
+    if (product === undefined) continue;
+    const joined = product
+      ? (productNamed([...before, ...catalog], product.name) ?? newGoods(product.name))
+      : undefined;
+    if (joined === item.product) continue;
+    if (item.product?.limitedAt) item.product.hasLostVariant = true;
+    item.joinedAt = undefined;
+    item.product = joined;
+  }
+  spreadSales(catalog);
+}
+
+export function applyRows(catalog: Catalog, rows: readonly ImportRow[]): void {
+  const edits = new Map<Item, ItemEdit>();
+  for (const row of rows) {
+    if (row.kind === "edit-item")
+      edits.set(resolve(catalog, row.item), { ...row, delta: (row.delta ?? 0) - (row.moved ?? 0) });
+    if (row.kind !== "add-item") continue;
+    const { name, quantity, stocks = [], ...edit } = row.item;
+    const onHand = stocks.reduce((sum, stock) => sum + stock.quantity, quantity);
+    const id = itemId(catalog.length + 1);
+    catalog.push({
+      ...newGoods(name),
+      id,
+      priceMinor: 0,
+      onHand,
+      product: undefined,
+      joinedAt: undefined,
+      uses: [],
+    });
+    edits.set(itemOf(catalog, id), edit);
+  }
+  applyEdits(catalog, edits);
+}

@@ -1,0 +1,81 @@
+/** Sequences that random histories reach too seldom to guard. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { importPart } from "../../lab/features/imports/generator.test-support.ts";
+import { goods, named, openShop, underKey } from "../../src/app/fixture.test-support.ts";
+import type { Command } from "../../src/app/schema.ts";
+import type { ImportRow } from "../../src/features/imports/import-rows.ts";
+import { itemId } from "../../src/lib/units.ts";
+
+const item = (id: number) => ({ kind: "id", id: itemId(id) }) as const;
+const [shoe, sock, set] = [item(1), item(2), item(3)];
+const product = { name: "Runner" };
+const sale = {
+  name: "drop",
+  items: [],
+  products: ["Runner"],
+  admissionSeconds: 10,
+  nonce: [1, 2, 3, 4],
+  seedHash: "00",
+};
+const hold = { hold: [1, 1, 1, 1], shape: "single", ticks: 9, ticksMax: 9, unitsMax: 9 };
+
+function shoeShop() {
+  const stock = { priceMinor: 1, quantity: 5 };
+  const items = [{ name: "Shoe", product }, { name: "Sock" }, { name: "Set" }];
+  const shop = openShop({ ...goods, items: items.map((each) => ({ ...each, ...stock })) });
+  const send = (kind: Command["kind"], fields: object) =>
+    shop.runOne({ kind, ...fields, id: underKey(shop.market.position) } as Command);
+  const accept: typeof send = (kind, fields) => {
+    const reply = send(kind, fields);
+    assert.notEqual(reply.kind, "refused");
+    return reply;
+  };
+  return {
+    accept,
+    payLate() {
+      accept("release-hold", hold);
+      return send("settle-hold", { hold: hold.hold, searched: 0, recorded: 0, version: 2 });
+    },
+    importRows(...rows: readonly ImportRow[]) {
+      const part = importPart(underKey(0), 0, rows);
+      accept("stage-import", part);
+      return send("commit-import", { import: part.import, parts: 1 });
+    },
+  };
+}
+
+for (const [name, history] of [
+  ["Shoe", "shrank during the sale"],
+  ["Sock", "has an item that joined the sale"],
+] as const)
+  test(`a late payment does not pass a queue because its hold ${history}`, () => {
+    const { accept, payLate } = shoeShop();
+    accept("hold", { ...hold, lines: [named(name, 2)] });
+    accept("create-sale", sale);
+    accept("change-hold", { ...hold, lines: [named(name, name === "Shoe" ? 1 : 3)] });
+    accept("edit-item", { item: sock, product });
+    assert.partialDeepStrictEqual(payLate(), { refusal: { reason: "refund-due", cause: "not-admitted" } });
+  });
+
+test("an import cannot drop a product's limit by replacing all its variants", () => {
+  const { accept, importRows } = shoeShop();
+  const terms = { maxPerCustomer: 1 };
+  accept("edit-product", { product: product.name, terms });
+  const reply = importRows(
+    { kind: "edit-item", item: shoe, product: null, terms },
+    { kind: "edit-item", item: sock, product },
+  );
+  assert.partialDeepStrictEqual(reply, { refusal: { name: "Sock", why: "loses-terms" } });
+});
+
+test("a bundle cannot leave its sale between two rows of an import", () => {
+  const { accept, importRows } = shoeShop();
+  accept("edit-item", { item: set, uses: [{ item: shoe, units: 1 }] });
+  accept("create-sale", sale);
+  const reply = importRows(
+    { kind: "edit-item", item: set, uses: [{ item: sock, units: 1 }] },
+    { kind: "edit-item", item: sock, product },
+  );
+  assert.partialDeepStrictEqual(reply, { refusal: { name: "Set", why: "leaves-sale" } });
+});

@@ -1,0 +1,130 @@
+/** Plays one seeded history of a small shop on the market's rules, until its first fault. */
+import { at, underKey } from "../../src/app/fixture.test-support.ts";
+import {
+  apply,
+  type Command,
+  commandText,
+  decodeCommand,
+  emptyMarket,
+  encodeCommand,
+  type JournalChange,
+  replyText,
+  requiredRules,
+  schema,
+} from "../../src/app/schema.ts";
+import { decodeImportRows } from "../../src/features/imports/import-rows.ts";
+import { entriesTable } from "../../src/features/waiting-lists/tables.ts";
+import { present } from "../../src/lib/assert.ts";
+import { type Random, seededRandom } from "../../src/lib/random.ts";
+import type { MarketDefinition } from "../../src/market/definition/definition.ts";
+import { marketState, replaceMarket, rowsOf } from "../../src/market/state/market.ts";
+import { StoredRowCache } from "../../src/market/state/stored-rows.ts";
+import { commands } from "./commands.ts";
+import { createDraws } from "./draws.ts";
+import { finalFaults, judge, type Outcome } from "./judge.ts";
+import { newModel } from "./model.ts";
+
+const drawsPerHistory = 300;
+const operator = { key: { id: 0, name: "local" } };
+
+const definition: MarketDefinition = {
+  name: "goods",
+  resource: "goods",
+  currency: "USD",
+  sides: ["buy"],
+  items: [
+    { name: "Small", priceMinor: 50, quantity: 4, product: { name: "Runer" } },
+    { name: "Large", priceMinor: 60, quantity: 1, product: { name: "Runer" } },
+    { name: "Hall", priceMinor: 10, quantity: 2 },
+    {
+      name: "Ticket",
+      priceMinor: 20,
+      quantity: 6,
+      uses: [{ item: { kind: "name", name: "Hall" }, units: 1 }],
+    },
+    { name: "Wellington", priceMinor: 30, quantity: 3, product: { name: "Boot" } },
+  ],
+};
+
+export interface History {
+  readonly outcomes: readonly Outcome[];
+  /** Those of the last command. */
+  readonly faults: readonly string[];
+}
+
+/** Each kind as often as its weight. Every history scales the weights anew, so that rare combinations occur in some. Imports always finish soon. */
+function weightedKinds(random: Random): readonly Command["kind"][] {
+  return Object.entries(commands).flatMap(([kind, entry]) =>
+    typeof entry === "string"
+      ? []
+      : Array(Math.ceil(entry[0] * (kind === "apply-import" ? 5 : 100 ** random() / 4))).fill(kind),
+  );
+}
+
+export function playHistory(seed: number, rules: number): History {
+  const [random, market, model] = [seededRandom(seed), emptyMarket(), newModel(definition.items, at)];
+  const stored = new StoredRowCache(schema);
+  const outcomes: Outcome[] = [];
+  const faults: string[] = [];
+
+  function send(kind: Command["kind"], fields: object): void {
+    const isRequest = schema.kindOf({ kind }).from === "client";
+    const by = (isRequest || kind === "forget-customer") && { by: operator };
+    const drawn = { kind, ...by, ...fields, ...(isRequest && { id: underKey(market.position) }) } as Command;
+    if (requiredRules(drawn) > rules) return;
+    // Decoding rejects a command that no front-end could send.
+    const command = decodeCommand(encodeCommand(drawn));
+    if (kind === "tick") model.time = at + 1_000 * ++model.tick;
+    const { replies, rows } = apply(market, { at: model.time, commands: [command] }, stored);
+    stored.remember(rows);
+    model.position = market.position;
+    const outcome = {
+      command,
+      reply: present(replies[0], "a reply"),
+      feed: rows.journal.flatMap(({ entries }) => entries) as JournalChange[],
+      entries: rowsOf(market, entriesTable).all(),
+      onHand: market.items.map(({ quantity, held }) => quantity + held),
+    };
+    outcomes.push(outcome);
+    faults.push(...judge(model, outcome));
+  }
+
+  send("found", { rules, definition });
+  send("add-location", { name: "north", sells: true });
+  send("set-access", { changes: { kind: "shop", secondsPerItem: 20, unitsPerBuyer: 0 } });
+  send("add-key", { name: "web", scopes: ["checkout"], nonce: [1, 2, 3, 4] });
+  const draws = createDraws(random, model, market, { id: market.position, name: "web" });
+  const kinds = weightedKinds(random);
+  for (let i = 0; i < drawsPerHistory && faults.length === 0; i++) {
+    // A staged import locks all other edits out, so it proceeds quickly.
+    const continuesImport = model.staged.length > 0 && draws.chance(0.6);
+    const kind = continuesImport
+      ? draws.oneOf("stage-import", "stage-import", "commit-import")
+      : present(draws.pick(kinds), "a kind");
+    const entry = commands[kind];
+    const fields = typeof entry === "string" ? undefined : entry[1](draws);
+    if (fields !== undefined) send(kind, fields);
+    // A restart rebuilds all indexes from the rows.
+    if (draws.chance(0.01)) replaceMarket(market, marketState(market));
+  }
+  return { outcomes, faults: faults.length > 0 ? faults : [...finalFaults(model)] };
+}
+
+/** One line for each command, with its position and reply. */
+export const traceOf = ({ outcomes }: History): string =>
+  outcomes
+    .map(
+      (
+        {
+          command: { id: _, ...command },
+          reply,
+        }: { command: Command & { id?: unknown }; reply: Outcome["reply"] },
+        i,
+      ) => {
+        const rows =
+          command.kind === "stage-import" ? ` ${JSON.stringify([...decodeImportRows(command.rows)])}` : "";
+        const customer = "customer" in command ? `, for ${command.customer}` : "";
+        return `${i + 1} ${commandText(command)}${customer}${rows} -> ${replyText(reply)}`;
+      },
+    )
+    .join("\n");

@@ -1,0 +1,47 @@
+/** Mixes operators' edits and imports with sales, lists, holds, limits, payments and erasures (docs/design/testing.md). */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { testSeed } from "../../scripts/test-seed.ts";
+import { latestRules } from "../../src/app/schema.ts";
+import { byDepth } from "../../src/lib/depth.test-support.ts";
+import { commands } from "./commands.ts";
+import { playHistory, traceOf } from "./history.ts";
+
+test("random histories keep the shopkeeper's intent, and every drawn command succeeds in some", () => {
+  const accepted = new Set<string>();
+  for (let seed = testSeed; seed < testSeed + byDepth(30, 200, 3_000); seed++) {
+    const replay = `Replay: BAZAAR_TEST_SEED=${seed} node --test test/intent/intent.test.ts`;
+    try {
+      const history = playHistory(seed, latestRules);
+      if (history.faults.length > 0) assert.fail(`${traceOf(history)}\n${history.faults.join("\n")}`);
+      for (const { command, reply } of history.outcomes)
+        if (reply.kind !== "refused") accepted.add(command.kind);
+    } catch (cause) {
+      throw new Error(replay, { cause });
+    }
+  }
+  for (const [kind, entry] of Object.entries(commands))
+    assert(typeof entry === "string" || accepted.has(kind), `no ${kind} was accepted`);
+});
+
+const frequentFaults = [
+  "a request took units of a sale without an admission",
+  "an edit lifted a product's limit from a variant",
+  "an order was not counted by its quota",
+  "a payment had two outcomes",
+  "a refund is not in the feed exactly once",
+];
+const rareFaults = [
+  "a request exceeded a limit per customer",
+  "a buyer took units for longer than buyers may",
+  "an offer got an outdated price",
+  "a customer was offered what they no longer wait for",
+  "a payment bought other goods than were held",
+];
+
+test("the same generator finds the known faults of rules 8", () => {
+  const missing = new Set([...frequentFaults, ...byDepth([], rareFaults)]);
+  for (let seed = 1; seed <= 3_000 && missing.size > 0; seed++)
+    for (const fault of playHistory(seed, 8).faults) missing.delete(fault);
+  assert.deepEqual([...missing], []);
+});

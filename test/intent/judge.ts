@@ -1,0 +1,183 @@
+/** Compares what a command did with what the shopkeeper intends. Each fault is a sentence that names its kind. */
+import type { Command, JournalChange, Reply } from "../../src/app/schema.ts";
+import type { HoldRow } from "../../src/features/holds/tables.ts";
+import type { EntryRow } from "../../src/features/waiting-lists/tables.ts";
+import type { OrderLine } from "../../src/market/tables/order-line.ts";
+import type { OrderRow } from "../../src/market/tables/rows.ts";
+import { isSameName, itemOf, withProduct } from "./catalog.ts";
+import { type Entry, type Hold, type Model, moveStock, recordIntent, unitsOf } from "./model.ts";
+import { inBothCatalogs, limitRefusalFaults, takingFaults } from "./takings.ts";
+
+/** A command, and what the shop can see after it. */
+export interface Outcome {
+  readonly command: Command;
+  readonly reply: Reply;
+  readonly feed: readonly JournalChange[];
+  readonly entries: readonly EntryRow[];
+  /** The free and held units of each item. */
+  readonly onHand: readonly number[];
+}
+
+const contentsOf = (lines: readonly OrderLine[]): string =>
+  JSON.stringify(
+    lines.map(({ id, quantity, priceMinor, uses = [] }) => [
+      id,
+      quantity,
+      priceMinor,
+      uses.map((use) => [use.id, use.units]).sort(),
+    ]),
+  );
+
+const isSameWish = (a: Entry, b: Pick<EntryRow, "customer"> & { readonly item: number }): boolean =>
+  a.item === b.item && isSameName(b.customer, a.customer);
+
+function* judgeOrder(
+  model: Model,
+  command: Command,
+  { lines, customer, reference }: OrderRow,
+): Iterable<string> {
+  const hold = "hold" in command ? model.holds.get(command.hold.join()) : undefined;
+  const purchase = { customer, lines, reference, takenAt: model.position, sales: new Set(hold?.sales) };
+  model.orders.push(purchase);
+  moveStock(model, lines, -1);
+  const how = hold ? "a late payment" : "a request";
+  if (!hold || hold.row.end) yield* takingFaults(model, { how, command, purchase, added: lines });
+  if (hold && contentsOf(hold.row.lines) !== contentsOf(lines))
+    yield "a payment bought other goods than were held";
+  for (const { id, uses = [] } of lines)
+    yield* inBothCatalogs(model, (catalog) =>
+      itemOf(catalog, id).uses.every((quota) =>
+        uses.some((use) => use.id === quota.id && use.units >= quota.units),
+      )
+        ? []
+        : ["an order was not counted by its quota"],
+    );
+  for (const entry of model.entries)
+    if (isSameName(customer, entry.customer)) entry.quantity -= unitsOf(lines, entry.item);
+  model.entries = model.entries.filter(({ quantity }) => quantity > 0);
+}
+
+function* judgeOffer(model: Model, hold: Hold): Iterable<string> {
+  const entry = model.entries.find(
+    ({ item, customer }) => isSameName(hold.customer, customer) && unitsOf(hold.lines, item) > 0,
+  );
+  if (model.areOffersPaused) yield "an offer was made during a pause";
+  if (entry === undefined || entry.quantity !== unitsOf(hold.lines, entry.item))
+    yield "a customer was offered what they no longer wait for";
+  if (entry === undefined) return;
+  hold.entry = entry;
+  model.entries = model.entries.filter((each) => each !== entry);
+  const terms = withProduct(itemOf(model.catalog, entry.item)).map((goods) => goods.terms);
+  const isEligible = ({ isBuyer }: Entry) =>
+    !terms.some(({ maxPerCustomer, hidden }) => maxPerCustomer || (hidden && isBuyer));
+  const ahead = model.entries.filter(
+    ({ item, joinedAt }) => item === entry.item && joinedAt < entry.joinedAt,
+  );
+  if (ahead.some((each) => each.quantity <= entry.quantity && isEligible(each)))
+    yield "an offer skipped a waiting customer";
+}
+
+/** An offer that the shop takes back was no real offer, so its customer still waits. */
+function recordRelease(model: Model, command: Command, { lines, entry, customer }: Hold): void {
+  if (command.kind !== "release-hold" && command.kind !== "release-holds") return;
+  if (command.writeOff) moveStock(model, lines, -1);
+  const isWithdrawn = command.writeOff || (command.kind === "release-holds" && model.areOffersPaused);
+  if (isWithdrawn && entry && customer && !model.entries.some((each) => isSameWish(each, entry)))
+    model.entries.push(entry);
+}
+
+function* judgeHold(model: Model, command: Command, row: HoldRow): Iterable<string> {
+  const known = model.holds.get(row.hold.join());
+  const hold: Hold = known ?? {
+    row,
+    customer: row.customer,
+    lines: [],
+    takenAt: model.position,
+    sales: new Set(),
+  };
+  model.holds.set(row.hold.join(), hold);
+  if (row.end) recordRelease(model, command, hold);
+  const lines = row.end ? [] : row.lines;
+  const added = lines.filter(({ id }) => unitsOf(lines, id) > unitsOf(hold.lines, id));
+  Object.assign(hold, { row, lines });
+  if (added.length === 0) return;
+  hold.takenAt = model.position;
+  const isOffer = !known && row.marks?.isOffer;
+  if (isOffer) yield* judgeOffer(model, hold);
+  else if (command.by?.buyer && !row.marks?.isOffer && row.expires - model.tick > model.secondsPerItem + 1)
+    yield "a buyer took units for longer than buyers may";
+  yield* takingFaults(model, { how: isOffer ? "an offer" : "a request", command, purchase: hold, added });
+}
+
+/** What the shop does with the money after this reply. Undefined: the reply does not say. */
+function paymentOutcome(
+  { orders, holds }: Model,
+  { command, reply }: Outcome,
+  reference: string,
+): string | undefined {
+  if (reply.kind === "placed") return `order ${reply.order.number}`;
+  if (reply.kind === "ordered-before") {
+    if (orders[reply.number]?.reference === reference) return `order ${reply.number}`;
+    // Without a settlement, the order's reference need not name a payment.
+    return "hold" in command && holds.get(command.hold.join())?.row.marks?.isSettled ? "refund" : undefined;
+  }
+  const isRefund = reply.kind === "refused" && ["hold-changed", "refund-due"].includes(reply.refusal.reason);
+  return isRefund && command.kind === "settle-hold" ? "refund" : undefined;
+}
+
+function* judgePayment(model: Model, step: Outcome): Iterable<string> {
+  const { command, feed } = step;
+  if ((command.kind !== "settle-hold" && command.kind !== "confirm-hold") || !command.reference) return;
+  const outcome = paymentOutcome(model, step, command.reference);
+  if (outcome === undefined) return;
+  const key = `${command.hold.join()} ${command.reference}`;
+  const payment = model.payments.get(key) ?? { outcome, refundsInFeed: 0 };
+  model.payments.set(key, payment);
+  payment.refundsInFeed += feed.filter(
+    ({ kind }) => kind === "refund-due" || kind === "payment-refused",
+  ).length;
+  if (payment.outcome !== outcome) yield "a payment had two outcomes";
+}
+
+function* judgeAccepted(model: Model, { command, reply }: Outcome): Iterable<string> {
+  const products = model.catalog.map(({ product }) => product);
+  recordIntent(model, command, reply);
+  for (const [i, item] of model.catalog.entries()) {
+    const limit = products[i]?.terms.maxPerCustomer;
+    if (
+      limit &&
+      !withProduct(item).some(({ terms }) => terms.maxPerCustomer && terms.maxPerCustomer <= limit)
+    )
+      yield "an edit lifted a product's limit from a variant";
+  }
+}
+
+/** Updates the model, and yields the command's faults. */
+export function* judge(model: Model, outcome: Outcome): Iterable<string> {
+  const { command, reply, feed, entries, onHand } = outcome;
+  if (reply.kind !== "refused") yield* judgeAccepted(model, outcome);
+  else if (reply.refusal.reason === "customer-limit") yield* limitRefusalFaults(model, command);
+  else if (command.kind === "stage-import" || command.kind === "commit-import") model.staged = [];
+  if (reply.kind === "placed") yield* judgeOrder(model, command, reply.order);
+  for (const change of feed) {
+    if ("hold" in change && "lines" in change.hold) yield* judgeHold(model, command, change.hold);
+  }
+  for (const change of feed) {
+    if (change.kind === "waiting-list-joined")
+      for (const entry of model.entries) if (isSameWish(entry, change.entry)) entry.id = change.entry.hold;
+  }
+  yield* judgePayment(model, outcome);
+  if (
+    !model.entries.every((entry) =>
+      entries.some((row) => isSameWish(entry, row) && row.quantity >= entry.quantity),
+    )
+  )
+    yield "a waiting customer lost their place without an offer";
+  if (!model.former && model.catalog.some((item, i) => item.onHand < 0 || item.onHand !== onHand[i]))
+    yield "a stock differs from the shelf";
+}
+
+export function* finalFaults({ payments }: Model): Iterable<string> {
+  for (const { outcome, refundsInFeed } of payments.values())
+    if (refundsInFeed !== Number(outcome === "refund")) yield "a refund is not in the feed exactly once";
+}

@@ -1,0 +1,217 @@
+/** What the shopkeeper knows and intends. It follows from accepted commands, and uses none of the market's rules. */
+import type { Command, Reply } from "../../src/app/schema.ts";
+import type { HoldRow } from "../../src/features/holds/tables.ts";
+import { decodeImportRows, type ImportRow } from "../../src/features/imports/import-rows.ts";
+import { present } from "../../src/lib/assert.ts";
+import type { Hash128 } from "../../src/lib/hash128.ts";
+import type { ItemDefinition } from "../../src/market/definition/definition.ts";
+import type { OrderLine } from "../../src/market/tables/order-line.ts";
+import {
+  applyEdits,
+  applyRows,
+  type Catalog,
+  isSameName,
+  itemOf,
+  markInForce,
+  productNamed,
+  resolve,
+  spreadSales,
+  withProduct,
+} from "./catalog.ts";
+
+export interface Sale {
+  readonly id: number;
+  readonly nonce: Hash128;
+  opensAt: number;
+  isPaused: boolean;
+  hasQueue: boolean;
+  /** For each admitted arrival, the last tick of its admission. */
+  readonly admittedUntil: number[];
+  /** The same for each issued admission that is unused, by the customer's lot. */
+  readonly issuedUntil: Map<number, number>;
+  /** The tickets that were used, by lot and arrival. */
+  readonly spent: Set<string>;
+}
+
+/** A hold or an order. */
+export interface Purchase {
+  /** Undefined after an erasure. */
+  customer: string | undefined;
+  /** What the customer still has of it. */
+  lines: readonly OrderLine[];
+  takenAt: number;
+  /** The sales that have let it take units. */
+  readonly sales: Set<number>;
+}
+
+export interface Hold extends Purchase {
+  row: HoldRow;
+  /** The entry for which it was offered. */
+  entry?: Entry;
+}
+
+export interface Entry {
+  id: Hash128;
+  readonly customer: string;
+  readonly item: number;
+  readonly joinedAt: number;
+  readonly isBuyer: boolean;
+  quantity: number;
+}
+
+export interface Model {
+  position: number;
+  tick: number;
+  time: number;
+  catalog: Catalog;
+  /** The catalog before the accepted import, until that has finished. Meanwhile a purchase may follow either. */
+  former: Catalog | undefined;
+  staged: (readonly ImportRow[])[];
+  /** Those that have not ended, by name. */
+  readonly sales: Map<string, Sale>;
+  /** By the joined words of their ids. */
+  readonly holds: Map<string, Hold>;
+  readonly orders: (Purchase & { readonly reference: string | undefined })[];
+  entries: Entry[];
+  /** By hold and reference. */
+  readonly payments: Map<string, { readonly outcome: string; refundsInFeed: number }>;
+  areOffersPaused: boolean;
+  secondsPerItem: number;
+}
+
+export const admissionSeconds = 10;
+export const ranksPerArrival = 2 ** 28;
+
+export function newModel(items: readonly ItemDefinition[], time: number): Model {
+  const catalog: Catalog = [];
+  applyRows(
+    catalog,
+    items.map((item) => ({ kind: "add-item", item })),
+  );
+  return {
+    position: 0,
+    tick: 0,
+    time,
+    catalog,
+    former: undefined,
+    staged: [],
+    sales: new Map(),
+    holds: new Map(),
+    orders: [],
+    entries: [],
+    payments: new Map(),
+    areOffersPaused: false,
+    secondsPerItem: 0,
+  };
+}
+
+export const purchasesOf = ({ holds, orders }: Model, customer: string): readonly Purchase[] =>
+  [...holds.values(), ...orders].filter((purchase) => isSameName(purchase.customer, customer));
+
+export const unitsOf = (lines: readonly OrderLine[], item: number): number =>
+  lines.reduce((sum, { id, quantity }) => (id === item ? sum + quantity : sum), 0);
+
+/** `sign`: 1 if the units come back to the shelf, and -1 if they leave it. */
+export function moveStock({ catalog }: Model, lines: readonly OrderLine[], sign: number): void {
+  for (const line of lines)
+    for (const { id, units } of [{ id: line.id, units: 1 }, ...(line.uses ?? [])])
+      itemOf(catalog, id).onHand += sign * units * line.quantity;
+}
+
+function recordEdit(model: Model, command: Command, reply: Reply): void {
+  const { catalog } = model;
+  if (command.kind === "add-item") applyRows(catalog, [command]);
+  else if (command.kind === "edit-item" || command.kind === "change-item") {
+    const count = "count" in command && { delta: command.count.onHand - command.count.expected };
+    applyEdits(catalog, new Map([[resolve(catalog, command.item), { ...command, ...count }]]));
+  } else if (command.kind === "edit-product") {
+    const product = present(productNamed(catalog, command.product), "the edited product");
+    product.name = command.name ?? product.name;
+    product.terms = { ...product.terms, ...command.terms };
+  } else if (command.kind === "stage-import")
+    model.staged = [...model.staged.slice(0, command.part), [...decodeImportRows(command.rows)]];
+  else if (command.kind === "commit-import") {
+    const rows = model.staged.splice(0).flat();
+    if (command.isDryRun) return;
+    model.former = structuredClone(catalog);
+    applyRows(catalog, rows);
+  } else if (command.kind === "apply-import" && reply.kind === "import" && reply.parts === 0)
+    model.former = undefined;
+}
+
+function recordSale(model: Model, command: Command): void {
+  const { catalog, sales, position: id, tick, time } = model;
+  if (command.kind === "create-sale") {
+    const { name, nonce, opensAt = time, items, products } = command;
+    sales.set(name, {
+      id,
+      nonce,
+      opensAt,
+      isPaused: false,
+      hasQueue: true,
+      admittedUntil: [],
+      issuedUntil: new Map(),
+      spent: new Set(),
+    });
+    for (const goods of catalog.flatMap(withProduct))
+      if ([...items, ...products].some((each) => isSameName(goods.name, each))) goods.sales.add(id);
+    spreadSales(catalog);
+  }
+  for (const [name, sale] of sales) {
+    const step = command.kind === "admit" ? command.steps.find((each) => each.sale === sale.id) : undefined;
+    if (step) sale.hasQueue = step.hasQueue;
+    if (step && !sale.isPaused && time >= sale.opensAt) sale.admittedUntil.push(tick + admissionSeconds);
+    if (!("name" in command) || command.name !== name) continue;
+    if (command.kind === "reschedule-sale") sale.opensAt = command.opensAt;
+    if (command.kind === "issue-admission") sale.issuedUntil.set(command.lot, tick + admissionSeconds);
+    if (command.kind !== "change-sale") continue;
+    sale.isPaused = command.state === "paused";
+    if (command.state !== "ended") continue;
+    sales.delete(name);
+    for (const goods of [...catalog, ...(model.former ?? [])].flatMap(withProduct))
+      goods.sales.delete(sale.id);
+  }
+}
+
+function recordEntries(model: Model, command: Command): void {
+  const remove = (matches: (entry: Entry) => boolean): void => {
+    model.entries = model.entries.filter((entry) => !matches(entry));
+  };
+  if (command.kind === "join-waiting-list") {
+    const { hold: id, customer, quantity, by } = command;
+    const item = resolve(model.catalog, command.item).id;
+    model.entries.push({
+      id,
+      customer,
+      item,
+      quantity,
+      joinedAt: model.position,
+      isBuyer: by?.buyer !== undefined,
+    });
+  } else if (command.kind === "leave-waiting-list") remove(({ id }) => id.join() === command.hold.join());
+  else if (command.kind === "forget-customer" || command.kind === "remove-entries")
+    remove(({ customer }) => isSameName(command.customer, customer));
+  else if (command.kind === "set-offers") model.areOffersPaused = command.isPaused;
+}
+
+function recordReturn(model: Model, command: Command): void {
+  if (command.kind !== "cancel" && command.kind !== "return-units") return;
+  const order = present(model.orders[command.order], "the returned order");
+  const restocks = command.kind === "cancel" ? !command.writeOff : command.restock;
+  order.lines = order.lines.map((line, i) => {
+    const { quantity = 0 } =
+      command.kind === "cancel" ? line : (command.lines.find((each) => each.line === i) ?? {});
+    if (restocks) moveStock(model, [{ ...line, quantity }], 1);
+    return { ...line, quantity: line.quantity - quantity };
+  });
+}
+
+/** Records what an accepted command means. judge.ts records the holds and orders that result from it. */
+export function recordIntent(model: Model, command: Command, reply: Reply): void {
+  for (const record of [recordEdit, recordSale, recordEntries, recordReturn]) record(model, command, reply);
+  if (command.kind === "set-access")
+    model.secondsPerItem = command.changes.secondsPerItem ?? model.secondsPerItem;
+  if (command.kind === "forget-customer")
+    for (const purchase of purchasesOf(model, command.customer)) purchase.customer = undefined;
+  if (model.former === undefined) markInForce(model.catalog, model.position);
+}

@@ -1,0 +1,122 @@
+/** Judges whether a customer was meant to get the units that they took, or to be refused them. */
+import type { Command } from "../../src/app/schema.ts";
+import { arrivalMax } from "../../src/features/orders/admission.ts";
+import type { OrderLine } from "../../src/market/tables/order-line.ts";
+import { type Catalog, type Goods, isSameName, itemOf, resolve, withProduct } from "./catalog.ts";
+import { type Model, type Purchase, purchasesOf, type Sale, unitsOf } from "./model.ts";
+
+export interface Taking {
+  readonly how: "a request" | "an offer" | "a late payment";
+  readonly command: Command;
+  /** With the new units. */
+  readonly purchase: Purchase;
+  /** The lines of the items of which it has gained units. */
+  readonly added: readonly OrderLine[];
+}
+
+/** The faults that `check` finds both before and after the import in progress, if there is one. */
+export function inBothCatalogs(
+  { catalog, former }: Model,
+  check: (catalog: Catalog) => Iterable<string>,
+): string[] {
+  return [...check(catalog)].filter(
+    (fault) => !former || [...check([...former, ...catalog.slice(former.length)])].includes(fault),
+  );
+}
+
+/** The units of the goods that the customer has, and how many of them were taken under the limit. */
+function unitsOwned(model: Model, catalog: Catalog, goods: Goods, customer: string) {
+  const owned = { all: 0, underLimit: 0 };
+  for (const { lines, takenAt } of purchasesOf(model, customer)) {
+    for (const { id, quantity } of lines) {
+      const item = itemOf(catalog, id);
+      if (!withProduct(item).includes(goods)) continue;
+      owned.all += quantity;
+      const starts = goods === item ? [goods.limitedAt] : [goods.limitedAt, item.joinedAt];
+      if (starts.every((start) => start !== undefined && start <= takenAt)) owned.underLimit += quantity;
+    }
+  }
+  return owned;
+}
+
+/** Spends the admission that the taking needs, if it has one. */
+function admit({ tick }: Model, sale: Sale, { how, command, purchase }: Taking): boolean {
+  if (how !== "a request") return purchase.sales.has(sale.id) || !(sale.hasQueue || sale.isPaused);
+  const ticket = "admission" in command ? command.admission : undefined;
+  if (ticket?.sale.join() !== sale.nonce.join() || !isSameName(purchase.customer, ticket.customer))
+    return false;
+  if (command.kind === "change-hold" && purchase.sales.has(sale.id)) return true;
+  const { lot, arrival } = ticket;
+  if (arrival === arrivalMax)
+    return tick <= (sale.issuedUntil.get(lot) ?? -1) && sale.issuedUntil.delete(lot);
+  if (tick > (sale.admittedUntil[arrival] ?? -1) || sale.spent.has(`${lot} ${arrival}`)) return false;
+  sale.spent.add(`${lot} ${arrival}`);
+  return true;
+}
+
+function* termsFaults(
+  model: Model,
+  catalog: Catalog,
+  { how, command, purchase, added }: Taking,
+): Iterable<string> {
+  const { customer, lines } = purchase;
+  for (const item of added.map(({ id }) => itemOf(catalog, id))) {
+    const hasPrice = added.some(({ id, priceMinor }) => id === item.id && priceMinor === item.priceMinor);
+    if (!hasPrice && how !== "a late payment") yield `${how} got an outdated price`;
+    for (const goods of withProduct(item)) {
+      const { retired, hidden, availableFrom, availableUntil, maxPerOrder, maxPerCustomer } = goods.terms;
+      const isInTime =
+        model.time >= (availableFrom ?? 0) && !(availableUntil && model.time >= availableUntil);
+      const isHidden = hidden && how === "a request" && command.by?.buyer !== undefined;
+      if (retired || !isInTime || isHidden) yield `${how} took an item that is not for sale`;
+      const units = catalog.reduce(
+        (sum, each) => sum + (withProduct(each).includes(goods) ? unitsOf(lines, each.id) : 0),
+        0,
+      );
+      if (maxPerOrder && units > maxPerOrder) yield `${how} exceeded a limit per order`;
+      if (
+        maxPerCustomer &&
+        (!customer || unitsOwned(model, catalog, goods, customer).underLimit > maxPerCustomer)
+      )
+        yield `${how} exceeded a limit per customer`;
+    }
+  }
+}
+
+export function* takingFaults(model: Model, taking: Taking): Iterable<string> {
+  const { how, added, purchase } = taking;
+  const { catalog, former = catalog } = model;
+  for (const sale of model.sales.values()) {
+    const [was, is] = [former, catalog].map((each) =>
+      added.some(({ id }) => (each[id - 1] ?? itemOf(catalog, id)).sales.has(sale.id)),
+    );
+    // An import in progress may or may not have put the item into the sale, so the admission may remain unused.
+    if (!is) continue;
+    if (admit(model, was ? sale : structuredClone(sale), taking)) purchase.sales.add(sale.id);
+    else if (was) yield `${how} took units of a sale without an admission`;
+  }
+  // An offer costs the customer their place, so it must be one that the finished import would make.
+  yield* how === "an offer"
+    ? termsFaults(model, catalog, taking)
+    : inBothCatalogs(model, (each) => termsFaults(model, each, taking));
+}
+
+/** For an order or a new hold that was refused because of a limit per customer. */
+export function* limitRefusalFaults(model: Model, command: Command): Iterable<string> {
+  if ((command.kind !== "place" && command.kind !== "hold") || model.former) return;
+  const { catalog } = model;
+  const requested = new Map<Goods, number>();
+  for (const { item, quantity } of command.lines)
+    for (const goods of withProduct(resolve(catalog, item)))
+      requested.set(goods, (requested.get(goods) ?? 0) + quantity);
+  for (const [goods, units] of requested) {
+    const { maxPerCustomer } = goods.terms;
+    if (maxPerCustomer && goods.hasLostVariant) return;
+    if (
+      maxPerCustomer &&
+      units + unitsOwned(model, catalog, goods, command.customer ?? "").all > maxPerCustomer
+    )
+      return;
+  }
+  yield "a limit counted units that the customer does not have";
+}
