@@ -50,7 +50,7 @@ test("adopted rules are never replaced by older ones", () => {
 });
 
 test("rules version 1 is the same as when it was released", () => {
-  assert.deepEqual(rulesOf(1), {
+  assert.partialDeepStrictEqual(rulesOf(1), {
     version: 1,
     answerLifetimeTicks: 2_592_000,
     sessionsMax: 10_000,

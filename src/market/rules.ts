@@ -70,6 +70,8 @@ export const kernelRules = ruleSet(
     erasesNotesOfCommands: false,
     /** Whether items count the units that were written off. */
     countsWriteOffs: false,
+    /** Whether a variant is counted like its siblings if it joins while their limit per customer is removed. */
+    countsAllVariants: false,
   },
   {
     [batchKeysSince]: { cleansReferencedNames: true, keysCoverBatches: true },
@@ -77,7 +79,7 @@ export const kernelRules = ruleSet(
     [journalSince]: { keepsJournal: true },
     [customerKeysSince]: { clockStepMsMax: 30_000 },
     [stockSince]: { reportsHeldUnits: true, erasesNotesOfCommands: true },
-    [integritySince]: { countsWriteOffs: true },
+    [integritySince]: { countsWriteOffs: true, countsAllVariants: true },
   },
 );
 

@@ -32,6 +32,7 @@ function shoeShop() {
     return reply;
   };
   return {
+    send,
     accept,
     payLate() {
       accept("release-hold", hold);
@@ -78,4 +79,17 @@ test("a bundle cannot leave its sale between two rows of an import", () => {
     { kind: "edit-item", item: sock, product },
   );
   assert.partialDeepStrictEqual(reply, { refusal: { name: "Set", why: "leaves-sale" } });
+});
+
+test("a variant that joins while its product's limit is removed counts like its siblings", () => {
+  const { send, accept } = shoeShop();
+  const limit = (maxPerCustomer: number | null) =>
+    accept("edit-product", { product: product.name, terms: { maxPerCustomer } });
+  const order = { side: "buy", shape: "single", customer: "ann", lines: [named("Sock", 1)] };
+  limit(1);
+  limit(null);
+  accept("edit-item", { item: sock, product });
+  accept("place", order);
+  limit(1);
+  assert.partialDeepStrictEqual(send("place", order), { refusal: { reason: "customer-limit" } });
 });

@@ -96,9 +96,11 @@ export function* takingFaults(model: Model, taking: Taking): Iterable<string> {
     else if (was) yield `${how} took units of a sale without an admission`;
   }
   // An offer costs the customer their place, so it must be one that the finished import would make.
-  yield* how === "an offer"
-    ? termsFaults(model, catalog, taking)
-    : inBothCatalogs(model, (each) => termsFaults(model, each, taking));
+  if (how === "an offer") return yield* termsFaults(model, catalog, taking);
+  for (const { id } of added) {
+    const ofItem = { ...taking, added: added.filter((line) => line.id === id) };
+    yield* inBothCatalogs(model, (each) => termsFaults(model, each, ofItem));
+  }
 }
 
 /** For an order or a new hold that was refused because of a limit per customer. */

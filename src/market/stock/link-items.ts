@@ -1,7 +1,7 @@
 /** Changes the links of items (item-links.ts). The caller has checked the change, and records it. */
 import type { ItemLinks, ProductRequest, UsesRequest } from "../items/item-links.ts";
 import { setLinks, variantsOf } from "../items/item-table.ts";
-import { changedTerms } from "../items/item-terms.ts";
+import { changedTerms, type StoredTerms } from "../items/item-terms.ts";
 import { type Item, type Market, resolveItem } from "../state/market.ts";
 
 /** The item's links with these changes. `undefined` removes a field. */
@@ -23,7 +23,13 @@ export function joinProduct(market: Market, item: Item, request: ProductRequest)
   if (own !== undefined && siblings.includes(item))
     return changeLinks(market, item, { product: { ...own, options } });
   const { name, terms: given } = siblings[0]?.links?.product ?? request;
-  const terms = given && changedTerms(undefined, { ...given, countedSince: null }, market.position);
+  const { countedSince, ...shared }: StoredTerms = given ?? {};
+  const isCounted = countedSince !== undefined && market.rules.countsAllVariants;
+  const terms = changedTerms(
+    isCounted ? { countedSince: market.position } : undefined,
+    shared,
+    market.position,
+  );
   return changeLinks(market, item, { product: { name, options, ...(terms && { terms }) } });
 }
 
