@@ -18,6 +18,8 @@ export interface PersonalRow {
   /** The reference of a payment, if that is not the row's own. */
   readonly payment?: string;
   readonly position: Position;
+  /** If it continues an earlier row: the position of the first. */
+  readonly rank?: Position;
   readonly customer?: string;
   readonly reference?: string;
 }
