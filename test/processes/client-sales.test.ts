@@ -190,7 +190,7 @@ test("each payment is one order or one refund, however often and with whichever 
   ]);
   const repeated = await server.settlePayment(eve.id, { ...paymentOf(eve, "first"), totalMinor: 1 });
   assert.ok(repeated.outcome === "ordered");
-  await server.cancel(repeated.order.number);
+  await server.cancelOrder(repeated.order.number);
   await settles(eve, paymentOf(eve, "first"), { outcome: "ordered", order: { status: "cancelled" } });
 
   const undecided = { code: "undecided" };
