@@ -76,7 +76,7 @@ export class PaymentJudge implements Judge {
   end(): void {
     const callbacks = callsOf(this.#recording.calls, "pay");
     for (const [reference, repeated] of Map.groupBy(callbacks, ({ asked }) => asked.reference)) {
-      const first = repeated.reduce((a, b) => (b.position < a.position ? b : a));
+      const first = repeated.reduce((a, b) => ((b.position ?? 0) < (a.position ?? 0) ? b : a));
       for (const callback of repeated) this.#checkAnswer(first, callback);
       demand(this.#decided.has(reference), "the feed lacks the outcome of a payment", first);
       if (repeated.length > 1) this.#reached("a payment's callback was repeated under another key");

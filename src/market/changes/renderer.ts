@@ -22,7 +22,7 @@ export interface Renderer {
   /** Its decimals. */
   readonly digits: number;
   /** The value of `data` for an order that was placed. */
-  placed(order: OrderRow, secret?: string, current?: OrderState): string;
+  placed(order: OrderRow, secret?: string, current?: Partial<OrderState>): string;
   /** The value of `data` for an order that was looked up or cancelled. */
   order(state: OrderState): string;
   /** The value of `data` for an item. */
