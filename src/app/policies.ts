@@ -11,8 +11,8 @@
  * 3. The command's policies below run from left to right. The first refusal is the reply.
  * 4. The command's own `decide` runs. For a new hold it checks the market's limit on held lines, and the hold's length and
  *    units (`makeHold` in features/holds/rules.ts). For orders and holds it checks the allowed sides, unknown and retired
- *    items, locations, stock, prices, sale dates, limits per order and per customer, and the range of totals
- *    (`selectLines` in features/orders/place-order.ts).
+ *    items, locations, stock, prices, sale dates, limits per order and per customer (which require a customer), and the
+ *    ranges of totals, volumes, parts and counted customers (`selectLines` in features/orders/place-order.ts).
  * 5. If the command has freed units, `onStockReleased` runs.
  *
  * Replicas replay old logs through this table. So keep the order of a list, and let a new policy of a released command

@@ -16,7 +16,7 @@ import { inactiveRefusals } from "../holds/replies.ts";
 import { holdRules } from "../holds/requests.ts";
 import { currentHold } from "../holds/rules.ts";
 import { type HoldRow, holdsTable, partialTick } from "../holds/tables.ts";
-import { takenLines } from "../holds/taking-policies.ts";
+import { takenLines } from "../holds/taken-lines.ts";
 import { saleEndedRefusals } from "../orders/replies.ts";
 import { itemsPerBuyerMax, keptItems, storeKeptItems } from "./buyer-holds.ts";
 import { buyerLimit } from "./replies.ts";

@@ -13,7 +13,7 @@ import { itemWithId, type Market, resolveItem } from "../../market/state/market.
 import type { AnyDecision } from "../../market/state/reply.ts";
 import { stockRefusals, unknownItem } from "../../market/stock/stock-refusals.ts";
 import { currentHold } from "../holds/rules.ts";
-import { takenLines } from "../holds/taking-policies.ts";
+import { takenLines } from "../holds/taken-lines.ts";
 import type { LinesRequest } from "../orders/order-request.ts";
 
 const [shortage] = stockRefusals;

@@ -47,7 +47,7 @@ import {
 import { confirmationBody, holdRules } from "./requests.ts";
 import { expireHold, orderHeld, storeEnded, versionRefusal } from "./rules.ts";
 import { type HoldEnd, type HoldRow, holdsTable, versionOf } from "./tables.ts";
-import { type TakenLine, takenLines } from "./taking-policies.ts";
+import { type TakenLine, takenLines } from "./taken-lines.ts";
 
 const settlementBody = {
   ...confirmationBody,

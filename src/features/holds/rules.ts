@@ -1,6 +1,7 @@
 /**
  * Holds: units that are reserved for a buyer until the hold is confirmed, released or expires. Prices, limits and the
- * stock are checked when a hold is made. So an active hold can always be confirmed.
+ * stock are checked when a hold is made. So an active hold can always be confirmed. All checks of a hold, including
+ * those of other features, are listed in app/policies.ts.
  *
  * Time is counted in ticks, so every replica ends a hold at the same command, whoever leads and whether or not its
  * client is still there.

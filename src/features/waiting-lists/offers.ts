@@ -19,7 +19,7 @@ import { countLines } from "../customers/purchases.ts";
 import { holdRules } from "../holds/requests.ts";
 import { storeHold } from "../holds/rules.ts";
 import { type HoldRow, holdsTable, partialTick, sizeOf } from "../holds/tables.ts";
-import type { TakenLine } from "../holds/taking-policies.ts";
+import type { TakenLine } from "../holds/taken-lines.ts";
 import { partsTable } from "../imports/tables.ts";
 import { selectLines, setOrderTexts, totalOf } from "../orders/place-order.ts";
 import { isQueuedFor, withSaleMarks } from "../waiting-room/gate.ts";

@@ -10,7 +10,7 @@ import type { RetakeCheck } from "../holds/payments.ts";
 import type { keepRefund } from "../holds/refunds.ts";
 import type { extensionBody } from "../holds/requests.ts";
 import { holdsTable, partialTick } from "../holds/tables.ts";
-import { takingPolicies } from "../holds/taking-policies.ts";
+import { takingPolicies } from "../holds/taken-lines.ts";
 import { isQueuedFor } from "../waiting-room/gate.ts";
 import { awaitedItems, makeOffers, withheldRefusal } from "./offers.ts";
 import { drop } from "./removal.ts";

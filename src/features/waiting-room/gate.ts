@@ -9,7 +9,7 @@ import { isSameCustomer } from "../../market/values/customer-key.ts";
 import { keysTable } from "../access/tables.ts";
 import { holdRules } from "../holds/requests.ts";
 import { type HoldRow, holdsTable } from "../holds/tables.ts";
-import { type TakenLine, type Taking, takenLines, takingPolicies } from "../holds/taking-policies.ts";
+import { type TakenLine, type Taking, takenLines, takingPolicies } from "../holds/taken-lines.ts";
 import type { Admission } from "../orders/admission.ts";
 import { arrivalAt, clockLagMs, rankOf } from "./admission.ts";
 import { isIssued, issuedTable } from "./presale.ts";

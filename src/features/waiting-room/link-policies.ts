@@ -7,7 +7,7 @@ import { variantsOf } from "../../market/items/item-table.ts";
 import { indexOf, resolveItem, rowsOf } from "../../market/state/market.ts";
 import { putRow, type Transaction } from "../../market/state/transaction.ts";
 import { foldName } from "../../market/values/names.ts";
-import { takingPolicies } from "../holds/taking-policies.ts";
+import { takingPolicies } from "../holds/taken-lines.ts";
 import { importInProgress, importLock } from "../imports/import-lock.ts";
 import { dropImport, isNext } from "../imports/rules.ts";
 import { partsTable } from "../imports/tables.ts";

@@ -1,4 +1,7 @@
-/** Turns one check into policies for all commands by which a client takes free units: purchases, holds, and changes of a hold's lines. */
+/**
+ * The free units that a purchase, a hold or a change of a hold would take, and an adapter that applies one check to all three.
+ * The checks themselves are listed in app/policies.ts.
+ */
 import type { RecordOf, ValueOf } from "../../lib/codec.ts";
 import type { ItemId } from "../../lib/units.ts";
 import type { AnyCommand } from "../../market/core/command.ts";
