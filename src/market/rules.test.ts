@@ -6,7 +6,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { goods, inSession, named, openShop, order, tick } from "../app/fixture.test-support.ts";
-import { encodeCommand, latestRules, rulesOf, schema } from "../app/schema.ts";
+import { type Command, encodeCommand, latestRules, rulesOf, schema } from "../app/schema.ts";
 import { orderNumber } from "../lib/units.ts";
 import { marketState } from "./state/market.ts";
 import { encodeState } from "./state/state-codec.ts";
@@ -49,8 +49,8 @@ test("adopted rules are never replaced by older ones", () => {
   assert.equal(shop.market.earlierKeysUntil, 0);
 });
 
-test("rules version 1 is the same as when it was released", () => {
-  assert.partialDeepStrictEqual(rulesOf(1), {
+test("rules version 1 is the same as when it was released, and no newer switch is on in a released version", () => {
+  const released = {
     version: 1,
     answerLifetimeTicks: 2_592_000,
     sessionsMax: 10_000,
@@ -72,7 +72,6 @@ test("rules version 1 is the same as when it was released", () => {
     expiredLinesPerCommand: 500,
     releasedLinesPerCommand: 2_000,
     reportsHeldUnits: false,
-    countsWriteOffs: false,
     erasesNotesOfCommands: false,
     purchaseCountsMax: 250_000,
     purchaseCountsKept: Number.POSITIVE_INFINITY,
@@ -86,7 +85,12 @@ test("rules version 1 is the same as when it was released", () => {
     webhooksMax: 0,
     webhookClaimTicks: 15,
     webhookRetryTicks: 259_200,
-  });
+  };
+  const newer = Object.entries(rulesOf(1)).filter(([name]) => !(name in released));
+  assert.deepEqual(rulesOf(1), { ...released, ...Object.fromEntries(newer) });
+  for (const [name, value] of newer) assert.notEqual(value, true, name);
+  for (let version = 2; version <= 8; version++)
+    assert.partialDeepStrictEqual(rulesOf(version), Object.fromEntries(newer));
 });
 
 test("under rules version 1, encodings are readable by a program that knows only that version", () => {
@@ -94,4 +98,43 @@ test("under rules version 1, encodings are readable by a program that knows only
   assert.equal(Buffer.from(found).toString("hex").slice(0, 4), "033b");
   const [bytes] = encodeState(schema, marketState(openShop(goods, 1).market), 100_000);
   assert.equal(bytes?.[0], 2);
+});
+
+test("a request has the body hash that version 0.3 stored with its idempotency key", () => {
+  const line = named("Lamp", 1);
+  const fields = {
+    ...{ ...line, id: inSession(0), side: "buy", shape: "single", lines: [line], customer: "ann", order: 0 },
+    ...{
+      hold: [1, 2, 3, 4],
+      ticks: 9,
+      ticksMax: 9,
+      unitsMax: 9,
+      searched: 1,
+      recorded: 1,
+      scopes: ["admin"],
+    },
+    ...{
+      name: "drop",
+      items: ["Lamp"],
+      products: [],
+      admissionSeconds: 10,
+      nonce: [1, 2, 3, 4],
+      seedHash: "00",
+    },
+  };
+  const firstWords = {
+    place: 1614862295,
+    cancel: 1884556125,
+    hold: 554893078,
+    "change-hold": 391104961,
+    "extend-hold": 1243580762,
+    "confirm-hold": 3094549024,
+    "release-hold": 3627906941,
+    "settle-hold": 4263997,
+    "join-waiting-list": 3910059096,
+    "create-sale": 4186415090,
+    "add-key": 26608676,
+  };
+  for (const [kind, word] of Object.entries(firstWords))
+    assert.equal(schema.bodyHash({ ...fields, kind } as Command)[0], word, kind);
 });

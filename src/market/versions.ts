@@ -32,5 +32,8 @@ export const salesSince = 8;
 /**
  * A restore to an earlier moment keeps refunds, and reuses no order number or item id.
  * Releases and cancellations can write units off. Offers can be paused, and purchases end entries of waiting lists.
+ * Edits and imports keep sales, limits and quotas. Products can be renamed, sales postponed, and admissions issued.
+ * Items and sales figures can be hidden. Imported items store their source, and all items count their write-offs.
+ * Each payment has one outcome, and a late one gets only what was held. Units added to a hold obey the caller's time limit.
  */
 export const integritySince = 9;

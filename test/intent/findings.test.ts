@@ -20,10 +20,10 @@ const sale = {
 };
 const hold = { hold: [1, 1, 1, 1], shape: "single", ticks: 9, ticksMax: 9, unitsMax: 9 };
 
-function shoeShop() {
+function shoeShop(rules?: number) {
   const stock = { priceMinor: 1, quantity: 5 };
   const items = [{ name: "Shoe", product }, { name: "Sock" }, { name: "Set" }];
-  const shop = openShop({ ...goods, items: items.map((each) => ({ ...each, ...stock })) });
+  const shop = openShop({ ...goods, items: items.map((each) => ({ ...each, ...stock })) }, rules);
   const send = (kind: Command["kind"], fields: object) =>
     shop.runOne({ kind, ...fields, id: underKey(shop.market.position) } as Command);
   const accept: typeof send = (kind, fields) => {
@@ -32,6 +32,7 @@ function shoeShop() {
     return reply;
   };
   return {
+    shop,
     send,
     accept,
     payLate() {
@@ -58,6 +59,20 @@ for (const [name, history] of [
     accept("edit-item", { item: sock, product });
     assert.partialDeepStrictEqual(payLate(), { refusal: { reason: "refund-due", cause: "not-admitted" } });
   });
+
+test("a hold that was admitted under rules 8 passes the queue with a late payment under rules 9", () => {
+  const { shop, accept, send } = shoeShop(8);
+  accept("create-sale", sale);
+  shop.runOne({
+    kind: "admit",
+    steps: [{ sale: shop.market.position, below: 2, count: 1, hasQueue: true, frontends: [] }],
+  });
+  const admission = { sale: sale.nonce, customer: "ann", arrival: 0, lot: 1 };
+  accept("hold", { ...hold, lines: [named("Shoe", 1)], customer: "ann", admission });
+  accept("release-hold", hold);
+  shop.runOne({ kind: "adopt-rules", version: 9 });
+  assert.equal(send("settle-hold", { hold: hold.hold, searched: 0, recorded: 0 }).kind, "placed");
+});
 
 test("an import cannot drop a product's limit by replacing all its variants", () => {
   const { accept, importRows } = shoeShop();

@@ -220,6 +220,8 @@ test("the example shop turns every payment into one order or one refund", async 
       await paying;
       await shop.says(new RegExp(`^refunded ${cancelled.payment}`, "m"));
       await assertEnds(late, paid, "paid", [paid]);
+      const back = await fetch(`${url}/return?session=${cancelled.id}`, { redirect: "manual" });
+      assert.equal(back.headers.get("location"), "/#cancelled");
       await assertEnds(early, cancelled, "refunded", [cancelled]);
 
       // Without its position, the shop sees the cancellation again before the last order.

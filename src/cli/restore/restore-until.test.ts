@@ -201,3 +201,17 @@ test("further restores use no number and undo no refund of an earlier attempt", 
   assert.deepEqual(await outcomes(again, buy(), settle(1)), [3, "refund-due"]);
   assert.match(again.said, /descends from the same market/);
 });
+
+test("a restore warns of the items that it reveals", async (t) => {
+  const shop = await ArchivedShop.create(t, latestRules);
+  const hide = (name: string): Command => ({
+    kind: "edit-item",
+    id: id(),
+    item: item(name),
+    terms: { hidden: true },
+  });
+  await shop.run(hide("Lamp"));
+  const moment = Date.now();
+  await shop.run(hide("Rope"), add("Later"), hide("Later"));
+  assert.match((await shop.restore(moment)).said, /visible again: 1, such as "Rope"/);
+});

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { importPart } from "../../../lab/features/imports/generator.test-support.ts";
 import { goods, inSession, openShop, tick } from "../../app/fixture.test-support.ts";
+import { schema } from "../../app/schema.ts";
 import { itemId } from "../../lib/units.ts";
 import { rowsOf } from "../../market/state/market.ts";
 import { integritySince, salesSince } from "../../market/versions.ts";
@@ -107,4 +108,31 @@ test("an erased customer does not return to a list, in either order of erasure a
     shop.run(isErasedFirst ? [erase, release, tick] : [release, erase, tick]);
     assert.deepEqual(entries(), []);
   }
+});
+
+test("an erasure's next request erases what a write-off has recorded since its search", () => {
+  const { shop, id, join, entries } = soldOut();
+  const search = () =>
+    shop.journal.filter((row) => JSON.stringify(row).includes('"ann"')).map((row) => row.position);
+  const erase = () => ({ kind: "forget-customer", customer: "ann", orders: [], changes: search() }) as const;
+  join(1, "ann");
+  const { hold } = entries()[0] ?? assert.fail();
+  // The second unit is offered to the new entry at once.
+  shop.run([{ kind: "edit-item", id: id(), item: byId(1), delta: 2 }]);
+  shop.run([{ kind: "release-hold", id: id(), hold, writeOff: true }, erase()]);
+  assert.equal(search().length, 1);
+  shop.run([erase()]);
+  assert.deepEqual([search(), rowsOf(shop.market, holdsTable).all((row) => "customer" in row)], [[], []]);
+});
+
+test("status and doctor get a notice for as long as offers are paused", () => {
+  const { shop, id } = soldOut();
+  const notesAfter = (isPaused: boolean) => {
+    shop.runOne({ kind: "set-offers", id: id(), isPaused });
+    return schema.features.flatMap((feature) => feature.paused?.(shop.market) ?? []);
+  };
+  assert.partialDeepStrictEqual(notesAfter(true), [
+    { severity: "notice", title: "Offers to waiting lists are paused" },
+  ]);
+  assert.deepEqual(notesAfter(false), []);
 });

@@ -15,7 +15,7 @@ import { restorationOf, restoredState } from "../../backup/restored-state.ts";
 import type { Store } from "../../store/port.ts";
 import type { Relative } from "./relatives.ts";
 import { type ArchivedMarket, type Replayed, replay, type SoundCopy, soundCopy } from "./replay.ts";
-import { type DroppedSink, finalCommands, protect, protectingCommands } from "./rewind.ts";
+import { type DroppedSink, finalCommands, protect, protectingCommands, revealedItems } from "./rewind.ts";
 import { skippingCommands, type UsedNumbers, usedNumbers } from "./used-numbers.ts";
 
 export const newest = Number.POSITIVE_INFINITY;
@@ -183,6 +183,11 @@ function keptOfLater(restore: ArchiveRestore, moment: Replayed): Promise<Kept> {
       if (!isComplete)
         warn(
           "The archive has a gap after that moment. Erase again the customers who were erased during the gap.",
+        );
+      const revealed = revealedItems(moment.market, end.market);
+      if (revealed.length > 0)
+        warn(
+          `Items that were hidden after that moment are visible again: ${revealed.length}, such as ${JSON.stringify(revealed[0])}. Hide them again before the public can reach the market.`,
         );
       return commands;
     },

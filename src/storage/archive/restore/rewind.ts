@@ -9,6 +9,7 @@ import { type Position, position } from "../../../lib/units.ts";
 import type { AnyChange } from "../../../market/changes/change.ts";
 import { personalRow, withoutCustomer } from "../../../market/changes/erased-rows.ts";
 import type { AnyCommand } from "../../../market/core/command.ts";
+import { isHidden } from "../../../market/items/item-table.ts";
 import type { ChangesFilter } from "../../../market/state/changes-page.ts";
 import type { Market } from "../../../market/state/market.ts";
 import { accessSince } from "../../../market/versions.ts";
@@ -67,6 +68,13 @@ export async function protectingCommands(
   }
   return { commands, isComplete };
 }
+
+/** The names of the items that are visible at the moment, and hidden in the newest state. */
+export const revealedItems = (moment: Market, newest: Market): readonly string[] =>
+  moment.items.flatMap((item, i) => {
+    const later = newest.items[i];
+    return item && later && isHidden(later) && !isHidden(item) ? [item.name] : [];
+  });
 
 /**
  * Keeps the final changes that a related market has made after a position. They lose their customers, who may have been
