@@ -26,6 +26,7 @@ interface Sale {
   readonly seed?: string;
   readonly admitted: number;
   readonly buyers: number;
+  readonly issued?: number;
   readonly available?: number;
   readonly held?: number;
   readonly waiting?: number;
@@ -52,6 +53,7 @@ function described(sale: Sale): string {
     units: available === undefined ? "" : `${available} available, ${held} held`,
     waiting: waiting === undefined ? "" : `about ${waiting}`,
     admitted: `${admitted}, for ${admissionSeconds} s each; ${buyers} of them took units`,
+    presale: sale.issued === undefined ? "" : `${sale.issued} issued`,
     "seed hash": sale.seedHash,
     seed: sale.seed ?? "",
   };

@@ -49,10 +49,9 @@ export const NoteField = (): JSX.Element => (
 
 export const WriteOffField = (): JSX.Element => (
   <Field
-    label="Write the units off"
+    label="Write the units off: all are lost or broken, and leave the stock"
     name="writeOff"
     type="checkbox"
-    hint="All of them are lost or broken, and leave the stock."
   />
 );
 

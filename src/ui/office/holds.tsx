@@ -53,7 +53,7 @@ function Release(props: {
       all += data.released;
       isLast = data.remaining === 0 || data.released === 0;
     }
-    return `${plural(all, "hold")} released.`;
+    return `${plural(all, "hold")} released${values.writeOff ? " and written off" : ""}.`;
   };
   return (
     <DialogButton {...props} submit="Release" run={run}>

@@ -5,6 +5,7 @@ import { plainMessage } from "../model/plain-message.ts";
 import { formatInteger, plural } from "../shared/format.ts";
 import { useLoaded } from "../shared/market-data.ts";
 import { ActionButton, Section, Select } from "../shared/parts.tsx";
+import { when } from "./days.ts";
 import { type Api, Refused, useOffice, useRead } from "./office.ts";
 import { Await, Badge, DescriptionList, Heading, List } from "./pieces.tsx";
 
@@ -42,6 +43,21 @@ function Remarks({ plan }: { readonly plan: Plan }): JSX.Element {
       {more > 0 && <li>… and {formatInteger(more)} more.</li>}
     </ul>
   );
+}
+
+/** What a row changes in an existing item, apart from the price, which has a column. */
+function otherChanges({ kind, values }: Row): string {
+  if (kind === "added") return "";
+  return Object.entries(values)
+    .filter(([name]) => name !== "priceMinor")
+    .map(([name, value]) => {
+      const label = name
+        .replace(/^delta/, "units added")
+        .replace(/^\w+/, (word) => word.replace(/[A-Z]/g, " $&").toLowerCase());
+      const isTime = name.startsWith("available") && typeof value === "number";
+      return `${label}: ${isTime ? when(new Date(value).toISOString()) : (value ?? "none")}`;
+    })
+    .join("; ");
 }
 
 function Preview({ plan, carryOut }: { readonly plan: Plan; carryOut(): Promise<void> }): JSX.Element {
@@ -89,7 +105,15 @@ function Preview({ plan, carryOut }: { readonly plan: Plan; carryOut(): Promise<
         rows={plan.changes}
         empty={problemCount > 0 ? "" : "The file changes nothing."}
         columns={[
-          ["Item", ({ name }) => name],
+          [
+            "Item",
+            (row) => (
+              <>
+                {row.name}
+                <small>{otherChanges(row)}</small>
+              </>
+            ),
+          ],
           ["Line", ({ line }) => line, "number extra"],
           ["Change", ({ kind }) => <Badge status={kind} />, "plain"],
           ["Price", value("priceMinor", money), "number"],

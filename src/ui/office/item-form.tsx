@@ -80,6 +80,9 @@ export function ItemFields({ item }: { readonly item: Partial<Api["Item"]> }): J
         value={uses.join("\n")}
         hint="For bundles and shared quotas. One on each line, such as “4 x Seat”"
       />
+      {item.productTerms && (
+        <p>The terms below include those of {item.product}. To lift those, edit the product's terms.</p>
+      )}
       <TermFields terms={item} />
     </>
   );

@@ -14,9 +14,9 @@ import {
   DescriptionList,
   ExportButton,
   Heading,
-  itemLink,
   Link,
   List,
+  markedItemLink,
   Pager,
   type Pairs,
 } from "./pieces.tsx";
@@ -61,15 +61,15 @@ function ProductTerms({ name }: { readonly name: string }): JSX.Element {
     return `${name} is now called ${data.name}.`;
   };
   const edit = may("stock") && product.data && (
-    <>
+    <div class="row">
       <DialogButton label="Rename the product" submit="Rename" run={rename}>
         <p>It keeps its terms, its sale, and what each customer has bought. Its items keep their names.</p>
         <Field label="Name" name="name" value={name} required />
-      </DialogButton>{" "}
+      </DialogButton>
       <DialogButton label="Edit the terms" submit="Save" run={run}>
         <TermFields terms={product.data} />
       </DialogButton>
-    </>
+    </div>
   );
   return (
     <Section title="Terms of all variants together" aside={edit}>
@@ -162,7 +162,7 @@ export function ItemList(): JSX.Element {
                     "Item",
                     (item) => (
                       <>
-                        {itemLink(item)}
+                        {markedItemLink(item)}
                         {item.title !== item.name && <small>{item.title}</small>}
                       </>
                     ),

@@ -31,7 +31,8 @@ function Strangers(): JSX.Element {
       kind,
       ...(figures !== undefined && { hideSalesFigures: figures !== "" }),
     });
-    return `The access is now ${kind}.`;
+    const shown = figures && kind !== "open" ? "hidden" : "visible";
+    return `The access is now ${kind}.${figures === undefined ? "" : ` Sales figures are ${shown}.`}`;
   };
   const choice = (
     <Field label="Kind of access" name="kind" value={access.data?.kind} options={Object.entries(kinds)} />

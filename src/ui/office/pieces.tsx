@@ -152,6 +152,13 @@ export const Badge = ({ status }: { readonly status: string }): JSX.Element => (
   <span class={`badge ${tones[status] ?? ""}`}>{status}</span>
 );
 
+/** For lists of items, where a hidden one must not look as if buyers could see it. */
+export const markedItemLink = (item: Api["Item"]): JSX.Element => (
+  <>
+    {itemLink(item)} {item.hidden && <Badge status="hidden" />}
+  </>
+);
+
 /** The screen's title. The children are its buttons. */
 export const Heading = (props: {
   readonly title: string;

@@ -2,11 +2,11 @@
 import type { JSX } from "preact";
 import { formatInteger } from "../shared/format.ts";
 import { ActionButton, Section } from "../shared/parts.tsx";
-import { when } from "./days.ts";
+import { localTime, when } from "./days.ts";
 import { linesOf, type Values } from "./form-values.ts";
 import { DialogButton, Field } from "./forms.tsx";
 import { type Api, useCurrent, useOffice, useRead, withQuery } from "./office.ts";
-import { Await, Badge, DescriptionList, Heading, itemLink, Link, List } from "./pieces.tsx";
+import { Await, Badge, DescriptionList, Heading, Link, List, markedItemLink } from "./pieces.tsx";
 
 type Sale = Api["Sale"];
 type Item = Api["Item"];
@@ -106,7 +106,7 @@ function SaleItems({ sale: { items, products } }: { readonly sale: Sale }): JSX.
             rows={rows}
             empty="It has no items."
             columns={[
-              ["Item", itemLink],
+              ["Item", markedItemLink],
               ["Available", ({ quantity }) => formatInteger(quantity), "number"],
               ["Held", ({ held }) => formatInteger(held), "number"],
               ["Sold", ({ unitsSold = 0 }) => formatInteger(unitsSold), "number"],
@@ -128,6 +128,9 @@ function SalePage({ name }: { readonly name: string }): JSX.Element {
     return `The sale ${name} is ${data.status}.`;
   };
   const reschedule = async ({ opensAt = "" }: Values): Promise<string> => {
+    // The market would open the sale at once, which cannot be undone.
+    if (new Date(opensAt).getTime() < Date.now())
+      throw new Error("This time has passed. Choose a later one.");
     const { data } = await request<Sale>("PATCH", path, { opensAt: new Date(opensAt).toISOString() });
     return `The opening of ${name} is moved to ${when(data.opensAt)}.`;
   };
@@ -140,7 +143,13 @@ function SalePage({ name }: { readonly name: string }): JSX.Element {
         {isRunning && loaded.data?.seed === undefined && (
           <DialogButton label="Move the opening" submit="Save" run={reschedule}>
             <p>Buyers who wait keep their places.</p>
-            <Field label="Opens at" name="opensAt" type="datetime-local" required />
+            <Field
+              label="Opens at"
+              name="opensAt"
+              type="datetime-local"
+              value={localTime(loaded.data?.opensAt)}
+              required
+            />
           </DialogButton>
         )}
         {isRunning && <ActionButton label={label} run={async () => done(await change(verb))} />}
