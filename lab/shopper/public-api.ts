@@ -6,8 +6,9 @@ import type { Order } from "../../src/client/types.ts";
 import { requestLimits } from "../../src/market/values/request-limits.ts";
 import type { ReportedOrder, Service, ShownItem } from "./port/service.ts";
 
-/** Omits the secret, which only the first answer contains, and returns, of which shoppers make none. */
-function told({ lines, secret: _, returns: __, ...facts }: Order): ReportedOrder {
+/** Omits the secret, which only the first answer contains, and the lists and maps that shoppers do not use. */
+function told(order: Order): ReportedOrder {
+  const { lines, secret, returns, adjustments, refunds, metadata, exchange, fulfillments, ...facts } = order;
   const [line] = lines;
   return {
     ...facts,

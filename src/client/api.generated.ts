@@ -29,6 +29,12 @@ export interface components {
             readonly availableUntil?: string;
             /** @description Buyers cannot see it, nor can strangers unless the market is open. */
             readonly hidden?: boolean;
+            /** @description Sold units count as `committed` until they are shipped. */
+            readonly requiresShipping?: boolean;
+            /** @description Sold units that are not shipped yet. Only for items that ship, and absent like `volume`. */
+            readonly committed?: number;
+            /** @description Units on the shelf: available, held and committed ones. Absent like `committed`. */
+            readonly onHand?: number;
             /** @description What one unit is, such as `g`. */
             readonly unit?: string;
             readonly product?: string;
@@ -47,6 +53,8 @@ export interface components {
                 readonly availableUntil?: string;
                 /** @description Buyers cannot see it, nor can strangers unless the market is open. */
                 readonly hidden?: boolean;
+                /** @description Sold units count as `committed` until they are shipped. */
+                readonly requiresShipping?: boolean;
             };
             readonly uses?: readonly {
                 readonly id: number;
@@ -214,6 +222,33 @@ export interface components {
             readonly price?: number;
             readonly reference?: string;
             readonly customer?: string;
+            readonly adjustments?: readonly components["schemas"]["Adjustment"][];
+            /** @description What was paid: the goods and the adjustments. Absent: `totalMinor`. */
+            readonly grandTotalMinor?: number;
+            /** @description What the cancellation refunds. */
+            readonly refundMinor?: number;
+            /** @description The sum over returns, refunds and the cancellation. Absent: 0. */
+            readonly refundedMinor?: number;
+            /** @description Refunds without goods. */
+            readonly refunds?: readonly components["schemas"]["OrderRefund"][];
+            readonly metadata?: {
+                readonly [key: string]: string;
+            };
+            /** @description The reference of its hold, if the order has another. */
+            readonly holdReference?: string;
+            readonly exchange?: {
+                /** @description The order whose units were returned for this one. */
+                readonly of: number;
+                readonly creditMinor: number;
+                /** @description What the buyer has to pay. If it is negative, it is to be refunded. */
+                readonly differenceMinor: number;
+            };
+            /**
+             * @description Absent if nothing ships, or if the order is cancelled.
+             * @enum {string}
+             */
+            readonly fulfillment?: "unfulfilled" | "partial" | "fulfilled";
+            readonly fulfillments?: readonly components["schemas"]["Fulfillment"][];
             /** Format: date-time */
             readonly cancelledAt?: string;
             /** @description The order stays `filled`. Cancelling it later returns only the rest. */
@@ -508,6 +543,8 @@ export interface components {
             readonly quantity: number;
             /** @description The change of the units that holds reserve. */
             readonly held?: number;
+            /** @description The change of the sold units that are not shipped yet. */
+            readonly committed?: number;
             /** @description Absent: `default`. */
             readonly location?: string;
             /** @description The change of the units at a location that does not sell. */
@@ -586,6 +623,8 @@ export interface components {
             readonly availableUntil?: string;
             /** @description Buyers cannot see it, nor can strangers unless the market is open. */
             readonly hidden?: boolean;
+            /** @description Sold units count as `committed` until they are shipped. */
+            readonly requiresShipping?: boolean;
             /** @description Only in the reply and the change of a rename. */
             readonly formerName?: string;
         };
@@ -858,6 +897,10 @@ export interface components {
             readonly held: number;
             /** @description Only if it is false. */
             readonly sells?: boolean;
+            /** @description Sold units that are not shipped yet. Only for items that ship, and absent like `volume`. */
+            readonly committed?: number;
+            /** @description Units on the shelf: available, held and committed ones. Absent like `committed`. */
+            readonly onHand?: number;
         };
         readonly OrderLine: {
             readonly id: number;
@@ -875,6 +918,37 @@ export interface components {
                 /** @description Where the units come from. Absent: from `default`. Empty: the item has no stock of its own. */
                 readonly from?: readonly components["schemas"]["LineSource"][];
             }[];
+            /** @description Of a line that ships: the units still to ship. */
+            readonly unfulfilled?: number;
+            /** @description Of a line that ships: the units that were shipped and not returned. */
+            readonly fulfilled?: number;
+        };
+        readonly Adjustment: {
+            /** @enum {string} */
+            readonly kind: "shipping" | "fee" | "tax" | "discount";
+            readonly amountMinor: number;
+            readonly label?: string;
+            readonly line?: number;
+            readonly included?: boolean;
+        };
+        readonly OrderRefund: {
+            /** Format: date-time */
+            readonly at: string;
+            readonly refundMinor: number;
+            readonly reference?: string;
+        };
+        readonly Fulfillment: {
+            /** Format: date-time */
+            readonly at: string;
+            readonly id: number;
+            readonly lines: readonly {
+                /** @description Its place in the order, from 0. */
+                readonly line: number;
+                readonly quantity: number;
+            }[];
+            readonly tracking?: string;
+            /** Format: date-time */
+            readonly cancelledAt?: string;
         };
         readonly OrderReturn: {
             /** Format: date-time */
@@ -883,11 +957,17 @@ export interface components {
                 /** @description Its place in the order, from 0. */
                 readonly line: number;
                 readonly quantity: number;
+                /** @description Only if the units had been shipped. */
+                readonly fulfilled?: boolean;
             }[];
             /** @description Whether the units returned to the stock. Otherwise they were written off. */
             readonly restocked: boolean;
             /** @description Absent: the units went to where they came from. */
             readonly location?: string;
+            /** @description What the return refunds. The feed may leave it out if it is the price of the units. */
+            readonly refundMinor?: number;
+            /** @description The order towards which the refund was credited. Do not pay it out. */
+            readonly exchangedFor?: number;
         };
         readonly LineToBuy: {
             readonly name: string;

@@ -39,6 +39,9 @@ export interface ReplyFacts {
 type StockFields =
   | "unitsSold"
   | "hidden"
+  | "requiresShipping"
+  | "committed"
+  | "onHand"
   | "product"
   | "options"
   | "productTerms"
@@ -55,11 +58,23 @@ export interface Item extends Omit<Read<Api["Item"], StockFields>, "price" | "re
 
 export interface OrderLine extends Omit<Api["OrderLine"], "price"> {}
 
-export interface OrderReturn extends Read<Api["OrderReturn"], "location"> {}
+export interface OrderReturn extends Read<Api["OrderReturn"], "location" | "refundMinor" | "exchangedFor"> {}
+
+type OrderDetails =
+  | "adjustments"
+  | "grandTotalMinor"
+  | "refundMinor"
+  | "refundedMinor"
+  | "refunds"
+  | "metadata"
+  | "holdReference"
+  | "exchange"
+  | "fulfillment"
+  | "fulfillments";
 
 export interface Order
   extends Omit<
-    Read<Api["Order"], "hold">,
+    Read<Api["Order"], "hold" | OrderDetails>,
     Repeated | "order_number" | "type" | "status" | "lines" | "returns"
   > {
   readonly side: Side;

@@ -49,6 +49,7 @@ export function createDraws(random: Random, model: Model, market: Market, server
         maxPerOrder: () => orNull(0.5, between(1, 3)),
         retired: () => orNull(0.7, true),
         hidden: () => orNull(0.6, true),
+        requiresShipping: () => orNull(0.5, true),
         availableFrom: () => orNull(0.5, soon()),
         availableUntil: () => orNull(0.7, soon() + 10_000),
         unit: () => orNull(0.8, "pair"),

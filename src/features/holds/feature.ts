@@ -32,7 +32,15 @@ import {
   refundRefusal,
   releasedReply,
 } from "./replies.ts";
-import { changeBody, confirmationBody, extensionBody, holdBody, holdRules, lengthSince } from "./requests.ts";
+import {
+  changeBody,
+  confirmationBody,
+  confirmationSince,
+  extensionBody,
+  holdBody,
+  holdRules,
+  lengthSince,
+} from "./requests.ts";
 import {
   confirmHold,
   currentHold,
@@ -108,7 +116,11 @@ const confirm = command({
   ...common,
   kind: "confirm-hold",
   code: 13,
-  since: ({ version, totalMinor }) => ((version ?? totalMinor) === undefined ? journalSince : stockSince),
+  since: (request) =>
+    confirmationSince(
+      request,
+      (request.version ?? request.totalMinor) === undefined ? journalSince : stockSince,
+    ),
   body: confirmationBody,
   affects(request, writeSet) {
     affectsHeld(request, writeSet);

@@ -44,7 +44,7 @@ import {
   keyedByHold,
   refundRefusal,
 } from "./replies.ts";
-import { confirmationBody, holdRules } from "./requests.ts";
+import { confirmationBody, confirmationSince, holdRules } from "./requests.ts";
 import { expireHold, orderHeld, storeEnded, versionRefusal } from "./rules.ts";
 import { type HoldEnd, type HoldRow, holdsTable, versionOf } from "./tables.ts";
 import { type TakenLine, takenLines } from "./taken-lines.ts";
@@ -204,7 +204,7 @@ function settlePayment(transaction: Transaction, hold: HoldRow, request: Checked
 const settle = command({
   kind: "settle-hold",
   code: 120,
-  since: salesSince,
+  since: (request) => confirmationSince(request, salesSince),
   from: "client",
   body: settlementBody,
   loads: ({ recorded }) => (recorded === 0 ? {} : { journal: [recorded] }),

@@ -1,9 +1,11 @@
 /** What can be asked about a hold, and within which limits. */
 
-import { integer, optional, varint } from "../../lib/codec.ts";
+import { integer, optional, type RecordOf, varint } from "../../lib/codec.ts";
 import { outsideBody } from "../../market/core/command.ts";
 import { ruleSet } from "../../market/rules.ts";
+import { adjustments } from "../../market/tables/order-details.ts";
 import { hash, orderFields } from "../../market/values/field-codecs.ts";
+import { metadata } from "../../market/values/metadata.ts";
 import { integritySince, journalSince, salesSince } from "../../market/versions.ts";
 import { linesBody, requestedLines } from "../orders/order-request.ts";
 
@@ -40,7 +42,16 @@ export const confirmationBody = {
   /** Replaces that of the hold, for example by the number of a payment. */
   reference: orderFields.reference,
   ...expectations,
+  adjustments: optional(16, adjustments),
+  /** What was paid, as a check. */
+  grandTotalMinor: optional(32, varint()),
+  /** It is merged over that of the hold. */
+  metadata: optional(64, metadata),
 };
+
+/** The first version of the rules that has all fields of the confirmation. `base`: that of its other fields. */
+export const confirmationSince = (request: RecordOf<typeof confirmationBody>, base: number): number =>
+  (request.adjustments ?? request.grandTotalMinor ?? request.metadata) === undefined ? base : integritySince;
 
 export const changeBody = {
   hold: hash,

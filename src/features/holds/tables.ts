@@ -13,6 +13,7 @@ import type { TableIndex } from "../../market/tables/table.ts";
 import { table } from "../../market/tables/table.ts";
 import { customerKey } from "../../market/values/customer-key.ts";
 import { commandPosition, hash, orderFields, text } from "../../market/values/field-codecs.ts";
+import { metadata } from "../../market/values/metadata.ts";
 import { journalSince } from "../../market/versions.ts";
 import { sourcing } from "../orders/order-request.ts";
 
@@ -71,6 +72,7 @@ export const holdRow = record("a hold", {
       payment: optional(16, varint()),
       /** Its other payments, which are to be refunded. Oldest first. */
       refused: optional(32, list(refusedPayment, 1)),
+      metadata: optional(64, metadata),
       /** From this tick on it cannot be taken again. Absent: that follows from the tick of its end. */
       retakeBefore: optional(512, varint()),
       /** The ids of the sales that have let it take units. */

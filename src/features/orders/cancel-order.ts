@@ -10,12 +10,13 @@
 import type { ValueOf } from "../../lib/codec.ts";
 import type { OrderNumber } from "../../lib/units.ts";
 import { remainingLines } from "../../market/changes/order-changes.ts";
+import { stillCommitted } from "../../market/changes/order-units.ts";
 import type { Item, Market } from "../../market/state/market.ts";
 import { itemWithId } from "../../market/state/market.ts";
 import type { OneOf } from "../../market/state/reply.ts";
 import type { Transaction } from "../../market/state/transaction.ts";
 import { orderState, recordCancellation } from "../../market/state/transaction.ts";
-import { moveLine, stockRefusal } from "../../market/stock/ledger.ts";
+import { commitUnits, moveLine, stockRefusal } from "../../market/stock/ledger.ts";
 import type { outOfRange, stockRefusals } from "../../market/stock/stock-refusals.ts";
 import type { OrderState } from "../../market/tables/rows.ts";
 import { countLines } from "../customers/purchases.ts";
@@ -58,6 +59,7 @@ export function cancelOrder(
     else moveLine(transaction, line, "free", "customers");
   }
   if (order.side === "buy") countLines(transaction, remaining, order.customer, -1, order.position);
+  commitUnits(transaction, stillCommitted(state), -1);
   recordCancellation(transaction, number);
   if (isWrittenOff) writeOff(transaction, number, remaining);
   return state;

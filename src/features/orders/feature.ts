@@ -2,6 +2,7 @@
 
 import { bytes, varint } from "../../lib/codec.ts";
 import type { OrderNumber } from "../../lib/units.ts";
+import { eventChanges } from "../../market/changes/event-changes.ts";
 import { orderCancelled, orderPlaced } from "../../market/changes/order-changes.ts";
 import { command, nothing } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
@@ -23,7 +24,15 @@ import {
   stockWork,
 } from "./order-request.ts";
 import { placeOrder } from "./place-order.ts";
-import { cancelledReply, lineRefusals, placedReply, returnedReply, reversalRefusals } from "./replies.ts";
+import {
+  cancelledReply,
+  lineRefusals,
+  orderStateReply,
+  placedReply,
+  returnedReply,
+  reversalRefusals,
+  stateReply,
+} from "./replies.ts";
 import { skipOrders } from "./skip-orders.ts";
 import { nothingToWriteOff, unitsWrittenOff, writeOffField } from "./write-off.ts";
 
@@ -59,12 +68,13 @@ const cancel = command({
   loads: ({ order }) => ({ orders: [order] }),
   affects: ({ order }, writeSet) => writeSet.addItemsOfOrder(order),
   work: unknownLinesWork,
-  replies: [cancelledReply, returnedReply],
+  replies: [cancelledReply, returnedReply, orderStateReply],
   refusals: [...reversalRefusals, ...stockRefusals, outOfRange, nothingToWriteOff],
-  changes: [orderCancelled, unitsWrittenOff],
+  changes: [orderCancelled, unitsWrittenOff, ...eventChanges],
   decide(transaction, { order: number, writeOff }) {
     const state = cancelOrder(transaction, number, writeOff);
     if ("reason" in state) return state;
+    if (state.events !== undefined) return { ...stateReply(state), cancelledAt: transaction.at };
     const { order, returns } = state;
     return returns === undefined
       ? ({ kind: "cancelled", order, at: transaction.at } as const)

@@ -8,10 +8,12 @@ import { locationName, perLocation } from "../../market/items/item-stock.ts";
 import { ruleSet } from "../../market/rules.ts";
 import { type Item, type Market, resolveItem } from "../../market/state/market.ts";
 import { hasParts } from "../../market/stock/locations.ts";
+import { adjustments } from "../../market/tables/order-details.ts";
 import { orderFields, quantity } from "../../market/values/field-codecs.ts";
+import { metadata } from "../../market/values/metadata.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
 import { placesPerWork, workPerPart } from "../../market/values/work.ts";
-import { batchKeysSince, salesSince, stockSince } from "../../market/versions.ts";
+import { batchKeysSince, integritySince, salesSince, stockSince } from "../../market/versions.ts";
 import { admission } from "./admission.ts";
 
 const line = record("a line", {
@@ -40,15 +42,21 @@ export const linesBody = {
   customer: orderFields.customer,
   sourcing: optional(16, sourcing),
   admission: optional(32, admission),
+  metadata: optional(64, metadata),
 };
 export type LinesRequest = RecordOf<typeof linesBody>;
 
 /** The first version of the rules that has all fields of the request. `base`: that of its command. */
-export const linesSince = (request: Pick<LinesRequest, "sourcing" | "admission">, base: number): number =>
-  request.admission !== undefined ? salesSince : request.sourcing === undefined ? base : stockSince;
+export function linesSince(
+  request: Pick<OrderRequest, "sourcing" | "admission" | "metadata" | "adjustments">,
+  base: number,
+): number {
+  if ((request.metadata ?? request.adjustments) !== undefined) return integritySince;
+  return request.admission !== undefined ? salesSince : request.sourcing === undefined ? base : stockSince;
+}
 
 export const placeCode = 1;
-export const orderBody = { side: orderFields.side, ...linesBody };
+export const orderBody = { side: orderFields.side, ...linesBody, adjustments: optional(512, adjustments) };
 export type OrderRequest = RecordOf<typeof orderBody>;
 
 export const shapeProblem = ({ shape, lines }: LinesRequest): string | undefined =>

@@ -4,6 +4,7 @@
  */
 
 import { present } from "../../lib/assert.ts";
+import { stillCommitted } from "../../market/changes/order-units.ts";
 import type { Side } from "../../market/definition/definition.ts";
 import type { ItemReference } from "../../market/items/item-reference.ts";
 import { referenceText } from "../../market/items/item-reference.ts";
@@ -13,7 +14,8 @@ import { newOrderNumber } from "../../market/state/order-numbers.ts";
 import type { OneOf } from "../../market/state/reply.ts";
 import type { Transaction } from "../../market/state/transaction.ts";
 import { recordOrder } from "../../market/state/transaction.ts";
-import { stockRefusal, tradeLine } from "../../market/stock/ledger.ts";
+import { commitUnits, stockRefusal, tradeLine } from "../../market/stock/ledger.ts";
+import type { OrderDetails } from "../../market/tables/order-details.ts";
 import type { OrderLine } from "../../market/tables/order-line.ts";
 import type { Mutable, OrderRow } from "../../market/tables/rows.ts";
 import { countLines } from "../customers/purchases.ts";
@@ -21,6 +23,7 @@ import { allocate } from "./allocate.ts";
 import type { LineRequest, LinesRequest, OrderRequest } from "./order-request.ts";
 import { orderRules } from "./order-request.ts";
 import type { lineRefusals } from "./replies.ts";
+import { shippingLines } from "./shipping-lines.ts";
 import { type Basket, termsRefusal } from "./terms-refusal.ts";
 
 type Refusal = OneOf<typeof lineRefusals>;
@@ -187,11 +190,24 @@ function orderLineName(market: Market, item: Item, reference: ItemReference): st
     : reference.name;
 }
 
-/** Records an order whose units have been moved. */
+type GivenDetails = {
+  readonly [Name in Exclude<keyof OrderDetails, "shipping">]?: OrderDetails[Name] | undefined;
+};
+
+function detailsOf(
+  { adjustments, metadata, holdReference, exchange }: GivenDetails,
+  shipping: OrderDetails["shipping"],
+): OrderDetails | undefined {
+  if ((adjustments ?? metadata ?? holdReference ?? exchange ?? shipping) === undefined) return undefined;
+  const all = Object.entries({ adjustments, metadata, holdReference, exchange, shipping });
+  return Object.fromEntries(all.filter(([, value]) => value !== undefined));
+}
+
+/** Records an order whose units have been moved, and commits those that ship. The caller has checked the details. */
 export function addOrder(
   transaction: Transaction,
   side: Side,
-  request: Pick<LinesRequest, "shape" | "reference" | "customer">,
+  request: Pick<LinesRequest, "shape" | "reference" | "customer"> & GivenDetails,
   lines: readonly OrderLine[],
   totalMinor: number,
 ): Placed {
@@ -205,6 +221,11 @@ export function addOrder(
     at: transaction.at,
   };
   setOrderTexts(order, request);
+  const details = detailsOf(request, side === "buy" ? shippingLines(transaction.market, lines) : undefined);
+  if (details !== undefined) {
+    order.details = details;
+    commitUnits(transaction, stillCommitted({ order }), 1);
+  }
   recordOrder(transaction, order);
   return { kind: "placed", order };
 }

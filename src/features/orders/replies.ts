@@ -15,7 +15,8 @@ import {
   unknownItem,
   unknownLocation,
 } from "../../market/stock/stock-refusals.ts";
-import { orderRow, returnRows } from "../../market/tables/rows.ts";
+import { orderEvents } from "../../market/tables/order-events.ts";
+import { type OrderState, orderRow, returnRows } from "../../market/tables/rows.ts";
 import { lineIndex } from "../../market/values/field-codecs.ts";
 
 export const placedReply = reply({
@@ -43,6 +44,32 @@ export const returnedReply = reply({
   describe: ({ order, returns, cancelledAt }) =>
     `order ${order.number} has ${returns.length} returns${cancelledAt === undefined ? "" : ", and is cancelled"}`,
 });
+
+/** An order that has events, after a change of any kind. */
+export const orderStateReply = reply({
+  kind: "order-state",
+  code: 190,
+  fields: {
+    order: orderRow,
+    returns: optional(2, returnRows),
+    events: optional(4, orderEvents),
+    cancelledAt: optional(1, varint()),
+  },
+  remembered: "cancellation",
+  describe: ({ order, events = [], cancelledAt }) =>
+    `order ${order.number} has ${events.length} events${cancelledAt === undefined ? "" : ", and is cancelled"}`,
+});
+
+export const stateReply = ({ cancellation, ...history }: OrderState) =>
+  ({ kind: "order-state", ...history, ...(cancellation && { cancelledAt: cancellation.at }) }) as const;
+
+/** `available`: what is left of the payment. */
+export const refundTooLarge = refusal(
+  "refund-too-large",
+  190,
+  ofUnits,
+  ({ requested, available }) => `${requested}, ${available} left`,
+);
 
 const ofLine = { line: lineIndex, ...ofItem };
 const nameOf = ({ name }: { readonly name: string }): string => name;

@@ -4,28 +4,37 @@
  * line took them, or to the location that the request names.
  */
 
-import { present } from "../../lib/assert.ts";
-import { flag, list, optional, record, varint } from "../../lib/codec.ts";
+import { choice, flag, list, optional, type RecordOf, varint } from "../../lib/codec.ts";
 import type { OrderNumber } from "../../lib/units.ts";
-import { remainingUnits, unitsReturned } from "../../market/changes/order-changes.ts";
+import { defaultRefund, refundable, refundOfReturn } from "../../market/changes/order-amounts.ts";
+import { unitsReturned, withLaterChanges } from "../../market/changes/order-changes.ts";
+import {
+  committedParts,
+  countUnits,
+  type LineUnits,
+  lineOfUnits,
+  orderUnits,
+  splitUnits,
+} from "../../market/changes/order-units.ts";
 import { command } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
 import { defaultLocation, locationName } from "../../market/items/item-stock.ts";
-import { itemWithId } from "../../market/state/market.ts";
-import { refusal } from "../../market/state/reply.ts";
+import { itemWithId, type Market } from "../../market/state/market.ts";
+import { type OneOf, refusal } from "../../market/state/reply.ts";
 import { recordReturn, type Transaction } from "../../market/state/transaction.ts";
-import { moveLine, moveUnits } from "../../market/stock/ledger.ts";
+import { commitUnits, moveLine, moveUnits } from "../../market/stock/ledger.ts";
 import { findLocation, type Location, movementAt } from "../../market/stock/locations.ts";
 import { ofUnits, outOfRange, unknownLocation } from "../../market/stock/stock-refusals.ts";
-import { isPlainLine, type OrderLine, partsOf, sliceLine } from "../../market/tables/order-line.ts";
-import type { ReturnRow } from "../../market/tables/rows.ts";
-import { lineIndex, quantity } from "../../market/values/field-codecs.ts";
+import { lineQuantities } from "../../market/tables/order-events.ts";
+import { isPlainLine, type OrderLine, partsOf } from "../../market/tables/order-line.ts";
+import type { OrderState, ReturnRow } from "../../market/tables/rows.ts";
+import { lineIndex } from "../../market/values/field-codecs.ts";
 import { requestLimits } from "../../market/values/request-limits.ts";
 import { unknownLinesWork } from "../../market/values/work.ts";
-import { journalSince, stockSince } from "../../market/versions.ts";
+import { integritySince, journalSince, stockSince } from "../../market/versions.ts";
 import { countLines } from "../customers/purchases.ts";
 import { reversibleOrder } from "./cancel-order.ts";
-import { returnedReply, reversalRefusals } from "./replies.ts";
+import { orderStateReply, refundTooLarge, returnedReply, reversalRefusals, stateReply } from "./replies.ts";
 
 /** `available`: units of the line that were not returned yet. */
 const tooLarge = refusal(
@@ -34,6 +43,143 @@ const tooLarge = refusal(
   { line: lineIndex, ...ofUnits },
   ({ requested, line, available }) => `${requested} of line ${line}, ${available} left`,
 );
+
+/** The line has both shipped and unshipped units, and the request does not say which it means. */
+const ambiguous = refusal("return-ambiguous", 191, {
+  line: lineIndex,
+  fulfilled: varint(),
+  unfulfilled: varint(),
+});
+
+export const returnRefusals = [tooLarge, ambiguous, refundTooLarge, unknownLocation, outOfRange] as const;
+
+export const returnBody = {
+  lines: lineQuantities,
+  /** Whether the units can be sold again. */
+  restock: flag(1),
+  /** Where they go. Absent: to where they came from. */
+  location: optional(2, locationName),
+  /** Absent: the units' share of the payment. */
+  refundMinor: optional(4, varint()),
+  /** Which units each of `lines` means. Absent: all are `any`. */
+  states: optional(
+    8,
+    list(choice(["any", "unfulfilled", "fulfilled"]), 1, requestLimits.linesPerOrder, "a number of lines"),
+  ),
+};
+type ReturnRequest = RecordOf<typeof returnBody>;
+
+export function returnProblem({ lines, states }: ReturnRequest): string | undefined {
+  if (states !== undefined && states.length !== lines.length) return "states that do not match the lines";
+  return new Set(lines.map(({ line }) => line)).size < lines.length
+    ? "a line that is returned twice"
+    : undefined;
+}
+
+interface PlannedLine extends Pick<ReturnRow["lines"][number], "line" | "fulfilled" | "uncommitted"> {
+  /** The returned units, with what they took. */
+  readonly given: OrderLine;
+}
+
+/** A return that has passed all checks. */
+export interface ReturnPlan {
+  readonly state: OrderState;
+  readonly lines: readonly PlannedLine[];
+  readonly restock: boolean;
+  readonly target: Location | undefined;
+  readonly refundMinor: number;
+}
+
+const noUnits: Pick<LineUnits, "fulfilled" | "unfulfilled"> = { fulfilled: [], unfulfilled: [] };
+
+function planLines(
+  state: OrderState,
+  { lines, states = [] }: ReturnRequest,
+): readonly PlannedLine[] | OneOf<typeof returnRefusals> {
+  const { order } = state;
+  // Nothing that was sold to the market can be returned by a buyer.
+  const all = order.side === "buy" ? orderUnits(state) : [];
+  const planned: PlannedLine[] = [];
+  for (const [i, { line, quantity: requested }] of lines.entries()) {
+    const units = all[line] ?? noUnits;
+    const counts = { fulfilled: countUnits(units.fulfilled), unfulfilled: countUnits(units.unfulfilled) };
+    const named = states[i] ?? "any";
+    if (named === "any" && counts.fulfilled > 0 && counts.unfulfilled > 0)
+      return { reason: "return-ambiguous", line, ...counts };
+    const only = counts.fulfilled > 0 ? "fulfilled" : "unfulfilled";
+    const meant = named === "any" ? only : named;
+    const available = counts[meant];
+    if (requested > available) return { reason: "return-too-large", line, requested, available };
+    const [, ranges] = splitUnits(units[meant], available - requested);
+    planned.push(plannedLine(state, line, ranges, meant === "fulfilled"));
+  }
+  return planned;
+}
+
+function plannedLine(
+  { order }: OrderState,
+  line: number,
+  ranges: LineUnits["fulfilled"],
+  fulfilled: boolean,
+): PlannedLine {
+  const given = lineOfUnits(order, line, ranges);
+  if (fulfilled) return { line, given, fulfilled };
+  const uncommitted = committedParts(order, line, ranges);
+  return { line, given, ...(uncommitted.length > 0 && { uncommitted }) };
+}
+
+/** Checks a return from an order that is not cancelled. It changes nothing. */
+export function planReturn(
+  market: Market,
+  state: OrderState,
+  request: ReturnRequest,
+): ReturnPlan | OneOf<typeof returnRefusals> {
+  const { restock, location } = request;
+  const { returns = [] } = state;
+  const lines = planLines(state, request);
+  if ("reason" in lines) return lines;
+  const parts = returns.flatMap((row) => row.lines).reduce((sum, { moved = [] }) => sum + moved.length, 0);
+  if (parts >= requestLimits.returnedPartsPerOrder) return { reason: "out-of-range", what: "returns" };
+  const target = location === undefined ? undefined : findLocation(market, location);
+  if (location !== undefined && target === undefined) return { reason: "location-not-found", location };
+  const { refundMinor = defaultRefund(state, request.lines) } = request;
+  const available = refundable(state);
+  if (refundMinor > available) return { reason: "refund-too-large", requested: refundMinor, available };
+  return { state, lines, restock, target, refundMinor };
+}
+
+/** Returns the order's new state. `exchangedFor`: the order towards which the refund is credited. */
+export function applyReturn(
+  transaction: Transaction,
+  plan: ReturnPlan,
+  exchangedFor?: OrderNumber,
+): OrderState {
+  const { state, restock, target, refundMinor } = plan;
+  const { order } = state;
+  const lines = plan.lines.map(({ given, ...line }) => {
+    commitUnits(transaction, line.uncommitted ?? [], -1);
+    return {
+      ...line,
+      id: given.id,
+      quantity: given.quantity,
+      ...takeBack(transaction, given, restock, target),
+    };
+  });
+  countLines(transaction, lines, order.customer, -1, order.position);
+  const isPlain =
+    (order.details ?? exchangedFor) === undefined && refundMinor === refundOfReturn(order, { lines });
+  const row = {
+    order: order.number,
+    position: transaction.market.position,
+    at: transaction.at,
+    lines,
+    restocked: restock,
+    ...(!isPlain && { refundMinor }),
+    ...(exchangedFor !== undefined && { exchangedFor }),
+  };
+  recordReturn(transaction, row);
+  return withLaterChanges(state, { returns: [row] });
+}
 
 /** Moves the units. Returns what the row of the return must say of them, besides their number. */
 function takeBack(
@@ -64,55 +210,27 @@ function takeBack(
 const returnUnits = command({
   kind: "return-units",
   code: 18,
-  since: ({ location }) => (location === undefined ? journalSince : stockSince),
-  from: "client",
-  body: {
-    order: varint<OrderNumber>(),
-    lines: list(
-      record("a returned line", { line: lineIndex, quantity }),
-      1,
-      requestLimits.linesPerOrder,
-      "a number of lines",
-    ),
-    /** Whether the units can be sold again. */
-    restock: flag(1),
-    /** Where they go. Absent: to where they came from. */
-    location: optional(2, locationName),
+  since({ location, refundMinor, states }) {
+    if ((refundMinor ?? states) !== undefined) return integritySince;
+    return location === undefined ? journalSince : stockSince;
   },
-  problem: ({ lines }) =>
-    new Set(lines.map(({ line }) => line)).size < lines.length ? "a line that is returned twice" : undefined,
+  from: "client",
+  body: { order: varint<OrderNumber>(), ...returnBody },
+  problem: returnProblem,
   loads: ({ order }) => ({ orders: [order] }),
   affects: ({ order }, writeSet) => writeSet.addItemsOfOrder(order),
   work: unknownLinesWork,
-  replies: [returnedReply],
-  refusals: [...reversalRefusals, tooLarge, unknownLocation, outOfRange],
+  replies: [returnedReply, orderStateReply],
+  refusals: [...reversalRefusals, ...returnRefusals],
   changes: [unitsReturned],
-  decide(transaction, { order: number, lines, restock, location: named }) {
-    const { market, at } = transaction;
-    const state = reversibleOrder(transaction, number);
-    if ("reason" in state) return state;
-    const { order, returns = [] } = state;
-    // Nothing that was sold to the market can be returned by a buyer.
-    const remaining = order.side === "buy" ? remainingUnits(order, state) : [];
-    for (const { line, quantity: requested } of lines) {
-      const available = remaining[line] ?? 0;
-      if (requested > available) return { reason: "return-too-large", line, requested, available } as const;
-    }
-    const parts = returns.flatMap((row) => row.lines).reduce((sum, { moved = [] }) => sum + moved.length, 0);
-    if (parts >= requestLimits.returnedPartsPerOrder)
-      return { reason: "out-of-range", what: "returns" } as const;
-    const target = named === undefined ? undefined : findLocation(market, named);
-    if (named !== undefined && target === undefined)
-      return { reason: "location-not-found", location: named } as const;
-    const returned = lines.map(({ line, quantity: units }) => {
-      const left = remaining[line] ?? 0;
-      const given = sliceLine(present(order.lines[line], "a returned line"), left - units, left);
-      return { line, id: given.id, quantity: units, ...takeBack(transaction, given, restock, target) };
-    });
-    countLines(transaction, returned, order.customer, -1, order.position);
-    const row = { order: number, position: market.position, at, lines: returned, restocked: restock };
-    recordReturn(transaction, row);
-    return { kind: "returned", order, returns: [...returns, row] } as const;
+  decide(transaction, request) {
+    const before = reversibleOrder(transaction, request.order);
+    if ("reason" in before) return before;
+    const plan = planReturn(transaction.market, before, request);
+    if ("reason" in plan) return plan;
+    const state = applyReturn(transaction, plan);
+    const { order, returns = [], events } = state;
+    return events === undefined ? ({ kind: "returned", order, returns } as const) : stateReply(state);
   },
   describe: ({ order, lines }) =>
     `return ${lines.map((each) => `${each.quantity} of line ${each.line}`).join(", ")} of order ${order}`,

@@ -3,12 +3,14 @@
 import { optional, varint } from "../../lib/codec.ts";
 import type { OrderNumber, Position } from "../../lib/units.ts";
 import type { StockMovement } from "../items/item-stock.ts";
-import { lineMovements, type OrderLine, sliceLine } from "../tables/order-line.ts";
+import { orderEvents } from "../tables/order-events.ts";
+import { lineMovements, type OrderLine, withCommitted } from "../tables/order-line.ts";
 import type { OrderChanges, OrderRow, OrderState, ReturnRow } from "../tables/rows.ts";
 import { orderRow, returnedFields, returnRows } from "../tables/rows.ts";
 import type { JournalRow } from "./change.ts";
 import { change, changesIn } from "./change.ts";
-import { shownReturn } from "./renderer.ts";
+import { lineOfUnits, orderUnits, stillCommitted } from "./order-units.ts";
+import { shownReturn } from "./shown-order.ts";
 
 /** The units of each line that the buyer still has. */
 export function remainingUnits(
@@ -21,50 +23,66 @@ export function remainingUnits(
   return remaining;
 }
 
+type Positioned = { readonly position: Position };
+
+/** Leaves out empty lists. */
+function changesOf({ cancellation, returns, events }: Required<OrderChanges>): OrderChanges {
+  return { cancellation, ...(returns.length > 0 && { returns }), ...(events.length > 0 && { events }) };
+}
+
+function withLaterRows<Row extends Positioned>(
+  known: readonly Row[] = [],
+  later: readonly Row[],
+): readonly Row[] {
+  const last = known.at(-1)?.position ?? 0;
+  return [...known, ...later.filter(({ position }) => position > last)];
+}
+
 /** The state after further changes, of which the state may have some already. */
 export function withLaterChanges(
   state: OrderState,
-  { cancellation, returns = [] }: OrderChanges,
+  { cancellation, returns = [], events = [] }: Partial<OrderChanges>,
 ): OrderState {
-  if (cancellation === undefined && returns.length === 0) return state;
-  const known = state.returns ?? [];
-  const last = known.at(-1)?.position ?? 0;
-  const all = [...known, ...returns.filter(({ position }) => position > last)];
+  if (cancellation === undefined && returns.length + events.length === 0) return state;
   return {
     order: state.order,
-    cancellation: state.cancellation ?? cancellation,
-    ...(all.length > 0 && { returns: all }),
+    ...changesOf({
+      cancellation: state.cancellation ?? cancellation,
+      returns: withLaterRows(state.returns, returns),
+      events: withLaterRows(state.events, events),
+    }),
   };
 }
 
 /** The changes up to a position; all if it is undefined. */
 export function changesAsOf(changes: OrderChanges, asOf: Position | undefined): OrderChanges {
-  const { cancellation, returns } = changes;
-  const isLater = ({ position }: { readonly position: Position }): boolean =>
-    asOf !== undefined && position > asOf;
-  if ((cancellation === undefined || !isLater(cancellation)) && !returns?.some(isLater)) return changes;
-  const earlier = returns?.filter((row) => !isLater(row)) ?? [];
-  return {
-    cancellation: cancellation === undefined || isLater(cancellation) ? undefined : cancellation,
-    ...(earlier.length > 0 && { returns: earlier }),
-  };
+  const { cancellation, returns, events } = changes;
+  const isLater = (row: Positioned | undefined): boolean =>
+    asOf !== undefined && row !== undefined && row.position > asOf;
+  if (!isLater(cancellation) && !returns?.some(isLater) && !events?.some(isLater)) return changes;
+  return changesOf({
+    cancellation: isLater(cancellation) ? undefined : cancellation,
+    returns: returns?.filter((row) => !isLater(row)) ?? [],
+    events: events?.filter((row) => !isLater(row)) ?? [],
+  });
 }
 
 /** The returns of units that the journal records. */
 export function returnsIn(journal: readonly JournalRow[]): readonly ReturnRow[] {
-  return changesIn(journal, unitsReturned).map(([{ order, lines, restocked }, { position, at }]) => {
-    return { order, position, at, lines, restocked };
+  return changesIn(journal, unitsReturned).map(([{ kind: _, ...returned }, { position, at }]) => {
+    return { ...returned, position, at };
   });
 }
 
-/** The units of each line that the buyer still has, with what they took. Returns give back a line's last units first. */
+/** The units of each line that the buyer still has, with what they took. */
 export function remainingLines(
   order: OrderRow,
-  changes: Pick<OrderChanges, "returns">,
+  changes: Pick<OrderChanges, "returns" | "events">,
 ): readonly OrderLine[] {
   if (changes.returns === undefined) return order.lines;
-  const remaining = remainingUnits(order, changes);
-  return order.lines.map((line, i) => sliceLine(line, 0, remaining[i] ?? 0));
+  return orderUnits({ ...changes, order }).map(({ fulfilled, unfulfilled }, line) =>
+    lineOfUnits(order, line, [...fulfilled, ...unfulfilled]),
+  );
 }
 
 /** `sign`: 1 if the trade takes place, -1 if it is reversed. */
@@ -81,7 +99,11 @@ export function returnedMovements(
   restocked: boolean,
 ): readonly StockMovement[] {
   const { id, quantity, moved = restocked ? [{ id, quantity }] : [] } = line;
-  return moved.map((units) => ({ ...units, held: 0 }));
+  return withCommitted(
+    moved.map((units) => ({ ...units, held: 0 })),
+    line.uncommitted ?? [],
+    -1,
+  );
 }
 
 /** The order is shown as it was placed. */
@@ -90,7 +112,8 @@ export const orderPlaced = change({
   code: 7,
   fields: { order: orderRow },
   personal: "order",
-  movements: ({ order }) => tradeMovements(order, order.lines, 1),
+  movements: ({ order }) =>
+    withCommitted(tradeMovements(order, order.lines, 1), stillCommitted({ order }), 1),
   show({ order }, renderer, { orderFields }) {
     const shown = renderer.order({ order, cancellation: undefined });
     const details = orderFields === undefined ? shown : `${shown.slice(0, -1)},${orderFields}}`;
@@ -102,9 +125,14 @@ export const orderPlaced = change({
 export const orderCancelled = change({
   kind: "order-cancelled",
   code: 8,
-  fields: { order: orderRow, returns: optional(1, returnRows) },
+  fields: { order: orderRow, returns: optional(1, returnRows), events: optional(2, orderEvents) },
   personal: "order",
-  movements: (cancelled) => tradeMovements(cancelled.order, remainingLines(cancelled.order, cancelled), -1),
+  movements: (cancelled) =>
+    withCommitted(
+      tradeMovements(cancelled.order, remainingLines(cancelled.order, cancelled), -1),
+      stillCommitted(cancelled),
+      -1,
+    ),
   show(cancelled, renderer, { position, at }) {
     const { number } = cancelled.order;
     const state = { ...cancelled, cancellation: { order: number, position, at } };

@@ -3,12 +3,14 @@
  * because the fields and their order are the API's, not those of our rows.
  */
 import { currencyDecimals } from "../definition/currency.ts";
-import { ownQuantity, stocksOf, unitsSold } from "../items/item-stock.ts";
+import { onHand, ownQuantity, type Place, stocksOf, unitsSold } from "../items/item-stock.ts";
+import { requiresShipping } from "../items/item-table.ts";
 import { type StoredTerms, stricterTerms } from "../items/item-terms.ts";
 import type { OrderLine } from "../tables/order-line.ts";
-import type { ItemRow, OrderRow, OrderState, ReturnRow } from "../tables/rows.ts";
+import type { ItemRow, OrderChanges, OrderRow, OrderState } from "../tables/rows.ts";
 import { decimal } from "../values/money.ts";
 import { linesJson } from "./lines-json.ts";
+import { shownHistory, shownUnits } from "./shown-order.ts";
 
 type Purchase = Pick<OrderRow, "shape" | "lines" | "totalMinor" | "reference" | "customer" | "at">;
 
@@ -65,6 +67,12 @@ function visibleUses<Use extends { readonly hidden?: true }>(
 /** The fields that only some items have. Those that are undefined are left out. */
 function itemDetails(item: ItemRow, audience: Audience): object {
   const { product, uses, hasNoStock } = item.links ?? {};
+  const showsShelf =
+    audience !== "public-without-figures" &&
+    !hasNoStock &&
+    (requiresShipping(item) || item.committed !== undefined);
+  const shelf = (stock: ItemRow | Place): object =>
+    showsShelf ? { committed: stock.committed ?? 0, onHand: onHand(stock) } : {};
   return {
     ...shownTerms(product?.terms === undefined ? item.terms : stricterTerms(item.terms, product.terms)),
     product: product?.name,
@@ -72,18 +80,15 @@ function itemDetails(item: ItemRow, audience: Audience): object {
     productTerms: product?.terms && shownTerms(product.terms),
     uses: visibleUses(uses, audience)?.map(({ id, name, units }) => ({ id, name, units })),
     ownQuantity: uses === undefined || hasNoStock ? undefined : ownQuantity(item),
+    ...shelf(item),
     locations:
       item.places &&
-      stocksOf(item).map(({ location: name, quantity, held, isAside }) => ({
-        ...{ name, quantity, held },
-        ...(isAside && { sells: false }),
+      stocksOf(item).map((place) => ({
+        ...{ name: place.location, quantity: place.quantity, held: place.held },
+        ...shelf(place),
+        ...(place.isAside && { sells: false }),
       })),
   };
-}
-
-export function shownReturn({ lines, restocked }: Pick<ReturnRow, "lines" | "restocked">): object {
-  const location = lines[0]?.location;
-  return { lines: lines.map(({ line, quantity }) => ({ line, quantity })), restocked, location };
 }
 
 export function createRenderer(currency: string, digits = currencyDecimals(currency)): Renderer {
@@ -118,31 +123,32 @@ function audienceRenderer(currency: string, digits: number, audience: Audience):
       ? "}"
       : `${furtherFields({ uses: visibleUses(line.uses, audience)?.map(({ hidden: _, ...use }) => use) })}}`,
   ]);
-  const purchase = (order: Purchase): string => {
+  const purchase = (order: Purchase, shownLines = lines(order.lines)): string => {
     const line = order.shape === "single" ? order.lines.at(-1) : undefined;
     const single = line === undefined ? "" : lineFacts(line);
     const reference = order.reference === undefined ? "" : `,"reference":${quoted(order.reference)}`;
     const customer = order.customer === undefined ? "" : `,"customer":${quoted(order.customer)}`;
-    return `"lines":${lines(order.lines)}${single},"total":${decimal(order.totalMinor, digits)},"totalMinor":${order.totalMinor},"currency":${money}${reference}${customer},"at":"${iso(order.at)}"`;
+    return `"lines":${shownLines}${single},"total":${decimal(order.totalMinor, digits)},"totalMinor":${order.totalMinor},"currency":${money}${reference}${customer},"at":"${iso(order.at)}"`;
   };
-  const returned = (returns: readonly ReturnRow[]): string => {
-    const rows = returns.map((row) => ({ at: iso(row.at), ...shownReturn(row) }));
-    return `,"returns":${JSON.stringify(rows)}`;
-  };
-  const orderFacts = (order: OrderRow, cancelledAt?: number, returns?: readonly ReturnRow[]): string => {
-    const status = cancelledAt === undefined ? "filled" : "cancelled";
-    const cancelled = cancelledAt === undefined ? "" : `,"cancelledAt":"${iso(cancelledAt)}"`;
-    return `"type":"${order.side}","status":"${status}",${purchase(order)}${cancelled}${returns === undefined || returns.length === 0 ? "" : returned(returns)}}`;
+  const linesWith = (order: OrderRow, more: readonly object[]): string =>
+    `[${order.lines.map((line, i) => `${lines([line]).slice(1, -2)}${furtherFields(more[i] ?? {})}}`).join(",")}]`;
+  const orderFacts = (order: OrderRow, changes: Partial<OrderChanges> | undefined): string => {
+    if ((order.details ?? changes?.cancellation ?? changes?.returns ?? changes?.events) === undefined)
+      return `"type":"${order.side}","status":"filled",${purchase(order)}}`;
+    const history = { ...changes, order };
+    const status = history.cancellation === undefined ? "filled" : "cancelled";
+    const shownLines = order.details?.shipping && linesWith(order, shownUnits(history));
+    return `"type":"${order.side}","status":"${status}",${purchase(order, shownLines)}${furtherFields(shownHistory(history))}}`;
   };
   return {
     currency,
     digits,
     placed: (order, secret, current) => {
       const proof = secret === undefined ? "" : `"secret":"${secret}",`;
-      return `{"number":${order.number},"order_number":${order.number},"transaction_number":${order.number},${proof}${orderFacts(order, current?.cancellation?.at, current?.returns)}`;
+      return `{"number":${order.number},"order_number":${order.number},"transaction_number":${order.number},${proof}${orderFacts(order, current)}`;
     },
-    order: ({ order, cancellation, returns }) =>
-      `{"number":${order.number},"order_number":${order.number},${orderFacts(order, cancellation?.at, returns)}`,
+    order: (state) =>
+      `{"number":${state.order.number},"order_number":${state.order.number},${orderFacts(state.order, state)}`,
     purchase,
     item: (item) => {
       const title = item.title === undefined ? "" : `,"title":${quoted(item.title)}`;
@@ -152,7 +158,7 @@ function audienceRenderer(currency: string, digits: number, audience: Audience):
         audience === "public-without-figures"
           ? ""
           : `,"volume":${item.volume},"unitsSold":${unitsSold(item)}`;
-      const isPlain = (item.terms ?? item.links ?? item.places) === undefined;
+      const isPlain = (item.terms ?? item.links ?? item.places ?? item.committed) === undefined;
       const more = isPlain ? "" : furtherFields(itemDetails(item, audience));
       return `{"id":${item.id},"name":${quoted(item.name)}${title}${topic}${sku},"price":${decimal(item.priceMinor, digits)},"priceMinor":${item.priceMinor},"currency":${money}${more},"quantity":${item.quantity},"held":${item.held ?? 0}${figures}}`;
     },

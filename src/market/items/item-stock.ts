@@ -31,6 +31,8 @@ const place = record("an item's units at a location", {
   supplied: signed(2),
   /** As the item's `writtenOff`. */
   writtenOff: optional(4, varint()),
+  /** Sold units that are not shipped yet; absent if there are none. */
+  committed: optional(8, varint()),
 });
 export type Place = Described<typeof place>;
 
@@ -48,6 +50,8 @@ export interface StockMovement {
   readonly location?: string;
   /** The change of the units at a location that does not sell. */
   readonly aside?: number;
+  /** The change of the sold units that are not shipped yet. */
+  readonly committed?: number;
 }
 
 /** An item in any of its forms. */
@@ -57,6 +61,7 @@ export interface StockedItem {
   readonly held?: number | undefined;
   readonly supplied: number;
   readonly writtenOff?: number | undefined;
+  readonly committed?: number | undefined;
   readonly changed: Position;
   readonly terms?: StoredTerms | undefined;
   readonly links?: ItemLinks | undefined;
@@ -89,8 +94,19 @@ export function stockAt(item: StockedItem, location: string = defaultLocation): 
     rest.held -= held;
     rest.supplied -= supplied;
   }
-  return rest;
+  if (item.committed === undefined) return rest;
+  const committed = places.reduce((left, each) => left - (each.committed ?? 0), item.committed);
+  return committed === 0 ? rest : { ...rest, committed };
 }
+
+/** The units on the shelf of an item's own stock, or of one of its places. */
+export const onHand = ({
+  links,
+  quantity,
+  held = 0,
+  committed = 0,
+}: Pick<StockedItem, "links" | "quantity" | "held" | "committed">): number =>
+  (links?.own ?? quantity) + held + committed;
 
 /** The net units that restocks, edits and transfers have added to the free stock at the location. */
 export function adjustedUnits(item: StockedItem, location: string = defaultLocation): number {
@@ -101,7 +117,8 @@ export function adjustedUnits(item: StockedItem, location: string = defaultLocat
 /** The locations at which the item is or was, `default` first. */
 export function stocksOf(item: StockedItem): readonly Place[] {
   const first = stockAt(item);
-  const isUsed = first.quantity !== 0 || first.held !== 0 || first.supplied !== 0;
+  const isUsed =
+    first.quantity !== 0 || first.held !== 0 || first.supplied !== 0 || first.committed !== undefined;
   return [...(isUsed ? [first] : []), ...(item.places ?? [])];
 }
 

@@ -31,6 +31,10 @@ export const isRetired = ({ terms, links }: Partial<NamedItem>): boolean =>
 export const isHidden = ({ terms, links }: Partial<Pick<NamedItem, "terms" | "links">>): boolean =>
   (terms?.hidden ?? links?.product?.terms?.hidden) === true;
 
+/** By its own terms or by those of its product. */
+export const requiresShipping = ({ terms, links }: Partial<Pick<NamedItem, "terms" | "links">>): boolean =>
+  (terms?.requiresShipping ?? links?.product?.terms?.requiresShipping) === true;
+
 /** Whether it is not retired, and `time` is within its sale dates and those of its product. */
 export function isOnSale({ terms, links }: NamedItem, time: number): boolean {
   const { retired, availableFrom = 0, availableUntil } = stricterTerms(terms, links?.product?.terms ?? {});

@@ -1,6 +1,6 @@
 /** The terms on which items are sold: their encoding, and how they change. */
 import type { Described, Fields } from "../../lib/codec.ts";
-import { checked, constant, integer, nullable, optional, record, varint } from "../../lib/codec.ts";
+import { boolean, checked, constant, integer, nullable, optional, record, varint } from "../../lib/codec.ts";
 import type { Position } from "../../lib/units.ts";
 import { itemText } from "../values/field-codecs.ts";
 import { requestLimits } from "../values/request-limits.ts";
@@ -20,6 +20,8 @@ export interface ItemTerms {
   readonly unit?: string;
   /** For buyers, and for strangers in a market that is not open, the item does not exist. */
   readonly hidden?: true;
+  /** Sold units are committed until they are shipped. `false` overrides a default for new items, and is not stored. */
+  readonly requiresShipping?: boolean;
 }
 
 const limit = integer(1, requestLimits.stockMax, "a limit on units");
@@ -34,6 +36,7 @@ const fields = {
   availableUntil: optional(16, time),
   unit: optional(32, unit),
   hidden: optional(256, constant(true)),
+  requiresShipping: optional(512, boolean),
 } satisfies Fields<ItemTerms>;
 
 const notEmpty = (terms: object): string | undefined =>
@@ -60,6 +63,7 @@ export const termsChange = record("a change of terms", {
   availableUntil: optional(16, nullable(time)),
   unit: optional(32, nullable(unit)),
   hidden: optional(256, nullable(constant(true))),
+  requiresShipping: optional(512, nullable(boolean)),
 });
 
 export type TermsChange = Described<typeof termsChange>;
@@ -72,7 +76,9 @@ export function hasLaterTerms({
   readonly terms?: TermsChange;
   readonly product?: { readonly terms?: ItemTerms } | null;
 }): boolean {
-  return terms?.hidden !== undefined || product?.terms?.hidden !== undefined;
+  return [terms, product?.terms].some(
+    (each) => each?.hidden !== undefined || each?.requiresShipping !== undefined,
+  );
 }
 
 /** The item's terms after the change; undefined if there are none. */
@@ -83,7 +89,7 @@ export function changedTerms(
 ): StoredTerms | undefined {
   const changed: Record<string, unknown> = { ...terms };
   for (const [name, value] of Object.entries(change)) {
-    if (value === null) delete changed[name];
+    if (value === null || value === false) delete changed[name];
     else changed[name] = value;
   }
   // In the order of the codec, so that equal terms are equal texts in the store, too.

@@ -9,6 +9,7 @@ import { type ItemId, type OrderNumber, type Position, position } from "../../li
 import { acted } from "../changes/actor.ts";
 import type { AnyChange, ChangeRow, JournalRow } from "../changes/change.ts";
 import { personalRow } from "../changes/erased-rows.ts";
+import { changesAsOf } from "../changes/order-changes.ts";
 import type { CancellationRow, OrderRow, OrderState } from "../tables/rows.ts";
 import { isSameCustomer } from "../values/customer-key.ts";
 import type { StateSchema } from "./state-schema.ts";
@@ -23,7 +24,7 @@ export interface ChangesFilter {
   readonly customer?: string;
   /** Only the changes with this `key` (change.ts). */
   readonly key?: Hash128;
-  /** Only the commands that placed or cancelled this order, or returned units of it. The order must exist. */
+  /** Only the commands that placed or changed this order. The order must exist. */
   readonly order?: OrderNumber;
   /** The page ends once it has this many changes. All changes of a position are on the same page. */
   readonly limit: number;
@@ -44,8 +45,8 @@ export interface ChangeSources {
   readonly orders: Iterable<OrderRow>;
   readonly cancellations: Iterable<CancellationRow>;
   readonly journal: Iterable<JournalRow>;
-  /** The order of a cancellation, and the returns before it. */
-  orderOf(cancellation: CancellationRow): Pick<OrderState, "order" | "returns">;
+  /** The order of a cancellation, with its changes. */
+  orderOf(cancellation: CancellationRow): OrderState;
 }
 
 /** The sources for a filter with `order`. They have only that order's rows after the position. */
@@ -58,7 +59,8 @@ export function sourcesOfOrder(
   const orders = [state.order].filter(isNew);
   const cancellations = (state.cancellation === undefined ? [] : [state.cancellation]).filter(isNew);
   function* journal(): Iterable<JournalRow> {
-    for (const { position } of [...orders, ...(state.returns ?? []).filter(isNew), ...cancellations]) {
+    const rows = [...orders, ...(state.returns ?? []), ...(state.events ?? []), ...cancellations];
+    for (const { position } of rows.filter(isNew).sort((a, b) => a.position - b.position)) {
       const row = journalAt(position);
       if (row !== undefined) yield row;
     }
@@ -154,8 +156,16 @@ function* merge(
     take(record, ({ entries }) => entries);
     take(order, (row) => [{ kind: "order-placed", order: row }]);
     take(cancellation, (row) => {
-      const { order, returns } = orderOf(row);
-      return [{ kind: "order-cancelled", order, ...(returns && { returns }) }];
+      const state = orderOf(row);
+      const { returns, events } = changesAsOf(state, row.position);
+      return [
+        {
+          kind: "order-cancelled",
+          order: state.order,
+          ...(returns && { returns }),
+          ...(events && { events }),
+        },
+      ];
     });
     yield { position: position(next), at, changes: changes.sort((a, b) => rank(a) - rank(b)) };
   }

@@ -54,6 +54,7 @@ export interface Item extends NamedItem {
   readonly volume: number;
   readonly supplied: number;
   readonly writtenOff: number | undefined;
+  readonly committed: number | undefined;
   readonly places: readonly Place[] | undefined;
   changed: Position;
   /** The cached row, if it has been requested since the last change. */
@@ -182,6 +183,7 @@ export function insertItem(market: Market, row: ItemRow): Item {
     volume: row.volume,
     supplied: row.supplied,
     writtenOff: row.writtenOff,
+    committed: row.committed,
     changed: row.changed,
     row,
     hash: undefined,
@@ -213,6 +215,7 @@ export function itemRow(item: Item): ItemRow {
   if (item.links !== undefined) row.links = item.links;
   if (item.places !== undefined) row.places = item.places;
   if (item.writtenOff !== undefined) row.writtenOff = item.writtenOff;
+  if (item.committed !== undefined) row.committed = item.committed;
   item.row = row;
   return row;
 }

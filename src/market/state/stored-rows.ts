@@ -8,6 +8,7 @@ import type { OrderNumber, Position } from "../../lib/units.ts";
 import type { JournalRow } from "../changes/change.ts";
 import type { PersonalFields } from "../changes/erased-rows.ts";
 import { erasuresIn, journalWithout, withoutCustomer } from "../changes/erased-rows.ts";
+import { eventsIn } from "../changes/event-changes.ts";
 import { returnsIn, withLaterChanges } from "../changes/order-changes.ts";
 import type { OrderState } from "../tables/rows.ts";
 import { KeyAnswers } from "./key-answers.ts";
@@ -109,10 +110,10 @@ export class StoredRowCache implements StoredRows {
       const known = this.#orders.get(cancellation.order);
       if (known !== undefined) this.rememberOrder({ ...known, cancellation });
     }
-    for (const row of returnsIn(journal)) {
+    for (const row of [...returnsIn(journal), ...eventsIn(journal)]) {
       const known = this.#orders.get(row.order);
       if (known !== undefined)
-        this.rememberOrder(withLaterChanges(known, { cancellation: undefined, returns: [row] }));
+        this.rememberOrder(withLaterChanges(known, "kind" in row ? { events: [row] } : { returns: [row] }));
     }
   }
 

@@ -14,6 +14,7 @@ import type { MarketDefinition } from "../definition/definition.ts";
 import type { StockMovement } from "../items/item-stock.ts";
 import type { KeyPrefix } from "../tables/keyed-rows.ts";
 import { ChangeSet } from "../tables/keyed-rows.ts";
+import type { OrderEvent, RecordedEvent } from "../tables/order-events.ts";
 import type { CancellationRow, ItemRow, Mutable, OrderRow, OrderState, ReturnRow } from "../tables/rows.ts";
 import { cancellationHash, itemsTable, orderHash, sessionsTable } from "../tables/rows.ts";
 import type { Table } from "../tables/table.ts";
@@ -43,6 +44,7 @@ export interface Transaction {
   readonly cancellations: Map<OrderNumber, CancellationRow>;
   /** Returns of units by this transaction. */
   readonly returns: Map<OrderNumber, ReturnRow[]>;
+  readonly events: Map<OrderNumber, readonly OrderEvent[]>;
   /** Ascending by position. */
   readonly journal: (JournalRow & { readonly entries: AnyChange[] })[];
   /** How many rows of the journal the state hash includes. */
@@ -78,6 +80,7 @@ export function beginTransaction(market: Market, at: number, stored: StoredRows)
     orders: [],
     cancellations: new Map(),
     returns: new Map(),
+    events: new Map(),
     journal: [],
     journalHashed: 0,
     erasedOrders: new Map(),
@@ -123,7 +126,11 @@ export function orderState(transaction: Transaction, number: OrderNumber): Order
     own === undefined
       ? present(stored.order(number), `order ${number}, which is older than the entry`)
       : { order: own, cancellation: undefined };
-  const later = { cancellation: cancellations.get(number), returns: transaction.returns.get(number) ?? [] };
+  const later = {
+    cancellation: cancellations.get(number),
+    returns: transaction.returns.get(number) ?? [],
+    events: transaction.events.get(number) ?? [],
+  };
   const erased = transaction.erasedOrders.get(number);
   return withLaterChanges(erased === undefined ? before : { ...before, order: erased }, later);
 }
@@ -157,11 +164,25 @@ export function eraseFromJournal(
 }
 
 export function recordReturn(transaction: Transaction, row: ReturnRow): void {
-  const { order, lines, restocked } = row;
+  const { position: _, at: __, ...returned } = row;
+  const { order } = row;
   const returns = transaction.returns.get(order);
   if (returns === undefined) transaction.returns.set(order, [row]);
   else returns.push(row);
-  recordChange(transaction, unitsReturned, { order, lines, restocked });
+  recordChange(transaction, unitsReturned, returned);
+}
+
+/** Returns the order's state after the event. A command may record only one. */
+export function recordEvent(
+  transaction: Transaction,
+  state: OrderState,
+  recorded: RecordedEvent,
+): OrderState {
+  const { market, at, events } = transaction;
+  const event = { ...recorded, position: market.position, at };
+  events.set(event.order, [...(events.get(event.order) ?? []), event]);
+  recordChange(transaction, market.schema.kindOfChange(recorded), recorded);
+  return withLaterChanges(state, { events: [event] });
 }
 
 export function recordCancellation(transaction: Transaction, order: OrderNumber): void {

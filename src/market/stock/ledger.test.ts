@@ -6,7 +6,8 @@ import { openShop } from "../../app/fixture.test-support.ts";
 import { readChangeRow, schema } from "../../app/schema.ts";
 import { ByteReader } from "../../lib/bytes.ts";
 import { position } from "../../lib/units.ts";
-import { returnsIn } from "../changes/order-changes.ts";
+import { eventsIn } from "../changes/event-changes.ts";
+import { returnsIn, withLaterChanges } from "../changes/order-changes.ts";
 import type { StockMovement } from "../items/item-stock.ts";
 import { changesPage } from "../state/changes-page.ts";
 
@@ -28,18 +29,16 @@ test("the feed of changes shows what the ledger has moved, for every command", (
       const shop = openShop();
       for (const command of commands) {
         const { rows, movements } = shop.run([command]);
-        const orderOf = ({ order }: { order: number }) => ({
-          order: shop.orders[order] ?? assert.fail(),
-          returns: [...returnsIn(shop.journal)].filter((row) => row.order === order),
-        });
-        const withReturns = (row: { order: number }) => {
-          const { order, returns } = orderOf(row);
-          return returns.length === 0 ? { order } : { order, returns };
-        };
+        const orderOf = ({ order }: { order: number }) =>
+          withLaterChanges(
+            { order: shop.orders[order] ?? assert.fail(), cancellation: undefined },
+            {
+              returns: returnsIn(shop.journal).filter((row) => row.order === order),
+              events: eventsIn(shop.journal).filter((row) => row.order === order),
+            },
+          );
         const filter = { after: position(0), through: shop.market.position, limit: 1_000 };
-        const page = new ByteReader(
-          changesPage(schema, filter, { ...rows, orderOf: withReturns }, () => false).rows,
-        );
+        const page = new ByteReader(changesPage(schema, filter, { ...rows, orderOf }, () => false).rows);
         const changes = page.varint() === 0 ? [] : readChangeRow(page).changes;
         assert.deepEqual(net(changes.flatMap(schema.movements)), net(movements), command.kind);
         const declared = [

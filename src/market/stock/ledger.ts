@@ -13,7 +13,7 @@ import { insertItem, itemWithId } from "../state/market.ts";
 import type { OneOf } from "../state/reply.ts";
 import type { Transaction } from "../state/transaction.ts";
 import { recordItemChange } from "../state/transaction.ts";
-import { isPlainLine, type OrderLine, partsOf } from "../tables/order-line.ts";
+import { isPlainLine, type LinePart, type OrderLine, partsOf } from "../tables/order-line.ts";
 import type { Mutable } from "../tables/rows.ts";
 import { changeLinks, joinProduct, setUses } from "./link-items.ts";
 import { findLocation, type Location } from "./locations.ts";
@@ -79,6 +79,25 @@ export function countWriteOff(
     );
 }
 
+/** Counts sold units as still on the shelf (`sign` 1), or no longer (-1). Committed units are a part of `customers`. */
+export function commitUnits(transaction: Transaction, parts: readonly LinePart[], sign: 1 | -1): void {
+  for (const part of parts) {
+    const { id, location } = part;
+    const item: Mutable<Item> = itemWithId(transaction.market, id);
+    const units = sign * part.quantity;
+    const { committed: before = 0, ...place } = stockAt(item, location);
+    const committed = before + units;
+    assert(committed >= 0, () => `item ${id} has only ${before} committed units`);
+    item.committed = (item.committed ?? 0) + units || undefined;
+    if (location !== undefined)
+      item.places = item.places?.map((at) =>
+        at.location === location ? { ...place, ...(committed > 0 && { committed }) } : at,
+      );
+    transaction.movements.push({ ...part, quantity: 0, held: 0, committed: units });
+    recordItemChange(transaction, item);
+  }
+}
+
 /** Rows share an item's places, so these are replaced and never modified. */
 function changePlace(
   market: Market,
@@ -97,6 +116,7 @@ function changePlace(
     held: before.held + change.held,
     supplied: before.supplied + change.supplied,
     ...(before.writtenOff !== undefined && { writtenOff: before.writtenOff }),
+    ...(before.committed !== undefined && { committed: before.committed }),
   };
   if (index !== -1) item.places = places.with(index, place);
   else {

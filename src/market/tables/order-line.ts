@@ -120,6 +120,23 @@ export function lineMovements(
   }));
 }
 
+/** Adds to the movements that these parts become committed (`sign` 1) or cease to be (-1). */
+export function withCommitted(
+  movements: readonly StockMovement[],
+  parts: readonly LinePart[],
+  sign: number,
+): readonly StockMovement[] {
+  if (parts.length === 0) return movements;
+  const all = [...movements];
+  const stockOf = ({ id, location = defaultLocation }: LinePart): string => `${id} ${location}`;
+  const indexes = Map.groupBy(all.keys(), (i) => stockOf(all[i] as StockMovement));
+  for (const part of parts) {
+    const i = indexes.get(stockOf(part))?.shift() ?? all.length;
+    all[i] = { ...(all[i] ?? { ...part, quantity: 0, held: 0 }), committed: sign * part.quantity };
+  }
+  return all;
+}
+
 function sliceSources(sources: readonly Source[], start: number, end: number): readonly Source[] {
   let before = 0;
   return sources.flatMap(({ location, quantity: all }) => {

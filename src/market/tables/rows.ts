@@ -3,6 +3,7 @@ import type { ByteReader, ByteWriter } from "../../lib/bytes.ts";
 import {
   type Codec,
   checked,
+  constant,
   type Described,
   extendedList,
   extendedRecord,
@@ -29,6 +30,8 @@ import {
   text,
 } from "../values/field-codecs.ts";
 import { requestLimits } from "../values/request-limits.ts";
+import { orderDetails } from "./order-details.ts";
+import { committedUnits, type OrderEvent, orderEvents } from "./order-events.ts";
 import { orderLines } from "./order-line.ts";
 import { rowHash, table } from "./table.ts";
 
@@ -74,6 +77,8 @@ export const itemsTable = table({
     {
       /** At `default`: the units that left the supply from orders or holds, and so did not lower `quantity`. */
       writtenOff: optional(1, varint()),
+      /** Sold units that are not shipped yet, at all locations; absent if there are none. */
+      committed: optional(2, integer(1, Number.MAX_SAFE_INTEGER, "a number of committed units")),
     },
   ),
   later: {
@@ -83,6 +88,7 @@ export const itemsTable = table({
     links: ["item_links", "item", "links"],
     places: ["item_places", "item", "places"],
     writtenOff: ["item_write_offs", "item", "units"],
+    committed: ["item_committed", "item", "units"],
   },
 });
 export type ItemRow = RowOf<typeof itemsTable>;
@@ -98,6 +104,7 @@ export const orderRow = record("an order", {
   lines: orderLines,
   reference: orderFields.reference,
   customer: orderFields.customer,
+  details: optional(16, orderDetails),
 });
 /** An order as it was filled. Orders never change: a cancellation is a separate row. */
 export type OrderRow = Described<typeof orderRow>;
@@ -131,13 +138,22 @@ export const returnedFields = {
       moved: optional(1, list(restocked, 0, requestLimits.partsPerOrder, "a number of parts")),
       /** Where they went, if the request named a location. */
       location: optional(2, locationName),
+      /** The units had been shipped. */
+      fulfilled: optional(4, constant(true)),
+      /** What unshipped units had committed. */
+      uncommitted: optional(8, committedUnits),
     }),
-    ({ moved, location }) => moved === undefined && location === undefined,
+    ({ moved, location, fulfilled, uncommitted }) =>
+      (moved ?? location ?? fulfilled ?? uncommitted) === undefined,
     requestLimits.linesPerOrder,
     "a number of returned lines",
   ),
   /** Whether the units can be bought again. */
   restocked: flag(1),
+  /** Absent: the price of the units. */
+  refundMinor: optional(2, varint()),
+  /** The order towards which the refund was credited, instead of being paid out. */
+  exchangedFor: optional(4, varint<OrderNumber>()),
 };
 
 const returnRow = record("a return", {
@@ -155,6 +171,8 @@ export interface OrderChanges {
   readonly cancellation: CancellationRow | undefined;
   /** Ascending by position; absent if there are none. */
   readonly returns?: readonly ReturnRow[];
+  /** Ascending by position; absent if there are none. */
+  readonly events?: readonly OrderEvent[];
 }
 
 /** An order as of some position. */
@@ -162,15 +180,23 @@ export interface OrderState extends OrderChanges {
   readonly order: OrderRow;
 }
 
+/** An order with some of its changes, such as those before its cancellation. */
+export type OrderHistory = Pick<OrderState, "order"> & Partial<OrderChanges>;
+
 /** No order is cancelled at this position, because the market's first command bootstraps it. */
 const returnsFollow = 1;
 
 /**
  * What happened to the order that is encoded before it: its returns, if there are any, and the position and time of its
- * cancellation, or 0.
+ * cancellation, or 0. Events come first, announced by an empty list of returns.
  */
 export const orderChanges = {
-  write(writer: ByteWriter, { cancellation, returns }: OrderChanges): void {
+  write(writer: ByteWriter, { cancellation, returns, events }: OrderChanges): void {
+    if (events !== undefined) {
+      writer.varint(returnsFollow);
+      writer.u8(0);
+      orderEvents.write(writer, events);
+    }
     if (returns !== undefined) {
       writer.varint(returnsFollow);
       returnRows.write(writer, returns);
@@ -180,10 +206,13 @@ export const orderChanges = {
   },
   read(reader: ByteReader, order: OrderNumber): OrderChanges {
     let at = reader.varint();
+    const events = at === returnsFollow && reader.skipIf(0) ? orderEvents.read(reader) : undefined;
+    if (events !== undefined) at = reader.varint();
     const returns = at === returnsFollow ? returnRows.read(reader) : undefined;
     if (returns !== undefined) at = reader.varint();
     const cancellation = at === 0 ? undefined : { order, position: position(at), at: reader.varint() };
-    return returns === undefined ? { cancellation } : { cancellation, returns };
+    const changes = returns === undefined ? { cancellation } : { cancellation, returns };
+    return events === undefined ? changes : { ...changes, events };
   },
 };
 

@@ -11,6 +11,7 @@ export const requestLimits = {
   partsPerOrder: 1_000,
   /** The same for all of its returns together, so that the order still fits into a reply. */
   returnedPartsPerOrder: 10_000,
+  adjustmentsPerOrder: 250,
   usesPerItem: 20,
   optionsPerItem: 10,
   variantsPerProduct: 2_048,

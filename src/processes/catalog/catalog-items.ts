@@ -22,6 +22,7 @@ type NumericFields = Pick<ItemRow, "priceMinor" | "quantity" | "volume" | "suppl
 export type CatalogItem = NamedItem & { -readonly [Name in keyof NumericFields]: NumericFields[Name] } & {
   held: number | undefined;
   writtenOff: number | undefined;
+  committed: number | undefined;
   places: ItemRow["places"];
 };
 
@@ -46,6 +47,7 @@ function addRow(table: CatalogItems, row: ItemRow): void {
     volume: row.volume,
     supplied: row.supplied,
     writtenOff: row.writtenOff,
+    committed: row.committed,
     changed: row.changed,
     places: row.places,
   });
@@ -87,6 +89,7 @@ export function upsertRows(table: CatalogItems, rows: readonly ItemRow[]): void 
     known.volume = volume;
     known.supplied = supplied;
     known.writtenOff = row.writtenOff;
+    known.committed = row.committed;
     known.changed = changed;
   }
 }

@@ -57,7 +57,7 @@ async function searchLog(directory: string, number: number): Promise<Found | str
       }
       if (reply.kind === "replayed" && reply.answer.position === found.position) found.repeats++;
       const cancels =
-        reply.kind === "cancelled" || (reply.kind === "returned" && reply.cancelledAt !== undefined);
+        reply.kind === "cancelled" || ("cancelledAt" in reply && reply.cancelledAt !== undefined);
       if (cancels && reply.order.number === number) found.cancelled = entry;
     }
     return isComplete && committed;

@@ -9,6 +9,7 @@ import { orderHash } from "../../market/tables/rows.ts";
 import { spellingRemover } from "./indexes/customer-spellings.ts";
 import {
   type JournalColumns,
+  joinDetails,
   journalFromColumns,
   type OrderColumns,
   orderFromColumns,
@@ -30,7 +31,7 @@ const filler = (column: string): string =>
 export function eraser(
   database: Database.Database,
 ): (journal: readonly JournalRow[], changed?: Changed) => void {
-  const selectOrder = database.prepare("SELECT * FROM orders WHERE number = +?");
+  const selectOrder = database.prepare(`SELECT * FROM orders ${joinDetails} WHERE number = +?`);
   const overwriteOrder = database.prepare(
     `UPDATE orders SET customer = ${filler("customer")}, reference = ${filler("reference")} WHERE number = +?`,
   );

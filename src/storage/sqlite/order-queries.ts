@@ -11,23 +11,22 @@ import type { OrderFilter, OrdersPage } from "../store/port.ts";
 import { periodRanges } from "./indexes/clock-steps.ts";
 import { intersectDescending, type NumbersBelow } from "./indexes/intersect-descending.ts";
 import { orderFinder } from "./indexes/order-finder.ts";
-import { type OrderStateColumns, stateFromColumns } from "./tables/columns.ts";
-import { returnsFinder } from "./tables/tables.ts";
+import { joinDetails, type OrderStateColumns, stateFromColumns } from "./tables/columns.ts";
+import { changesFinder } from "./tables/tables.ts";
 
 /**
  * Reads the next item's id together with each order, so that both belong to the same state. Omitted during a copy,
  * when orders may be newer than the items.
  */
-const orderStates =
-  "SELECT *, (SELECT next_item FROM state WHERE NOT EXISTS (SELECT 1 FROM copying)) AS next_item FROM order_states";
+const orderStates = `SELECT *, (SELECT next_item FROM state WHERE NOT EXISTS (SELECT 1 FROM copying)) AS next_item FROM order_states ${joinDetails}`;
 
 interface CheckedColumns extends OrderStateColumns {
   readonly next_item: number | null;
 }
 
 /** An order that refers to a non-existent item is damage. Whoever cancels the order relies on its items. */
-function checkedState(row: CheckedColumns, withReturns: (state: OrderState) => OrderState): OrderState {
-  const state = withReturns(stateFromColumns(row));
+function checkedState(row: CheckedColumns, withChanges: (state: OrderState) => OrderState): OrderState {
+  const state = withChanges(stateFromColumns(row));
   const next = row.next_item ?? Number.POSITIVE_INFINITY;
   for (const { id } of state.order.lines) {
     assert(
@@ -64,12 +63,12 @@ export function orderQueries(
   );
   const finder = orderFinder(database);
   const rangesOf = periodRanges(database);
-  const withReturns = returnsFinder(database);
+  const withChanges = changesFinder(database);
 
   /** Unless a restore has skipped its number, a missing order is damage, and must not be reported as "no such order". */
   const byNumber = (number: number): OrderState | undefined => {
     const row = one.get(number) as CheckedColumns | undefined;
-    if (row !== undefined) return checkedState(row, withReturns);
+    if (row !== undefined) return checkedState(row, withChanges);
     assert(missingOrder.get({ number }) === undefined, () => `order ${number} is missing`);
     return undefined;
   };
@@ -105,7 +104,7 @@ export function orderQueries(
     const conditions = conditionLists({ ...filter, after: after as OrderNumber });
     if (conditions.length === 0) {
       for (const row of newest.iterate(after, before)) {
-        const state = checkedState(row as CheckedColumns, withReturns);
+        const state = checkedState(row as CheckedColumns, withChanges);
         yield { number: state.order.number, state };
       }
       return;

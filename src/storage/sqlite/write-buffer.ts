@@ -101,18 +101,21 @@ export class WriteBuffer {
   /** Returns a function that finds the changes of orders now in the buffer, even after they have left it. */
   changes(): FindChanges {
     const groups = this.#groups.filter(
-      ({ cancellations, returns, erased }) => cancellations.size + returns.size + erased.size > 0,
+      ({ cancellations, returns, events, erased }) =>
+        cancellations.size + returns.size + events.size + erased.size > 0,
     );
     return (number) => {
       const found = groups.filter(
-        ({ cancellations, returns, erased }) =>
-          cancellations.has(number) || returns.has(number) || erased.has(number),
+        ({ cancellations, returns, events, erased }) =>
+          cancellations.has(number) || returns.has(number) || events.has(number) || erased.has(number),
       );
       if (found.length === 0) return undefined;
       const returned = found.flatMap(({ returns }) => returns.get(number) ?? []);
+      const events = found.flatMap((group) => group.events.get(number) ?? []);
       return {
         cancellation: found.find(({ cancellations }) => cancellations.has(number))?.cancellations.get(number),
         ...(returned.length > 0 && { returns: returned }),
+        ...(events.length > 0 && { events }),
         isErased: found.some(({ erased }) => erased.has(number)),
       };
     };

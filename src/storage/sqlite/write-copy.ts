@@ -255,8 +255,17 @@ function removeBeyond(database: Database.Database, { nextOrder: orders, position
   };
   subtract("orders", orders);
   for (const table of byPosition) subtract(table, position);
-  database.prepare("DELETE FROM orders WHERE number >= +?").run(orders);
-  for (const table of [...byPosition, "batches", "returns", "erasures", "journal_keys"]) {
+  for (const table of ["orders", "order_details"])
+    database.prepare(`DELETE FROM ${table} WHERE number >= +?`).run(orders);
+  for (const table of [
+    ...byPosition,
+    "batches",
+    "returns",
+    "return_details",
+    "order_events",
+    "erasures",
+    "journal_keys",
+  ]) {
     database.prepare(`DELETE FROM ${table} WHERE position > +?`).run(position);
   }
   if (isNewestFormat(database)) trimRuns(database, orders);

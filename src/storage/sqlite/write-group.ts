@@ -7,6 +7,7 @@ import { ByteReader, DecodeError } from "../../lib/bytes.ts";
 import { formatHash } from "../../lib/hash128.ts";
 import type { JournalRow } from "../../market/changes/change.ts";
 import { customerErased } from "../../market/changes/erased-rows.ts";
+import { eventsIn } from "../../market/changes/event-changes.ts";
 import { returnsIn } from "../../market/changes/order-changes.ts";
 import type { StoredReply } from "../../market/state/reply.ts";
 import { orderRow } from "../../market/tables/rows.ts";
@@ -78,6 +79,9 @@ export function appendOnlyWriters(
   let last = { entries: [] as JournalRow["entries"], text: "[]" };
   const addErasure = database.prepare("INSERT INTO erasures VALUES (?)");
   const addKey = database.prepare("INSERT OR IGNORE INTO journal_keys VALUES (?, ?)");
+  const addDetails = database.prepare("INSERT INTO order_details VALUES (?, ?)");
+  const addEvent = database.prepare("INSERT INTO order_events VALUES (?, ?)");
+  const addReturnDetails = database.prepare("INSERT INTO return_details VALUES (?, ?, ?)");
   const addReturn = database.prepare("INSERT INTO returns VALUES (?, ?, ?, ?, ?)");
   return {
     orders: {
@@ -87,6 +91,7 @@ export function appendOnlyWriters(
         const hasLines = order.shape === "lines" ? 1 : null;
         const lines = linesToJson(order.lines);
         orders.add([number, position, isSale, hasLines, lines, totalMinor, reference, customer, at]);
+        if (order.details !== undefined) addDetails.run(number, JSON.stringify(order.details));
         orderIndex.add(order);
       },
       end() {
@@ -110,8 +115,20 @@ export function appendOnlyWriters(
           const key = schema.kindOfChange(change).key?.(change);
           if (key !== undefined) addKey.run(key[0] | 0, row.position);
         }
-        for (const { position, order, at, lines, restocked } of returnsIn([row]))
+        for (const {
+          position,
+          order,
+          at,
+          lines,
+          restocked,
+          refundMinor = null,
+          exchangedFor = null,
+        } of returnsIn([row])) {
           addReturn.run(position, order, at, JSON.stringify(lines), restocked ? 1 : 0);
+          if ((refundMinor ?? exchangedFor) !== null)
+            addReturnDetails.run(position, refundMinor, exchangedFor);
+        }
+        for (const { order, position } of eventsIn([row])) addEvent.run(order, position);
       },
       end: record.end,
     },

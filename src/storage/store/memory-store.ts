@@ -5,6 +5,7 @@
 
 import { schema } from "../../app/schema.ts";
 import { assert, present } from "../../lib/assert.ts";
+import { firstWhere } from "../../lib/binary-search.ts";
 import { DecodeError } from "../../lib/bytes.ts";
 import { OperatingFailure } from "../../lib/failure.ts";
 import { equalHash, formatHash, type Hash128 } from "../../lib/hash128.ts";
@@ -20,6 +21,7 @@ import {
 } from "../../lib/units.ts";
 import type { JournalRow } from "../../market/changes/change.ts";
 import { erasuresIn, journalWithout, withoutCustomer } from "../../market/changes/erased-rows.ts";
+import { eventsIn } from "../../market/changes/event-changes.ts";
 import { changesAsOf, returnsIn } from "../../market/changes/order-changes.ts";
 import type { MarketDefinition } from "../../market/definition/definition.ts";
 import {
@@ -88,6 +90,8 @@ export class MemoryStore implements Store {
   readonly #rows: Tables = { orders: [], cancellations: [], journal: [], answers: [] };
   readonly #cancelled = new Map<OrderNumber, CancellationRow>();
   readonly #returns = new Map<OrderNumber, ReturnRow[]>();
+  /** Only the journal has the events themselves, so that their texts are erased in one place. */
+  readonly #eventPositions = new Map<OrderNumber, readonly Position[]>();
   /** The newest answer of each key. */
   readonly #answers = new Map<string, StoredReply>();
   readonly #sessionAnswers = new Map<SessionId, Map<number, StoredReply>>();
@@ -161,7 +165,7 @@ export class MemoryStore implements Store {
       this.#cancelled.set(row.order, row);
     }
     this.#rows.journal.push(...rows.journal);
-    this.#addReturns(rows.journal);
+    this.#indexJournal(rows.journal);
     erase(this.#rows, rows.journal);
     for (const answer of rows.answers) this.#remember(answer);
     for (const { session, sequence } of rows.forgotten) this.#sessionAnswers.get(session)?.delete(sequence);
@@ -190,14 +194,26 @@ export class MemoryStore implements Store {
     return order && this.#stateOf(order);
   }
 
-  #addReturns(journal: readonly JournalRow[]): void {
+  #indexJournal(journal: readonly JournalRow[]): void {
     for (const row of returnsIn(journal))
       this.#returns.set(row.order, [...(this.#returns.get(row.order) ?? []), row]);
+    for (const { order, position } of eventsIn(journal))
+      this.#eventPositions.set(order, [...(this.#eventPositions.get(order) ?? []), position]);
   }
 
   #stateOf(order: OrderRow): OrderState {
     const returns = this.#returns.get(order.number);
-    return { order, cancellation: this.#cancelled.get(order.number), ...(returns && { returns }) };
+    const { journal } = this.#rows;
+    const events = this.#eventPositions.get(order.number)?.flatMap((at) => {
+      const i = firstWhere(0, journal.length, (each) => (journal[each] as JournalRow).position >= at);
+      return eventsIn(journal.slice(i, i + 1));
+    });
+    return {
+      order,
+      cancellation: this.#cancelled.get(order.number),
+      ...(returns && { returns }),
+      ...(events && { events }),
+    };
   }
 
   async orders(filter: OrderFilter): Promise<OrdersPage> {
@@ -330,7 +346,7 @@ export class MemoryStore implements Store {
     }
     const own: AppendOnlyRows[Table][] = this.#rows[table];
     own.push(...rows);
-    if (table === "journal") this.#addReturns(rows as JournalRow[]);
+    if (table === "journal") this.#indexJournal(rows as JournalRow[]);
     for (const [order, row] of cancelled) this.#cancelled.set(order, row);
   }
 
@@ -375,7 +391,8 @@ export class MemoryStore implements Store {
       this.#cancelled.delete(present(cancellations.pop(), "a cancellation").order);
     for (const rows of [journal, answers]) while ((rows.at(-1)?.position ?? 0) > position) rows.pop();
     this.#returns.clear();
-    this.#addReturns(journal);
+    this.#eventPositions.clear();
+    this.#indexJournal(journal);
   }
 
   async digest(): Promise<Digest> {

@@ -61,9 +61,9 @@ export function attributionOf(
   return { ...(by && { by }), ...(note?.reference !== undefined && { note: note.reference }) };
 }
 
-function renderMovement({ id, quantity, held, location, aside }: StockMovement): string {
+function renderMovement({ id, quantity, held, location, aside, committed }: StockMovement): string {
   const where = location === undefined ? "" : `,${JSON.stringify({ location, aside }).slice(1, -1)}`;
-  return `{"id":${id},"quantity":${quantity}${held === 0 ? "" : `,"held":${held}`}${where}}`;
+  return `{"id":${id},"quantity":${quantity}${held === 0 ? "" : `,"held":${held}`}${committed === undefined ? "" : `,"committed":${committed}`}${where}}`;
 }
 
 function renderChange(

@@ -212,9 +212,9 @@ function fetchOrder(
     if (state === undefined) return then(undefined);
     const { order } = state;
     if (kind === "order") return then({ kind: "placed", position, order, ...(isCurrent && state) });
-    const { cancellation, returns = [] } = changesAsOf(state, position);
+    const { cancellation, returns = [], events } = changesAsOf(state, position);
     return then({
-      kind: "returned",
+      ...(events === undefined ? { kind: "returned" } : { kind: "order-state", events }),
       position,
       order,
       returns,

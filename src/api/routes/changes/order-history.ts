@@ -2,6 +2,7 @@
 import { unitsWrittenOff } from "../../../features/orders/write-off.ts";
 import { DecodeError } from "../../../lib/bytes.ts";
 import type { OrderNumber } from "../../../lib/units.ts";
+import { eventChanges } from "../../../market/changes/event-changes.ts";
 import { orderCancelled, orderPlaced, unitsReturned } from "../../../market/changes/order-changes.ts";
 import type { Renderer } from "../../../market/changes/renderer.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
@@ -20,6 +21,7 @@ const shownKinds: ReadonlySet<string> = new Set([
   unitsReturned.name,
   orderCancelled.name,
   unitsWrittenOff.name,
+  ...eventChanges.map(({ name }) => name),
 ]);
 
 const noHistory = problem("unavailable", "No replica could answer in time. Try again shortly.");

@@ -19,13 +19,25 @@ export const shownSaleTerms = {
   availableFrom: timestamp,
   availableUntil: timestamp,
   hidden: describe("Buyers cannot see it, nor can strangers unless the market is open.", boolean),
+  requiresShipping: describe("Sold units count as `committed` until they are shipped.", boolean),
+};
+
+const shelf = {
+  committed: describe(
+    "Sold units that are not shipped yet. Only for items that ship, and absent like `volume`.",
+    integer,
+  ),
+  onHand: describe(
+    "Units on the shelf: available, held and committed ones. Absent like `committed`.",
+    integer,
+  ),
 };
 
 const shownStock = named(
   "LocationStock",
   reply(
     { name: string, quantity: integer, held: integer },
-    { sells: describe("Only if it is false.", boolean) },
+    { sells: describe("Only if it is false.", boolean), ...shelf },
   ),
 );
 
@@ -54,6 +66,7 @@ export const itemReply = named(
       topic: string,
       sku: describe("The seller's own identifier for the item, such as a barcode.", string),
       ...shownSaleTerms,
+      ...shelf,
       unit: describe("What one unit is, such as `g`.", string),
       product: string,
       options: described({ type: "object", additionalProperties: string }),

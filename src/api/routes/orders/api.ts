@@ -1,5 +1,8 @@
 /** Orders over HTTP. */
 
+import type { Position } from "../../../lib/units.ts";
+import type { Renderer } from "../../../market/changes/renderer.ts";
+import type { OrderHistory } from "../../../market/tables/rows.ts";
 import { openly, operators } from "../../http/exchange/caller.ts";
 import { reject } from "../../http/exchange/http-exchange.ts";
 import type { ChangeCounter } from "../../http/exchange/metrics.ts";
@@ -21,7 +24,7 @@ import { placeBatch } from "./place-batch.ts";
 import { ordersProblem, orderTraits } from "./place-order.ts";
 import { orderRefusals } from "./refusals.ts";
 import { restock, writeOffUnless } from "./restock.ts";
-import { orderInPath, orderReply, placedOrder, secret } from "./schemas.ts";
+import { eventSchemas, orderInPath, orderReply, placedOrder, secret } from "./schemas.ts";
 
 export const orderCounter: ChangeCounter = {
   name: "bazaar_orders_total",
@@ -51,6 +54,18 @@ const list = route("GET /orders", {
   reply: page(orderReply),
   handle: (call, { lists }: ReturnType<typeof start>) => lists.list(call),
 });
+
+function showChanged(
+  {
+    position,
+    cancelledAt: at,
+    ...history
+  }: OrderHistory & { readonly position: Position; readonly cancelledAt?: number },
+  { renderer }: { readonly renderer: Renderer },
+): string {
+  const cancellation = at === undefined ? undefined : { order: history.order.number, position, at };
+  return renderer.order({ ...history, cancellation });
+}
 
 export const api = featureApi({
   start,
@@ -127,19 +142,14 @@ export const api = featureApi({
       show: ({ order, position, at }, { renderer }) =>
         renderer.order({ order, cancellation: { order: order.number, position, at } }),
     },
-    returned: {
-      show: ({ order, returns, position, cancelledAt: at }, { renderer }) =>
-        renderer.order({
-          order,
-          returns,
-          cancellation: at === undefined ? undefined : { order: order.number, position, at },
-        }),
-    },
+    returned: { show: showChanged },
+    "order-state": { show: showChanged },
   },
   refusals: orderRefusals,
   changes: {
     "order-placed": { order: orderReply },
     "order-cancelled": { order: orderReply },
     "units-written-off": {},
+    ...eventSchemas,
   },
 });

@@ -57,6 +57,20 @@ export const api = featureApi({
     }),
   ],
   refusals: {
+    "return-ambiguous": {
+      status: 409,
+      meaning: "The line has both shipped and unshipped units. Say in `fulfilled` which are returned.",
+      facts: { line: integer, fulfilled: integer, unfulfilled: integer },
+      message: ({ line, fulfilled, unfulfilled }) =>
+        `Line ${line} has ${fulfilled} shipped and ${unfulfilled} unshipped units. Set its "fulfilled" to true or false.`,
+    },
+    "refund-too-large": {
+      status: 409,
+      meaning: "Refunds would exceed what was paid. `available` says how much is left.",
+      facts: { requested: integer, available: integer },
+      message: ({ requested, available }) =>
+        `Refunds cannot exceed what was paid, so refundMinor can be at most ${available}, not ${requested}.`,
+    },
     "return-too-large": {
       status: 409,
       meaning: "The buyer has fewer units of this line. `available` says how many.",

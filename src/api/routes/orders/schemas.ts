@@ -2,6 +2,8 @@
 
 import type { OrderNumber } from "../../../lib/units.ts";
 import { orderNumber } from "../../../lib/units.ts";
+import { fulfillmentStates } from "../../../market/changes/order-units.ts";
+import { adjustmentKinds } from "../../../market/tables/order-details.ts";
 import { describeValue, malformed, problem } from "../../http/exchange/problem.ts";
 import { anyText } from "../../http/schemas/fields.ts";
 import { annotate, describe } from "../../http/schemas/reader.ts";
@@ -9,6 +11,7 @@ import {
   array,
   boolean,
   decimal,
+  described,
   integer,
   named,
   reply,
@@ -48,7 +51,12 @@ const line = named(
   "OrderLine",
   reply(
     { id: integer, name: string, quantity: integer, price: decimal, priceMinor: integer },
-    { from, uses },
+    {
+      from,
+      uses,
+      unfulfilled: describe("Of a line that ships: the units still to ship.", integer),
+      fulfilled: describe("Of a line that ships: the units that were shipped and not returned.", integer),
+    },
   ),
 );
 
@@ -77,14 +85,71 @@ const orderFacts = {
   ...purchaseFacts,
 };
 
+const lineUnits = { line: describe("Its place in the order, from 0.", integer), quantity: integer };
+
 export const returnedUnits = {
-  lines: array(reply({ line: describe("Its place in the order, from 0.", integer), quantity: integer })),
+  lines: array(reply(lineUnits, { fulfilled: describe("Only if the units had been shipped.", boolean) })),
   restocked: describe("Whether the units returned to the stock. Otherwise they were written off.", boolean),
 };
 
-export const returnedTo = { location: describe("Absent: the units went to where they came from.", string) };
+export const returnedTo = {
+  location: describe("Absent: the units went to where they came from.", string),
+  refundMinor: describe(
+    "What the return refunds. The feed may leave it out if it is the price of the units.",
+    integer,
+  ),
+  exchangedFor: describe("The order towards which the refund was credited. Do not pay it out.", integer),
+};
 
 const orderReturn = named("OrderReturn", reply({ at: timestamp, ...returnedUnits }, returnedTo));
+
+export const metadataReply = described({ type: "object", additionalProperties: string });
+
+const fulfillment = { id: integer, lines: array(reply(lineUnits)) };
+
+const orderDetails = {
+  adjustments: array(
+    named(
+      "Adjustment",
+      reply(
+        { kind: words(...adjustmentKinds), amountMinor: integer },
+        { label: string, line: integer, included: boolean },
+      ),
+    ),
+  ),
+  grandTotalMinor: describe("What was paid: the goods and the adjustments. Absent: `totalMinor`.", integer),
+  refundMinor: describe("What the cancellation refunds.", integer),
+  refundedMinor: describe("The sum over returns, refunds and the cancellation. Absent: 0.", integer),
+  refunds: describe(
+    "Refunds without goods.",
+    array(named("OrderRefund", reply({ at: timestamp, refundMinor: integer }, { reference: string }))),
+  ),
+  metadata: metadataReply,
+  holdReference: describe("The reference of its hold, if the order has another.", string),
+  exchange: reply({
+    of: describe("The order whose units were returned for this one.", integer),
+    creditMinor: integer,
+    differenceMinor: describe("What the buyer has to pay. If it is negative, it is to be refunded.", integer),
+  }),
+  fulfillment: describe(
+    "Absent if nothing ships, or if the order is cancelled.",
+    words(...fulfillmentStates),
+  ),
+  fulfillments: array(
+    named(
+      "Fulfillment",
+      reply({ at: timestamp, ...fulfillment }, { tracking: string, cancelledAt: timestamp }),
+    ),
+  ),
+};
+
+/** The events of orders in the feed. */
+export const eventSchemas = {
+  "order-fulfilled": { fulfillment: reply({ number: integer, ...fulfillment }, { tracking: string }) },
+  "fulfillment-cancelled": { fulfillment: reply({ number: integer, id: integer }) },
+  "order-refunded": { refund: reply({ number: integer, refundMinor: integer }, { reference: string }) },
+  "order-changed": { changed: reply({ number: integer, metadata: metadataReply }) },
+};
 
 export const placedOrder = named(
   "PlacedOrder",
@@ -92,6 +157,7 @@ export const placedOrder = named(
     { ...orderFacts, transaction_number: describe("The same as `number`.", integer) },
     {
       ...purchaseDetails,
+      ...orderDetails,
       cancelledAt: describe("This and `returns` appear only when a payment is settled again.", timestamp),
       returns: array(orderReturn),
       secret: describe(
@@ -106,6 +172,7 @@ export const orderReply = named(
   "Order",
   reply(orderFacts, {
     ...purchaseDetails,
+    ...orderDetails,
     cancelledAt: timestamp,
     returns: describe(
       "The order stays `filled`. Cancelling it later returns only the rest.",

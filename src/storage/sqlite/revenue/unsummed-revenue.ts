@@ -4,7 +4,7 @@ import { assert, present } from "../../../lib/assert.ts";
 import { RevenueSums, type SummedOrder } from "../../../market/revenue/revenue-sums.ts";
 import { countParts } from "../../../market/tables/order-line.ts";
 import type { OrderRow } from "../../../market/tables/rows.ts";
-import { type ReturnColumns, returnFromColumns } from "../tables/columns.ts";
+import { type ReturnColumns, returnFromColumns, returnsWithDetails } from "../tables/columns.ts";
 import type { StateBounds } from "../tables/tables.ts";
 import type { RevenueMark } from "./revenue-tables.ts";
 
@@ -59,9 +59,9 @@ export function unsummedReader(
   const oneOrder = database.prepare(`${selectOrders} number = +?`).raw();
   const afterGap = database.prepare("SELECT next FROM skipped_orders WHERE first = +?").pluck();
   const between = "WHERE position > +? AND position <= +? ORDER BY position";
-  const returns = database.prepare(`SELECT * FROM returns ${between}`);
+  const returns = database.prepare(`SELECT * FROM ${returnsWithDetails} ${between}`);
   const cancellations = database.prepare(`SELECT position, number FROM cancellations ${between}`).raw();
-  const returnsOf = database.prepare("SELECT * FROM returns WHERE number = +?");
+  const returnsOf = database.prepare(`SELECT * FROM ${returnsWithDetails} WHERE number = +?`);
 
   return (unsummed, workMax) => {
     const { nextOrder = 0, position = 0 } = (state.get() as StateBounds | undefined) ?? {};

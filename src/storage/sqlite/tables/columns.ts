@@ -5,6 +5,7 @@ import type { Hash128 } from "../../../lib/hash128.ts";
 import { orderNumber, position, ticks } from "../../../lib/units.ts";
 import type { JournalRow } from "../../../market/changes/change.ts";
 import type { Outcome, StoredReply } from "../../../market/state/reply.ts";
+import type { OrderDetails } from "../../../market/tables/order-details.ts";
 import type { OrderLine } from "../../../market/tables/order-line.ts";
 import type { CancellationRow, OrderRow, OrderState, ReturnRow } from "../../../market/tables/rows.ts";
 import type { AnswerId } from "../../../market/values/request-id.ts";
@@ -42,6 +43,9 @@ export function wholeNumber(value: number): number {
   return value;
 }
 
+/** Follows `orders` or `order_states` in a query for `OrderColumns`. */
+export const joinDetails = "LEFT JOIN order_details USING (number)";
+
 export interface OrderColumns {
   readonly number: number;
   readonly position: number;
@@ -51,6 +55,7 @@ export interface OrderColumns {
   readonly total_minor: number;
   readonly reference: string | null;
   readonly customer: string | null;
+  readonly details: string | null;
   readonly at: number;
 }
 
@@ -64,6 +69,7 @@ export function orderFromColumns(row: OrderColumns): OrderRow {
     totalMinor: row.total_minor,
     ...(row.reference !== null && { reference: row.reference }),
     ...(row.customer !== null && { customer: row.customer }),
+    ...(row.details !== null && { details: JSON.parse(row.details) as OrderDetails }),
     at: row.at,
   };
 }
@@ -92,12 +98,17 @@ export function cancellationFromColumns(row: CancellationColumns): CancellationR
   return { order: orderNumber(row.number), position: position(row.position), at: wholeNumber(row.at) };
 }
 
+/** The source of `ReturnColumns`. */
+export const returnsWithDetails = "returns LEFT JOIN return_details USING (position)";
+
 export interface ReturnColumns {
   readonly position: number;
   readonly number: number;
   readonly at: number;
   readonly lines: string;
   readonly restocked: number;
+  readonly refund_minor: number | null;
+  readonly exchanged_for: number | null;
 }
 
 export function returnFromColumns(row: ReturnColumns): ReturnRow {
@@ -107,6 +118,8 @@ export function returnFromColumns(row: ReturnColumns): ReturnRow {
     at: wholeNumber(row.at),
     lines: JSON.parse(row.lines) as ReturnRow["lines"],
     restocked: row.restocked === 1,
+    ...(row.refund_minor !== null && { refundMinor: wholeNumber(row.refund_minor) }),
+    ...(row.exchanged_for !== null && { exchangedFor: orderNumber(row.exchanged_for) }),
   };
 }
 

@@ -16,6 +16,7 @@ import type { Hash128 } from "../../../lib/hash128.ts";
 import type { LogIndex, OrderNumber, SessionId, Term } from "../../../lib/units.ts";
 import type { JournalRow } from "../../../market/changes/change.ts";
 import { erasuresIn } from "../../../market/changes/erased-rows.ts";
+import { eventsIn } from "../../../market/changes/event-changes.ts";
 import { returnsIn } from "../../../market/changes/order-changes.ts";
 import type { MarketDefinition } from "../../../market/definition/definition.ts";
 import { firstWord, hasKey } from "../../../market/state/key-answers.ts";
@@ -23,6 +24,7 @@ import type { StoredReply } from "../../../market/state/reply.ts";
 import type { RowChanges } from "../../../market/state/state.ts";
 import type { TableChanges } from "../../../market/tables/keyed-rows.ts";
 import { ChangeSet } from "../../../market/tables/keyed-rows.ts";
+import type { OrderEvent } from "../../../market/tables/order-events.ts";
 import { countParts } from "../../../market/tables/order-line.ts";
 import type { CancellationRow, OrderRow, ReturnRow } from "../../../market/tables/rows.ts";
 import { orderRow } from "../../../market/tables/rows.ts";
@@ -67,6 +69,7 @@ export class EntryGroup {
   readonly orderNumbers: OrderNumber[] = [];
   readonly cancellations = new Map<OrderNumber, CancellationRow>();
   readonly returns = new Map<OrderNumber, ReturnRow[]>();
+  readonly events = new Map<OrderNumber, readonly OrderEvent[]>();
   /** Orders from which a customer was erased. */
   readonly erased = new Set<OrderNumber>();
   /** The offset of each order in the encoded bytes. */
@@ -102,6 +105,9 @@ export class EntryGroup {
       this.#orderOffsets.push(this.#orderBytes.length);
       orderRow.write(this.#orderBytes, order);
       this.weight += 1 + countParts(order.lines);
+      const { details } = order;
+      if (details !== undefined)
+        this.weight += 1 + (details.adjustments?.length ?? 0) + (details.metadata?.length ?? 0);
     }
     for (const cancellation of rows.cancellations) {
       this.cancellations.set(cancellation.order, cancellation);
@@ -116,6 +122,10 @@ export class EntryGroup {
       const returns = this.returns.get(row.order);
       if (returns === undefined) this.returns.set(row.order, [row]);
       else returns.push(row);
+    }
+    for (const event of eventsIn(rows.journal)) {
+      if ("moved" in event) this.weight += event.moved.length;
+      this.events.set(event.order, [...(this.events.get(event.order) ?? []), event]);
     }
     for (const { orders } of erasuresIn(rows.journal)) for (const number of orders) this.erased.add(number);
     for (const answer of rows.answers) this.#addAnswer(answer);

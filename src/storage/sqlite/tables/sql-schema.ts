@@ -91,6 +91,24 @@ CREATE TABLE IF NOT EXISTS erasures (
 ) STRICT;
 `;
 
+/** What only some orders and returns have. `order_events` finds the rows of the journal with an order's events. */
+const details = `
+CREATE TABLE IF NOT EXISTS order_details (
+  number INTEGER PRIMARY KEY,
+  details TEXT NOT NULL
+) STRICT;
+CREATE TABLE IF NOT EXISTS return_details (
+  position INTEGER PRIMARY KEY,
+  refund_minor INTEGER,
+  exchanged_for INTEGER
+) STRICT;
+CREATE TABLE IF NOT EXISTS order_events (
+  number INTEGER NOT NULL,
+  position INTEGER NOT NULL,
+  PRIMARY KEY (number, position)
+) STRICT, WITHOUT ROWID;
+`;
+
 /** Finds the rows of the journal whose changes have a `key`, by the key's first word. Rows from before rules 8 may be missing. */
 const journalKeys = `
 CREATE TABLE IF NOT EXISTS journal_keys (
@@ -152,7 +170,7 @@ CREATE TABLE IF NOT EXISTS batches (
   position INTEGER PRIMARY KEY,
   place INTEGER NOT NULL
 ) STRICT;
-${runs}${earlierOrders}${sales}${journalKeys}${orderIndexes}${revenueSums}${schema.tables.map(createSql).join("")}`;
+${runs}${earlierOrders}${sales}${details}${journalKeys}${orderIndexes}${revenueSums}${schema.tables.map(createSql).join("")}`;
 
 /** Missing during a copy into an empty file. */
 export const answersByKey = "CREATE INDEX IF NOT EXISTS answers_by_key ON answers (substr(key, 1, 4))";

@@ -17,7 +17,8 @@ import {
   ticks,
 } from "../../../lib/units.ts";
 import type { JournalRow } from "../../../market/changes/change.ts";
-import { changesAsOf } from "../../../market/changes/order-changes.ts";
+import { eventsIn } from "../../../market/changes/event-changes.ts";
+import { changesAsOf, withLaterChanges } from "../../../market/changes/order-changes.ts";
 import type { StoredReply } from "../../../market/state/reply.ts";
 import type { MarketState } from "../../../market/state/state.ts";
 import { allTablesWith } from "../../../market/state/state.ts";
@@ -31,6 +32,7 @@ import {
   type CancellationColumns,
   cancellationFromColumns,
   type JournalColumns,
+  joinDetails,
   journalFromColumns,
   type KeyAnswerColumns,
   keyAnswerFromColumns,
@@ -39,6 +41,7 @@ import {
   orderFromColumns,
   type ReturnColumns,
   returnFromColumns,
+  returnsWithDetails,
   stateFromColumns,
   wholeNumber,
 } from "./columns.ts";
@@ -190,7 +193,7 @@ export function* rowsFrom<Table extends AppendOnlyTable>(
 ): Iterable<AppendOnlyRows[Table]> {
   const rows =
     table === "orders"
-      ? inRanges(database, table, "number", [cursor - 1, nextOrder])
+      ? inRanges(database, `orders ${joinDetails}`, "number", [cursor - 1, nextOrder])
       : inRanges(
           database,
           table === "answers" ? answersWithPlaces : table,
@@ -209,20 +212,24 @@ export function* erasuresAfter(database: Database.Database, position: number): I
 
 const answersWithPlaces = "answers LEFT JOIN batches USING (position)";
 
-/** Returns a function that adds an order's returns to its state. */
-export function returnsFinder(database: Database.Database): (state: OrderState) => OrderState {
-  const select = database.prepare("SELECT * FROM returns WHERE number = +? ORDER BY position");
+/** Returns a function that adds an order's returns and events to its state. */
+export function changesFinder(database: Database.Database): (state: OrderState) => OrderState {
+  const select = database.prepare(`SELECT * FROM ${returnsWithDetails} WHERE number = +? ORDER BY position`);
+  const selectEvents = database.prepare(
+    "SELECT journal.* FROM order_events JOIN journal USING (position) WHERE number = +? ORDER BY order_events.position",
+  );
   return (state) => {
     const rows = select.all(state.order.number) as ReturnColumns[];
-    return rows.length === 0 ? state : { ...state, returns: rows.map(returnFromColumns) };
+    const journal = (selectEvents.all(state.order.number) as JournalColumns[]).map(journalFromColumns);
+    return withLaterChanges(state, { returns: rows.map(returnFromColumns), events: eventsIn(journal) });
   };
 }
 
 /** All orders with their state at the position of `extent`. */
 export function* allOrderStates(database: Database.Database, extent: StateBounds): Iterable<OrderState> {
-  const withReturns = returnsFinder(database);
-  for (const columns of inRanges(database, "order_states", "number", [-1, extent.nextOrder])) {
-    const state = withReturns(stateFromColumns(columns as unknown as OrderStateColumns));
+  const withChanges = changesFinder(database);
+  for (const columns of inRanges(database, `order_states ${joinDetails}`, "number", [-1, extent.nextOrder])) {
+    const state = withChanges(stateFromColumns(columns as unknown as OrderStateColumns));
     yield { order: state.order, ...changesAsOf(state, position(extent.position)) };
   }
 }

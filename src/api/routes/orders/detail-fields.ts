@@ -1,0 +1,75 @@
+/** Adjustments and metadata in the bodies of requests. */
+import { type Adjustment, adjustmentKinds, adjustmentProblem } from "../../../market/tables/order-details.ts";
+import {
+  type MetadataChange,
+  mergeMetadata,
+  metadataLimits,
+  metadataProblem,
+} from "../../../market/values/metadata.ts";
+import { requestLimits } from "../../../market/values/request-limits.ts";
+import { describeValue } from "../../http/exchange/problem.ts";
+import { flag, integerIn, text, word } from "../../http/schemas/fields.ts";
+import {
+  convert,
+  describe,
+  field,
+  invalid,
+  isFields,
+  list,
+  mustBe,
+  object,
+  optional,
+} from "../../http/schemas/reader.ts";
+
+const { adjustmentsPerOrder, linesPerOrder, priceMinorMax } = requestLimits;
+
+const adjustment = convert(
+  object("an adjustment", {
+    kind: word(...adjustmentKinds),
+    amountMinor: describe(
+      "Negative for a discount, and for nothing else.",
+      integerIn(-priceMinorMax, priceMinorMax),
+    ),
+    label: optional(text),
+    line: optional(describe("The line to which it applies, from 0.", integerIn(0, linesPerOrder - 1))),
+    included: optional(describe("Whether the prices already contain this tax.", flag)),
+  }),
+  ({ included, ...others }) => {
+    const read: Adjustment = { ...others, ...(included && { included }) };
+    const problem = adjustmentProblem(read);
+    return problem === undefined ? read : invalid(problem);
+  },
+);
+
+export const adjustmentsField = list("adjustments", adjustment, adjustmentsPerOrder);
+
+/** Reads pairs in the order of their keys. A value may be `null`. */
+export const metadataChangeField = field<MetadataChange>(
+  {
+    type: "object",
+    description: `The shop's own texts, of at most ${metadataLimits.bytes} bytes with their keys.`,
+    maxProperties: metadataLimits.keys,
+    propertyNames: { minLength: 1, maxLength: metadataLimits.keyCodePoints },
+    additionalProperties: { type: ["string", "null"], maxLength: metadataLimits.valueCodePoints },
+  },
+  (given) => {
+    if (!isFields(given)) return mustBe("an object whose values are texts", given);
+    const pairs: MetadataChange[number][] = [];
+    // One key too many is enough for the refusal.
+    for (const key of Object.keys(given)
+      .slice(0, metadataLimits.keys + 1)
+      .sort()) {
+      const value = given[key];
+      if (value !== null && typeof value !== "string")
+        return invalid(`must have a text under ${describeValue(key)}; got ${describeValue(value)}`);
+      if (!key.isWellFormed() || value?.isWellFormed() === false)
+        return invalid("has an unpaired surrogate; send valid Unicode");
+      pairs.push({ key, value });
+    }
+    const problem = metadataProblem(pairs);
+    return problem === undefined ? pairs : invalid(problem);
+  },
+);
+
+/** Of a new hold or order. Undefined if no key has a text. */
+export const metadataField = convert(metadataChangeField, (pairs) => mergeMetadata([], pairs));

@@ -1,0 +1,22 @@
+import type { ItemId } from "../../lib/units.ts";
+import { requiresShipping } from "../../market/items/item-table.ts";
+import { itemWithId, type Market } from "../../market/state/market.ts";
+import type { OrderDetails } from "../../market/tables/order-details.ts";
+import { type OrderLine, partsOf } from "../../market/tables/order-line.ts";
+
+/** The lines of a new purchase that ship. A stocked part is committed if its item or the line's item requires shipping. */
+export function shippingLines(market: Market, lines: readonly OrderLine[]): OrderDetails["shipping"] {
+  let shipping: { line: number; items: ItemId[] }[] | undefined;
+  for (let i = 0; i < lines.length; i++) {
+    const line = lines[i] as OrderLine;
+    const shipsWhole = requiresShipping(itemWithId(market, line.id));
+    if (!shipsWhole && line.uses === undefined) continue;
+    const parts = partsOf([line]).filter(
+      ({ id, isUnstocked }) => !isUnstocked && (shipsWhole || requiresShipping(itemWithId(market, id))),
+    );
+    if (parts.length === 0) continue;
+    shipping ??= [];
+    shipping.push({ line: i, items: [...new Set(parts.map(({ id }) => id))] });
+  }
+  return shipping;
+}

@@ -1,0 +1,59 @@
+/** The events of orders (order-events.ts) as changes in the journal and the feed. */
+import { eventFields, type OrderEvent, type RecordedEvent } from "../tables/order-events.ts";
+import { withCommitted } from "../tables/order-line.ts";
+import { shownMetadata } from "../values/metadata.ts";
+import { change, type JournalRow, type ShownChange } from "./change.ts";
+import { shownFulfillment, shownRefund } from "./shown-order.ts";
+
+function shown(name: string, number: number, fields: object): ShownChange {
+  return { number, details: `"${name}":${JSON.stringify({ number, ...fields })}` };
+}
+
+export const orderFulfilled = change({
+  kind: "order-fulfilled",
+  code: 190,
+  fields: eventFields.fulfilled,
+  personal: "texts",
+  movements: ({ moved }) => withCommitted([], moved, -1),
+  show: (event) => shown("fulfillment", event.order, shownFulfillment(event)),
+});
+
+export const fulfillmentCancelled = change({
+  kind: "fulfillment-cancelled",
+  code: 191,
+  fields: eventFields.undone,
+  personal: undefined,
+  movements: ({ moved }) => withCommitted([], moved, 1),
+  show: ({ order, id }) => shown("fulfillment", order, { id }),
+});
+
+export const orderRefunded = change({
+  kind: "order-refunded",
+  code: 192,
+  fields: eventFields.refunded,
+  personal: "texts",
+  movements: () => [],
+  show: (event) => shown("refund", event.order, shownRefund(event)),
+});
+
+export const orderChanged = change({
+  kind: "order-changed",
+  code: 193,
+  fields: eventFields.changed,
+  personal: "texts",
+  movements: () => [],
+  show: ({ order, texts }) => shown("changed", order, { metadata: shownMetadata(texts.metadata) ?? {} }),
+});
+
+export const eventChanges = [orderFulfilled, fulfillmentCancelled, orderRefunded, orderChanged] as const;
+
+const kinds = new Set(eventChanges.map(({ name }) => name));
+
+/** The events that the journal records. */
+export function eventsIn(journal: readonly JournalRow[]): readonly OrderEvent[] {
+  const events: OrderEvent[] = [];
+  for (const { position, at, entries } of journal)
+    for (const entry of entries)
+      if (kinds.has(entry.kind)) events.push({ ...(entry as RecordedEvent), position, at });
+  return events;
+}

@@ -1,0 +1,130 @@
+/**
+ * Which units of an order are shipped, and which the buyer still has. A line's units are numbered, because they may come
+ * from different locations. A fulfilment takes the lowest unshipped units, and a return the highest of their state.
+ */
+import { present } from "../../lib/assert.ts";
+import { joinLines, type LinePart, type OrderLine, partsOf, sliceLine } from "../tables/order-line.ts";
+import type { OrderHistory, OrderRow } from "../tables/rows.ts";
+
+/** The units from `start` up to just before `end`. */
+interface UnitRange {
+  readonly start: number;
+  readonly end: number;
+  /** The id of the fulfilment that has shipped them. */
+  readonly fulfillment?: number;
+}
+
+type Ranges = readonly UnitRange[];
+
+/** Both lists ascend, and leave out returned units. A line that does not ship has only unfulfilled units. */
+export interface LineUnits {
+  unfulfilled: Ranges;
+  fulfilled: Ranges;
+  /** Whether any unit was returned after it was shipped. */
+  hasShippedReturns: boolean;
+}
+
+export const countUnits = (ranges: Ranges): number =>
+  ranges.reduce((sum, { start, end }) => sum + end - start, 0);
+
+/** The lowest `count` units, and the others. */
+export function splitUnits(ranges: Ranges, count: number): readonly [low: Ranges, high: Ranges] {
+  const low: UnitRange[] = [];
+  const high: UnitRange[] = [];
+  let left = count;
+  for (const range of ranges) {
+    const cut = Math.min(range.end, range.start + left);
+    left -= cut - range.start;
+    if (cut > range.start) low.push({ ...range, end: cut });
+    if (cut < range.end) high.push({ ...range, start: cut });
+  }
+  return [low, high];
+}
+
+const merged = (first: Ranges, second: Ranges): Ranges =>
+  [...first, ...second].sort((a, b) => a.start - b.start);
+
+function fulfill(units: LineUnits, quantity: number, fulfillment: number): void {
+  const [shipped, rest] = splitUnits(units.unfulfilled, quantity);
+  units.unfulfilled = rest;
+  units.fulfilled = merged(
+    units.fulfilled,
+    shipped.map((range) => ({ ...range, fulfillment })),
+  );
+}
+
+function undo(units: LineUnits, id: number): void {
+  const undone = units.fulfilled.filter(({ fulfillment }) => fulfillment === id);
+  units.fulfilled = units.fulfilled.filter(({ fulfillment }) => fulfillment !== id);
+  units.unfulfilled = merged(
+    units.unfulfilled,
+    undone.map(({ start, end }) => ({ start, end })),
+  );
+}
+
+function giveBack(units: LineUnits, quantity: number, isFulfilled = false): void {
+  const state = isFulfilled ? "fulfilled" : "unfulfilled";
+  [units[state]] = splitUnits(units[state], countUnits(units[state]) - quantity);
+  units.hasShippedReturns ||= isFulfilled;
+}
+
+/** The units of each line, before any cancellation. */
+export function orderUnits({
+  order,
+  returns = [],
+  events = [],
+}: OrderHistory): readonly Readonly<LineUnits>[] {
+  const all = order.lines.map(
+    ({ quantity }): LineUnits => ({
+      unfulfilled: [{ start: 0, end: quantity }],
+      fulfilled: [],
+      hasShippedReturns: false,
+    }),
+  );
+  const of = (line: number): LineUnits => present(all[line], "a line of the order");
+  for (const step of [...returns, ...events].sort((a, b) => a.position - b.position)) {
+    if ("restocked" in step)
+      for (const { line, quantity, fulfilled } of step.lines) giveBack(of(line), quantity, fulfilled);
+    else if (step.kind === "order-fulfilled")
+      for (const { line, quantity } of step.lines) fulfill(of(line), quantity, step.id);
+    else if (step.kind === "fulfillment-cancelled") for (const units of all) undo(units, step.id);
+  }
+  return all;
+}
+
+/** These units of the order's line, with what they took. */
+export function lineOfUnits(order: OrderRow, line: number, ranges: Ranges): OrderLine {
+  const whole = present(order.lines[line], "a line of the order");
+  return joinLines(ranges.map(({ start, end }) => sliceLine(whole, start, end)))[0] ?? sliceLine(whole, 0, 0);
+}
+
+/** What these units of the order's line commit while they are not shipped. */
+export function committedParts(order: OrderRow, line: number, ranges: Ranges): readonly LinePart[] {
+  const items = order.details?.shipping?.find((each) => each.line === line)?.items;
+  if (items === undefined || ranges.length === 0) return [];
+  return partsOf([lineOfUnits(order, line, ranges)])
+    .filter(({ id }) => items.includes(id))
+    .map(({ id, quantity, location }) => ({ id, quantity, ...(location !== undefined && { location }) }));
+}
+
+/** All that the order has committed, before any cancellation. */
+export function stillCommitted(history: OrderHistory): readonly LinePart[] {
+  if (history.order.details?.shipping === undefined) return [];
+  return orderUnits(history).flatMap(({ unfulfilled }, line) =>
+    committedParts(history.order, line, unfulfilled),
+  );
+}
+
+export const fulfillmentStates = ["unfulfilled", "partial", "fulfilled"] as const;
+export type FulfillmentState = (typeof fulfillmentStates)[number];
+
+/** Undefined if the order is cancelled, or if nothing was shipped and nothing is left to ship. */
+export function fulfillmentOf(history: OrderHistory): FulfillmentState | undefined {
+  const shipping = history.order.details?.shipping;
+  if (shipping === undefined || history.cancellation !== undefined) return undefined;
+  const all = orderUnits(history);
+  const isOpen = shipping.some(({ line }) => all[line]?.unfulfilled.length !== 0);
+  if (all.some(({ fulfilled, hasShippedReturns }) => fulfilled.length > 0 || hasShippedReturns))
+    return isOpen ? "partial" : "fulfilled";
+  return isOpen ? "unfulfilled" : undefined;
+}

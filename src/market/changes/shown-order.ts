@@ -1,0 +1,75 @@
+/** The fields of the API's JSON that an order has only with details or later changes. Undefined ones are left out. */
+import { eventsOfKind, type RecordedEvent } from "../tables/order-events.ts";
+import type { OrderHistory, ReturnRow } from "../tables/rows.ts";
+import { type Metadata, shownMetadata } from "../values/metadata.ts";
+import { grandTotal, refundable, refundedTotal, refundOfReturn } from "./order-amounts.ts";
+import { countUnits, fulfillmentOf, orderUnits } from "./order-units.ts";
+
+const iso = (at: number): string => new Date(at).toISOString();
+const ifAny = <T>(all: readonly T[]): readonly T[] | undefined => (all.length === 0 ? undefined : all);
+
+/** The order's metadata after its last change. */
+export const currentMetadata = (history: OrderHistory): Metadata | undefined =>
+  (eventsOfKind(history, "order-changed").at(-1)?.texts ?? history.order.details)?.metadata;
+
+export function shownReturn({
+  lines,
+  restocked,
+  refundMinor,
+  exchangedFor,
+}: Omit<ReturnRow, "position" | "at">): object {
+  const units = lines.map(({ line, quantity, fulfilled }) => ({ line, quantity, fulfilled }));
+  return { lines: units, restocked, location: lines[0]?.location, refundMinor, exchangedFor };
+}
+
+export function shownFulfillment({ id, lines, texts }: RecordedEvent<"order-fulfilled">): object {
+  return { id, lines, tracking: texts?.tracking };
+}
+
+export function shownRefund({ refundMinor, texts }: RecordedEvent<"order-refunded">): object {
+  return { refundMinor, reference: texts?.reference };
+}
+
+/** The further fields of each line. */
+export function shownUnits(history: OrderHistory): readonly object[] {
+  const shipping = new Set(history.order.details?.shipping?.map(({ line }) => line));
+  return orderUnits(history).map(({ unfulfilled, fulfilled }, line) =>
+    shipping.has(line)
+      ? { unfulfilled: history.cancellation ? 0 : countUnits(unfulfilled), fulfilled: countUnits(fulfilled) }
+      : {},
+  );
+}
+
+export function shownHistory(history: OrderHistory): object {
+  const { order, cancellation, returns = [] } = history;
+  const cancelledAt = cancellation && iso(cancellation.at);
+  if (order.side === "sell") return { cancelledAt, metadata: shownMetadata(currentMetadata(history)) };
+  const { adjustments, holdReference, exchange } = order.details ?? {};
+  const grandTotalMinor = grandTotal(order);
+  const undone = new Map(eventsOfKind(history, "fulfillment-cancelled").map(({ id, at }) => [id, iso(at)]));
+  return {
+    cancelledAt,
+    returns: ifAny(returns)?.map((row) => ({
+      at: iso(row.at),
+      ...shownReturn(row),
+      refundMinor: refundOfReturn(order, row),
+    })),
+    adjustments,
+    grandTotalMinor,
+    refundMinor: cancellation && refundable(history),
+    refundedMinor: refundedTotal(history),
+    refunds: ifAny(eventsOfKind(history, "order-refunded"))?.map((event) => ({
+      at: iso(event.at),
+      ...shownRefund(event),
+    })),
+    metadata: shownMetadata(currentMetadata(history)),
+    holdReference,
+    exchange: exchange && { ...exchange, differenceMinor: grandTotalMinor - exchange.creditMinor },
+    fulfillment: fulfillmentOf(history),
+    fulfillments: ifAny(eventsOfKind(history, "order-fulfilled"))?.map((event) => ({
+      at: iso(event.at),
+      ...shownFulfillment(event),
+      cancelledAt: undone.get(event.id),
+    })),
+  };
+}

@@ -1,0 +1,66 @@
+/** What happens to an order besides returns and its cancellation. The journal records it, at most one event a command. */
+import { type Described, list, member, optional, record, union, varint } from "../../lib/codec.ts";
+import type { OrderNumber, Position } from "../../lib/units.ts";
+import { locationName } from "../items/item-stock.ts";
+import { existingItemId, lineIndex, orderFields, quantity, text } from "../values/field-codecs.ts";
+import { metadata } from "../values/metadata.ts";
+import { requestLimits } from "../values/request-limits.ts";
+
+/** Units that become committed, or cease to be. */
+export const committedUnits = list(
+  record("committed units", { id: existingItemId, quantity: varint(), location: optional(1, locationName) }),
+  1,
+  requestLimits.partsPerOrder,
+  "a number of parts",
+);
+
+export const lineQuantities = list(
+  record("units of a line", { line: lineIndex, quantity }),
+  1,
+  requestLimits.linesPerOrder,
+  "a number of lines",
+);
+export type LineQuantities = Described<typeof lineQuantities>;
+
+/** A `PersonalRow`: all but the position is erased with the customer. */
+const texts = record("an event's texts", {
+  position: varint<Position>(),
+  customer: orderFields.customer,
+  reference: orderFields.reference,
+  tracking: optional(1, text("a tracking text")),
+  /** The order's whole metadata after a change. */
+  metadata: optional(2, metadata),
+});
+
+const order = varint<OrderNumber>();
+
+/** Each order numbers its fulfilments from 1, in `id`. */
+export const eventFields = {
+  fulfilled: { order, id: varint(), lines: lineQuantities, moved: committedUnits, texts: optional(1, texts) },
+  undone: { order, id: varint(), moved: committedUnits },
+  refunded: { order, refundMinor: varint(), texts: optional(1, texts) },
+  changed: { order, texts },
+};
+
+const when = { position: varint<Position>(), at: varint() };
+
+const orderEvent = union("an order's event", ({ kind }) => kind, [
+  member("kind", "order-fulfilled", 1, { ...eventFields.fulfilled, ...when }),
+  member("kind", "fulfillment-cancelled", 2, { ...eventFields.undone, ...when }),
+  member("kind", "order-refunded", 3, { ...eventFields.refunded, ...when }),
+  member("kind", "order-changed", 4, { ...eventFields.changed, ...when }),
+]);
+export type OrderEvent = Described<typeof orderEvent>;
+export const orderEvents = list(orderEvent, 1);
+
+type EventOf<Kind> = Extract<OrderEvent, { readonly kind: Kind }>;
+
+/** An event as the journal has it, whose row has the position and the time. */
+export type RecordedEvent<Kind = OrderEvent["kind"]> = Kind extends unknown
+  ? Omit<EventOf<Kind>, "position" | "at">
+  : never;
+
+export const eventsOfKind = <Kind extends OrderEvent["kind"]>(
+  { events = [] }: { readonly events?: readonly OrderEvent[] },
+  kind: Kind,
+): readonly EventOf<Kind>[] => events.filter((event): event is EventOf<Kind> => event.kind === kind);

@@ -1,0 +1,48 @@
+/** The shop's own texts on a hold or an order. They are pairs in the order of their keys, so that a map has one encoding. */
+import { checked, type Described, list, record, string } from "../../lib/codec.ts";
+
+export const metadataLimits = { keys: 20, keyCodePoints: 40, valueCodePoints: 500, bytes: 2_048 } as const;
+
+const pair = record("a pair of metadata", { key: string, value: string });
+export type Metadata = readonly Described<typeof pair>[];
+
+/** Like `Metadata`, but `null` removes a key. */
+export type MetadataChange = readonly { readonly key: string; readonly value: string | null }[];
+
+const utf8 = new TextEncoder();
+
+/** The size of all keys and values in UTF-8. */
+export const metadataBytes = (pairs: MetadataChange = []): number =>
+  pairs.reduce((sum, { key, value }) => sum + utf8.encode(key + (value ?? "")).length, 0);
+
+/** Why the pairs cannot be stored. The text follows the word "metadata". */
+export function metadataProblem(pairs: MetadataChange): string | undefined {
+  const { keys, keyCodePoints, valueCodePoints, bytes } = metadataLimits;
+  if (pairs.length > keys) return `has more than ${keys} keys`;
+  if (metadataBytes(pairs) > bytes) return `has more than ${bytes} bytes of keys and values`;
+  let previous = "";
+  for (const { key, value } of pairs) {
+    if (key === "" || [...key].length > keyCodePoints)
+      return `needs keys of 1 to ${keyCodePoints} characters`;
+    if (key <= previous) return "has keys that do not ascend";
+    if ([...(value ?? "")].length > valueCodePoints)
+      return `has more than ${valueCodePoints} characters under ${JSON.stringify(key)}`;
+    previous = key;
+  }
+  return undefined;
+}
+
+export const metadata = checked(list(pair, 1, metadataLimits.keys, "a number of keys"), (pairs) => {
+  const problem = metadataProblem(pairs);
+  return problem && `metadata ${problem}`;
+});
+
+/** Undefined if no key is left. The result may exceed the limits. */
+export function mergeMetadata(before: Metadata = [], change: MetadataChange = []): Metadata | undefined {
+  const values = new Map([...before, ...change].map(({ key, value }) => [key, value]));
+  const pairs = [...values].flatMap(([key, value]) => (value === null ? [] : [{ key, value }]));
+  return pairs.length === 0 ? undefined : pairs.sort((a, b) => (a.key < b.key ? -1 : 1));
+}
+
+export const shownMetadata = (pairs: Metadata | undefined): Record<string, string> | undefined =>
+  pairs && Object.fromEntries(pairs.map(({ key, value }) => [key, value]));
