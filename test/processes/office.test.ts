@@ -279,6 +279,85 @@ test("a shopkeeper's day", { skip: withoutChromium || skipWithoutOpenssl }, asyn
     await main.getByText("Nobody waits.").waitFor();
   });
 
+  await t.test("postpone a presale, rename and hide its product, and hide sales figures", async () => {
+    await api("POST", "shoes", { name: "Boot 40", product: "Bot", priceMinor: 1, quantity: 1 });
+    const year = new Date().getUTCFullYear() + 1;
+    await show("Items");
+    await follow("Bot");
+    await click("Open a sale");
+    await dialog.getByLabel("Name of the sale").fill("boots");
+    await dialog.getByLabel("Opens at").fill(`${year}-01-05T12:00`);
+    await dialog.getByLabel("Presale").check();
+    await click("Create the sale", dialog);
+    await click("Move the opening");
+    assert.match(await dialog.getByLabel("Opens at").inputValue(), /-01-05T12:00/);
+    await dialog.getByLabel("Opens at").fill(`${year - 2}-01-06T12:00`);
+    await click("Save", dialog);
+    await dialog.getByText("This time has passed").waitFor();
+    await api("POST", "sales/boots/admissions", { customer: "ann" });
+    await dialog.getByLabel("Opens at").fill(`${year}-01-06T12:00`);
+    await click("Save", dialog);
+    await told("is moved");
+    await main.locator(".figures div", { hasText: "Presale admissions" }).getByText("1").waitFor();
+    await show("Items");
+    await follow("Bot");
+    await click("Rename the product");
+    await dialog.getByLabel("Name").fill("Boot");
+    await click("Rename", dialog);
+    await page.getByRole("heading", { name: "Boot" }).waitFor();
+    const { products, opensAt } = await api("GET", "sales/boots");
+    assert.deepEqual([products, Date.parse(opensAt)], [["Boot"], Date.UTC(year, 0, 6, 12 + offset)]);
+    await click("Edit the terms");
+    await dialog.getByLabel("Hidden").check();
+    await click("Save", dialog);
+    await row(/^Boot 40 hidden/).waitFor();
+    await show("Keys");
+    await click("Change");
+    await dialog.getByLabel("Hide sales figures").check();
+    await click("Change", dialog);
+    await told("Sales figures are hidden");
+    assert.equal((await api("GET", "access")).hideSalesFigures, true);
+  });
+
+  await t.test("the preview of a second import shows that it renames a product", async () => {
+    await show("Import");
+    await importFile(shopify.replace("Runner", "Racer"));
+    await row(/^Runner.*42 product: Racer/).waitFor();
+  });
+
+  await t.test("write off a held and a sold unit, pause offers, and clear a waiting list", async () => {
+    const vase = { name: "Vase", quantity: 1 };
+    await api("POST", "shoes", { ...vase, priceMinor: 1, quantity: 2 });
+    const { number } = await api("POST", "orders", vase);
+    await api("POST", "holds", vase);
+    for (const customer of ["ann", "bob"]) await api("POST", "waiting-list", { ...vase, customer });
+    for (const [place, action, result] of [
+      ["/holds?item=Vase", "Release", "1 hold released and written off"],
+      [`/orders/${number}`, "Cancel the order", "is cancelled"],
+    ] as const) {
+      await page.goto(`${market.url}/office#${place}`);
+      await click(action);
+      await dialog.getByLabel("Write the units off").check();
+      await click(action, dialog);
+      await told(result);
+    }
+    await row(/^Its units were written off/).waitFor();
+    const { quantity, held } = await api("GET", "shoes/Vase");
+    assert.deepEqual([quantity, held], [0, 0]);
+    await page.goto(`${market.url}/office#/waiting?item=Vase`);
+    for (const paused of [true, false]) {
+      const action = paused ? "Pause offers" : "Resume offers";
+      await click(action);
+      await click(action, dialog);
+      await told(paused ? "Offers are paused" : "Offers are resumed");
+      assert.equal((await api("GET", "waiting-list/offers")).paused, paused);
+    }
+    await click("Remove all");
+    await click("Remove all", dialog);
+    await told("2 places removed");
+    assert.deepEqual(await api("GET", "waiting-list"), []);
+  });
+
   await t.test("a key that may only read is offered no change, and the market refuses each", async () => {
     await click("Sign out", page.getByRole("banner"));
     await signIn(reader);
