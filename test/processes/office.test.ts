@@ -341,7 +341,7 @@ test("a shopkeeper's day", { skip: withoutChromium || skipWithoutOpenssl }, asyn
       await click(action, dialog);
       await told(result);
     }
-    await row(/^Its units were written off/).waitFor();
+    await row(/^Its units were written off.*Marta/).waitFor();
     const { quantity, held } = await api("GET", "shoes/Vase");
     assert.deepEqual([quantity, held], [0, 0]);
     await page.goto(`${market.url}/office#/waiting?item=Vase`);

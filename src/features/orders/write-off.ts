@@ -20,6 +20,7 @@ export const unitsWrittenOff = change({
   movements: ({ lines }) => lineMovements(lines, -1, 0).filter(({ quantity }) => quantity !== 0),
   show: ({ number }) => ({ number }),
   followsStockRelease: true,
+  keepsActor: true,
 });
 
 /** Removes units that the current command has freed. `number` is the order's number, or the hold's position. */

@@ -48,6 +48,8 @@ interface ChangeBehaviour<T> {
   orderFields?(change: T): string | undefined;
   /** It follows from the other changes of its position. The feed shows it after them, and without their actor. */
   readonly followsStockRelease?: true;
+  /** The caller asked for it, so the feed shows the actor despite `followsStockRelease`. */
+  readonly keepsActor?: true;
   /** A random id by which the store finds its row of the journal. */
   key?(change: T): Hash128;
 }

@@ -50,8 +50,9 @@ export function attributionOf(
   change: JournalChange,
 ): Attribution | undefined {
   const { key, isBuyer, note } = changes.find((each) => each.kind === "acted") ?? {};
-  if ((key ?? note?.reference) === undefined || schema.kindOfChange(change).followsStockRelease)
-    return undefined;
+  if ((key ?? note?.reference) === undefined) return undefined;
+  const { followsStockRelease, keepsActor } = schema.kindOfChange(change);
+  if (followsStockRelease && !keepsActor) return undefined;
   const buyer = isBuyer ? personalRow(schema, change)?.customer : undefined;
   const by = key && {
     key: key.name,
