@@ -81,7 +81,8 @@ function readRecord(
     note(`The row is skipped, because ${own}.`);
     return { line, isSkipped: true };
   }
-  const row = readItemRow(line, own, format, note);
+  const read = readItemRow(line, own, format, note);
+  const row = typeof read === "object" && own.baseName ? { ...read, baseName: own.baseName } : read;
   const formerSku = header.idPlace === undefined ? "" : withoutNumberSign(cells[header.idPlace] ?? "");
   if (typeof row === "object" && formerSku !== "" && !tooManyCodePoints(formerSku))
     return { ...row, formerSku };

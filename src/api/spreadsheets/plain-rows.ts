@@ -68,10 +68,12 @@ export class PlainRows {
     const cells = { ...given.cells, ...restrictedCells(record, this.#header.restrictions, note) };
     if (this.#isExport) return { ...given, cells };
     const { name, sku, title = "" } = cells;
+    let baseName: string | undefined;
     // A much longer name suggests a missing quotation mark, and is refused.
     if (name && name.length <= textCharactersMax) {
       if (sku && this.#names.get(keyOf(name))?.hasSeveralSkus) {
         note("Rows with different skus have this name, so the sku is added to it.");
+        baseName = shortened(oneLine(withoutNumberSign(name)));
         cells.name = withCode(oneLine(withoutNumberSign(name)), sku, note);
       } else cells.name = fitted(name, "name", note);
     }
@@ -79,6 +81,6 @@ export class PlainRows {
       note("The description is HTML, of which only the text is read.");
       cells.title = withoutInvisibles(textOfHtml(title.slice(0, charactersRead)));
     }
-    return { ...given, cells };
+    return { ...given, cells, ...(baseName && { baseName }) };
   }
 }

@@ -7,6 +7,7 @@ import type { ItemSource } from "../../../features/imports/sources.ts";
 import { ByteWriter } from "../../../lib/bytes.ts";
 import type { ItemId } from "../../../lib/units.ts";
 import { stockAt } from "../../../market/items/item-stock.ts";
+import { isRetired } from "../../../market/items/item-table.ts";
 import { foldName } from "../../../market/values/names.ts";
 import type { FileWarning } from "../../spreadsheets/cells/file-notes.ts";
 import type { FileProblem } from "../../spreadsheets/cells/file-problem.ts";
@@ -73,6 +74,8 @@ export class ImportPlan {
   #findSources: FindSources | undefined;
   /** The line of each item that the file is about. */
   readonly #lines = new Map<ItemId | string, number>();
+  /** Questions about items that new rows may split up. They are asked unless the item has a row of its own. */
+  readonly #splitItems = new Map<ItemId, FileProblem>();
 
   /** `itemsMax`: the most items that the market can have. */
   constructor(file: ItemFile, options: PlanOptions, itemsMax: number, locations = new ImportLocations()) {
@@ -106,6 +109,7 @@ export class ImportPlan {
       if (row === endOfTurn) continue;
       if ("problem" in row) this.#report(row);
       else if ("isSkipped" in row) this.skipped++;
+      else if (this.#file.shop?.name === "table" && row.product) rows.push({ ...row, baseName: row.product });
       else rows.push(row);
       if (rows.length < importLimits.rowsPerComparison) continue;
       if (!(await this.#compareRows(rows, find))) return false;
@@ -124,6 +128,7 @@ export class ImportPlan {
       const planned = this.#count(row, compareMatched(row, item, this.#options));
       if (planned !== undefined) this.#waiting.push(planned);
     }
+    for (const [id, question] of this.#splitItems) if (!this.#lines.has(id)) this.#report(question);
     for (const planned of this.#waiting) {
       if (++read % importLimits.rowsPerComparison === 0) await setImmediate();
       this.#writeChange(planned);
@@ -204,7 +209,13 @@ export class ImportPlan {
       return match && this.#count(row, compareMatched(match.row, match.item, this.#options), match.source);
     }
     const isCoded = row.coded !== undefined && found.items.named(row.coded.name) !== undefined;
-    return this.#count(row, compareRow(isCoded ? { ...row, ...row.coded } : row, found.items, this.#options));
+    const compared = compareRow(isCoded ? { ...row, ...row.coded } : row, found.items, this.#options);
+    const base = row.baseName === undefined ? undefined : found.items.named(row.baseName);
+    if (compared.kind === "added" && base && !isRetired(base) && (row.product || base.sku === undefined)) {
+      const problem = `The file lists ${quoted(base.name)} with several skus or options, and the market has it as one item, so its units may count twice. Give that item and one of these rows the same sku, or retire or rename the item.`;
+      this.#splitItems.set(base.id, { line, problem });
+    }
+    return this.#count(row, compared);
   }
 
   /** Counts and lists the row. Returns it if there is something to store. */

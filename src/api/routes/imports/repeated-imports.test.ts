@@ -116,6 +116,23 @@ test("a sku follows a changed handle or option, and without one the import asks"
   assert.equal((await imported(world, products("tee,Tee,M,,9,1", "tee,,S,,9,1"))).added, 1);
 });
 
+for (const heading of ["sku", "size"])
+  test(`a plain table that splits an item by ${heading} is refused until that item is retired`, async (t) => {
+    const world = await worldFor(t);
+    await imported(world, plain("Tee,9,5"));
+    const split = file(`name,${heading},price,quantity,topic`)("Tee,S,9,2", "Tee,M,9,3");
+    assert.match(await refusal(world, split), /"Tee" with several skus or options/);
+    await imported(world, file("name,retired,topic")("Tee,yes"));
+    for (const added of [2, 0]) assert.equal((await imported(world, split)).added, added);
+  });
+
+test("an item that has the sku of one row of its name keeps its stock beside the others", async (t) => {
+  const world = await worldFor(t);
+  const sizes = file("name,sku,size,price,quantity,topic");
+  await imported(world, sizes("Tee,s,,9,2"));
+  assert.equal((await imported(world, sizes("Tee,m,M,9,3", "Tee,s,S,9,2"))).added, 1);
+});
+
 test("a sku that a shop has twice stays with its item", async (t) => {
   const world = await worldFor(t);
   const rows = ["a,A,,x,1,1", "b,B,,x,2,2"];

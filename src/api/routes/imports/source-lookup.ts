@@ -43,7 +43,7 @@ export async function lookUpCandidates(
   const sources = new Map(related.map(({ item, source }) => [item, source]));
   const items = await find({
     ids: distinct([...rows.map(({ exported }) => exported?.id), ...sources.keys()]),
-    names: distinct(names.map((one) => one?.name)),
+    names: distinct([...names.map((one) => one?.name), ...rows.map(({ baseName }) => baseName)]),
     skus: distinct(rows.flatMap(({ sku, formerSku }) => [sku, formerSku])),
   });
   if (items === undefined) return undefined;

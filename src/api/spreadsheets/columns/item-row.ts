@@ -34,6 +34,8 @@ export interface RowSource {
 }
 
 export interface RowCells {
+  /** The name in a plain table, if the sku or options were added to it. */
+  readonly baseName?: string;
   readonly source?: RowSource;
   readonly coded?: CodedNames;
   readonly cells: Readonly<ColumnCells>;
@@ -48,6 +50,8 @@ export interface FileStock {
 
 /** Empty cells are absent. Texts are as in the file, but for white space at their ends, and line breaks. */
 export interface ItemFileRow {
+  /** The name in a plain table, if the sku or options were added to it. */
+  readonly baseName?: string;
   readonly line: number;
   readonly name?: string;
   readonly coded?: CodedNames;
