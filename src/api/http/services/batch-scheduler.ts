@@ -18,6 +18,8 @@ export interface BatchScheduler {
   readonly partWork: number;
   /** Yields to other requests. To be awaited between the steps of reading a batch's body, and of sending its reply. */
   readonly pause: () => Promise<void>;
+  /** The deadline of a batch whose request came at `startedMs` and waited until `turnMs`. */
+  deadline(startedMs: number, turnMs: number): number;
   /** Admits a batch whose request came at `startedMs` and waited until `turnMs`. The caller has checked `full`. */
   begin(work: number, startedMs: number, turnMs?: number): AdmittedBatch;
   /** Resolves when a part may be submitted. All of its work must be given back with `release`. */

@@ -7,7 +7,6 @@
 import type { EncodedOrders } from "../../../features/orders/encoded-orders.ts";
 import { varint } from "../../../lib/codec.ts";
 import type { Query } from "../../../protocol/reads/read-request.ts";
-import { orderTimes } from "../../../protocol/request-deadlines.ts";
 import { type Exchange, header } from "../../http/exchange/http-exchange.ts";
 import { batchLimits } from "../../http/exchange/limits.ts";
 import { notSubmitted, type Problem, problem } from "../../http/exchange/problem.ts";
@@ -22,6 +21,7 @@ export async function addStockWork(
   context: ChangeContext,
   exchange: Exchange,
   orders: EncodedOrders,
+  deadlineMs: number,
 ): Promise<Problem | undefined> {
   const { replicas, batchWindow } = context;
   // `identifyRequest` refuses a batch at once if there is no leader.
@@ -31,13 +31,18 @@ export async function addStockWork(
   let isRepeated = false;
   for (let place = 0; place < orders.count; ) {
     const { to } = orders.partFrom(place, batchWindow.partWork);
-    const added = await askLeader(context, { kind: "stock-work", orders: orders.bodies(place, to) }, "stale");
+    const added = await askLeader(
+      context,
+      { kind: "stock-work", orders: orders.bodies(place, to) },
+      "stale",
+      deadlineMs,
+    );
     if (!added?.length) return hasKey ? notSubmitted.withKey : notSubmitted.withoutKey;
     for (const more of added) {
       orders.addWork(place, more);
       work += orders.workOf(place);
       if (work > batchLimits.work && !isRepeated) {
-        const begun = hasKey && (await hasBegun(context, exchange, orders));
+        const begun = hasKey && (await hasBegun(context, exchange, orders, deadlineMs));
         if (begun !== true) return begun === false ? tooMuchWork(place) : begun;
         isRepeated = true;
       }
@@ -62,6 +67,7 @@ async function hasBegun(
   context: ChangeContext,
   exchange: Exchange,
   orders: EncodedOrders,
+  deadlineMs: number,
 ): Promise<boolean | Problem> {
   const identity = identifyRequest(context, exchange, context.now(), {
     count: orders.count,
@@ -71,7 +77,7 @@ async function hasBegun(
   const id = identity.id(0);
   // A front-end issues keys only for batches that it accepts.
   if (id.kind === "session") return true;
-  const positions = await askLeader(context, { kind: "answered-at", key: id.key }, "latest");
+  const positions = await askLeader(context, { kind: "answered-at", key: id.key }, "latest", deadlineMs);
   return positions === undefined ? notSubmitted.withKey : positions.length > 0;
 }
 
@@ -80,11 +86,14 @@ function askLeader(
   context: ChangeContext,
   query: Query,
   freshness: "stale" | "latest",
+  deadlineMs: number,
 ): Promise<readonly number[] | undefined> {
-  const deadlineMs = context.now() + orderTimes.readDeadlineMs;
+  if (context.now() >= deadlineMs) return Promise.resolve(undefined);
   return new Promise((resolve) => {
-    context.replicas.ask(query, { kind: freshness }, "leader", deadlineMs, (found) =>
-      resolve(found.kind === "rows" ? tryReadRows(found.rows, integer) : undefined),
-    );
+    context.replicas.ask(query, { kind: freshness }, "leader", deadlineMs, (found) => {
+      if (found.kind === "rows") return resolve(tryReadRows(found.rows, integer));
+      context.batchWindow.markUnanswered();
+      resolve(undefined);
+    });
   });
 }

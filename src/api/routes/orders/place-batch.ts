@@ -58,10 +58,15 @@ export function placeBatch(call: Call): void {
     const refused = ordersProblem(context, exchange, batch);
     if (refused !== undefined) return reject(exchange, refused);
     const { orders } = batch;
-    const unfit = await addStockWork(context, exchange, orders);
+    const { startedMs } = exchange;
+    const unfit = await addStockWork(
+      context,
+      exchange,
+      orders,
+      context.batchWindow.deadline(startedMs, turnMs),
+    );
     if (unfit !== undefined) return rejectChange(context, exchange, unfit, outcomesOf(call), orders.count);
     const { count, work } = orders;
-    const { startedMs } = exchange;
     const identity = identifyRequest(context, exchange, context.now(), {
       count,
       content: orders.contentHash(),

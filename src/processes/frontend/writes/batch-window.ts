@@ -70,8 +70,12 @@ export class BatchWindow implements BatchScheduler {
     return nowMs >= this.#hurriesUntilMs && this.#host.changeMonitor.isContended(nowMs);
   }
 
+  deadline(startedMs: number, turnMs: number): number {
+    return deadlineOf(startedMs, this.#unansweredMs >= startedMs ? startedMs : turnMs);
+  }
+
   begin(work: number, startedMs: number, turnMs: number = startedMs): AdmittedBatch {
-    const deadlineMs = deadlineOf(startedMs, this.#unansweredMs >= startedMs ? startedMs : turnMs);
+    const deadlineMs = this.deadline(startedMs, turnMs);
     const batch = { work, startedMs, deadlineMs, unfinishedWork: work };
     this.#batches.add(batch);
     this.#admittedWork += work;
