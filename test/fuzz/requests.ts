@@ -124,8 +124,8 @@ function plainChanges(body: Schema | undefined): Schema {
 /** Bodies for this call; occasionally one for a call without a body. */
 function bodies({ method, path, body }: Call): fc.Arbitrary<Buffer | undefined> {
   // Items must keep their names and stay on sale, and the ledger knows no stock counts. text-parsers.ts has all fields.
-  if (method === "PATCH" && !path.startsWith("/holds"))
-    return jsonBytes(fromSchema({ ...body, properties: plainChanges(body) }, names));
+  if (method === "PATCH" && !/^\/(holds|orders|sales)/.test(path))
+    return jsonBytes(fromSchema({ ...body, properties: plainChanges(body), required: [] }, names));
   if (body !== undefined) return jsonBytes(fromSchema(body, names));
   return mostly<Buffer | undefined>(fc.constant(undefined), 20, fc.constant(Buffer.from("{}")));
 }
