@@ -68,26 +68,60 @@ interface Traded {
   readonly returned: readonly { readonly units: Units; readonly to: string | undefined }[];
 }
 
-/** A return gives back the last units that a line still has. */
+/** The state of one unit of a line. A number is the id of the fulfilment that has shipped it. */
+type UnitState = "unshipped" | "returned" | number;
+
+/** A fulfilment ships a line's first unshipped units. A return gives back its last shipped or unshipped ones. */
 export function tradedUnits({ orders, cancellations, journal }: ReplicaRows): Traded {
-  const left = orders.map(({ lines }) => lines.map(({ quantity }) => quantity));
-  const returns = journal.flatMap(({ entries }) =>
-    entries.filter((entry) => entry.kind === "units-returned"),
-  );
-  const returned = returns.flatMap(({ order, lines, restocked }) =>
-    lines.flatMap(({ line, quantity, location }) => {
-      const end = left[order]?.[line] ?? 0;
-      left[order]?.splice(line, 1, end - quantity);
-      const taken = takenBy(present(orders[order]?.lines[line], "a returned line"), end - quantity, end);
-      return taken.map((units) => ({ units, to: restocked ? (location ?? units.location) : undefined }));
-    }),
-  );
+  /** Only of orders that the journal names, for each line. */
+  const states = new Map<number, UnitState[][]>();
+  const linesOf = (order: number) => present(orders[order], "a changed order").lines;
+  const statesOf = (order: number, line: number): UnitState[] => {
+    if (!states.has(order))
+      states.set(
+        order,
+        linesOf(order).map(({ quantity }) => Array(quantity).fill("unshipped")),
+      );
+    return present(states.get(order)?.[line], "a changed line");
+  };
+  const returned = journal
+    .flatMap(({ entries }) => entries)
+    .flatMap((entry) => {
+      if (entry.kind === "order-fulfilled")
+        for (const { line, quantity } of entry.lines)
+          replaceFirst(statesOf(entry.order, line), quantity, "unshipped", entry.id);
+      if (entry.kind === "fulfillment-cancelled")
+        for (const units of states.get(entry.order) ?? [])
+          replaceFirst(units, units.length, entry.id, "unshipped");
+      if (entry.kind !== "units-returned") return [];
+      return entry.lines.flatMap(({ line, quantity, fulfilled, location }) =>
+        returnLast(statesOf(entry.order, line), quantity, fulfilled)
+          .flatMap((i) => takenBy(present(linesOf(entry.order)[line], "a returned line"), i, i + 1))
+          .map((units) => ({ units, to: entry.restocked ? (location ?? units.location) : undefined })),
+      );
+    });
   const kept = orders
     .filter(({ number }) => !cancellations.has(number))
     .flatMap(({ number, side, lines }) =>
       lines
-        .flatMap((line, i) => takenBy(line, 0, left[number]?.[i]))
+        .flatMap((line, i) => keptOf(line, states.get(number)?.[i]))
         .map((units) => (side === "buy" ? units : { ...units, quantity: -units.quantity })),
     );
   return { kept, returned };
 }
+
+function replaceFirst(states: UnitState[], count: number, from: UnitState, to: UnitState): void {
+  for (const i of [...states.keys()].filter((at) => states[at] === from).slice(0, count)) states[i] = to;
+}
+
+/** Returns the indexes of the units. */
+function returnLast(states: UnitState[], count: number, isShipped = false): readonly number[] {
+  const isMeant = (i: number): boolean =>
+    isShipped ? typeof states[i] === "number" : states[i] === "unshipped";
+  const indexes = [...states.keys()].filter(isMeant).slice(-count);
+  for (const i of indexes) states[i] = "returned";
+  return indexes;
+}
+
+const keptOf = (line: OrderLine, states?: readonly UnitState[]): readonly Units[] =>
+  states?.flatMap((state, i) => (state === "returned" ? [] : takenBy(line, i, i + 1))) ?? takenBy(line);
