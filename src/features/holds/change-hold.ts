@@ -17,6 +17,7 @@ import { countLines } from "../customers/purchases.ts";
 import { type LineRequest, orderRules, type Sourcing } from "../orders/order-request.ts";
 import { selectLines, totalOf } from "../orders/place-order.ts";
 import type { lineRefusals } from "../orders/replies.ts";
+import { versionRefusal } from "./confirmation.ts";
 import {
   type holdCannotGrow,
   type holdChanged,
@@ -25,7 +26,7 @@ import {
   type limitRefusals,
 } from "./replies.ts";
 import { type changeBody, holdRules } from "./requests.ts";
-import { findActive, type Held, versionRefusal } from "./rules.ts";
+import { findActive, type Held } from "./rules.ts";
 import { countedAt, type HoldRow, holdsTable, partialTick, sizeOf, versionOf } from "./tables.ts";
 
 type Refusal =

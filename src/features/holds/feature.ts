@@ -14,7 +14,7 @@ import { hash } from "../../market/values/field-codecs.ts";
 import { orderWork, unknownLinesWork, workPerTurn } from "../../market/values/work.ts";
 import { integritySince, journalSince, stockSince } from "../../market/versions.ts";
 import { affectsLines, describeLines, linesSince, shapeProblem, stockWork } from "../orders/order-request.ts";
-import { lineRefusals, placedReply } from "../orders/replies.ts";
+import { invalidAdjustments, lineRefusals, placedReply } from "../orders/replies.ts";
 import { unitsWrittenOff, writeOffField } from "../orders/write-off.ts";
 import { changeHold } from "./change-hold.ts";
 import {
@@ -128,7 +128,7 @@ const confirm = command({
   },
   workIn: heldWork,
   replies: [placedReply],
-  refusals: [...inactiveRefusals, holdChanged, refundRefusal],
+  refusals: [...inactiveRefusals, holdChanged, invalidAdjustments, refundRefusal],
   changes: [holdEnded, orderPlaced],
   decide: confirmHold,
   describe: ({ hold }) => `confirm ${describeHold(hold)}`,

@@ -20,8 +20,9 @@ import type { OrderLine } from "../../market/tables/order-line.ts";
 import { unknownLinesWork } from "../../market/values/work.ts";
 import { salesSince } from "../../market/versions.ts";
 import { countLines } from "../customers/purchases.ts";
-import { addOrder, selectLines } from "../orders/place-order.ts";
-import { placedReply } from "../orders/replies.ts";
+import { selectLines } from "../orders/place-order.ts";
+import { invalidAdjustments, placedReply } from "../orders/replies.ts";
+import { addHeldOrder, changedRefusal, confirmationRefusal } from "./confirmation.ts";
 import { affectsHeld, heldWork } from "./feature.ts";
 import { hasOutcome, paymentDigest, refusalCause, refusedPaymentsMax } from "./payment-outcomes.ts";
 import {
@@ -45,8 +46,8 @@ import {
   refundRefusal,
 } from "./replies.ts";
 import { confirmationBody, confirmationSince, holdRules } from "./requests.ts";
-import { expireHold, orderHeld, storeEnded, versionRefusal } from "./rules.ts";
-import { type HoldEnd, type HoldRow, holdsTable, versionOf } from "./tables.ts";
+import { expireHold, orderHeld, storeEnded } from "./rules.ts";
+import { type HoldEnd, type HoldRow, holdsTable } from "./tables.ts";
 import { type TakenLine, takenLines } from "./taken-lines.ts";
 
 const settlementBody = {
@@ -127,12 +128,8 @@ function selectAgain(
 }
 
 /** Takes the units again, at the hold's prices. The order, or else the hold, gets the payment's reference. */
-function retake(
-  transaction: Transaction,
-  hold: HoldRow,
-  ended: HoldEnd,
-  { reference, retakeCheck }: CheckedSettlement,
-) {
+function retake(transaction: Transaction, hold: HoldRow, ended: HoldEnd, request: CheckedSettlement) {
+  const { reference, retakeCheck } = request;
   const { market, at } = transaction;
   const paid = reference === undefined ? hold : { ...hold, reference };
   const selected = selectAgain(market, hold, retakeCheck);
@@ -148,7 +145,7 @@ function retake(
   const lines = selected.map((line, i) => ({ ...line, priceMinor: hold.lines[i]?.priceMinor ?? 0 }));
   for (const line of lines) tradeLine(transaction, line, "free", "customers");
   countLines(transaction, lines, hold.customer, 1, market.position);
-  const placed = addOrder(transaction, "buy", paid, lines, hold.totalMinor);
+  const placed = addHeldOrder(transaction, hold, request, lines);
   storeEnded(transaction, holdRetaken, {
     ...settled(hold, reference),
     end: { ...end, how: "confirmed", at, order: placed.order.number },
@@ -163,7 +160,7 @@ function settleHold(transaction: Transaction, found: HoldRow, request: CheckedSe
   const paid = (hold: HoldRow): HoldRow =>
     payment === undefined ? hold : { ...hold, marks: { ...hold.marks, payment } };
   if (found.end === undefined && found.expires > market.ticks)
-    return orderHeld(transaction, settled(paid(found), reference), reference);
+    return orderHeld(transaction, settled(paid(found), reference), request);
   const hold = found.end === undefined ? expireHold(transaction, found) : found;
   const end = hold.end as HoldEnd;
   if (end.order !== undefined) return { kind: "ordered-before", number: end.order } as const;
@@ -175,8 +172,8 @@ function settleHold(transaction: Transaction, found: HoldRow, request: CheckedSe
 
 /** A second payment is answered with the order of the first, unless a restore has dropped that. */
 function refundAnswer(hold: HoldRow, cause: string) {
-  const { end, marks, totalMinor } = hold;
-  if (cause === "hold-changed") return { reason: cause, version: versionOf(hold), totalMinor } as const;
+  const { end, marks } = hold;
+  if (cause === "hold-changed") return changedRefusal(hold);
   if (end?.order !== undefined && marks?.isSettled)
     return { kind: "ordered-before", number: end.order } as const;
   return { reason: "refund-due", cause } as const;
@@ -187,7 +184,7 @@ function settlePayment(transaction: Transaction, hold: HoldRow, request: Checked
   const { reference } = request;
   const earlier = refusalCause(hold, reference);
   if (earlier !== undefined) return refundAnswer(hold, earlier);
-  const changed = versionRefusal(hold, request);
+  const changed = confirmationRefusal(hold, request);
   if (reference === undefined || !holdRules.of(transaction.market).keepsPayments)
     return changed ?? settleHold(transaction, hold, request);
   const payment = paymentDigest(hold, reference);
@@ -195,10 +192,12 @@ function settlePayment(transaction: Transaction, hold: HoldRow, request: Checked
   const { payment: first = payment, refundCause, refused = [] } = hold.marks ?? {};
   if (hasOutcome(hold) ? first === payment : changed === undefined)
     return settleHold(transaction, hold, request, payment);
+  // That is a mistake of the shop's program, which may send the payment again.
+  if (changed?.reason === "invalid-adjustments") return changed;
   if (refused.length >= refusedPaymentsMax) return { reason: "too-many-payments" } as const;
   const cause = changed?.reason ?? refundCause ?? "paid-twice";
   refusePayment(transaction, hold, { payment, cause }, reference);
-  return refundAnswer(hold, cause);
+  return changed ?? refundAnswer(hold, cause);
 }
 
 const settle = command({
@@ -231,6 +230,7 @@ const settle = command({
   refusals: [
     inactiveRefusals[0],
     holdChanged,
+    invalidAdjustments,
     refundRefusal,
     refusal("too-many-payments", 160, {}),
     transient(refusal("hold-unloaded", 121, {})),

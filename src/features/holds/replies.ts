@@ -1,16 +1,17 @@
 /** What the commands on holds answer, and show in the feed of changes. */
 
-import { varint } from "../../lib/codec.ts";
+import { optional, varint } from "../../lib/codec.ts";
 import type { Hash128 } from "../../lib/hash128.ts";
 import { formatHash } from "../../lib/hash128.ts";
 import type { OrderNumber } from "../../lib/units.ts";
 import { type AnyChange, type ChangeKind, change, type ShownChange } from "../../market/changes/change.ts";
 import type { Renderer } from "../../market/changes/renderer.ts";
 import type { StockMovement } from "../../market/items/item-stock.ts";
-import { refusal, reply } from "../../market/state/reply.ts";
+import { laterRefusal, refusal, reply } from "../../market/state/reply.ts";
 import { ofUnits } from "../../market/stock/stock-refusals.ts";
 import { lineMovements, orderLines } from "../../market/tables/order-line.ts";
 import { text } from "../../market/values/field-codecs.ts";
+import { shownMetadata } from "../../market/values/metadata.ts";
 import type { HoldRow } from "./tables.ts";
 import { heldUntil, holdRow, versionOf } from "./tables.ts";
 
@@ -21,6 +22,7 @@ export function renderHold(hold: HoldRow, renderer: Renderer): string {
     offer: marks.isOffer,
     settled: marks.isSettled,
     refundDue: marks.refundCause !== undefined || undefined,
+    metadata: shownMetadata(marks.metadata),
   };
   const shown = flags === undefined ? "" : JSON.stringify(flags).slice(1, -1);
   const marked = shown === "" ? "" : `,${shown}`;
@@ -94,11 +96,15 @@ export const releasedReply = reply({
 });
 
 /** The hold is not what the client took it for. The fields are its present ones. */
-export const holdChanged = refusal(
-  "hold-changed",
-  58,
-  { version: varint(), totalMinor: varint() },
-  ({ version, totalMinor }) => `version ${version}, total ${totalMinor}`,
+export const holdChanged = laterRefusal(
+  refusal(
+    "hold-changed",
+    58,
+    { version: varint(), totalMinor: varint() },
+    ({ version, totalMinor }) => `version ${version}, total ${totalMinor}`,
+  ),
+  201,
+  { grandTotalMinor: optional(1, varint()) },
 );
 
 /** A hold was made, changed, extended or released. */

@@ -87,9 +87,16 @@ export const holdRules = ruleSet(
     retakesOnlyAsHeld: false,
     /** Whether a buyer's time limit applies to all units that a change adds, and not only to further items. */
     limitsAddedUnits: false,
+    /** Whether an order keeps the reference of its hold, if the confirmation gives it another. */
+    keepsHoldReference: false,
   },
   {
     [journalSince]: { activeHoldLinesMax: 100_000 },
-    [integritySince]: { keepsPayments: true, retakesOnlyAsHeld: true, limitsAddedUnits: true },
+    [integritySince]: {
+      keepsPayments: true,
+      retakesOnlyAsHeld: true,
+      limitsAddedUnits: true,
+      keepsHoldReference: true,
+    },
   },
 );

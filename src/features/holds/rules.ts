@@ -23,12 +23,12 @@ import type { Mutable, OrderRow } from "../../market/tables/rows.ts";
 import { countLines } from "../customers/purchases.ts";
 import { canonicalSourcing } from "../orders/allocate.ts";
 import type { Placed } from "../orders/place-order.ts";
-import { addOrder, selectLines, setOrderTexts, totalOf } from "../orders/place-order.ts";
+import { selectLines, setOrderTexts, totalOf } from "../orders/place-order.ts";
 import type { lineRefusals } from "../orders/replies.ts";
 import { writeOff } from "../orders/write-off.ts";
+import { addHeldOrder, type Confirmation, confirmationRefusal, type Mismatch } from "./confirmation.ts";
 import { refusalCause } from "./payment-outcomes.ts";
 import {
-  type holdChanged,
   holdEnded,
   holdExtended,
   holdMade,
@@ -38,16 +38,10 @@ import {
   type refundRefusal,
   type releasedReply,
 } from "./replies.ts";
-import {
-  type confirmationBody,
-  type expectations,
-  type extensionBody,
-  type holdBody,
-  holdRules,
-} from "./requests.ts";
+import { type extensionBody, type holdBody, holdRules } from "./requests.ts";
 import { type holdFilter, selectHolds } from "./select-holds.ts";
 import type { HoldEnd, HoldRow } from "./tables.ts";
-import { countedAt, heldUntil, holdsTable, partialTick, sizeOf, versionOf } from "./tables.ts";
+import { countedAt, heldUntil, holdsTable, partialTick, sizeOf } from "./tables.ts";
 
 export interface Held {
   readonly kind: "hold";
@@ -91,40 +85,28 @@ export function makeHold(
     expires: ticks(market.ticks + request.ticks + partialTick),
   };
   setOrderTexts(hold, request);
+  if (request.metadata !== undefined) hold.marks = { metadata: request.metadata };
   if (request.sourcing !== undefined) hold.sourcing = canonicalSourcing(market, request.sourcing);
   return storeHold(transaction, holdMade, hold);
 }
 
-type Expected = RecordOf<typeof expectations>;
-type Changed = ValueOf<typeof holdChanged>;
-
-/** A client that gives no version expects the first, so it cannot pay for lines that have changed without its knowledge. */
-export function versionRefusal(
-  hold: HoldRow,
-  { version = 1, totalMinor = hold.totalMinor }: Expected,
-): Changed | undefined {
-  if (version === versionOf(hold) && totalMinor === hold.totalMinor) return undefined;
-  return { reason: "hold-changed", version: versionOf(hold), totalMinor: hold.totalMinor };
-}
-
 export function confirmHold(
   transaction: Transaction,
-  request: RecordOf<typeof confirmationBody>,
-): Placed | Inactive | Changed | ValueOf<typeof refundRefusal> {
+  request: Confirmation,
+): Placed | Inactive | Mismatch | ValueOf<typeof refundRefusal> {
   const hold = findActive(transaction.market, request.hold);
   if ("reason" in hold) return hold;
   const cause = refusalCause(hold, request.reference);
   if (cause !== undefined) return { reason: "refund-due", cause };
-  return versionRefusal(hold, request) ?? orderHeld(transaction, hold, request.reference);
+  return confirmationRefusal(hold, request) ?? orderHeld(transaction, hold, request);
 }
 
 /** Turns an active hold into an order, at the prices of the hold. */
-export function orderHeld(transaction: Transaction, hold: HoldRow, reference: string | undefined): Placed {
+export function orderHeld(transaction: Transaction, hold: HoldRow, request: Confirmation): Placed {
   for (const line of hold.lines) tradeLine(transaction, line, "held", "customers");
   // The order is newer than every limit, even if the hold is not.
   countLines(transaction, hold.lines, hold.customer, 1, transaction.market.position, countedAt(hold));
-  const texts = reference === undefined ? hold : { ...hold, reference };
-  const placed = addOrder(transaction, "buy", texts, hold.lines, hold.totalMinor);
+  const placed = addHeldOrder(transaction, hold, request, hold.lines);
   endHold(transaction, hold, "confirmed", placed.order);
   return placed;
 }

@@ -13,7 +13,7 @@ import type { TableIndex } from "../../market/tables/table.ts";
 import { table } from "../../market/tables/table.ts";
 import { customerKey } from "../../market/values/customer-key.ts";
 import { commandPosition, hash, orderFields, text } from "../../market/values/field-codecs.ts";
-import { metadata } from "../../market/values/metadata.ts";
+import { metadata, metadataBytes } from "../../market/values/metadata.ts";
 import { journalSince } from "../../market/versions.ts";
 import { sourcing } from "../orders/order-request.ts";
 
@@ -100,10 +100,16 @@ export const versionOf = ({ revision }: HoldRow): number => revision?.version ??
 /** The position at which its units were counted for its customer. */
 export const countedAt = ({ revision, position }: HoldRow): Position => revision?.position ?? position;
 
-/** What limits count as its lines: each stock that it takes from, and every ten locations that it names. */
-export function sizeOf({ lines, sourcing: chosen }: Pick<HoldRow, "lines" | "sourcing">): number {
+/** What limits count as its lines: each stock that it takes from, every ten locations that it names, and 512 bytes of metadata. */
+export function sizeOf({
+  lines,
+  sourcing: chosen,
+  marks,
+}: Pick<HoldRow, "lines" | "sourcing" | "marks">): number {
   const stocked = partsOf(lines).reduce((count, { isUnstocked }) => (isUnstocked ? count : count + 1), 0);
-  return stocked + Math.floor((chosen?.from?.length ?? 0) / 10);
+  return (
+    stocked + Math.floor((chosen?.from?.length ?? 0) / 10) + Math.floor(metadataBytes(marks?.metadata) / 512)
+  );
 }
 
 interface HoldGroup {

@@ -26,6 +26,7 @@ import {
 import { placeOrder } from "./place-order.ts";
 import {
   cancelledReply,
+  invalidAdjustments,
   lineRefusals,
   orderStateReply,
   placedReply,
@@ -42,7 +43,8 @@ const place = command({
   since: (request) => linesSince(request, 1),
   from: "client",
   body: orderBody,
-  problem: shapeProblem,
+  problem: (request) =>
+    request.side === "sell" && request.adjustments ? "adjustments of a sale" : shapeProblem(request),
   loads: nothing,
   affects(request, writeSet) {
     affectsLines(request, writeSet);
@@ -52,7 +54,7 @@ const place = command({
   work: orderWork,
   workIn: stockWork,
   replies: [placedReply],
-  refusals: lineRefusals,
+  refusals: [...lineRefusals, invalidAdjustments],
   changes: [orderPlaced],
   decide: placeOrder,
   describe: (request) => `${request.side} ${describeLines(request)}`,

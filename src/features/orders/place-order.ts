@@ -4,6 +4,8 @@
  */
 
 import { present } from "../../lib/assert.ts";
+import type { ValueOf } from "../../lib/codec.ts";
+import { adjustmentsProblem } from "../../market/changes/order-amounts.ts";
 import { stillCommitted } from "../../market/changes/order-units.ts";
 import type { Side } from "../../market/definition/definition.ts";
 import type { ItemReference } from "../../market/items/item-reference.ts";
@@ -22,26 +24,40 @@ import { countLines } from "../customers/purchases.ts";
 import { allocate } from "./allocate.ts";
 import type { LineRequest, LinesRequest, OrderRequest } from "./order-request.ts";
 import { orderRules } from "./order-request.ts";
-import type { lineRefusals } from "./replies.ts";
+import type { invalidAdjustments, lineRefusals } from "./replies.ts";
 import { shippingLines } from "./shipping-lines.ts";
 import { type Basket, termsRefusal } from "./terms-refusal.ts";
 
 type Refusal = OneOf<typeof lineRefusals>;
+export type InvalidAdjustments = ValueOf<typeof invalidAdjustments>;
 
 /**
  * Decides an order that has passed the policies of `place` in app/policies.ts, such as those of waiting lists and sales.
  * If several reasons for a refusal apply, the order of the checks decides, then the order of the lines.
  */
-export function placeOrder(transaction: Transaction, request: OrderRequest): Placed | Refusal {
+export function placeOrder(
+  transaction: Transaction,
+  request: OrderRequest,
+): Placed | Refusal | InvalidAdjustments {
   const { side, customer } = request;
   const lines = selectLines(transaction.market, side, request);
   if ("reason" in lines) return lines;
+  const invalid = adjustmentsRefusal(lines, request);
+  if (invalid !== undefined) return invalid;
   for (const line of lines) {
     if (side === "sell") tradeLine(transaction, line, "customers", "free");
     else tradeLine(transaction, line, "free", "customers");
   }
   if (side === "buy") countLines(transaction, lines, customer, 1, transaction.market.position);
   return addOrder(transaction, side, request, lines, totalOf(lines));
+}
+
+export function adjustmentsRefusal(
+  lines: readonly OrderLine[],
+  { adjustments }: Pick<OrderRequest, "adjustments">,
+): InvalidAdjustments | undefined {
+  const why = adjustments && adjustmentsProblem({ lines, totalMinor: totalOf(lines) }, adjustments);
+  return why && { reason: "invalid-adjustments", why };
 }
 
 export interface Placed {

@@ -71,6 +71,13 @@ export const refundTooLarge = refusal(
   ({ requested, available }) => `${requested}, ${available} left`,
 );
 
+export const invalidAdjustments = refusal(
+  "invalid-adjustments",
+  200,
+  { why: choice(["unknown-line", "negative-total", "total-too-large"]) },
+  ({ why }) => why,
+);
+
 const ofLine = { line: lineIndex, ...ofItem };
 const nameOf = ({ name }: { readonly name: string }): string => name;
 

@@ -37,6 +37,10 @@ export const workPerPart = 2;
 /** Finding and changing an item's units takes one unit of work for so many of its locations. */
 export const placesPerWork = 10;
 
-export function orderWork({ lines }: { readonly lines: readonly unknown[] }): number {
-  return baseWork + lines.length;
+export function orderWork(order: {
+  readonly lines: readonly unknown[];
+  readonly adjustments?: readonly unknown[];
+  readonly metadata?: readonly unknown[];
+}): number {
+  return baseWork + order.lines.length + (order.adjustments?.length ?? 0) + (order.metadata?.length ?? 0);
 }

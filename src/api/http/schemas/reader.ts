@@ -142,11 +142,11 @@ export function object<const E extends Entries>(what: string, entries: E): Reade
   });
 }
 
-/** A list of 1 to `max` members, which `what` names: "lines". Its length is checked before any member is read. */
-export function list<T>(what: string, member: Reader<T>, max: number): Reader<readonly T[]> {
+/** A list of ${min} to `max` members, which `what` names: "lines". Its length is checked before any member is read. */
+export function list<T>(what: string, member: Reader<T>, max: number, min = 1): Reader<readonly T[]> {
   const read = readOf(member);
-  return field({ type: "array", minItems: 1, maxItems: max, items: member }, (value) => {
-    if (!Array.isArray(value) || value.length < 1 || value.length > max) {
+  return field({ type: "array", minItems: min, maxItems: max, items: member }, (value) => {
+    if (!Array.isArray(value) || value.length < min || value.length > max) {
       const got = Array.isArray(value) ? `${value.length} ${what}` : describeValue(value);
       return invalid(`must be a list of 1 to ${max.toLocaleString("en-US")} ${what}; got ${got}`);
     }

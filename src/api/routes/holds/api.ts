@@ -20,7 +20,7 @@ import { readRows } from "../../http/reads/decoding.ts";
 import { failRead, listBody, readCurrent, uncachedHeaders } from "../../http/reads/read-services.ts";
 import type { Call, Route } from "../../http/route.ts";
 import { route, submit } from "../../http/route.ts";
-import { object, type ValuesOf } from "../../http/schemas/reader.ts";
+import { object, optional, type ValuesOf } from "../../http/schemas/reader.ts";
 import { data, integer, named, page, reply } from "../../http/schemas/replies.ts";
 import { freshness } from "../../http/schemas/url.ts";
 import { explainRefusal } from "../../http/writes/change-result.ts";
@@ -224,15 +224,20 @@ const routes: readonly Route<Limits>[] = [
     reply: data(placedOrder),
     changes: { commands: ["confirm-hold", "settle-hold"], counter: orderCounter },
     handle(call) {
-      const { ifExpired, version, ...others } = call.body;
+      const { ifExpired, version, adjustments = [], metadata, ...others } = call.body;
+      const refused = adjustments.length > 0 ? call.exchange.caller.lacks(operators("checkout")) : undefined;
+      if (refused !== undefined) return reject(call.exchange, refused);
       // No version means the first, and is understood under older rules too.
       const request = {
         hold: call.parameter,
         ...others,
+        ...(adjustments.length > 0 && { adjustments }),
+        ...(metadata && { metadata }),
         ...(version !== undefined && version > 1 && { version }),
       };
-      if (ifExpired === undefined) submit(call, { kind: "confirm-hold", ...request });
-      else settleHold(call, request);
+      return ifExpired === undefined
+        ? submit(call, { kind: "confirm-hold", ...request })
+        : settleHold(call, request);
     },
   }),
 ];
@@ -271,10 +276,10 @@ export const api = featureApi({
     },
     "hold-changed": {
       status: 409,
-      meaning: "The hold has another `version` or `totalMinor` than the request expects.",
-      facts: { version: integer, totalMinor: integer },
-      message: ({ version, totalMinor }) =>
-        `This hold has version ${version} and totalMinor ${totalMinor}. The request expects another, or lacks version although the lines were changed. Nothing was ordered or changed. A payment that was settled with ifExpired keeps this answer: refund it. Otherwise look at the hold, and name its version only if it is what was agreed and paid.`,
+      meaning: "The hold has another `version`, `totalMinor` or `grandTotalMinor` than the request expects.",
+      facts: { version: integer, totalMinor: integer, grandTotalMinor: optional(integer) },
+      message: ({ version, totalMinor, grandTotalMinor }) =>
+        `This hold has version ${version} and totalMinor ${totalMinor}${grandTotalMinor === undefined ? "" : `, which is ${grandTotalMinor} with the given adjustments`}. The request expects another, or lacks version although the lines were changed. Nothing was ordered or changed. A payment that was settled with ifExpired keeps this answer: refund it. Otherwise look at the hold, and name its version only if it is what was agreed and paid.`,
     },
     "hold-too-long": {
       status: 409,

@@ -23,9 +23,10 @@ import {
 } from "../../http/schemas/reader.ts";
 import { boolean, integer, named, reply, timestamp, words } from "../../http/schemas/replies.ts";
 import { digits, limit, type PathParameter, parameter } from "../../http/schemas/url.ts";
+import { adjustmentsField, metadataField } from "../orders/detail-fields.ts";
 import { lineForms, lineList, orderFields, orderForms, readLines, readOrder } from "../orders/order-body.ts";
 import { restock } from "../orders/restock.ts";
-import { purchaseDetails, purchaseFacts, secret } from "../orders/schemas.ts";
+import { metadataReply, purchaseDetails, purchaseFacts, secret } from "../orders/schemas.ts";
 import { ticketField } from "../waiting-room/ticket.ts";
 
 export const holdInPath: PathParameter<Hash128> = {
@@ -93,8 +94,13 @@ export const confirmation = named(
     reference: optional(text),
     version,
     totalMinor: optional(
-      describe("What was paid. If the hold has another total, nothing happens.", integerIn(0)),
+      describe("The total of the goods. If the hold has another, nothing happens.", integerIn(0)),
     ),
+    adjustments: optional(adjustmentsField),
+    grandTotalMinor: optional(
+      describe("What was paid. If goods and adjustments have another sum, nothing happens.", integerIn(0)),
+    ),
+    metadata: optional(metadataField),
     ifExpired: optional(
       describe(
         "`retake`: an expired or released hold takes free units again, or else a refund is due. A confirmed one returns its order.",
@@ -164,6 +170,7 @@ export const shownHold = named(
     },
     {
       ...purchaseDetails,
+      metadata: metadataReply,
       endedAt: timestamp,
       offer: describe("The market has made it for an entry of the waiting list.", boolean),
       settled: describe("It was confirmed with `ifExpired` and a `reference`, which its order has.", boolean),

@@ -56,6 +56,8 @@ class BatchBuilder implements Batch {
   namesSku = false;
   namesLocations = false;
   sells = false;
+  hasAdjustments = false;
+  hasMetadata = false;
   readonly #turn = new EventLoopTurn();
   readonly #pause: Pause;
   readonly #admit: Admit;
@@ -73,10 +75,12 @@ class BatchBuilder implements Batch {
       if ("status" in read) return read;
       const order = this.#admit(read);
       if ("status" in order) return { ...order, message: `orders[${place}]: ${order.message}` };
-      const { namesSku, namesLocations, sells } = orderTraits(order);
+      const { namesSku, namesLocations, sells, hasAdjustments, hasMetadata } = orderTraits(order);
       this.namesSku ||= namesSku;
       this.namesLocations ||= namesLocations;
       this.sells ||= sells;
+      this.hasAdjustments ||= hasAdjustments;
+      this.hasMetadata ||= hasMetadata;
       if (this.#turn.shouldYieldAfter(this.orders.add(order))) await this.#pause();
     }
     return undefined;

@@ -41,7 +41,7 @@ const adjustment = convert(
   },
 );
 
-export const adjustmentsField = list("adjustments", adjustment, adjustmentsPerOrder);
+export const adjustmentsField = list("adjustments", adjustment, adjustmentsPerOrder, 0);
 
 /** Reads pairs in the order of their keys. A value may be `null`. */
 export const metadataChangeField = field<MetadataChange>(

@@ -23,6 +23,7 @@ import {
 import { described } from "../../http/schemas/replies.ts";
 import { itemNames } from "../items/link-fields.ts";
 import { type Ticketed, ticketField } from "../waiting-room/ticket.ts";
+import { adjustmentsField, metadataField } from "./detail-fields.ts";
 
 const { linesPerOrder, ordersPerBatch, locationsMax } = requestLimits;
 
@@ -39,6 +40,7 @@ const lineFields = { ...itemFields, id: optional(itemNames.id) };
 const orderTexts = {
   reference: optional(describe("Your own label, by which orders can be listed.", text)),
   customer: optional(describe("Who orders, for lists, limits and erasure (docs/api.md#customers).", text)),
+  metadata: optional(metadataField),
 };
 
 const purchaseFields = {
@@ -61,6 +63,8 @@ export const orderFields = {
   ...orderTexts,
   ...purchaseFields,
 };
+
+const amountFields = { adjustments: optional(adjustmentsField) };
 
 type Line = ValuesOf<typeof lineFields>;
 
@@ -117,7 +121,9 @@ export function readLines(body: Line, lines: readonly Line[], side: Side): reado
 }
 
 /** Checks how the fields are combined. `orderForms` publishes the same. */
-export function readOrder(body: ValuesOf<typeof orderFields>): Ticketed<OrderRequest> | Invalid {
+export function readOrder(
+  body: ValuesOf<typeof orderFields & typeof amountFields>,
+): Ticketed<OrderRequest> | Invalid {
   const side = body.type ?? "buy";
   const lines = body.lines === undefined ? readSingle(body, side) : readLines(body, body.lines, side);
   if (lines instanceof Invalid) return lines;
@@ -129,6 +135,11 @@ export function readOrder(body: ValuesOf<typeof orderFields>): Ticketed<OrderReq
   };
   if (body.reference !== undefined) order.reference = body.reference;
   if (body.customer !== undefined) order.customer = body.customer;
+  if (body.metadata !== undefined) order.metadata = body.metadata;
+  if (body.adjustments !== undefined) {
+    if (side === "sell") return invalid("adjustments do not apply to orders of type sell; leave them out");
+    if (body.adjustments.length > 0) order.adjustments = body.adjustments;
+  }
   if (body.ticket !== undefined) {
     if (side === "sell") return invalid("ticket does not apply to orders of type sell; leave it out");
     order.ticket = body.ticket;
@@ -170,10 +181,13 @@ export function orderForms(side: Side, more: Entries = {}): readonly Reader[] {
   return forms.map((form) => object("an order", { ...form, ...common }));
 }
 
-export const orderBody = publishAs(convert(object("an order", orderFields), readOrder), {
-  title: "NewOrder",
-  oneOf: [...orderForms("buy"), ...orderForms("sell")],
-});
+export const orderBody = publishAs(
+  convert(object("an order", { ...orderFields, ...amountFields }), readOrder),
+  {
+    title: "NewOrder",
+    oneOf: [...orderForms("buy", amountFields), ...orderForms("sell")],
+  },
+);
 
 /** Its orders are still to be read, with `readOrderInBatch`: all at once they would block the thread for too long. */
 export const batchBody = object("a batch", {

@@ -1,7 +1,7 @@
 /** Which orders a front-end accepts, one by one or in batches. */
 
 import type { OrderRequest } from "../../../features/orders/order-request.ts";
-import { stockSince } from "../../../market/versions.ts";
+import { integritySince, stockSince } from "../../../market/versions.ts";
 import { operators } from "../../http/exchange/caller.ts";
 import type { Exchange } from "../../http/exchange/http-exchange.ts";
 import { type Problem, problem, unsupported } from "../../http/exchange/problem.ts";
@@ -17,29 +17,37 @@ export interface OrderTraits {
   readonly namesSku: boolean;
   readonly namesLocations: boolean;
   readonly sells: boolean;
+  readonly hasAdjustments: boolean;
+  readonly hasMetadata: boolean;
 }
 
-export function orderTraits({ lines, side, sourcing }: OrderRequest): OrderTraits {
+export function orderTraits({ lines, side, sourcing, adjustments, metadata }: OrderRequest): OrderTraits {
   return {
     namesSku: lines.some(({ item }) => item.kind === "sku"),
     namesLocations: sourcing !== undefined,
     sells: side === "sell",
+    hasAdjustments: adjustments !== undefined,
+    hasMetadata: metadata !== undefined,
   };
 }
 
 /**
- * Why orders are not accepted at present, if so. The market may not support skus or locations yet. It may also let only
- * clients with its token or the scope `stock` sell, because selling raises a stock.
+ * Why orders are not accepted at present, if so. The market may not support their fields yet. Only the shop sets
+ * adjustments. The market may also let only clients with its token or the scope `stock` sell, which raises a stock.
  */
 export function ordersProblem(
   context: RouteContext,
   { caller }: Exchange,
-  { namesSku, namesLocations, sells }: OrderTraits,
+  { namesSku, namesLocations, sells, hasAdjustments, hasMetadata }: OrderTraits,
 ): Problem | undefined {
-  const unknown =
+  const refused =
     (namesSku ? unsupported(context.replicas.rules, 2, "skus") : undefined) ??
-    (namesLocations ? unsupported(context.replicas.rules, stockSince, "locations") : undefined);
-  if (unknown !== undefined) return unknown;
+    (namesLocations ? unsupported(context.replicas.rules, stockSince, "locations") : undefined) ??
+    (hasAdjustments || hasMetadata
+      ? unsupported(context.replicas.rules, integritySince, "adjustments and metadata")
+      : undefined) ??
+    (hasAdjustments ? caller.lacks(operators("checkout")) : undefined);
+  if (refused !== undefined) return refused;
   if (context.config.guardsSells !== true || !sells) return undefined;
   // A market without a token may have been opened since its start.
   return caller.lacks(operators("stock")) ?? (caller.actor === undefined ? sellsGuarded : undefined);

@@ -10,6 +10,12 @@ import { ofItem, ofProduct, ofUnits, quote } from "../items/refusals.ts";
 const iso = (ms: number | undefined): string | undefined =>
   ms === undefined ? undefined : new Date(ms).toISOString();
 
+const adjustmentFaults: Readonly<Record<string, string>> = {
+  "unknown-line": "An adjustment names a line that the order does not have. Lines count from 0.",
+  "negative-total": "The discounts exceed the goods and all other adjustments.",
+  "total-too-large": "With its adjustments, the order's total is too large to be stored.",
+};
+
 export const orderRefusals: Views["refusals"] = {
   "item-retired": {
     status: 409,
@@ -52,6 +58,13 @@ export const orderRefusals: Views["refusals"] = {
     facts: { ...ofItem, priceMinor: integer, limitMinor: integer },
     message: ({ name, priceMinor, limitMinor }, { renderer: { digits, currency } }) =>
       `${quote(name)} costs ${decimal(priceMinor, digits)} ${currency}, beyond the limit of ${decimal(limitMinor, digits)}.`,
+  },
+  "invalid-adjustments": {
+    status: 422,
+    meaning: "The adjustments do not fit the order. No payment was decided.",
+    facts: { why: string },
+    message: ({ why }) =>
+      `${adjustmentFaults[why]} Nothing was ordered: correct the adjustments, and send the request again.`,
   },
   "side-not-allowed": {
     status: 422,

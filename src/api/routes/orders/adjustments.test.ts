@@ -1,0 +1,86 @@
+import assert from "node:assert/strict";
+import { describe, type TestContext, test } from "node:test";
+import { shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
+
+const adjustments = [
+  { kind: "shipping", amountMinor: 490 },
+  { kind: "discount", amountMinor: -1250, label: "HALF" },
+  { kind: "tax", amountMinor: 200, line: 0, included: true },
+];
+const hoodie = { name: "Hoodie", quantity: 1 };
+
+async function withHold(t: TestContext, more: object = {}) {
+  const shop = await shopFor(t);
+  await shop.add("Hoodie", { quantity: 5, priceMinor: 2500 });
+  const hold = await shop.ok("POST /holds", { ...hoodie, expiresIn: 1, ...more });
+  const pay = (body: object) =>
+    [`POST /holds/${hold.id}/confirm`, { ifExpired: "retake", reference: "pay-1", ...body }] as const;
+  return { ...shop, hold, pay };
+}
+
+describe("adjustments", { concurrency: true }, () => {
+  test("make the grand total, which a cancellation refunds", async (t) => {
+    const { ok } = await withHold(t);
+    const amounts = { adjustments, totalMinor: 2500, grandTotalMinor: 1740 };
+    assert.partialDeepStrictEqual(await ok("POST /orders", { ...hoodie, adjustments }), amounts);
+    assert.equal((await ok("POST /orders/0/cancel")).refundMinor, 1740);
+    const orders = [
+      { ...hoodie, adjustments },
+      { ...hoodie, adjustments: [] },
+    ];
+    const [adjusted, plain] = await ok("POST /orders/batch", { orders });
+    assert.partialDeepStrictEqual(adjusted.data, amounts);
+    assert.equal(plain.data.adjustments, undefined);
+  });
+
+  test("that do not fit take no units, and decide no payment", async (t) => {
+    const { ok, refused, pay, quantities } = await withHold(t);
+    for (const wrong of [
+      { kind: "discount", amountMinor: -2501 },
+      { kind: "fee", amountMinor: 1, line: 1 },
+    ]) {
+      await refused("invalid-adjustments", "POST /orders", { ...hoodie, adjustments: [wrong] });
+      await refused("invalid-adjustments", ...pay({ adjustments: [wrong] }));
+    }
+    await refused("malformed", "POST /orders", { ...hoodie, type: "sell", adjustments });
+    await refused("malformed", "POST /holds", { ...hoodie, adjustments });
+    assert.deepEqual(await quantities("Hoodie"), [4]);
+    assert.equal((await ok(...pay({ adjustments }))).grandTotalMinor, 1740);
+  });
+
+  test("of a late payment reach its order, and a repetition does not change them", async (t) => {
+    const { ok, refused, pay, world } = await withHold(t);
+    world.market.tick(2);
+    const wrong = pay({ reference: "pay-0", adjustments, grandTotalMinor: 2500 });
+    assert.equal((await refused("hold-changed", ...wrong)).grandTotalMinor, 1740);
+    const order = await ok(...pay({ adjustments, grandTotalMinor: 1740 }));
+    assert.deepEqual(order.adjustments, adjustments);
+    assert.deepEqual(await ok(...pay({ adjustments: [{ kind: "discount", amountMinor: -9999 }] })), order);
+  });
+
+  test("are not for strangers in a market with a token", async (t) => {
+    const { ok, refused } = await shopFor(t, { token: "a-token-of-the-market" });
+    const order = { name: "FishCo", quantity: 1 };
+    const discount = { adjustments: [{ kind: "discount", amountMinor: -1 }] };
+    await refused("unauthorized", "POST /orders", { ...order, ...discount });
+    await refused("unauthorized", "POST /orders/batch", { orders: [order, { ...order, ...discount }] });
+    await refused("unauthorized", `POST /holds/${(await ok("POST /holds", order)).id}/confirm`, discount);
+  });
+});
+
+describe("the metadata of a hold", { concurrency: true }, () => {
+  test("passes to its order, under that of the confirmation", async (t) => {
+    const { ok, pay, hold } = await withHold(t, { reference: "cart-7", metadata: { a: "1", b: "2" } });
+    assert.deepEqual(hold.metadata, { a: "1", b: "2" });
+    const { metadata, holdReference } = await ok(...pay({ metadata: { b: "3", c: "4" } }));
+    assert.deepEqual([metadata, holdReference], [{ a: "1", b: "3", c: "4" }, "cart-7"]);
+  });
+
+  test("never keeps a payment from its order", async (t) => {
+    const full = Object.fromEntries(Array.from({ length: 20 }, (_, i) => [`key ${i}`, "x"]));
+    const { ok, pay, hold } = await withHold(t, { metadata: full });
+    const { metadata } = await ok(...pay({ metadata: { street: "High St" } }));
+    assert.deepEqual([Object.keys(metadata).length, metadata.street], [20, "High St"]);
+    assert.deepEqual((await ok(`GET /holds/${hold.id}`)).metadata, full);
+  });
+});

@@ -1,0 +1,64 @@
+/** What a confirmation must agree with, and what it adds to the order that its hold becomes. */
+
+import type { RecordOf, ValueOf } from "../../lib/codec.ts";
+import { grandTotal } from "../../market/changes/order-amounts.ts";
+import type { Transaction } from "../../market/state/transaction.ts";
+import type { OrderLine } from "../../market/tables/order-line.ts";
+import { type Metadata, mergeMetadata, metadataProblem } from "../../market/values/metadata.ts";
+import { addOrder, adjustmentsRefusal, type InvalidAdjustments, type Placed } from "../orders/place-order.ts";
+import type { holdChanged } from "./replies.ts";
+import { type confirmationBody, type expectations, holdRules } from "./requests.ts";
+import { type HoldRow, versionOf } from "./tables.ts";
+
+export type Confirmation = RecordOf<typeof confirmationBody>;
+type Changed = ValueOf<typeof holdChanged>;
+export type Mismatch = Changed | InvalidAdjustments;
+
+export const changedRefusal = (hold: HoldRow): Changed => ({
+  reason: "hold-changed",
+  version: versionOf(hold),
+  totalMinor: hold.totalMinor,
+});
+
+/** A client that gives no version expects the first, so it cannot pay for lines that have changed without its knowledge. */
+export function versionRefusal(
+  hold: HoldRow,
+  { version = 1, totalMinor = hold.totalMinor }: RecordOf<typeof expectations>,
+): Changed | undefined {
+  if (version === versionOf(hold) && totalMinor === hold.totalMinor) return undefined;
+  return changedRefusal(hold);
+}
+
+export function confirmationRefusal(hold: HoldRow, request: Confirmation): Mismatch | undefined {
+  const refusal = versionRefusal(hold, request) ?? adjustmentsRefusal(hold.lines, request);
+  if (refusal !== undefined || request.grandTotalMinor === undefined) return refusal;
+  const grandTotalMinor = grandTotal({ ...hold, details: request });
+  return grandTotalMinor === request.grandTotalMinor
+    ? undefined
+    : { ...changedRefusal(hold), grandTotalMinor };
+}
+
+/** Pairs of the hold that do not fit stay only on the hold: a buyer's metadata must not keep a payment from its order. */
+function orderMetadata(held: Metadata = [], given?: Metadata): Metadata | undefined {
+  return held.reduce((kept, pair) => {
+    const merged = mergeMetadata([pair], kept);
+    return metadataProblem(merged ?? []) === undefined ? merged : kept;
+  }, given);
+}
+
+/** Records the order of a hold, whose units have been moved as `lines`. */
+export function addHeldOrder(
+  transaction: Transaction,
+  hold: HoldRow,
+  { reference = hold.reference, adjustments, metadata }: Confirmation,
+  lines: readonly OrderLine[],
+): Placed {
+  const isReplaced = reference !== hold.reference && holdRules.of(transaction.market).keepsHoldReference;
+  const details = {
+    adjustments,
+    metadata: orderMetadata(hold.marks?.metadata, metadata),
+    holdReference: isReplaced ? hold.reference : undefined,
+  };
+  const request = { ...hold, ...details, ...(reference !== undefined && { reference }) };
+  return addOrder(transaction, "buy", request, lines, hold.totalMinor);
+}
