@@ -17,6 +17,7 @@ import { importItems } from "./import-items.ts";
 import { ItemPath } from "./item-path.ts";
 import { followStock } from "./live-stock.ts";
 import type { ClientOptions } from "./options.ts";
+import type * as O from "./order-types.ts";
 import { askQueue, salePath, waitInQueue } from "./queue.ts";
 import * as reply from "./replies.ts";
 import { Requester } from "./requester.ts";
@@ -104,6 +105,18 @@ export class BazaarClient {
     return await this.#api.change("PATCH", path, change, key, reply.changedItem);
   }
 
+  async itemDefaults(): Promise<O.ItemDefaults> {
+    return reply.itemDefaults(await this.#api.readCurrent("/-/item-defaults"));
+  }
+
+  /** Existing items stay as they are. Requires the scope `stock`. */
+  async changeItemDefaults(
+    defaults: O.ItemDefaults,
+    key = this.#api.newKey(),
+  ): Promise<O.ItemDefaultsResult> {
+    return await this.#api.change("PATCH", "/-/item-defaults", defaults, key, reply.changedDefaults);
+  }
+
   /** The terms that a product's variants share. `items({ product })` lists the variants. */
   async product(name: string): Promise<T.ProductResult> {
     return reply.product(await this.#api.readCurrent(productPath(name)));
@@ -164,6 +177,49 @@ export class BazaarClient {
     return await this.#api.change("POST", `/orders/${number}/return`, wish, key, reply.returnedOrder);
   }
 
+  /** Record that units were shipped, by default all that are left. Requires the scope `checkout`. */
+  async fulfillOrder(
+    number: number,
+    wish: O.FulfillmentWish = {},
+    key = this.#api.newKey(),
+  ): Promise<O.FulfillmentResult> {
+    return await this.#api.change("POST", `/orders/${number}/fulfillments`, wish, key, reply.fulfilledOrder);
+  }
+
+  /** Undo a fulfilment that was recorded by mistake. Requires the scope `checkout`. */
+  async cancelFulfillment(
+    number: number,
+    which: O.FulfillmentCancellation,
+    key = this.#api.newKey(),
+  ): Promise<O.OrderChangeResult> {
+    return await this.#api.change(
+      "POST",
+      `/orders/${number}/fulfillments/cancel`,
+      which,
+      key,
+      reply.changedOrder,
+    );
+  }
+
+  /** Record a refund without goods. Bazaar moves no money. Requires the scope `checkout`. */
+  async refundOrder(number: number, wish: O.RefundWish, key = this.#api.newKey()): Promise<O.RefundResult> {
+    return await this.#api.change("POST", `/orders/${number}/refunds`, wish, key, reply.refundedOrder);
+  }
+
+  /** Change the metadata of an order. Requires the scope `checkout`. */
+  async changeOrder(
+    number: number,
+    change: O.OrderChange,
+    key = this.#api.newKey(),
+  ): Promise<O.OrderChangeResult> {
+    return await this.#api.change("PATCH", `/orders/${number}`, change, key, reply.changedOrder);
+  }
+
+  /** Take back units and order others: both or neither. The result has the new order. Requires the scope `checkout`. */
+  async exchange(number: number, wish: O.ExchangeWish, key = this.#api.newKey()): Promise<T.OrderResult> {
+    return await this.#api.change("POST", `/orders/${number}/exchange`, wish, key, reply.placed);
+  }
+
   /**
    * Reserve units for a buyer. Nobody else can buy them until the hold is confirmed, released or expires. A buyer's hold
    * lasts 15 minutes at most, and so does a stranger's if the service has a token.
@@ -177,8 +233,12 @@ export class BazaarClient {
     return await this.#api.change("PATCH", holdPath(id), { expiresIn }, key, reply.held);
   }
 
-  /** Replace the lines of a hold in one step. Units that stay keep their price. After a refusal the hold is as it was. */
-  async changeHold(id: string, change: T.HoldChange, key = this.#api.newKey()): Promise<T.HoldResult> {
+  /** Replace the lines of a hold, or change its metadata. Units that stay keep their price. After a refusal the hold is as it was. */
+  async changeHold(
+    id: string,
+    change: T.HoldChange | O.MetadataChange,
+    key = this.#api.newKey(),
+  ): Promise<T.HoldResult> {
     return await this.#api.change("PATCH", holdPath(id), change, key, reply.held);
   }
 
@@ -360,7 +420,7 @@ export class BazaarClient {
   }
 
   /**
-   * Erase a customer's name and references from their orders and holds. Requires the scope `admin`. It
+   * Erase a customer's name, references and metadata from their orders and holds. Requires the scope `admin`. It
    * can be repeated.
    */
   async forgetCustomer(customer: string): Promise<T.ForgetResult> {
@@ -379,6 +439,11 @@ export class BazaarClient {
       if (part.next === undefined) return { kind: "forgotten", orders, key: part.key, facts: part.facts };
       after = part.next;
     }
+  }
+
+  /** As `forgetCustomer`, for one order, which need not name a customer. */
+  async forgetOrder(number: number, key = this.#api.newKey()): Promise<T.ForgetResult> {
+    return await this.#api.change("POST", "/customers/forget", { order: number }, key, reply.forgotten);
   }
 
   /** One page of changes, the oldest first. Requires the scope `read`. */

@@ -38,6 +38,11 @@ export function text(from: Fields, name: string): string {
   return value;
 }
 
+export function textMap(from: Fields, name: string): Record<string, string> {
+  const all = fields(from[name], `"${name}"`);
+  return Object.fromEntries(Object.keys(all).map((key) => [key, text(all, key)]));
+}
+
 export function optionalText(from: Fields, name: string): string | undefined {
   const value = from[name];
   return typeof value === "string" ? value : undefined;

@@ -2,6 +2,7 @@
 export { BazaarClient } from "./client.ts";
 export { ClientFailure, type ClientFailureCode } from "./failure.ts";
 export type * from "./options.ts";
+export type * from "./order-types.ts";
 export type * from "./sale-types.ts";
 export { type BuyerTokenOptions, signBuyerToken } from "./sign-buyer-token.ts";
 export type * from "./types.ts";

@@ -1,7 +1,17 @@
 /** Parses the feed of changes, as parse.ts does other replies. */
-import { fields, integer, list, optionalFields, optionalInteger, text } from "./fields.ts";
-import { parseHold, parseItem, parseOrder, parseReturned } from "./parse.ts";
+import {
+  type Fields,
+  fields,
+  integer,
+  list,
+  optionalFields,
+  optionalInteger,
+  text,
+  textMap,
+} from "./fields.ts";
+import { parseHold, parseItem, parseOrder } from "./parse.ts";
 import { parseAccess, parseActor, parseKey } from "./parse-access.ts";
+import { parseFulfillment, parseRefund, parseReturned } from "./parse-order-details.ts";
 import { parseEntry, parseOfferState, parseSale } from "./parse-sales.ts";
 import { parseLocation, parseProduct, parseTransfer } from "./parse-stock.ts";
 import type { Change, StockMovement } from "./types.ts";
@@ -12,8 +22,14 @@ function parseMovement(value: unknown): StockMovement {
     id: integer(movement, "id"),
     quantity: integer(movement, "quantity"),
     held: optionalInteger(movement, "held") ?? 0,
-    ...optionalFields(movement, { location: text, aside: integer }),
+    ...optionalFields(movement, { location: text, aside: integer, committed: integer }),
   };
+}
+
+/** An event, with the number of its order. */
+function ofOrder<T>(value: unknown, parse: (event: Fields) => T): T & { readonly number: number } {
+  const event = fields(value, "an event of an order");
+  return { number: integer(event, "number"), ...parse(event) };
 }
 
 function parseChange(value: unknown): Change {
@@ -31,14 +47,24 @@ function parseChange(value: unknown): Change {
     case "order-placed":
     case "order-cancelled":
       return { ...common, kind, order: parseOrder(change.order) };
-    case "units-returned": {
-      const returned = fields(change.returned, `"returned"`);
+    case "units-returned":
+      return { ...common, kind, returned: ofOrder(change.returned, parseReturned) };
+    case "order-fulfilled":
+      return { ...common, kind, fulfillment: ofOrder(change.fulfillment, parseFulfillment) };
+    case "fulfillment-cancelled":
       return {
         ...common,
         kind,
-        returned: { number: integer(returned, "number"), ...parseReturned(returned) },
+        fulfillment: ofOrder(change.fulfillment, (event) => ({ id: integer(event, "id") })),
       };
-    }
+    case "order-refunded":
+      return { ...common, kind, refund: ofOrder(change.refund, parseRefund) };
+    case "order-changed":
+      return {
+        ...common,
+        kind,
+        changed: ofOrder(change.changed, (event) => ({ metadata: textMap(event, "metadata") })),
+      };
     case "item-added":
     case "item-changed":
       return { ...common, kind, item: parseItem(change.item) };

@@ -1,21 +1,18 @@
 /** Parses products, uses and locations, as parse.ts does other replies. */
-import { type Fields, fields, flag, integer, list, listOf, optionalFields, text } from "./fields.ts";
+import { type Fields, fields, flag, integer, list, listOf, optionalFields, text, textMap } from "./fields.ts";
+import type { ItemDefaults } from "./order-types.ts";
 import type { LiveStock } from "./sale-types.ts";
 import type { Product, StockLocation, Transfer } from "./types.ts";
 
 const saleTerms = {
   retired: flag,
   hidden: flag,
+  requiresShipping: flag,
   maxPerOrder: integer,
   maxPerCustomer: integer,
   availableFrom: text,
   availableUntil: text,
 };
-
-function options(item: Fields, name: string): Record<string, string> {
-  const all = fields(item[name], `"${name}"`);
-  return Object.fromEntries(Object.keys(all).map((option) => [option, text(all, option)]));
-}
 
 const from = listOf((source) => ({
   location: text(source, "location"),
@@ -29,13 +26,16 @@ const uses = listOf((use) => ({
   ...optionalFields(use, { from }),
 }));
 
-export const lineStockFields = { from, uses };
+export const lineStockFields = { from, uses, unfulfilled: integer, fulfilled: integer };
 
 export const itemStockFields = {
   unitsSold: integer,
   hidden: flag,
   product: text,
-  options,
+  options: textMap,
+  requiresShipping: flag,
+  committed: integer,
+  onHand: integer,
   productTerms: (item: Fields, name: string) => optionalFields(fields(item[name], `"${name}"`), saleTerms),
   uses,
   ownQuantity: integer,
@@ -43,9 +43,13 @@ export const itemStockFields = {
     name: text(stock, "name"),
     quantity: integer(stock, "quantity"),
     held: integer(stock, "held"),
-    ...optionalFields(stock, { sells: flag }),
+    ...optionalFields(stock, { sells: flag, committed: integer, onHand: integer }),
   })),
 };
+
+export function parseItemDefaults(value: unknown): ItemDefaults {
+  return { requiresShipping: flag(fields(value, "the defaults of items"), "requiresShipping") };
+}
 
 export function parseProduct(value: unknown): Product {
   const product = fields(value, "a product");
@@ -80,7 +84,7 @@ const liveItems = listOf((item) => ({
   name: text(item, "name"),
   available: integer(item, "available"),
   held: integer(item, "held"),
-  ...optionalFields(item, { options }),
+  ...optionalFields(item, { options: textMap }),
 }));
 
 export function parseLiveStock(event: Fields): LiveStock {

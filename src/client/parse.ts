@@ -14,7 +14,9 @@ import {
   optionalInteger,
   optionalText,
   text,
+  textMap,
 } from "./fields.ts";
+import { orderDetailFields } from "./parse-order-details.ts";
 import { itemStockFields, lineStockFields, parseLocation } from "./parse-stock.ts";
 import type {
   Cluster,
@@ -25,7 +27,6 @@ import type {
   Leader,
   Order,
   OrderLine,
-  OrderReturn,
   Placed,
   Refused,
   Webhook,
@@ -107,25 +108,11 @@ export function parseOrder(value: unknown): Order {
     customer: optionalText(order, "customer"),
     at: String(order.at),
     cancelledAt: optionalText(order, "cancelledAt"),
-    returns: order.returns === undefined ? [] : list(order.returns, `"returns"`).map(parseReturn),
     secret: optionalText(order, "secret"),
-    ...optionalFields(order, { hold: text }),
-  };
-}
-
-function parseReturn(value: unknown): OrderReturn {
-  const row = fields(value, "a return");
-  return { at: text(row, "at"), ...parseReturned(row) };
-}
-
-export function parseReturned(returned: Fields): Omit<OrderReturn, "at"> {
-  return {
-    lines: list(returned.lines, "the lines of a return").map((line) => {
-      const of = fields(line, "a returned line");
-      return { line: integer(of, "line"), quantity: integer(of, "quantity") };
-    }),
-    restocked: returned.restocked === true,
-    ...optionalFields(returned, { location: text }),
+    returns: [],
+    grandTotalMinor: integer(order, "totalMinor"),
+    refundedMinor: 0,
+    ...optionalFields(order, orderDetailFields),
   };
 }
 
@@ -198,7 +185,13 @@ export function parseHold(value: unknown): Hold {
     expiresAt: text(hold, "expiresAt"),
     endedAt: optionalText(hold, "endedAt"),
     order: optionalInteger(hold, "order"),
-    ...optionalFields(hold, { version: integer, offer: flag, settled: flag, refundDue: flag }),
+    ...optionalFields(hold, {
+      version: integer,
+      offer: flag,
+      settled: flag,
+      refundDue: flag,
+      metadata: textMap,
+    }),
   };
 }
 
@@ -219,10 +212,18 @@ const refusalFacts = {
   location: text,
   version: integer,
   totalMinor: integer,
+  grandTotalMinor: integer,
+  differenceMinor: integer,
   sale: text,
   why: text,
   cause: text,
 };
+
+const lineReasons: ReadonlySet<unknown> = new Set([
+  "fulfillment-too-large",
+  "order-fulfilled",
+  "return-ambiguous",
+]);
 
 export function parseRefusal(value: unknown, status: number): Refused {
   const error = fields(value, `"error"`);
@@ -236,6 +237,8 @@ export function parseRefusal(value: unknown, status: number): Refused {
     order: optionalInteger(error, "order"),
     secondsLeft: optionalInteger(error, "secondsLeft"),
     ...optionalFields(error, refusalFacts),
+    ...(lineReasons.has(error.reason) &&
+      optionalFields(error, { line: integer, fulfilled: integer, unfulfilled: integer })),
     ...(error.reason === "buyer-limit" && { limit: text(error, "limit") }),
   };
 }

@@ -30,7 +30,13 @@ import {
   parseSaleState,
   parseSales,
 } from "./parse-sales.ts";
-import { parseLocation, parseLocations, parseProduct, parseTransfer } from "./parse-stock.ts";
+import {
+  parseItemDefaults,
+  parseLocation,
+  parseLocations,
+  parseProduct,
+  parseTransfer,
+} from "./parse-stock.ts";
 import { dataOf, lookup, pageOf, result } from "./results.ts";
 import type { WaitingListEntryResult } from "./sale-types.ts";
 import type { Exchanged } from "./sender.ts";
@@ -48,6 +54,10 @@ export const addedLocation = result("added", "location", parseLocation);
 export const transferredTransfer = result("transferred", "transfer", parseTransfer);
 export const cancelledOrder = result("cancelled", "order", parseOrder);
 export const returnedOrder = result("returned", "order", parseOrder);
+export const fulfilledOrder = result("fulfilled", "order", parseOrder);
+export const refundedOrder = result("refunded", "order", parseOrder);
+export const changedOrder = result("changed", "order", parseOrder);
+export const changedDefaults = result("changed", "defaults", parseItemDefaults);
 export const releasedHold = result("released", "hold", parseHold);
 export const joinedEntry = result("joined", "entry", parseEntry);
 export const leftEntry = result("left", "entry", parseEntry);
@@ -72,6 +82,7 @@ export const holds = pageOf("holds", parseHolds);
 export const entries = pageOf("entries", parseEntries);
 export const orders = pageOf("orders", parseOrders);
 
+export const itemDefaults = dataOf(parseItemDefaults);
 export const locations = dataOf(parseLocations);
 export const offerState = dataOf(parseOfferState);
 export const sales = dataOf(parseSales);

@@ -1,6 +1,8 @@
 /** The types of the calls about sales, waiting lists, payments, live stock and reports. types.ts has what the feed also shows. */
+
 import type { components } from "./api.generated.ts";
 import type { ClientFailure } from "./failure.ts";
+import type { Adjustment, Metadata } from "./order-types.ts";
 import type { Concluded, Hold, Order, Page, Refused, ReplyFacts, Sale, WaitingListEntry } from "./types.ts";
 
 type Api = components["schemas"];
@@ -100,9 +102,14 @@ export interface WaitingListPage extends Page {
 export interface Payment {
   /** The provider's id of this payment. It must be the same in each callback, and differ from that of any other payment. */
   readonly reference: string;
-  /** What was paid, according to the provider. */
+  /** What was paid for the goods, before `adjustments`, according to the provider. */
   readonly totalMinor: number;
   readonly version: number;
+  readonly adjustments?: readonly Adjustment[];
+  /** What was paid in all, according to the provider. */
+  readonly grandTotalMinor?: number;
+  /** Merged over that of the hold. */
+  readonly metadata?: Metadata;
 }
 
 /**
@@ -142,4 +149,13 @@ export interface SalesReportFilter {
 }
 
 /** What the orders of some days have sold, net of what has been returned or cancelled of them since. */
-export type SalesReport = Api["SalesReport"];
+export interface SalesReport extends Omit<Api["SalesReport"], "total" | "periods"> {
+  readonly total: WithCash<Api["SalesReport"]["total"]>;
+  readonly periods: readonly WithCash<Api["SalesReport"]["periods"][number]>[];
+}
+
+type CashField =
+  `${"discount" | "shipping" | "fee" | "tax" | "includedTax" | "paid" | "refunded" | "net"}Minor`;
+
+/** Adds the money that came in and went out (docs/reports.md), which a service of version 0.3 does not report. */
+type WithCash<Figures> = Omit<Figures, CashField> & { readonly [Name in CashField]?: number };

@@ -6,10 +6,16 @@ import { ClientFailure } from "./failure.ts";
 import * as reply from "./replies.ts";
 import type { Requester } from "./requester.ts";
 import type { Payment, Settlement } from "./sale-types.ts";
-import type { Confirmation } from "./types.ts";
 
 /** Throws if a field is missing. The service would skip its check, and a repetition could have another outcome. */
-function confirmationOf({ reference, totalMinor, version }: Payment): Confirmation {
+function confirmationOf({
+  reference,
+  totalMinor,
+  version,
+  adjustments,
+  grandTotalMinor,
+  metadata,
+}: Payment): object {
   const wrong = (name: string, form: string, value: unknown): TypeError =>
     new TypeError(
       `settlePayment needs "${name}", ${form}; got ${typeof value === "string" ? JSON.stringify(value) : value}`,
@@ -20,7 +26,7 @@ function confirmationOf({ reference, totalMinor, version }: Payment): Confirmati
     throw wrong("totalMinor", "the amount paid as a whole number", totalMinor);
   if (!Number.isSafeInteger(version))
     throw wrong("version", "the hold's version when the payment began, as a whole number", version);
-  return { ifExpired: "retake", reference, totalMinor, version };
+  return { ifExpired: "retake", reference, totalMinor, version, adjustments, grandTotalMinor, metadata };
 }
 
 export async function settlePayment(

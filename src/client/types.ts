@@ -4,6 +4,7 @@
  */
 
 import type { components } from "./api.generated.ts";
+import type { Metadata, OrderEvent } from "./order-types.ts";
 
 type Api = components["schemas"];
 
@@ -78,6 +79,10 @@ export interface Order
     Repeated | "order_number" | "type" | "status" | "lines" | "returns"
   > {
   readonly side: Side;
+  /** What was paid: the goods and the adjustments. */
+  readonly grandTotalMinor: number;
+  /** The sum over returns, refunds and the cancellation. Always 0 from a service of version 0.3. */
+  readonly refundedMinor: number;
   readonly status: string;
   readonly lines: readonly OrderLine[];
   /** Units that were taken back, without those of a cancellation. */
@@ -93,8 +98,9 @@ export interface Order
 export interface Hold
   extends Omit<
     Read<Api["Hold"], "version" | "offer" | "settled" | "refundDue">,
-    Repeated | "status" | "lines"
+    Repeated | "status" | "lines" | "metadata"
   > {
+  readonly metadata?: Metadata;
   /** `active`, `confirmed`, `released` or `expired`. */
   readonly status: string;
   readonly lines: readonly OrderLine[];
@@ -216,6 +222,15 @@ export interface Refused {
   readonly version?: number;
   /** Of `hold-changed`: the hold's present total. */
   readonly totalMinor?: number;
+  /** Of `hold-changed`: that total with the adjustments. */
+  readonly grandTotalMinor?: number;
+  /** Of `difference-changed`: what the exchange would cost. */
+  readonly differenceMinor?: number;
+  /** Of a refusal about shipped units: the order's line, from 0. */
+  readonly line?: number;
+  /** Of `return-ambiguous`: the line's units that were shipped, and those that were not. */
+  readonly fulfilled?: number;
+  readonly unfulfilled?: number;
   /** The sale that the refusal is about. */
   readonly sale?: string;
   /** Of `not-admitted`: `no-ticket`, `other-customer`, `waiting`, `missed` or `used`. */
@@ -367,7 +382,7 @@ export type OrderQueryResult =
   | { readonly kind: "found"; readonly order: Order; readonly facts: ReplyFacts }
   | { readonly kind: "missing"; readonly facts: ReplyFacts };
 
-/** `changes`: the order's placing, returns and cancellation, the oldest first. */
+/** `changes`: the order's placing and all that followed, the oldest first. */
 export type OrderHistoryResult =
   | { readonly kind: "found"; readonly changes: readonly Change[]; readonly facts: ReplyFacts }
   | { readonly kind: "missing"; readonly facts: ReplyFacts };
@@ -412,6 +427,10 @@ export interface OrderFilter {
   /** Only orders before this time. */
   readonly until?: string;
   readonly status?: "filled" | "cancelled";
+  /** `unfulfilled`, `partial` or `fulfilled`, or several with commas between them. */
+  readonly fulfillment?: string;
+  /** Text that the customer or the reference must contain. A page may be empty and still have a `next`. */
+  readonly q?: string;
   readonly limit?: number;
 }
 
@@ -472,6 +491,7 @@ export type Change = {
   readonly note?: string;
 } & (
   | { readonly kind: "order-placed" | "order-cancelled"; readonly order: Order }
+  | OrderEvent
   | {
       readonly kind: "units-returned";
       readonly returned: Omit<OrderReturn, "at"> & { readonly number: number };
