@@ -1,15 +1,17 @@
 /** The most memory that a market takes while two clients send the largest batches: `npm run bench:memory`. */
+import { randomUUID } from "node:crypto";
 import { call } from "../lab/harness/http.ts";
 import { Market } from "../lab/harness/market.ts";
 import { present } from "../src/lib/assert.ts";
 import { memoryMiB, processorTime, processTree } from "./processes.ts";
 
-const rounds = 3;
+/** A batch that runs out of time is repeated with its key. */
+const attemptsMax = 6;
 const parts = Array.from({ length: 20 }, (_, i) => ({ name: `Part ${i}`, price: 1, quantity: 1e9 }));
 const items = [...parts, { name: "Box", price: 1, uses: parts.map(({ name }) => ({ name })) }];
 const loads = [
   { name: "3,800 orders of 47 plain lines", id: 1, count: 3_800 },
-  { name: "1,035 orders of 47 bundles with 20 uses", id: items.length, count: 1_035 },
+  { name: "2,330 orders of 47 bundles with 20 uses", id: items.length, count: 2_330 },
   { name: "3,800 such orders", id: items.length, count: 3_800 },
 ];
 
@@ -26,10 +28,12 @@ try {
   for (const { name, id, count } of loads) {
     const body = { orders: new Array(count).fill({ lines: new Array(47).fill({ id, quantity: 1 }) }) };
     const client = async (): Promise<void> => {
-      for (let round = 0; round < rounds; round++) {
-        const reply = await call(`${market.url}/orders/batch`, { body });
+      const key = randomUUID();
+      for (let attempt = 0; attempt < attemptsMax; attempt++) {
+        const reply = await call(`${market.url}/orders/batch`, { body, key });
         const placed = reply.body.match(/"number":/g)?.length ?? 0;
         console.log(`  status ${reply.status}, ${placed} placed, ${Math.round(reply.tookMs)} ms`);
+        if (placed === count || reply.status === 413) return;
       }
     };
     const before = seconds();

@@ -27,10 +27,10 @@ async function makeBundle(name: string): Promise<void> {
 }
 
 test("a batch that was accepted is not refused when it is repeated after its items have become bundles", async () => {
-  const first = dataOf(await batch(1, 1_040, "early"));
+  const first = dataOf(await batch(1, 2_331, "early"));
   await makeBundle("Box");
-  assert.equal((await batch(1, 1_040, "late")).status, 413);
-  assert.deepEqual(dataOf(await batch(1, 1_040, "early"))[0], first[0]);
+  assert.equal((await batch(1, 2_331, "late")).status, 413);
+  assert.deepEqual(dataOf(await batch(1, 2_331, "early"))[0], first[0]);
 });
 
 test("a batch with too many parts is refused before any order is placed, and its key stays unused", async () => {
@@ -38,7 +38,7 @@ test("a batch with too many parts is refused before any order is placed, and its
   for (const key of [undefined, "large"]) {
     const { status, body } = await batch(2, 3_800, key);
     assert.equal(status, 413);
-    assert.match(body, /the first 1035 orders fit/);
+    assert.match(body, /the first 2330 orders fit/);
   }
   dataOf(await batch(2, 10, "large"));
   assert.equal(dataOf(await call(`${market().url}/goods/Crate`)).quantity, 1_000_000 - 470);

@@ -26,8 +26,8 @@ export const outboxLimits = {
 
 /** Batches of orders. Work is measured as in market/values/work.ts. */
 export const batchLimits = {
-  /** Work of one batch. Beyond this: 413. Without used items and locations, the largest has an eighth of it. */
-  work: 2_000_000,
+  /** Work of one batch. Beyond this: 413. Without used items and locations, the largest has about a twentieth of it. */
+  work: 4_500_000,
   /** Work of one batch that is submitted at once. Half as much while single changes are contended (lib/pacing.ts). */
   partWork: workPerTurn / 2,
   /**
