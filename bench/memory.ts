@@ -1,4 +1,4 @@
-/** The most memory that a market takes while two clients send the largest batches: `npm run bench:memory`. */
+/** The most memory that a market takes while clients send the largest batches: `npm run bench:memory`. */
 import { randomUUID } from "node:crypto";
 import { call } from "../lab/harness/http.ts";
 import { Market } from "../lab/harness/market.ts";
@@ -10,9 +10,10 @@ const attemptsMax = 6;
 const parts = Array.from({ length: 20 }, (_, i) => ({ name: `Part ${i}`, price: 1, quantity: 1e9 }));
 const items = [...parts, { name: "Box", price: 1, uses: parts.map(({ name }) => ({ name })) }];
 const loads = [
-  { name: "3,800 orders of 47 plain lines", id: 1, count: 3_800 },
-  { name: "2,330 orders of 47 bundles with 20 uses", id: items.length, count: 2_330 },
-  { name: "3,800 such orders", id: items.length, count: 3_800 },
+  { name: "3,800 orders of 47 plain lines", id: 1, count: 3_800, clients: 2 },
+  // A front-end admits one such batch at a time.
+  { name: "2,330 orders of 47 bundles with 20 uses", id: items.length, count: 2_330, clients: 1 },
+  { name: "3,800 such orders", id: items.length, count: 3_800, clients: 2 },
 ];
 
 const market = await Market.start({ definition: { name: "boxes", resource: "goods", items } });
@@ -25,12 +26,12 @@ const sampler = setInterval(() => {
 }, 500);
 try {
   console.log(`at rest: ${memory()} MiB`);
-  for (const { name, id, count } of loads) {
+  for (const { name, id, count, clients } of loads) {
     const body = { orders: new Array(count).fill({ lines: new Array(47).fill({ id, quantity: 1 }) }) };
     const client = async (): Promise<void> => {
       const key = randomUUID();
       for (let attempt = 0; attempt < attemptsMax; attempt++) {
-        const reply = await call(`${market.url}/orders/batch`, { body, key });
+        const reply = await call(`${market.url}/orders/batch`, { body, key, answerWithinMs: 60_000 });
         const placed = reply.body.match(/"number":/g)?.length ?? 0;
         console.log(`  status ${reply.status}, ${placed} placed, ${Math.round(reply.tookMs)} ms`);
         if (placed === count || reply.status === 413) return;
@@ -38,7 +39,7 @@ try {
     };
     const before = seconds();
     peak = memory();
-    await Promise.all([client(), client()]);
+    await Promise.all(Array.from({ length: clients }, client));
     await market.untilHealthy();
     console.log(`${name}: ${peak} MiB, ${Math.round(seconds() - before)} s of processor time`);
   }

@@ -8,6 +8,7 @@
 import { setImmediate } from "node:timers/promises";
 import type { EncodedOrders } from "../../../features/orders/encoded-orders.ts";
 import type { Actor } from "../../../market/changes/actor.ts";
+import { orderTimes } from "../../../protocol/request-deadlines.ts";
 import { notSubmitted, renderProblem } from "../../http/exchange/problem.ts";
 import type { AdmittedBatch } from "../../http/services/batch-scheduler.ts";
 import type { ChangeContext } from "../../http/writes/change-context.ts";
@@ -32,6 +33,11 @@ export class BatchSubmission {
   /** If it is set before `run`, it receives the numbers of the orders. */
   numbers: number[] | undefined;
   #remaining: number;
+  /**
+   * Repeating an answer takes about as long as placing the order. So each repeated answer renews the deadline, or a
+   * repetition would end where the first attempt did.
+   */
+  #deadlineMs: number;
   readonly #completed = Promise.withResolvers<void>();
   #submittedMs: number | undefined;
   /** The time from the first part's submission to the last order's result. */
@@ -49,6 +55,7 @@ export class BatchSubmission {
     this.#identity = identity;
     this.#orders = orders;
     this.#batch = batch;
+    this.#deadlineMs = batch.deadlineMs;
     this.statuses = new Array(orders.count);
     this.reply = new BatchReply(orders.count);
     this.#remaining = orders.count;
@@ -78,7 +85,7 @@ export class BatchSubmission {
    */
   #isTooLate(): boolean {
     const nowMs = this.#context.now();
-    return nowMs >= this.#batch.deadlineMs || this.#context.replicas.admission(nowMs, 0) === "leaderless";
+    return nowMs >= this.#deadlineMs || this.#context.replicas.admission(nowMs, 0) === "leaderless";
   }
 
   /** Fails the orders from this index on. They were never sent, so they were certainly not executed. */
@@ -108,6 +115,7 @@ export class BatchSubmission {
 
   #complete(place: number, result: ChangeResult): void {
     const { position, replayed } = result;
+    if (replayed) this.#deadlineMs = this.#context.now() + orderTimes.deadlineMs;
     if (result.kind === "problem") return this.#record(place, result, renderProblem(result.problem));
     const number = this.numbers && orderNumberOf(result);
     if (number !== undefined) this.numbers?.push(number);

@@ -1,0 +1,43 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { named, openShop, order, underKey } from "../../../app/fixture.test-support.ts";
+import { type Command, encodeReply } from "../../../app/schema.ts";
+import { orderTimes } from "../../../protocol/request-deadlines.ts";
+import { views } from "../index.ts";
+import { BatchSubmission } from "./batch-submission.ts";
+
+test("each repetition of a batch gets further, although repeated answers take as long as new ones", async () => {
+  const shop = openShop();
+  let nowMs = 0;
+  const context = {
+    now: () => nowMs,
+    views,
+    config: { market: { resource: "goods" } },
+    batchWindow: { reserve() {}, release() {} },
+    replicas: {
+      admission: () => "open",
+      submit(_: number, command: Command, settle: (result: object) => void) {
+        nowMs += orderTimes.deadlineMs / 2;
+        settle({ outcome: { kind: "reply", reply: encodeReply(shop.runOne(command)) } });
+      },
+    },
+  };
+  const orders = {
+    count: 5,
+    partFrom: (from: number) => ({ to: from + 1, work: 1 }),
+    workOf: () => 1,
+    command: (place: number) => order(underKey(place), "buy", named("Lamp", 11)),
+  };
+  for (const decided of [2, 4, 5]) {
+    const batch = { work: 5, unfinishedWork: 5, startedMs: nowMs, deadlineMs: nowMs + orderTimes.deadlineMs };
+    const submission = new BatchSubmission(
+      context as never,
+      { id: underKey } as never,
+      orders as never,
+      batch,
+      undefined,
+    );
+    await submission.run();
+    assert.equal(submission.statuses.filter(({ position }) => position !== undefined).length, decided);
+  }
+});
