@@ -115,3 +115,17 @@ test("a sku that is too long is left out, and options of one name are numbered",
   assert.deepEqual(rows, ["Rug - 2 / 3 of Rug (Size=2; Size 2=3)"]);
   assert.match(warnings.join(), /sku is too long/);
 });
+
+test("handles match however their accents are composed, and a variant with another handle is warned of", async () => {
+  const read = (handle: string) =>
+    readFile(
+      [
+        "Handle,SKU,Name,Sold by weight,Option 1 name,Option 1 value,Track stock,Price [Quay],In stock [Quay]",
+        "thé,A1,Tea,N,Size,S,Y,2.50,4",
+        `${handle},A2,,,,L,Y,3.50,2`,
+      ].join("\n"),
+    );
+  assert.deepEqual((await read("thé".normalize("NFD"))).rows, (await read("thé")).rows);
+  for (const handle of ["thé.", "ｔｈé"])
+    assert.match((await read(handle)).warnings.join(), /product is not in the file/);
+});

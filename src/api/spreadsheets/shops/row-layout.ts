@@ -37,6 +37,8 @@ export interface RowLayout {
   readonly hasChoices?: Condition;
 }
 
+const keyOf = (text: string): string => foldName(text.normalize("NFC"));
+
 const holds = (row: ShopRow, [cell, ...headings]: Condition | [] = []): boolean =>
   cell?.test(row(...headings)) === true;
 
@@ -103,7 +105,7 @@ export class LayoutReader implements ShopReader {
     const known = this.#products.get(key);
     if (isChild || known !== undefined) this.#repeated.add(key);
     if (isChild || !cells.name || (known !== undefined && (isVariant || !known.isVariant))) return;
-    const keys = [key, ...(parent ? [cells.sku ?? "", row("ID")].map(foldName) : [])].filter(
+    const keys = [key, ...(parent ? [cells.sku ?? "", row("ID")].map(keyOf) : [])].filter(
       (one) => one !== "",
     );
     const optionNames = options.map(([name]) => name && row(name));
@@ -201,7 +203,7 @@ export class LayoutReader implements ShopReader {
     const layout = this.#layout;
     const parent = row(...(layout.parent ?? [])).replace(/^0$/, "");
     const isChild = parent !== "" || holds(row, layout.isChild);
-    const key = foldName(isChild ? parent : row(...(layout.handle ?? [])) || name || "") || this.#above[pass];
+    const key = keyOf(isChild ? parent : row(...(layout.handle ?? [])) || name || "") || this.#above[pass];
     this.#above[pass] = key;
     return { key, isChild, isVariant: isChild || optionsOf(row, layout).length > 0 };
   }

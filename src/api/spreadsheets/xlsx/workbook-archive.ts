@@ -44,7 +44,7 @@ export async function openArchive(bytes: Uint8Array): Promise<ReadPart> {
       visitor.open(localName(name), (key) => {
         const all = attributes();
         const value = all[key] ?? all[Object.keys(all).find((one) => localName(one) === key) ?? key];
-        return value && decode(value);
+        return value && decode(withEmoji(value));
       });
     });
     parser.on("text", (text, decode) => visitor.text?.(decode(withEmoji(text))));

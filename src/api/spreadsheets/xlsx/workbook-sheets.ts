@@ -38,7 +38,9 @@ interface StoredCell {
 function cellsOf(contents: WorkbookContents, writer: SheetWriter): XmlVisitor {
   let [row, column] = [0, 0];
   let cell: StoredCell = { type: "n", style: 0, isFormula: false };
-  const values = valuesOf("c", (value) => writer.write(row, column, cellText(value, cell, contents).trim()));
+  const values = valuesOf("c", (value) =>
+    writer.write(row, column, cellText(value.trim(), cell, contents).trim()),
+  );
   return {
     ...values,
     open(name, attribute) {
@@ -56,7 +58,7 @@ function cellsOf(contents: WorkbookContents, writer: SheetWriter): XmlVisitor {
 
 function cellText(value: string, { type, style, isFormula }: StoredCell, contents: WorkbookContents): string {
   // Programs that write formulas without computing them store nothing, or 0.
-  if (isFormula && (value === "" ? type === "n" : value === "0" && contents.needsCalculation))
+  if (isFormula && (value === "" ? type === "n" : Number(value) === 0 && contents.needsCalculation))
     return uncomputed;
   if (value === "") return "";
   if (type === "s") return contents.strings[Number(value)] ?? "#REF!";

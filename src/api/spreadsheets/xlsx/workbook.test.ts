@@ -155,3 +155,9 @@ test("a sheet that is larger than the reader's heap is read", async (t) => {
   );
   assert.deepEqual((await readFile(workbook({ Items }))).rows, ["A"]);
 });
+
+test("a blank value and an uncomputed 0.0 are no zeros, and a sheet's name keeps its emoji", async () => {
+  const sheet = sheetXml([[number(" "), ['t="s"', "\n"], number("0.0")]]).replace("<v>0", "<f>X1</f>$&");
+  const file = workbook({ "&#127861;": sheet }, '<calcPr fullCalcOnLoad="1"/>');
+  assert.deepEqual(await readSheetTexts(file), [{ name: "🍵", bytes: Buffer.from(",,#FORMULA!\n") }]);
+});
