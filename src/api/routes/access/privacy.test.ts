@@ -126,6 +126,18 @@ describe("privacy", { concurrency: true }, () => {
     }
   });
 
+  test("a cached bundle stops naming an item when that item or its product is hidden", async (t) => {
+    const { admin, read, warm } = await closedShop(t);
+    await admin("POST /stocks", { name: "Box", topic: "sets", priceMinor: 1, uses: [{ name: "Plain" }] });
+    const paths = ["/stocks/Box", "/stocks?topic=sets"];
+    for (const edit of ["PATCH /stocks/Plain", "PATCH /product-groups/Air"])
+      for (const hidden of [true, false]) {
+        for (const path of paths) await warm(path);
+        await admin(edit, { hidden });
+        for (const path of paths) assert.equal((await read(path)).includes("Plain"), !hidden, path);
+      }
+  });
+
   test("live stock follows what is hidden, and a stranger's stream ends when the market closes", async (t) => {
     const { world, admin, refused } = await closedShop(t);
     const open = (headers?: Headers) => openPage(`${world.url}/live?product=Air`, headers);
