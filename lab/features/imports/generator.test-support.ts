@@ -62,11 +62,17 @@ export function importPart(
   return { kind: "stage-import", id, import: [1, 2, 3, 4], part, rows: writer.finish() };
 }
 
+const someMode = fc.constantFrom({}, {}, {}, { isDryRun: true } as const);
 const stageCommand: fc.Arbitrary<CommandOf<"stage-import">> = fc
-  .tuple(requestId, fc.integer({ min: 0, max: 1 }), fc.array(someImportRow, { minLength: 1, maxLength: 2 }))
-  .map(([id, part, rows]) => importPart(id, part, rows));
+  .tuple(
+    requestId,
+    fc.integer({ min: 0, max: 1 }),
+    fc.array(someImportRow, { minLength: 1, maxLength: 2 }),
+    someMode,
+  )
+  .map(([id, part, rows, mode]) => ({ ...importPart(id, part, rows), ...mode }));
 const commitCommand: fc.Arbitrary<CommandOf<"commit-import">> = fc
-  .tuple(requestId, fc.integer({ min: 1, max: 2 }), fc.constantFrom({}, {}, {}, { isDryRun: true } as const))
+  .tuple(requestId, fc.integer({ min: 1, max: 2 }), someMode)
   .map(([id, parts, mode]) => ({ kind: "commit-import", id, import: [1, 2, 3, 4], parts, ...mode }));
 
 export const generator: CommandGenerator<typeof imports> = {

@@ -35,7 +35,7 @@ const stage = command({
   ...common,
   kind: "stage-import",
   code: 23,
-  since: ({ rows }) => rulesOfRows(rows),
+  since: ({ rows, isDryRun }) => Math.max(rulesOfRows(rows), isDryRun ? integritySince : journalSince),
   from: "client",
   body: {
     /** Random. */
@@ -44,12 +44,13 @@ const stage = command({
     part: varint(),
     rows: importRows,
   },
+  later: { code: 171, body: { isDryRun: optional(1, constant(true)) } },
   problem: ({ rows }) => (rows.length === 0 ? "a part of an import without rows" : undefined),
   affects: noItems,
   work: ({ rows }) => rows.length / bytesPerWork,
   refusals: importRefusals,
   changes: [],
-  decide: (transaction, part) => stageImport(transaction, part.import, part.part, part.rows),
+  decide: (transaction, part) => stageImport(transaction, part.import, part.part, part.rows, part.isDryRun),
   describe: ({ part, rows }) => `part ${part + 1} of an import: ${[...decodeImportRows(rows)].length} items`,
 });
 

@@ -2,12 +2,15 @@
 import type { AnyCommand } from "../../market/core/command.ts";
 import type { Policy } from "../../market/core/policy.ts";
 import { refusal } from "../../market/state/reply.ts";
+import { dropDryRun } from "./drop-import.ts";
 import { isImporting } from "./tables.ts";
 
 export const importInProgress = refusal("import-in-progress", 30, {});
 
 export const importLock: Policy<AnyCommand, typeof importInProgress> = {
   refusals: [importInProgress],
-  decide: ({ market }, command, decide) =>
-    isImporting(market) ? { reason: "import-in-progress" } : decide(command),
+  decide(transaction, command, decide) {
+    dropDryRun(transaction);
+    return isImporting(transaction.market) ? { reason: "import-in-progress" } : decide(command);
+  },
 };

@@ -22,9 +22,9 @@ import { putRow, removeRows } from "../../market/state/transaction.ts";
 import { journalSince } from "../../market/versions.ts";
 import { addLocation } from "../items/add-location.ts";
 import { addItem, additionRefusal, applyEdit, editRefusal } from "../items/rules.ts";
+import { dropDryRun, dropImport } from "./drop-import.ts";
 import { additionsOf, decodeImportRows, type ImportRow, importRow } from "./import-rows.ts";
 import { withMovedUnits } from "./moved-units.ts";
-import { Reserved } from "./reserved.ts";
 import { sourcesTable } from "./sources.ts";
 import { rowRefusal, rowRefusals } from "./staging-refusal.ts";
 import { importerTable, isImporting, partsTable } from "./tables.ts";
@@ -79,14 +79,21 @@ function stockCharacters(market: Market, { places = [], links }: Item): number {
   );
 }
 
-function addPart(transaction: Transaction, id: Hash128, rows: Uint8Array): void {
+function addPart(transaction: Transaction, id: Hash128, rows: Uint8Array, isDryRun = false): void {
   const { position, ticks: tick } = transaction.market;
-  putRow(transaction, partsTable, { position, import: id, tick, rows });
+  putRow(transaction, partsTable, { position, import: id, tick, rows, ...(isDryRun && { isDryRun }) });
 }
 
-export function stageImport(transaction: Transaction, id: Hash128, part: number, rows: Uint8Array): Result {
+export function stageImport(
+  transaction: Transaction,
+  id: Hash128,
+  part: number,
+  rows: Uint8Array,
+  isDryRun = false,
+): Result {
   const { market } = transaction;
   if (part === 0) {
+    if (!isDryRun) dropDryRun(transaction);
     if (isImporting(market) || importRules.of(market).importBytesMax === 0)
       return { reason: "import-in-progress" };
   } else if (!isNext(market, id, part)) return { reason: "import-dropped" };
@@ -95,7 +102,7 @@ export function stageImport(transaction: Transaction, id: Hash128, part: number,
     dropImport(transaction);
     return refused;
   }
-  addPart(transaction, id, rows);
+  addPart(transaction, id, rows, isDryRun);
   return { kind: "import", parts: part + 1 };
 }
 
@@ -200,11 +207,4 @@ export function dropIdleImport(transaction: Transaction): void {
   const last = parts.at(-1);
   if (last !== undefined && !isAccepted && market.ticks - last.tick >= importRules.of(market).importIdleTicks)
     dropImport(transaction);
-}
-
-export function dropImport(transaction: Transaction): void {
-  const importing = indexOf(transaction.market, partsTable);
-  for (const { position } of [...importing.parts]) removeRows(transaction, partsTable, position);
-  importing.reserved = new Reserved();
-  if (rowsOf(transaction.market, importerTable).size > 0) removeRows(transaction, importerTable, 1);
 }

@@ -4,7 +4,7 @@
  */
 
 import type { Described } from "../../lib/codec.ts";
-import { integer, record, varint } from "../../lib/codec.ts";
+import { constant, extendedRecord, integer, optional, record, varint } from "../../lib/codec.ts";
 import { formatHash } from "../../lib/hash128.ts";
 import type { Ticks } from "../../lib/units.ts";
 import { actor } from "../../market/changes/actor.ts";
@@ -18,7 +18,7 @@ import { changesLinks, type LinkEdit, linksOfAddition } from "../items/link-edit
 import { decodeImportRows, importRows } from "./import-rows.ts";
 import { Reserved } from "./reserved.ts";
 
-const partRow = record("a part of an import", {
+const firstPartRow = record("a part of an import", {
   /** That of the command that brought it. */
   position: commandPosition,
   import: hash,
@@ -26,6 +26,7 @@ const partRow = record("a part of an import", {
   /** If the last part has no rows, the import is accepted. */
   rows: importRows,
 });
+const partRow = extendedRecord(firstPartRow, 1, { isDryRun: optional(1, constant(true)) });
 export type StagedPart = Described<typeof partRow>;
 
 interface PartLinks {
@@ -80,6 +81,7 @@ export const partsTable = table({
   code: 7,
   row: partRow,
   key: ["position"],
+  later: { isDryRun: ["staged_dry_runs", "part", "is_dry_run"] },
   index: (parts) => new ImportIndex(parts),
   weight: ({ rows }) => 1 + rows.length / bytesPerRow,
   problem(rows, counters) {

@@ -87,3 +87,23 @@ test("sales and holds wait for an accepted import that links a quota, also after
     assert.equal(outcomeOf(shop, hold(31)), "done");
   }
 });
+
+test("a staged dry run gives way to an edit, a sale and an import, also after a restart", () => {
+  const part = (sequence: number) => importPart(inSession(sequence), 0, [move(2, "Old")]);
+  const others: readonly Command[] = [
+    { ...move(3, "Old"), id: inSession(2) },
+    sale,
+    { ...part(2), import: [5, 6, 7, 8] },
+  ];
+  for (const command of others) {
+    const first = openShop(goods);
+    first.run([
+      { ...move(1, "Old"), id: inSession(1) },
+      { ...part(10), isDryRun: true },
+    ]);
+    const shop = new Shop(restoreMarket(marketState(first.market)), first);
+    assert.equal(outcomeOf(shop, { ...part(11), isDryRun: true }), "import-in-progress");
+    assert.equal(outcomeOf(shop, command), "done");
+    assert.equal(outcomeOf(shop, { ...commit, parts: 1, isDryRun: true } as Command), "import-dropped");
+  }
+});

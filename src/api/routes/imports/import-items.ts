@@ -170,6 +170,7 @@ export class ItemImports {
       : undefined;
     if (early !== undefined) return respondProblem(exchange, early);
     let position: Position | undefined;
+    let isInterrupted = false;
     if (!dryRun && plan.problemCount > 0)
       return respondProblem(exchange, refusedFile(plan.problems, plan.problemCount));
     if (plan.problemCount === 0 && plan.parts.length > 0 && (hasIntegrityRules || !dryRun)) {
@@ -180,10 +181,15 @@ export class ItemImports {
         dryRun,
       );
       if (typeof result !== "object") position = result;
+      else if (dryRun && result.reason.startsWith("import-")) isInterrupted = true;
       else if (dryRun && isAboutFile(result)) plan.refuse(result.message);
       else return respondProblem(exchange, result);
     }
-    const summary = { dryRun, ...importSummary(file, plan, setStock), addedLocations: locations.added };
+    const summary = {
+      dryRun,
+      ...importSummary(file, plan, setStock, isInterrupted),
+      addedLocations: locations.added,
+    };
     return respondData(
       exchange,
       JSON.stringify(summary),
@@ -244,8 +250,7 @@ export class ItemImports {
 }
 
 /** Other problems concern the caller, or pass by themselves. */
-const isAboutFile = ({ status, reason }: Problem): boolean =>
-  [404, 409, 422].includes(status) && !reason.startsWith("import-");
+const isAboutFile = ({ status }: Problem): boolean => [404, 409, 422].includes(status);
 
 type Keys = Readonly<Record<string, readonly unknown[]>>;
 

@@ -66,7 +66,7 @@ export async function submitImport(
 ): Promise<Position | Problem> {
   if (context.replicas.admission(context.now(), 1) !== "open") return noLeader.withoutKey;
   if (context.sessionKeeper.session === undefined) return starting;
-  const about = { import: newId(), ...(by && { by }) };
+  const about = { import: newId(), ...(by && { by }), ...(isDryRun && { isDryRun }) };
   for (const [part, rows] of parts.entries()) {
     const reply = await submitIdentified(context, (id) => ({
       kind: "stage-import",
@@ -79,7 +79,7 @@ export async function submitImport(
     if (reply?.kind !== "import") return notImported;
   }
   const reply = await submitIdentified(context, (id) => {
-    return { kind: "commit-import", id, ...about, parts: parts.length, ...(isDryRun && { isDryRun }) };
+    return { kind: "commit-import", id, ...about, parts: parts.length };
   });
   if (reply?.kind === "refused") return refused(context, reply.refusal);
   if (isDryRun) return reply?.kind === "import" ? reply.position : notImported;

@@ -6,7 +6,17 @@ import type { ImportPlan } from "./import-plan.ts";
 import { importLimits } from "./limits.ts";
 import { stockWarnings } from "./stock-warnings.ts";
 
-export function importSummary(file: ItemFile, plan: ImportPlan, setStock: boolean): object {
+const interrupted = {
+  warning:
+    "Items were edited or imported during this dry run, so it could not check the market's limits and sales. Repeat it for those checks.",
+};
+
+export function importSummary(
+  file: ItemFile,
+  plan: ImportPlan,
+  setStock: boolean,
+  isInterrupted: boolean,
+): object {
   const { added, changed, unchanged, skipped, keptStocks, changes, problemCount, problems } = plan;
   const { encoding, example, sheet } = file;
   const columns = Object.fromEntries([
@@ -14,6 +24,7 @@ export function importSummary(file: ItemFile, plan: ImportPlan, setStock: boolea
     ...file.stores.map(({ name, heading }) => [`quantity @ ${name}`, heading] as const),
   ]);
   const general = [
+    ...(isInterrupted ? [interrupted] : []),
     ...stockWarnings(file, plan, setStock).map((warning) => ({ warning })),
     ...file.notes.warnings(),
   ];

@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
+import { underKey } from "../../../app/fixture.test-support.ts";
+import { encodeCommand } from "../../../app/schema.ts";
 import { byDepth, longTest } from "../../../lib/depth.test-support.ts";
 import {
   call,
@@ -159,6 +161,33 @@ test("a dry run lists a refusal that only the market can find", async (t) => {
   assert.deepEqual(problems, [{ problem: await refusal(world, escaping) }]);
 });
 
+test("a dry run that an edit interrupts says what it has not checked", async (t) => {
+  const world = await worldFor(t);
+  await imported(world, plain("Jug,5,1"));
+  const edit = encodeCommand({
+    kind: "edit-item",
+    id: underKey(1),
+    item: { kind: "name", name: "Jug" },
+    delta: 1,
+  });
+  for (const replica of world.replicas)
+    replica.spoils = ({ kind }) => {
+      if (kind === "stage-import") world.market.submit([edit]);
+      return false;
+    };
+  const outcome = await imported(world, plain("Mug,5,1"), "?dryRun=true");
+  assert.match(JSON.stringify(outcome), /"added":1,.*edited or imported during this dry run/);
+  assert.deepEqual(await listed(world), ["Jug: 2 at 5"]);
+});
+
+test("terminal colour codes never become part of a name", async (t) => {
+  const world = await worldFor(t);
+  const name = "\u001b[32mTop\u001b[0m";
+  const sizes = file("name,size,price,topic");
+  for (const body of [plain(`${name},5,1`), sizes(`${name},S,5`, ",M,5"), products(`top,${name},S,,5,1`)])
+    assert.match(await refusal(world, body), /Line 2: .*control character/);
+});
+
 test("under rules without sources, a shop's files are still imported", async (t) => {
   const world = await worldFor(t, { rules: 8 });
   await imported(world, products("jug,Jug,,,5,2"), "?dryRun=true");
@@ -239,44 +268,67 @@ const catalogs = fc
     ),
   );
 
-test("rows in any order, twice, or split by product give the same items, prices and stock", async () => {
-  const cases = catalogs.chain((rows) => {
-    const pass = fc.tuple(
-      fc.shuffledSubarray(rows, { minLength: rows.length }),
-      fc.integer({ min: 1, max: 5 }),
-    );
-    return fc.tuple(fc.constant(rows), fc.array(pass, { minLength: 3, maxLength: 3 }));
-  });
-  const property = fc.asyncProperty(cases, async ([rows, passes]) => {
-    const world = await startWorld();
-    try {
-      for (const [pass, [order, files]] of passes.entries()) {
-        const isCount = pass === 2;
-        const units = (price: number): number => (isCount ? 50 - price : price + 1);
-        for (const part of Map.groupBy(order, ({ handle }) => handle % files).values()) {
-          const lines = part.map(({ cells, price }) =>
-            [cells, ...(isCount ? [] : [price]), units(price)].join(),
+/** A plain table has no handles, so each of its products has a name of its own. */
+const tables = fc
+  .array(fc.tuple(fc.subarray(["S", "M", "L"]), fc.boolean()), { minLength: 2, maxLength: 5 })
+  .map((all) =>
+    all.flatMap(([sizes, hasSkus], p) =>
+      (sizes.length === 0 ? [""] : sizes).map((size, v) => ({
+        handle: p,
+        cells: `Top ${p},${size},${hasSkus ? `s${p}-${v}` : ""}`,
+        price: 10 * p + v + 1,
+      })),
+    ),
+  );
+
+const formats = [
+  ["Shopify's files", catalogs, products, inventory],
+  ["plain tables", tables, file("name,size,sku,price,quantity,topic"), file("name,size,sku,quantity,topic")],
+] as const;
+
+for (const [format, someRows, withPrices, withCounts] of formats)
+  test(`rows of ${format} in any order, twice, or split by product give the same items, prices and stock`, async () => {
+    const cases = someRows.chain((rows) => {
+      const pass = fc.tuple(
+        fc.shuffledSubarray(rows, { minLength: rows.length }),
+        fc.integer({ min: 1, max: 5 }),
+      );
+      return fc.tuple(fc.constant(rows), fc.array(pass, { minLength: 3, maxLength: 3 }));
+    });
+    const property = fc.asyncProperty(cases, async ([rows, passes]) => {
+      const world = await startWorld();
+      try {
+        for (const [pass, [order, files]] of passes.entries()) {
+          const isCount = pass === 2;
+          const units = (price: number): number => (isCount ? 50 - price : price + 1);
+          for (const part of Map.groupBy(order, ({ handle }) => handle % files).values()) {
+            const lines = part.map(({ cells, price }) =>
+              [cells, ...(isCount ? [] : [price]), units(price)].join(),
+            );
+            const { changed } = await imported(
+              world,
+              (isCount ? withCounts : withPrices)(...lines),
+              setStock,
+            );
+            assert.equal(changed, isCount ? part.length : 0);
+          }
+          const items = (await itemsOf(world)).toSorted((a, b) => a.price - b.price);
+          assert.deepEqual(
+            items.map(({ price, quantity, product }, i) => [
+              price,
+              quantity,
+              product ? items.findIndex((one) => one.product === product) : i,
+            ]),
+            rows.map(({ price, handle }) => [
+              price,
+              units(price),
+              rows.findIndex((one) => one.handle === handle),
+            ]),
           );
-          const { changed } = await imported(world, (isCount ? inventory : products)(...lines), setStock);
-          assert.equal(changed, isCount ? part.length : 0);
         }
-        const items = (await itemsOf(world)).toSorted((a, b) => a.price - b.price);
-        assert.deepEqual(
-          items.map(({ price, quantity, product }, i) => [
-            price,
-            quantity,
-            product ? items.findIndex((one) => one.product === product) : i,
-          ]),
-          rows.map(({ price, handle }) => [
-            price,
-            units(price),
-            rows.findIndex((one) => one.handle === handle),
-          ]),
-        );
+      } finally {
+        await world.close();
       }
-    } finally {
-      await world.close();
-    }
+    });
+    await fc.assert(property, { numRuns: byDepth(6, 25, 300) });
   });
-  await fc.assert(property, { numRuns: byDepth(6, 25, 300) });
-});

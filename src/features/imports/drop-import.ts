@@ -1,0 +1,18 @@
+/** Removes the staged parts of an import. */
+import { indexOf, rowsOf } from "../../market/state/market.ts";
+import { removeRows, type Transaction } from "../../market/state/transaction.ts";
+import { Reserved } from "./reserved.ts";
+import { importerTable, partsTable } from "./tables.ts";
+
+export function dropImport(transaction: Transaction): void {
+  const importing = indexOf(transaction.market, partsTable);
+  for (const { position } of [...importing.parts]) removeRows(transaction, partsTable, position);
+  importing.reserved = new Reserved();
+  if (rowsOf(transaction.market, importerTable).size > 0) removeRows(transaction, importerTable, 1);
+}
+
+/** A dry run gives way to edits and real imports. No part is marked as one before version 9 of the rules. */
+export function dropDryRun(transaction: Transaction): void {
+  const { parts, isAccepted } = indexOf(transaction.market, partsTable);
+  if (parts[0]?.isDryRun && !isAccepted) dropImport(transaction);
+}
