@@ -21,6 +21,7 @@ export interface Request {
   readonly type?: string;
   readonly key?: string;
   readonly token?: string;
+  readonly answerWithinMs?: number;
 }
 
 /** Send a request over a connection of its own. */
@@ -32,7 +33,7 @@ export async function call(url: string, request: Request = {}): Promise<Answer> 
   if (key !== undefined) headers["idempotency-key"] = key;
   if (token !== undefined) headers.authorization = `Bearer ${token}`;
   const started = performance.now();
-  const signal = AbortSignal.timeout(answerWithinMs);
+  const signal = AbortSignal.timeout(request.answerWithinMs ?? answerWithinMs);
   const reply = await fetch(url, { method, headers, signal, ...(text !== undefined && { body: text }) });
   const answer = await reply.text();
   const tookMs = performance.now() - started;
