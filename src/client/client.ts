@@ -441,11 +441,6 @@ export class BazaarClient {
     }
   }
 
-  /** As `forgetCustomer`, for one order, which need not name a customer. */
-  async forgetOrder(number: number, key = this.#api.newKey()): Promise<T.ForgetResult> {
-    return await this.#api.change("POST", "/customers/forget", { order: number }, key, reply.forgotten);
-  }
-
   /** One page of changes, the oldest first. Requires the scope `read`. */
   async changes(filter: T.ChangeFilter = {}): Promise<T.ChangesPage> {
     // These reads are always linearizable: the service refuses other consistency.
