@@ -58,7 +58,7 @@ storage:
   size: 10Gi
   className: ""
 resources:
-  requests: { cpu: 500m, memory: 1Gi }
+  requests: { cpu: 500m, memory: 1.5Gi }
 serviceType: ClusterIP
 # For NodePort and LoadBalancer. Local keeps the clients' addresses, which limits need, but only nodes with a pod answer.
 # With Cluster, all clients that arrive through one node share a limit.
