@@ -3,6 +3,10 @@
  * state is encoded. A folder may have several descriptors, so that each keeps its position.
  */
 import { access } from "../features/access/feature.ts";
+import { itemDefaults } from "../features/items/item-defaults.ts";
+import { exchanges } from "../features/orders/exchanges.ts";
+import { fulfillments } from "../features/orders/fulfillments.ts";
+import { amendments } from "../features/orders/amendments.ts";
 import { customers } from "../features/customers/feature.ts";
 import { holds } from "../features/holds/feature.ts";
 import { payments } from "../features/holds/payments.ts";
@@ -35,4 +39,8 @@ export const features = [
   waitingLists,
   payments,
   itemSources,
+  amendments,
+  fulfillments,
+  exchanges,
+  itemDefaults,
 ] as const;

@@ -25,6 +25,8 @@ import {
   ownerAndLimitsOnExtension,
   ownerOnly,
 } from "../features/access/buyer-rules.ts";
+import { saleAdmissionOnExchange } from "../features/waiting-room/gate.ts";
+import { waitingListPriorityOnExchange } from "../features/waiting-lists/policies.ts";
 import { hiddenItem, hiddenLines } from "../features/access/hidden-items.ts";
 import { beforeRetake } from "../features/holds/payments.ts";
 import { importLock } from "../features/imports/import-lock.ts";
@@ -62,6 +64,11 @@ export const policies = {
     place: [waitingListPriority, saleAdmission, endBoughtEntries],
     cancel: [],
     "return-units": [],
+    exchange: [waitingListPriorityOnExchange, saleAdmissionOnExchange, endBoughtEntries],
+    refund: [],
+    fulfill: [],
+    "cancel-fulfillment": [],
+    "annotate-order": [],
     "skip-orders": [],
 
     // Holds
@@ -74,6 +81,7 @@ export const policies = {
       pendingQuotasOnChange,
     ],
     "extend-hold": [offerDeadline, ownerAndLimitsOnExtension],
+    "annotate-hold": [ownerOnly],
     "confirm-hold": [ownerOnly, endBoughtEntries],
     "release-hold": [ownerOnly, requeueWithdrawnOffer],
     "settle-hold": [
@@ -93,6 +101,7 @@ export const policies = {
     "edit-product": [importLock, protectionOnRename],
     "add-location": [importLock],
     transfer: [importLock],
+    "set-item-defaults": [importLock],
     "skip-items": [],
     "stage-import": [],
     "commit-import": [protectionOnImport],

@@ -86,7 +86,7 @@ export class DroppedFiles implements DroppedSink {
       file.count === 0 ? "" : `            ${file.finish(contents)}`;
     return (
       `dropped     ${orders.finish(`${orders.count} later orders`)}` +
-      ifAny(returns, `later cancellations and returns of ${returns.count} earlier orders`) +
+      ifAny(returns, `later shipments, refunds, edits, cancellations and returns of ${returns.count} earlier orders`) +
       ifAny(changes, `all later changes (${kinds.join(", ")})`) +
       ifAny(commands, `other requests (${commands.count})`)
     );
@@ -101,9 +101,9 @@ export class DroppedFiles implements DroppedSink {
       const rows = csvRows(definition.currency, { ...columns, skus, decimals: marketDecimals(definition) });
       for (const file of [orders, returns]) file.header = csvHeader(columns);
       for (const state of database.orders(database.position)) {
-        const changed = Math.max(state.cancellation?.position ?? 0, state.returns?.at(-1)?.position ?? 0);
+        const last = [state.cancellation, state.returns?.at(-1), state.events?.at(-1)];
         if (state.order.position > position) orders.add(rows(state));
-        else if (changed > position) returns.add(rows(state));
+        else if (last.some((row) => row !== undefined && row.position > position)) returns.add(rows(state));
       }
     } finally {
       database.close();

@@ -1,6 +1,7 @@
 /** What a confirmation must agree with, and what it adds to the order that its hold becomes. */
 
 import type { RecordOf, ValueOf } from "../../lib/codec.ts";
+import { inheritMetadata } from "../../market/values/metadata.ts";
 import { grandTotal } from "../../market/changes/order-amounts.ts";
 import type { Transaction } from "../../market/state/transaction.ts";
 import type { OrderLine } from "../../market/tables/order-line.ts";
@@ -38,14 +39,6 @@ export function confirmationRefusal(hold: HoldRow, request: Confirmation): Misma
     : { ...changedRefusal(hold), grandTotalMinor };
 }
 
-/** Pairs of the hold that do not fit stay only on the hold: a buyer's metadata must not keep a payment from its order. */
-function orderMetadata(held: Metadata = [], given?: Metadata): Metadata | undefined {
-  return held.reduce((kept, pair) => {
-    const merged = mergeMetadata([pair], kept);
-    return metadataProblem(merged ?? []) === undefined ? merged : kept;
-  }, given);
-}
-
 /** Records the order of a hold, whose units have been moved as `lines`. */
 export function addHeldOrder(
   transaction: Transaction,
@@ -56,7 +49,7 @@ export function addHeldOrder(
   const isReplaced = reference !== hold.reference && holdRules.of(transaction.market).keepsHoldReference;
   const details = {
     adjustments,
-    metadata: orderMetadata(hold.marks?.metadata, metadata),
+    metadata: inheritMetadata(hold.marks?.metadata, metadata),
     holdReference: isReplaced ? hold.reference : undefined,
   };
   const request = { ...hold, ...details, ...(reference !== undefined && { reference }) };

@@ -1,6 +1,7 @@
 /** Holds reserve units for a buyer, who may confirm them later. rules.ts has the decisions. */
 
 import { varint } from "../../lib/codec.ts";
+import { annotateHold } from "./annotate-hold.ts";
 import type { Hash128 } from "../../lib/hash128.ts";
 import { orderPlaced } from "../../market/changes/order-changes.ts";
 import { command, noItems, nothing } from "../../market/core/command.ts";
@@ -245,7 +246,7 @@ export const holds = {
   name: "holds",
   rules: holdRules,
   tables: [holdsTable],
-  commands: [make, confirm, release, extend, expire, revise, releaseMany],
+  commands: [make, confirm, release, extend, expire, revise, releaseMany, annotateHold],
   queries: [holdQuery, listQuery],
   settings: holdSettings,
   tick: { changes: [holdEnded], affects: affectsExpired, run: expireHolds },

@@ -50,7 +50,7 @@ export const holdChange = <const Kind extends string>(kind: Kind, code: number, 
       hold.end?.how === "confirmed" ? `"hold":"${formatHash(hold.hold)}"` : undefined,
   });
 
-/** Its lines were changed. `before`: those that it had. */
+/** Its lines or its metadata were changed. `before`: the lines that it had. */
 export const holdRevised = change({
   kind: "hold-changed",
   code: 53,

@@ -4,6 +4,7 @@
  */
 
 import type { Described } from "../../lib/codec.ts";
+import { type Metadata } from "../../market/values/metadata.ts";
 import { checked, choice, constant, flag, list, optional, record, varint } from "../../lib/codec.ts";
 import type { Hash128 } from "../../lib/hash128.ts";
 import { formatHash } from "../../lib/hash128.ts";
@@ -93,6 +94,12 @@ export const holdRow = record("a hold", {
   ),
 });
 export type HoldRow = Described<typeof holdRow>;
+
+export function withMetadata({ marks: before, ...hold }: HoldRow, pairs: Metadata | undefined): HoldRow {
+  const { metadata: _, ...others } = before ?? {};
+  const marks = { ...others, ...(pairs && { metadata: pairs }) };
+  return Object.keys(marks).length === 0 ? hold : { ...hold, marks };
+}
 
 /** It rises with each change of the lines. */
 export const versionOf = ({ revision }: HoldRow): number => revision?.version ?? 1;

@@ -1,8 +1,9 @@
 /**
- * The free units that a purchase, a hold or a change of a hold would take, and an adapter that applies one check to all three.
- * The checks themselves are listed in app/policies.ts.
+ * The free units that a purchase, a hold, a change of a hold or an exchange would take, and an adapter that applies one
+ * check to all of them. The checks themselves are listed in app/policies.ts.
  */
 import type { RecordOf, ValueOf } from "../../lib/codec.ts";
+import { type ExchangePlan, type ExchangeRequest, planExchange } from "../orders/exchanges.ts";
 import type { ItemId } from "../../lib/units.ts";
 import type { AnyCommand } from "../../market/core/command.ts";
 import type { Policy } from "../../market/core/policy.ts";
@@ -28,6 +29,7 @@ export interface Taking {
   readonly customer: string | undefined;
   /** The hold that is changed. */
   readonly hold?: HoldRow;
+  readonly exchange?: ExchangePlan;
   /** All lines of the request. */
   readonly requested: LinesRequest["lines"];
 }
@@ -95,5 +97,15 @@ export function takingPolicies<Refusals>({ refusals, applies, decide: check }: T
       );
     },
   };
-  return { making, changing };
+  const exchanging: Policy<AnyCommand & ExchangeRequest, Refusals> = {
+    refusals,
+    decide(transaction, command, decide) {
+      const exchange = applies(transaction.market) ? planExchange(transaction, command) : undefined;
+      if (exchange === undefined || "reason" in exchange) return decide(command);
+      const { admission, lines: requested } = command;
+      const lines = takenLines(transaction.market, requested);
+      return check(transaction, { admission, lines, customer: exchange.customer, exchange, requested }, () => decide(command));
+    },
+  };
+  return { making, changing, exchanging };
 }

@@ -3,6 +3,7 @@
  * earlier row would make room, as by leaving a product, the check does not count on that.
  */
 import type { ProductRequest, UsesRequest } from "../../market/items/item-links.ts";
+import { onHand } from "../../market/items/item-stock.ts";
 import { referenceText } from "../../market/items/item-reference.ts";
 import { stockAt } from "../../market/items/item-stock.ts";
 import { type Item, indexOf, type Market } from "../../market/state/market.ts";
@@ -46,7 +47,7 @@ export function rowRefusal(market: Market, row: ImportRow): Refusal | undefined 
   for (const { location, supplied } of stocksOfRow(row)) {
     const stock = stockAt(item, find(location)?.name ?? location);
     if (supplied !== stock.supplied)
-      return { reason: "stock-changed", id: item.id, name: item.name, onHand: stock.quantity + stock.held };
+      return { reason: "stock-changed", id: item.id, name: item.name, onHand: onHand(stock) };
   }
   const { product, uses, ...edit } = withMovedUnits(item, additionsOf(row), row.moved);
   return editRefusal(market, item, edit, find) ?? linksRefusal(market, item, product ?? undefined, uses);

@@ -1,6 +1,7 @@
 /** What the commands on items answer, and show in the feed of changes. */
 
 import { optional, signed, varint } from "../../lib/codec.ts";
+import { constant } from "../../lib/codec.ts";
 import type { ShownChange } from "../../market/changes/change.ts";
 import { change } from "../../market/changes/change.ts";
 import type { Renderer } from "../../market/changes/renderer.ts";
@@ -38,11 +39,15 @@ export const itemChanged = change({
     /** Units added at `default`, or removed if negative. */
     delta: signed(1),
     stocks: optional(2, stockChanges),
+    isCount: optional(4, constant(true)),
   },
   personal: undefined,
   movements: ({ item, delta, stocks = [] }) =>
     stockMovements(item, [{ location: defaultLocation, delta }, ...stocks]),
-  show: showItem,
+  show(changed, renderer) {
+    const { number, details } = showItem(changed, renderer);
+    return { number, details: `${details}${changed.isCount ? ',"counted":true' : ""}` };
+  },
 });
 
 export const itemRestocked = change({

@@ -1,6 +1,7 @@
 /** Items are added, edited, counted and restocked. Their table is in the kernel, because its ledger moves their units. */
 
 import type { RecordOf } from "../../lib/codec.ts";
+import { requiresShipping } from "../../market/items/item-table.ts";
 import { boolean, integer, optional, record, signed, varint } from "../../lib/codec.ts";
 import { command, nothing } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
@@ -86,8 +87,8 @@ function decideEdit(transaction: Transaction, request: EditRequest) {
   const { count, location: named = defaultLocation, delta: given, beforeEdit, ...others } = request;
   const location = findLocation(market, named)?.name;
   if (location === undefined) return { reason: "location-not-found", location: named } as const;
-  const { quantity, held } = stockAt(item, location);
-  const onHand = quantity + held;
+  const { quantity, held, committed = 0 } = stockAt(item, location);
+  const onHand = quantity + held + committed;
   if (count !== undefined && count.expected !== onHand)
     return {
       reason: "stock-changed",
@@ -104,7 +105,8 @@ function decideEdit(transaction: Transaction, request: EditRequest) {
   const refused = editRefusal(market, item, edit);
   if (refused !== undefined) return refused;
   beforeEdit?.();
-  return { kind: "item-changed", item: applyEdit(transaction, item, edit) } as const;
+  const isCount = count !== undefined && market.rules.version >= integritySince;
+  return { kind: "item-changed", item: applyEdit(transaction, item, edit, isCount) } as const;
 }
 
 function describeEdit({
@@ -154,7 +156,7 @@ const edit = command({
     count: optional(
       32,
       record("a count", {
-        /** What somebody has counted on the shelf, held units included. */
+        /** What somebody has counted on the shelf, held and committed units included. */
         onHand: integer(0, requestLimits.stockMax, "a stock"),
         /** What the market had when they began. If that has changed since, the count is refused. */
         expected: varint(),
@@ -193,20 +195,20 @@ const changeItem = command({
   describe: (request) => describeEdit(asEdit(request)),
 });
 
-/** Whether an export needs the column `hidden`. */
-const hasHidden = query({
-  kind: "has-hidden",
+/** Two rows: whether an export needs the column `hidden`, and whether it needs those of shipping. */
+const exportColumns = query({
+  kind: "export-columns",
   code: 140,
   fields: {},
   row: boolean,
-  run: (market) => [market.items.some(isHidden)],
+  run: (market) => [market.items.some(isHidden), market.items.some((item) => requiresShipping(item) || item.committed)],
 });
 
 export const items = {
   name: "items",
   tables: [],
   commands: [add, edit, changeItem, skipItems],
-  queries: [hasHidden],
+  queries: [exportColumns],
   tick: {
     changes: [itemRestocked],
     affects(writeSet) {

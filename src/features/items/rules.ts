@@ -1,6 +1,7 @@
 /** Decides additions, edits and restocks of items. */
 
 import type { ItemDefinition, RestockRule } from "../../market/definition/definition.ts";
+import { shipsByDefault } from "./item-defaults.ts";
 import type { ProductRequest } from "../../market/items/item-links.ts";
 import { defaultLocation } from "../../market/items/item-stock.ts";
 import { isRetired, setName, setSku, setTexts } from "../../market/items/item-table.ts";
@@ -49,7 +50,8 @@ export function additionRefusal(
 
 /** Adds an item for which there is no refusal. */
 export function addItem(transaction: Transaction, definition: ItemDefinition): ItemRow {
-  const item = shownItem(transaction.market, createItem(transaction, definition));
+  const defaults = shipsByDefault(transaction.market) && { terms: { requiresShipping: true, ...definition.terms } };
+  const item = shownItem(transaction.market, createItem(transaction, { ...definition, ...defaults }));
   recordChange(transaction, itemAdded, { item });
   return item;
 }
@@ -76,6 +78,7 @@ export function applyEdit(
   transaction: Transaction,
   item: Item,
   { priceMinor, delta = 0, stocks, texts = {}, terms, product, uses }: ItemEdit,
+  isCount = false,
 ): ItemRow {
   const { market } = transaction;
   const { name, title = item.title, topic = item.topic, sku } = texts;
@@ -91,7 +94,7 @@ export function applyEdit(
   if (terms !== undefined) item.terms = changedTerms(item.terms, terms, market.position);
   recordItemChange(transaction, item);
   const row = shownItem(market, item);
-  recordChange(transaction, itemChanged, { item: row, delta, ...elsewhere });
+  recordChange(transaction, itemChanged, { item: row, delta, ...elsewhere, ...(isCount && { isCount }) });
   return row;
 }
 

@@ -49,7 +49,7 @@ export function allocate(
   market: Market,
   lines: readonly OrderLine[],
   { from, isWhole }: Sourcing = { isWhole: false },
-  basket: Pick<Basket, "kept" | "dropped"> = { kept: [], dropped: [] },
+  basket: Omit<Basket, "since"> = { kept: [], dropped: [] },
 ): readonly OrderLine[] | Refusal {
   const locations =
     from === undefined ? indexOf(market, locationsTable).selling : sellingLocations(market, from);
@@ -141,13 +141,13 @@ function shortage(
   demand: Demand,
   locations: readonly string[],
   lines: readonly OrderLine[],
-  basket: Pick<Basket, "kept" | "dropped">,
+  basket: Omit<Basket, "since">,
 ) {
   const { item, line, units } = demand;
   const { id, name } = item;
   let held = 0;
   for (const place of stocksOf(item)) if (locations.includes(place.location)) held += place.held;
-  for (const part of partsOf([...basket.kept, ...basket.dropped]))
+  for (const part of partsOf(basket.returned ? [] : [...basket.kept, ...basket.dropped]))
     if (part.id === id && locations.includes(part.location ?? defaultLocation)) held -= part.quantity;
   const kept = partsOf(basket.kept).reduce((sum, part) => (part.id === id ? sum + part.quantity : sum), 0);
   const asked = lines[line] as OrderLine;

@@ -8,6 +8,8 @@
  */
 
 import type { ValueOf } from "../../lib/codec.ts";
+import { type hasShippedUnits } from "./replies.ts";
+import { orderUnits } from "../../market/changes/order-units.ts";
 import type { OrderNumber } from "../../lib/units.ts";
 import { remainingLines } from "../../market/changes/order-changes.ts";
 import { stillCommitted } from "../../market/changes/order-units.ts";
@@ -24,7 +26,7 @@ import { orderRules } from "./order-request.ts";
 import type { reversalRefusals } from "./replies.ts";
 import { type nothingToWriteOff, writeOff } from "./write-off.ts";
 
-type Refusal = OneOf<typeof stockRefusals> | ValueOf<typeof outOfRange> | ValueOf<typeof nothingToWriteOff>;
+type Refusal = OneOf<typeof stockRefusals> | ValueOf<typeof outOfRange | typeof nothingToWriteOff | typeof hasShippedUnits>;
 
 /** The order, if units of it can still be given back. */
 export function reversibleOrder(
@@ -47,6 +49,8 @@ export function cancelOrder(
   if ("reason" in state) return state;
   const { order } = state;
   if (isWrittenOff && order.side === "sell") return { reason: "nothing-to-write-off" };
+  const shipped = orderUnits(state).findIndex(({ fulfilled }) => fulfilled.length > 0);
+  if (shipped !== -1) return { reason: "order-fulfilled", line: shipped };
   const remaining = remainingLines(order, state);
   const sign = order.side === "buy" ? 1 : -1;
   const items = order.lines.map(({ id }) => itemWithId(market, id));

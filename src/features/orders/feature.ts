@@ -1,6 +1,7 @@
 /** Orders are placed and cancelled. Their rows grow without bound, so the store keeps them, in tables that are tuned by hand. */
 
 import { bytes, varint } from "../../lib/codec.ts";
+import { hasShippedUnits } from "./replies.ts";
 import type { OrderNumber } from "../../lib/units.ts";
 import { eventChanges } from "../../market/changes/event-changes.ts";
 import { orderCancelled, orderPlaced } from "../../market/changes/order-changes.ts";
@@ -71,8 +72,8 @@ const cancel = command({
   affects: ({ order }, writeSet) => writeSet.addItemsOfOrder(order),
   work: unknownLinesWork,
   replies: [cancelledReply, returnedReply, orderStateReply],
-  refusals: [...reversalRefusals, ...stockRefusals, outOfRange, nothingToWriteOff],
-  changes: [orderCancelled, unitsWrittenOff, ...eventChanges],
+  refusals: [...reversalRefusals, ...stockRefusals, outOfRange, nothingToWriteOff, hasShippedUnits],
+  changes: [orderCancelled, unitsWrittenOff],
   decide(transaction, { order: number, writeOff }) {
     const state = cancelOrder(transaction, number, writeOff);
     if ("reason" in state) return state;

@@ -78,6 +78,8 @@ export const invalidAdjustments = refusal(
   ({ why }) => why,
 );
 
+export const hasShippedUnits = refusal("order-fulfilled", 214, { line: lineIndex });
+
 const ofLine = { line: lineIndex, ...ofItem };
 const nameOf = ({ name }: { readonly name: string }): string => name;
 

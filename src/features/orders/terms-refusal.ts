@@ -10,10 +10,12 @@ import { foldName } from "../../market/values/names.ts";
 import { isFullOfCounts, type Limited, unitsBought } from "../customers/purchases.ts";
 import type { termsRefusals } from "./replies.ts";
 
-/** Reserved lines to which a request adds. */
+/** The lines of a hold that a request changes, or of an order from which it exchanges units. */
 export interface Basket {
   readonly kept: readonly OrderLine[];
   readonly dropped: readonly OrderLine[];
+  /** Only in an exchange: the lines that cease to count for the customer, instead of `dropped`. */
+  readonly returned?: readonly OrderLine[];
   /** The position at which their units were counted for the customer. */
   readonly since: Position;
 }
@@ -99,7 +101,7 @@ function subjectRefusal(
 }
 
 /** The subject's units that stay in the basket, and those of the basket that the customer's count includes. */
-function unitsIn(market: Market, { kept, dropped, since }: Basket, { termsOf }: Subject) {
+function unitsIn(market: Market, { kept, dropped, returned = dropped, since }: Basket, { termsOf }: Subject) {
   const sum = (lines: readonly OrderLine[], counts: (terms: StoredTerms) => boolean): number =>
     lines.reduce((units, { id, quantity }) => {
       const terms = termsOf(itemWithId(market, id));
@@ -108,7 +110,7 @@ function unitsIn(market: Market, { kept, dropped, since }: Basket, { termsOf }: 
   return {
     kept: sum(kept, () => true),
     counted: sum(
-      [...kept, ...dropped],
+      [...kept, ...returned],
       ({ countedSince }) => countedSince !== undefined && since >= countedSince,
     ),
   };

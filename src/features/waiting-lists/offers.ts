@@ -4,6 +4,7 @@
  */
 
 import { firstWhere } from "../../lib/binary-search.ts";
+import { type OrderLine, partsOf } from "../../market/tables/order-line.ts";
 import type { ValueOf } from "../../lib/codec.ts";
 import { type ItemId, ticks } from "../../lib/units.ts";
 import { availableUnits, stocksTaken } from "../../market/items/item-stock.ts";
@@ -151,6 +152,7 @@ export function withheldRefusal(
   market: Market,
   lines: readonly TakenLine[],
   isServed: (item: Item) => boolean,
+  restocked: readonly OrderLine[] = [],
 ): ValueOf<(typeof stockRefusals)[0]> | undefined {
   const demands = new Map<ItemId, { readonly first: TakenLine; readonly requested: number }>();
   for (const line of lines) {
@@ -158,6 +160,10 @@ export function withheldRefusal(
       const { first = line, requested = 0 } = demands.get(id) ?? {};
       demands.set(id, { first, requested: requested + units * line.quantity });
     }
+  }
+  for (const { id, quantity, isUnstocked } of partsOf(restocked)) {
+    const demand = isUnstocked ? undefined : demands.get(id);
+    if (demand !== undefined) demands.set(id, { ...demand, requested: demand.requested - quantity });
   }
   for (const [id, { first, requested }] of demands) {
     const { name, quantity: free, held } = itemWithId(market, id);

@@ -18,13 +18,13 @@ import { holdOffered, listLeft } from "./replies.ts";
 import { entriesTable } from "./tables.ts";
 
 /** Withholds the units for which an entry waits, unless a sale's queue comes first. */
-export const { making: waitingListPriority, changing: waitingListPriorityOnChange } = takingPolicies<
+export const { making: waitingListPriority, changing: waitingListPriorityOnChange, exchanging: waitingListPriorityOnExchange } = takingPolicies<
   (typeof stockRefusals)[0]
 >({
   refusals: [stockRefusals[0]],
   applies: (market) => indexOf(market, entriesTable).byItem.size > 0,
-  decide: ({ market }, { lines }, decide) =>
-    withheldRefusal(market, lines, (item) => !isQueuedFor(market, item)) ?? decide(),
+  decide: ({ market }, { lines, exchange }, decide) =>
+    withheldRefusal(market, lines, (item) => !isQueuedFor(market, item), exchange?.restocked) ?? decide(),
 });
 
 /** A late payment has no place in a sale's queue, so every waiting list comes before it. */

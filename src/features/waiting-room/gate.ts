@@ -1,5 +1,6 @@
 /** Who may take the units of a sale: an admitted customer, once, and the market's administrators. */
 import { choice, type ValueOf } from "../../lib/codec.ts";
+import { partsOf } from "../../market/tables/order-line.ts";
 import { equalHash } from "../../lib/hash128.ts";
 import { type Item, indexOf, itemWithId, type Market, rowsOf } from "../../market/state/market.ts";
 import { refusal } from "../../market/state/reply.ts";
@@ -79,6 +80,16 @@ function unitsOfSale(market: Market, sale: SaleRow, lines: readonly Omit<TakenLi
   return sum;
 }
 
+/** Whether it is an exchange that gives back at least as many units of the sale as it takes. */
+function isEvenExchange(market: Market, sale: SaleRow, { exchange, lines }: Taking): boolean {
+  if (exchange === undefined) return false;
+  // A returned line gives back what it took then, whatever its item uses now.
+  const returned = exchange.returned
+    .flatMap((line) => (saleOfItem(market, itemWithId(market, line.id)) === sale ? [line] : partsOf([line])))
+    .reduce((sum, { id, quantity }) => sum + (saleOfItem(market, itemWithId(market, id)) === sale ? quantity : 0), 0);
+  return unitsOfSale(market, sale, lines) <= returned;
+}
+
 function isAdministrator({ market, actor }: Transaction): boolean {
   if (actor?.key === undefined || actor.buyer !== undefined) return false;
   return actor.key.id === 0 || rowsOf(market, keysTable).get(actor.key.id)?.scopes.includes("admin") === true;
@@ -118,7 +129,7 @@ function verdictOf(
 }
 
 /** A sale's units need an admission, which is spent if the command succeeds. */
-export const { making: saleAdmission, changing: saleAdmissionOnChange } = takingPolicies<
+export const { making: saleAdmission, changing: saleAdmissionOnChange, exchanging: saleAdmissionOnExchange } = takingPolicies<
   typeof notAdmitted | typeof outOfRange
 >({
   refusals: [notAdmitted, outOfRange],
@@ -128,6 +139,7 @@ export const { making: saleAdmission, changing: saleAdmissionOnChange } = taking
     if (isAdministrator(transaction)) return markHold(transaction, taking, decide());
     let spent: SaleRow | undefined;
     for (const sale of new Set(taking.lines.flatMap(({ item }) => salesTaken(market, item)))) {
+      if (isEvenExchange(market, sale, taking)) continue;
       const why = verdictOf(market, sale, taking);
       if (why === "admitted") spent = sale;
       else if (why !== "kept") return { reason: "not-admitted", sale: sale.name, why };

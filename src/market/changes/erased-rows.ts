@@ -1,5 +1,6 @@
 /** Rows without a customer's name and references, and the change from which every store learns what to erase. */
 import { list, type ValueOf, varint } from "../../lib/codec.ts";
+import { type OrderChanges } from "../tables/rows.ts";
 import type { OrderNumber, Position } from "../../lib/units.ts";
 import { type AnyChange, change, changesIn, type JournalRow, type PersonalRow } from "./change.ts";
 
@@ -41,11 +42,31 @@ export function* erasuresIn(journal: readonly JournalRow[]): Iterable<Erasure> {
     yield { orders, rows: new Set(holds), changes };
 }
 
+const personalTexts = new Set(["customer", "reference", "payment", "tracking", "metadata"]);
+
+/** Also erases the texts in an order's `details` and a hold's `marks`, and removes these fields if nothing is left of them. */
 export function withoutCustomer<Row extends Omit<PersonalRow, "position">>(
   row: Row,
 ): Omit<Row, "customer" | "reference"> {
-  const { customer: _, reference: __, payment: ___, ...others } = row;
-  return others as Omit<Row, "customer" | "reference">;
+  const kept = Object.entries(row).flatMap(([name, value]): [string, unknown][] => {
+    if (personalTexts.has(name)) return [];
+    if ((name !== "details" && name !== "marks") || value === undefined) return [[name, value]];
+    const { metadata: _, holdReference: __, ...rest } = value as unknown as Record<string, unknown>;
+    return Object.keys(rest).length === 0 ? [] : [[name, rest]];
+  });
+  return Object.fromEntries(kept) as Omit<Row, "customer" | "reference">;
+}
+
+/** An order's events are copies of rows of the journal. This erases the texts of those at the given positions. */
+export function withErasedEvents<State extends Pick<OrderChanges, "events">>(
+  state: State,
+  erased: Pick<ReadonlySet<Position>, "has">,
+): State {
+  if (state.events === undefined) return state;
+  const events = state.events.map((event) =>
+    "texts" in event && erased.has(event.position) ? { ...event, texts: withoutCustomer(event.texts) } : event,
+  );
+  return { ...state, events };
 }
 
 /** Knows which changes may name a customer. */

@@ -12,6 +12,10 @@ const ifAny = <T>(all: readonly T[]): readonly T[] | undefined => (all.length ==
 export const currentMetadata = (history: OrderHistory): Metadata | undefined =>
   (eventsOfKind(history, "order-changed").at(-1)?.texts ?? history.order.details)?.metadata;
 
+/** The customer with whom the current metadata is erased. An erasure may reach the order before it reaches the last change. */
+export const metadataOwner = (history: OrderHistory): string | undefined =>
+  history.order.customer ?? eventsOfKind(history, "order-changed").at(-1)?.texts.customer;
+
 export function shownReturn({
   lines,
   restocked,

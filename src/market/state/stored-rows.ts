@@ -4,6 +4,7 @@
  */
 
 import type { Hash128 } from "../../lib/hash128.ts";
+import { withErasedEvents } from "../changes/erased-rows.ts";
 import type { OrderNumber, Position } from "../../lib/units.ts";
 import type { JournalRow } from "../changes/change.ts";
 import type { PersonalFields } from "../changes/erased-rows.ts";
@@ -123,6 +124,8 @@ export class StoredRowCache implements StoredRows {
         const known = this.#orders.get(number);
         if (known !== undefined) this.rememberOrder({ ...known, order: withoutCustomer(known.order) });
       }
+      const erased = new Set(changes);
+      for (const known of this.#orders.values()) this.rememberOrder(withErasedEvents(known, erased));
       for (const position of changes) {
         const known = this.#journal.get(position);
         if (known !== undefined) this.rememberJournalRow(journalWithout(this.#schema, known, rows));

@@ -4,6 +4,7 @@
  */
 
 import { assert, present } from "../../lib/assert.ts";
+import { withErasedEvents } from "../changes/erased-rows.ts";
 import type { Hash128 } from "../../lib/hash128.ts";
 import type { OrderNumber, Position, SessionId } from "../../lib/units.ts";
 import { orderNumber } from "../../lib/units.ts";
@@ -132,7 +133,8 @@ export function orderState(transaction: Transaction, number: OrderNumber): Order
     events: transaction.events.get(number) ?? [],
   };
   const erased = transaction.erasedOrders.get(number);
-  return withLaterChanges(erased === undefined ? before : { ...before, order: erased }, later);
+  const state = withLaterChanges(erased === undefined ? before : { ...before, order: erased }, later);
+  return withErasedEvents(state, transaction.erasedChanges);
 }
 
 /** A row of the journal from before the transaction, without what the transaction erased. */

@@ -1,5 +1,6 @@
 /** The shop's own texts on a hold or an order. They are pairs in the order of their keys, so that a map has one encoding. */
 import { checked, type Described, list, record, string } from "../../lib/codec.ts";
+import { nullable } from "../../lib/codec.ts";
 
 export const metadataLimits = { keys: 20, keyCodePoints: 40, valueCodePoints: 500, bytes: 2_048 } as const;
 
@@ -37,11 +38,24 @@ export const metadata = checked(list(pair, 1, metadataLimits.keys, "a number of 
   return problem && `metadata ${problem}`;
 });
 
+export const metadataChange = checked(
+  list(record("a change of metadata", { key: string, value: nullable(string) }), 0, metadataLimits.keys, "a number of keys"),
+  metadataProblem,
+);
+
 /** Undefined if no key is left. The result may exceed the limits. */
 export function mergeMetadata(before: Metadata = [], change: MetadataChange = []): Metadata | undefined {
   const values = new Map([...before, ...change].map(({ key, value }) => [key, value]));
   const pairs = [...values].flatMap(([key, value]) => (value === null ? [] : [{ key, value }]));
   return pairs.length === 0 ? undefined : pairs.sort((a, b) => (a.key < b.key ? -1 : 1));
+}
+
+/** The given pairs, and as many inherited ones as fit. A buyer's metadata must not keep a payment from its order. */
+export function inheritMetadata(inherited: Metadata = [], given?: Metadata): Metadata | undefined {
+  return inherited.reduce((kept, pair) => {
+    const merged = mergeMetadata([pair], kept);
+    return metadataProblem(merged ?? []) === undefined ? merged : kept;
+  }, given);
 }
 
 export const shownMetadata = (pairs: Metadata | undefined): Record<string, string> | undefined =>

@@ -104,12 +104,13 @@ export class WriteBuffer {
       ({ cancellations, returns, events, erased }) =>
         cancellations.size + returns.size + events.size + erased.size > 0,
     );
+    const erasedChanges = new Set(this.#groups.flatMap((group) => group.erasedChanges));
     return (number) => {
       const found = groups.filter(
         ({ cancellations, returns, events, erased }) =>
           cancellations.has(number) || returns.has(number) || events.has(number) || erased.has(number),
       );
-      if (found.length === 0) return undefined;
+      if (found.length + erasedChanges.size === 0) return undefined;
       const returned = found.flatMap(({ returns }) => returns.get(number) ?? []);
       const events = found.flatMap((group) => group.events.get(number) ?? []);
       return {
@@ -117,6 +118,7 @@ export class WriteBuffer {
         ...(returned.length > 0 && { returns: returned }),
         ...(events.length > 0 && { events }),
         isErased: found.some(({ erased }) => erased.has(number)),
+        erasedChanges,
       };
     };
   }
@@ -143,8 +145,8 @@ export class WriteBuffer {
         const encoded = group.encodedOrder(place);
         bytes += encoded.length;
         const changes = changesOf(number);
-        if (isAnything && changes?.isErased !== true) {
-          page.addWritten(number, encoded, changes ?? unchanged);
+        if (isAnything && changes === undefined) {
+          page.addWritten(number, encoded, unchanged);
           continue;
         }
         const written = { order: orderRow.read(new ByteReader(encoded)), cancellation: undefined };

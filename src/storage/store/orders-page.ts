@@ -4,6 +4,7 @@
  */
 
 import { ByteReader, ByteWriter } from "../../lib/bytes.ts";
+import { withErasedEvents } from "../../market/changes/erased-rows.ts";
 import type { OrderNumber, Position } from "../../lib/units.ts";
 import { withoutCustomer } from "../../market/changes/erased-rows.ts";
 import { changesAsOf, withLaterChanges } from "../../market/changes/order-changes.ts";
@@ -106,6 +107,8 @@ export class OrdersPageBuilder {
 export interface BufferedChanges extends OrderChanges {
   /** Whether its customer was erased. */
   readonly isErased: boolean;
+  /** The erased rows of the journal, among which its events may be. */
+  readonly erasedChanges: ReadonlySet<Position>;
 }
 
 export type FindChanges = (number: OrderNumber) => BufferedChanges | undefined;
@@ -113,7 +116,7 @@ export type FindChanges = (number: OrderNumber) => BufferedChanges | undefined;
 export function withBufferedChangesOf(state: OrderState, changes: BufferedChanges | undefined): OrderState {
   if (changes === undefined) return state;
   const order = changes.isErased ? withoutCustomer(state.order) : state.order;
-  return withLaterChanges({ ...state, order }, changes);
+  return withErasedEvents(withLaterChanges({ ...state, order }, changes), changes.erasedChanges);
 }
 
 /**

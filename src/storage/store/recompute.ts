@@ -6,6 +6,7 @@
  */
 
 import { schema } from "../../app/schema.ts";
+import { stillCommitted } from "../../market/changes/order-units.ts";
 import { formatHash, HashSum } from "../../lib/hash128.ts";
 import type { JournalRow } from "../../market/changes/change.ts";
 import { remainingLines } from "../../market/changes/order-changes.ts";
@@ -35,7 +36,7 @@ export interface RowSource {
 const problemsMax = 20;
 
 /** Sums of units. A cancelled order's units were returned, so they count only as volume. */
-type Totals = Readonly<Record<"bought" | "sold" | "volume" | "held", UnitSums>>;
+type Totals = Readonly<Record<"bought" | "sold" | "volume" | "held" | "committed", UnitSums>>;
 
 export function recompute(rows: RowSource): Digest {
   const problems: string[] = [];
@@ -45,7 +46,7 @@ export function recompute(rows: RowSource): Digest {
   const { counters, items } = rows.state;
   const hash = new HashSum(hashOfRows(schema, rows.state));
   const held = reservedUnits(schema, rows.state);
-  const traded: Totals = { bought: new UnitSums(), sold: new UnitSums(), volume: new UnitSums(), held };
+  const traded: Totals = { bought: new UnitSums(), sold: new UnitSums(), volume: new UnitSums(), committed: new UnitSums(), held };
 
   const skipped = rowsIn(rows.state, skippedOrdersTable);
   let orders = 0;
@@ -90,6 +91,7 @@ function addOrder(state: OrderState, traded: Totals, report: (problem: string) =
   traded.volume.add(order.lines);
   if (cancellation === undefined)
     (order.side === "buy" ? traded.bought : traded.sold).add(partsOf(remainingLines(order, state)));
+  if (cancellation === undefined) traded.committed.add(stillCommitted(state));
   const total = order.lines.reduce((sum, line) => sum + line.quantity * line.priceMinor, 0);
   if (total !== order.totalMinor) {
     report(`order ${order.number} has a total of ${order.totalMinor}, but its lines add up to ${total}`);
@@ -98,7 +100,7 @@ function addOrder(state: OrderState, traded: Totals, report: (problem: string) =
 
 function checkItem(item: ItemRow, traded: Totals, report: (problem: string) => void): void {
   const { id } = item;
-  const check = (stock: Pick<ItemRow, "quantity" | "held" | "supplied">, location?: string): void => {
+  const check = (stock: Pick<ItemRow, "quantity" | "held" | "committed" | "supplied">, location?: string): void => {
     const sumOf = (sums: UnitSums): number =>
       location === undefined ? sums.total(id) : sums.at(id, location);
     const [bought, sold, held] = [sumOf(traded.bought), sumOf(traded.sold), sumOf(traded.held)];
@@ -106,6 +108,8 @@ function checkItem(item: ItemRow, traded: Totals, report: (problem: string) => v
     if (stock.quantity < 0) report(`${what} is oversold: ${stock.quantity} units are left`);
     if ((stock.held ?? 0) !== held)
       report(`${what} has ${stock.held ?? 0} held units, but ${held} are reserved`);
+    if ((stock.committed ?? 0) !== sumOf(traded.committed))
+      report(`${what} has ${stock.committed ?? 0} committed units, but ${sumOf(traded.committed)} are to ship`);
     const expected = stock.supplied - bought + sold - held;
     if (stock.quantity !== expected) {
       report(

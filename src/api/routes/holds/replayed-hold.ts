@@ -1,9 +1,10 @@
 /**
- * Completes the repeated answer about a hold. A remembered answer has no customer and no reference, so that erasing a
+ * Completes the repeated answer about a hold. A remembered answer has no customer, reference or metadata, so that erasing a
  * customer need not find it. The hold itself has them, unless they were erased.
  */
 
 import { readChangeRow, schema } from "../../../app/schema.ts";
+import { withMetadata } from "../../../features/holds/tables.ts";
 import type { HoldRow } from "../../../features/holds/tables.ts";
 import { holdRow } from "../../../features/holds/tables.ts";
 import { setOrderTexts } from "../../../features/orders/place-order.ts";
@@ -24,8 +25,8 @@ export function withTexts<Reply extends { readonly hold: HoldRow }>(
   const answered = reply.hold;
   const withinMs = orderTimes.readDeadlineMs;
   const deadlineMs = now() + withinMs;
-  const complete = (stored: PersonalRow | undefined): void => {
-    const hold = { ...answered };
+  const complete = (stored: (PersonalRow & Pick<HoldRow, "marks">) | undefined): void => {
+    const hold = withMetadata(answered, stored?.marks?.metadata);
     if (stored !== undefined) setOrderTexts(hold, stored);
     then(stored && { ...reply, hold });
   };

@@ -1,6 +1,7 @@
-/** `GET /orders/<number>`. An order never changes; only whether it was cancelled can change, once. */
+/** `GET /orders/<number>`. */
 
 import type { OrderNumber } from "../../../lib/units.ts";
+import { withErasedEvents } from "../../../market/changes/erased-rows.ts";
 import { withoutCustomer } from "../../../market/changes/erased-rows.ts";
 import { audienceOf } from "../../http/exchange/caller.ts";
 import { reject, respondData, respondProblem, withPosition } from "../../http/exchange/http-exchange.ts";
@@ -32,7 +33,7 @@ export function lookUpOrder({
       if (state === undefined || !isOwn(exchange, state.order))
         return respondProblem(exchange, orderNotFound(number), withPosition(headers, at));
       const { position } = state.cancellation ?? state.order;
-      const visible = seesCustomer ? state : { ...state, order: withoutCustomer(state.order) };
+      const visible = seesCustomer ? state : withErasedEvents({ ...state, order: withoutCustomer(state.order) }, { has: () => true });
       return respondData(
         exchange,
         context.renderer.for(audienceOf(exchange.caller)).order(visible),

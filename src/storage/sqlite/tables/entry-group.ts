@@ -9,6 +9,7 @@
  */
 
 import { schema } from "../../../app/schema.ts";
+import { type Position } from "../../../lib/units.ts";
 import { present } from "../../../lib/assert.ts";
 import { firstWhere } from "../../../lib/binary-search.ts";
 import { ByteReader, ByteWriter } from "../../../lib/bytes.ts";
@@ -72,6 +73,7 @@ export class EntryGroup {
   readonly events = new Map<OrderNumber, readonly OrderEvent[]>();
   /** Orders from which a customer was erased. */
   readonly erased = new Set<OrderNumber>();
+  readonly erasedChanges: Position[] = [];
   /** The offset of each order in the encoded bytes. */
   readonly #orderOffsets: number[] = [];
   readonly #orderBytes = new ByteWriter(4_096);
@@ -127,7 +129,10 @@ export class EntryGroup {
       if ("moved" in event) this.weight += event.moved.length;
       this.events.set(event.order, [...(this.events.get(event.order) ?? []), event]);
     }
-    for (const { orders } of erasuresIn(rows.journal)) for (const number of orders) this.erased.add(number);
+    for (const { orders, changes } of erasuresIn(rows.journal)) {
+for (const number of orders) this.erased.add(number);
+this.erasedChanges.push(...changes);
+}
     for (const answer of rows.answers) this.#addAnswer(answer);
     for (const { session, sequence } of rows.forgotten) {
       if (this.#sessionAnswers.get(session)?.delete(sequence)) this.weight--;

@@ -1,0 +1,44 @@
+/** Changes the metadata of an active hold. Its version stays, so a payment that is under way still buys it. */
+
+import { command, noItems, nothing } from "../../market/core/command.ts";
+import { type Feature } from "../../market/core/feature.ts";
+import { type OrderNumber } from "../../lib/units.ts";
+import { integritySince } from "../../market/versions.ts";
+import { unknownLinesWork, orderWork, smallWork } from "../../market/values/work.ts";
+import { outOfRange, ofUnits } from "../../market/stock/stock-refusals.ts";
+import { refusal, reply, type OneOf } from "../../market/state/reply.ts";
+import { lineIndex, orderFields, text, hash } from "../../market/values/field-codecs.ts";
+import { optional, varint, record, signed, flag, integer, type RecordOf } from "../../lib/codec.ts";
+import { orderState, recordEvent, putRow, recordChange, removeRows, type Transaction } from "../../market/state/transaction.ts";
+import { eventsOfKind, lineQuantities, type OrderEvent } from "../../market/tables/order-events.ts";
+import { type OrderState } from "../../market/tables/rows.ts";
+import { metadataTooLarge } from "../orders/amendments.ts";
+import { metadataChange, mergeMetadata, metadataProblem } from "../../market/values/metadata.ts";
+import { findActive } from "./rules.ts";
+import { holdsTable, withMetadata } from "./tables.ts";
+import { describeHold, holdReply, holdRevised, inactiveRefusals } from "./replies.ts";
+
+export const annotateHold = command({
+  kind: "annotate-hold",
+  code: 221,
+  since: integritySince,
+  from: "client",
+  body: { hold: hash, metadata: metadataChange },
+  loads: nothing,
+  affects: noItems,
+  work: unknownLinesWork,
+  replies: [holdReply],
+  refusals: [...inactiveRefusals, metadataTooLarge],
+  changes: [holdRevised],
+  decide(transaction, request) {
+    const before = findActive(transaction.market, request.hold);
+    if ("reason" in before) return before;
+    const metadata = mergeMetadata(before.marks?.metadata, request.metadata);
+    if (metadata && metadataProblem(metadata)) return { reason: "metadata-too-large" } as const;
+    const hold = withMetadata(before, metadata);
+    putRow(transaction, holdsTable, hold);
+    recordChange(transaction, holdRevised, { hold, before: hold.lines });
+    return { kind: "hold", hold } as const;
+  },
+  describe: ({ hold }) => `change the metadata of ${describeHold(hold)}`,
+});

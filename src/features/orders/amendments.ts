@@ -1,0 +1,91 @@
+/** Refunds without goods, and changes of an order's metadata. Neither moves units. */
+
+import { command, noItems, nothing } from "../../market/core/command.ts";
+import { type Feature } from "../../market/core/feature.ts";
+import { type OrderNumber } from "../../lib/units.ts";
+import { integritySince } from "../../market/versions.ts";
+import { unknownLinesWork, orderWork, smallWork } from "../../market/values/work.ts";
+import { outOfRange, ofUnits } from "../../market/stock/stock-refusals.ts";
+import { refusal, reply, type OneOf } from "../../market/state/reply.ts";
+import { lineIndex, orderFields, text, hash } from "../../market/values/field-codecs.ts";
+import { optional, varint, record, signed, flag, integer, type RecordOf } from "../../lib/codec.ts";
+import { orderState, recordEvent, putRow, recordChange, removeRows, type Transaction } from "../../market/state/transaction.ts";
+import { eventsOfKind, lineQuantities, type OrderEvent } from "../../market/tables/order-events.ts";
+import { type OrderState } from "../../market/tables/rows.ts";
+import { reversibleOrder } from "./cancel-order.ts";
+import { orderStateReply, stateReply, reversalRefusals, refundTooLarge, placedReply, lineRefusals, invalidAdjustments } from "./replies.ts";
+import { orderChanged, orderRefunded, orderFulfilled, fulfillmentCancelled } from "../../market/changes/event-changes.ts";
+import { refundable } from "../../market/changes/order-amounts.ts";
+import { currentMetadata, metadataOwner } from "../../market/changes/shown-order.ts";
+import { metadataChange, mergeMetadata, metadataProblem } from "../../market/values/metadata.ts";
+
+/** An order's reply lists its events, so those of a kind that could be repeated for ever are limited. */
+export const eventsOfKindMax = 100;
+
+export const tooManyEvents = refusal("too-many-changes", 202, {});
+export const metadataTooLarge = refusal("metadata-too-large", 220, {});
+
+export const eventLimitRefusal = (state: OrderState, kind: OrderEvent["kind"]) =>
+  eventsOfKind(state, kind).length < eventsOfKindMax ? undefined : ({ reason: "too-many-changes" } as const);
+
+/** The fields by which an event's texts are erased with this customer. */
+export const erasedWith = ({ market }: Transaction, customer: string | undefined) => ({
+  position: market.position,
+  ...(customer !== undefined && { customer }),
+});
+
+export const eventCommand = {
+  since: integritySince,
+  from: "client",
+  loads: ({ order }: { readonly order: OrderNumber }) => ({ orders: [order] }),
+  work: unknownLinesWork,
+  replies: [orderStateReply],
+} as const;
+
+const refund = command({
+  ...eventCommand,
+  kind: "refund",
+  code: 200,
+  body: { order: varint<OrderNumber>(), refundMinor: varint(), reference: orderFields.reference },
+  affects: noItems,
+  refusals: [...reversalRefusals, refundTooLarge, tooManyEvents],
+  changes: [orderRefunded],
+  decide(transaction, { order, refundMinor, reference }) {
+    const state = reversibleOrder(transaction, order);
+    if ("reason" in state) return state;
+    const available = state.order.side === "buy" ? refundable(state) : 0;
+    if (refundMinor > available) return { reason: "refund-too-large", requested: refundMinor, available } as const;
+    const texts = reference !== undefined && { texts: { ...erasedWith(transaction, state.order.customer), reference } };
+    const event = { kind: "order-refunded", order, refundMinor, ...texts } as const;
+    const isRest = available > 0 && refundMinor === available;
+    return (isRest ? undefined : eventLimitRefusal(state, event.kind)) ?? stateReply(recordEvent(transaction, state, event));
+  },
+  describe: ({ order, refundMinor }) => `refund ${refundMinor} of order ${order}`,
+});
+
+const annotate = command({
+  ...eventCommand,
+  kind: "annotate-order",
+  code: 220,
+  body: { order: varint<OrderNumber>(), metadata: metadataChange },
+  affects: noItems,
+  refusals: [reversalRefusals[0], metadataTooLarge, tooManyEvents],
+  changes: [orderChanged],
+  decide(transaction, { order, metadata: change }) {
+    const state = orderState(transaction, order);
+    if (state === undefined) return { reason: "order-not-found", order } as const;
+    const metadata = mergeMetadata(currentMetadata(state), change);
+    if (metadata && metadataProblem(metadata)) return { reason: "metadata-too-large" } as const;
+    const texts = { ...erasedWith(transaction, metadataOwner(state)), ...(metadata && { metadata }) };
+    const event = { kind: "order-changed", order, texts } as const;
+    return eventLimitRefusal(state, event.kind) ?? stateReply(recordEvent(transaction, state, event));
+  },
+  describe: ({ order }) => `change the metadata of order ${order}`,
+});
+
+export const amendments = {
+  name: "amendments",
+  tables: [],
+  commands: [refund, annotate],
+  queries: [],
+} as const satisfies Feature;

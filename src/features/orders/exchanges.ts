@@ -1,0 +1,129 @@
+/**
+ * An exchange is a return and a new order in one command. Both are checked before either is made, and the order is checked
+ * as if the return had happened. The return's refund is not paid out, but credited to the new order.
+ */
+
+import { command, noItems, nothing } from "../../market/core/command.ts";
+import { type Feature } from "../../market/core/feature.ts";
+import { type OrderNumber } from "../../lib/units.ts";
+import { integritySince } from "../../market/versions.ts";
+import { unknownLinesWork, orderWork, smallWork } from "../../market/values/work.ts";
+import { outOfRange, ofUnits } from "../../market/stock/stock-refusals.ts";
+import { refusal, reply, type OneOf } from "../../market/state/reply.ts";
+import { lineIndex, orderFields, text, hash } from "../../market/values/field-codecs.ts";
+import { optional, varint, record, signed, flag, integer, type RecordOf } from "../../lib/codec.ts";
+import { orderState, recordEvent, putRow, recordChange, removeRows, type Transaction } from "../../market/state/transaction.ts";
+import { eventsOfKind, lineQuantities, type OrderEvent } from "../../market/tables/order-events.ts";
+import { type OrderState } from "../../market/tables/rows.ts";
+import { reversibleOrder } from "./cancel-order.ts";
+import { orderStateReply, stateReply, reversalRefusals, refundTooLarge, placedReply, lineRefusals, invalidAdjustments } from "./replies.ts";
+import { orderChanged, orderRefunded, orderFulfilled, fulfillmentCancelled } from "../../market/changes/event-changes.ts";
+import { applyReturn, planReturn, returnBody, returnProblem, returnRefusals, type ReturnPlan } from "./returns.ts";
+import { affectsLines, describeLines, linesBody, orderBody, shapeProblem, stockWork } from "./order-request.ts";
+import { addOrder, adjustmentsRefusal, selectLines, totalOf } from "./place-order.ts";
+import { countLines } from "../customers/purchases.ts";
+import { tradeLine } from "../../market/stock/ledger.ts";
+import { grandTotal } from "../../market/changes/order-amounts.ts";
+import { orderPlaced, unitsReturned } from "../../market/changes/order-changes.ts";
+import { currentMetadata, metadataOwner } from "../../market/changes/shown-order.ts";
+import { inheritMetadata } from "../../market/values/metadata.ts";
+import { isSameCustomer } from "../../market/values/customer-key.ts";
+import { newOrderNumber } from "../../market/state/order-numbers.ts";
+import { partsOf, type OrderLine } from "../../market/tables/order-line.ts";
+import { defaultLocation } from "../../market/items/item-stock.ts";
+
+const difference = { differenceMinor: signed(1) };
+
+const exchangeBody = {
+  order: varint<OrderNumber>(),
+  returned: record("a return", returnBody),
+  ...linesBody,
+  adjustments: orderBody.adjustments,
+  /** What the shop has agreed with the buyer, as a check. */
+  expected: optional(1024, record("an expected difference", difference)),
+};
+export type ExchangeRequest = RecordOf<typeof exchangeBody>;
+
+export interface ExchangePlan extends ReturnPlan {
+  /** The customer of the new order. */
+  readonly customer: string | undefined;
+  readonly returned: readonly OrderLine[];
+  /** The returned lines whose units go back to where they came from. The new order may take these units. */
+  readonly restocked: readonly OrderLine[];
+}
+
+/** Checks the returned half of an exchange. It changes nothing. */
+export function planExchange(
+  transaction: Transaction,
+  request: ExchangeRequest,
+): ExchangePlan | OneOf<typeof reversalRefusals | typeof returnRefusals> {
+  const state = reversibleOrder(transaction, request.order);
+  const plan = "reason" in state ? state : planReturn(transaction.market, state, request.returned);
+  if ("reason" in plan) return plan;
+  const { restock, target } = plan;
+  const goesBack = (line: OrderLine): boolean =>
+    target === undefined ||
+    partsOf([line]).every(({ location = defaultLocation, isUnstocked }) => isUnstocked || location === target.name);
+  const returned = plan.lines.map(({ given }) => given);
+  const customer = request.customer ?? plan.state.order.customer;
+  return { ...plan, customer, returned, restocked: restock ? returned.filter(goesBack) : [] };
+}
+
+/** The texts that the new order of the same customer takes from the old one. */
+function inheritedTexts(state: OrderState, request: ExchangeRequest) {
+  const { reference = state.order.reference } = request;
+  const isBeingErased = metadataOwner(state) !== state.order.customer;
+  const metadata = inheritMetadata(isBeingErased ? undefined : currentMetadata(state), request.metadata);
+  return { ...(reference !== undefined && { reference }), ...(metadata && { metadata }) };
+}
+
+function decideExchange(transaction: Transaction, request: ExchangeRequest) {
+  const { market } = transaction;
+  const plan = planExchange(transaction, request);
+  if ("reason" in plan) return plan;
+  const { state, customer, returned, restocked, refundMinor: creditMinor } = plan;
+  const isKept = customer === undefined || isSameCustomer(state.order.customer, customer);
+  const purchase = { ...request, ...(customer !== undefined && { customer }), ...(isKept && inheritedTexts(state, request)) };
+  const basket = { kept: [], dropped: restocked, returned: isKept ? returned : [], since: state.order.position };
+  const lines = selectLines(market, "buy", purchase, basket);
+  if ("reason" in lines) return lines;
+  const invalid = adjustmentsRefusal(lines, request);
+  if (invalid !== undefined) return invalid;
+  const totalMinor = totalOf(lines);
+  const differenceMinor = grandTotal({ lines, totalMinor, details: request }) - creditMinor;
+  if (request.expected !== undefined && request.expected.differenceMinor !== differenceMinor)
+    return { reason: "difference-changed", differenceMinor } as const;
+  applyReturn(transaction, plan, newOrderNumber(market));
+  for (const line of lines) tradeLine(transaction, line, "free", "customers");
+  countLines(transaction, lines, customer, 1, market.position);
+  return addOrder(transaction, "buy", { ...purchase, exchange: { of: request.order, creditMinor } }, lines, totalMinor);
+}
+
+const exchange = command({
+  kind: "exchange",
+  code: 230,
+  since: integritySince,
+  from: "client",
+  body: exchangeBody,
+  problem: (request) => shapeProblem(request) ?? returnProblem(request.returned),
+  loads: ({ order }) => ({ orders: [order] }),
+  affects(request, writeSet) {
+    writeSet.addItemsOfOrder(request.order);
+    affectsLines(request, writeSet);
+    writeSet.forecast.orders++;
+  },
+  work: (request) => unknownLinesWork + orderWork(request),
+  workIn: stockWork,
+  replies: [placedReply],
+  refusals: [...reversalRefusals, ...returnRefusals, ...lineRefusals, invalidAdjustments, refusal("difference-changed", 230, difference)],
+  changes: [unitsReturned, orderPlaced],
+  decide: decideExchange,
+  describe: (request) => `exchange units of order ${request.order} for ${describeLines(request)}`,
+});
+
+export const exchanges = {
+  name: "exchanges",
+  tables: [],
+  commands: [exchange],
+  queries: [],
+} as const satisfies Feature;

@@ -1,0 +1,107 @@
+/** Shipping takes an order's committed units off the shelf. Neither it nor its undoing changes what can be bought. */
+
+import { command, noItems, nothing } from "../../market/core/command.ts";
+import { type Feature } from "../../market/core/feature.ts";
+import { type OrderNumber } from "../../lib/units.ts";
+import { integritySince } from "../../market/versions.ts";
+import { unknownLinesWork, orderWork, smallWork } from "../../market/values/work.ts";
+import { outOfRange, ofUnits } from "../../market/stock/stock-refusals.ts";
+import { refusal, reply, type OneOf } from "../../market/state/reply.ts";
+import { lineIndex, orderFields, text, hash } from "../../market/values/field-codecs.ts";
+import { optional, varint, record, signed, flag, integer, type RecordOf } from "../../lib/codec.ts";
+import { orderState, recordEvent, putRow, recordChange, removeRows, type Transaction } from "../../market/state/transaction.ts";
+import { eventsOfKind, lineQuantities, type OrderEvent } from "../../market/tables/order-events.ts";
+import { type OrderState } from "../../market/tables/rows.ts";
+import { reversibleOrder } from "./cancel-order.ts";
+import { orderStateReply, stateReply, reversalRefusals, refundTooLarge, placedReply, lineRefusals, invalidAdjustments } from "./replies.ts";
+import { orderChanged, orderRefunded, orderFulfilled, fulfillmentCancelled } from "../../market/changes/event-changes.ts";
+import { erasedWith, eventCommand, eventLimitRefusal, tooManyEvents } from "./amendments.ts";
+import { repeatsLine } from "./returns.ts";
+import { commitUnits } from "../../market/stock/ledger.ts";
+import { committedParts, countUnits, orderUnits, splitUnits } from "../../market/changes/order-units.ts";
+
+const unitsIn = (lines: readonly { readonly quantity: number }[]): number =>
+  lines.reduce((sum, { quantity }) => sum + quantity, 0);
+
+const fulfill = command({
+  ...eventCommand,
+  kind: "fulfill",
+  code: 210,
+  body: {
+    order: varint<OrderNumber>(),
+    /** Absent: all units that are still to ship. */
+    lines: optional(1, lineQuantities),
+    tracking: optional(2, text("a tracking text")),
+  },
+  problem: ({ lines = [] }) => (repeatsLine(lines) ? "a line that is shipped twice" : undefined),
+  affects: ({ order }, writeSet) => writeSet.addItemsOfOrder(order),
+  refusals: [
+    ...reversalRefusals,
+    refusal("nothing-to-fulfill", 210, {}),
+    refusal("fulfillment-too-large", 211, { line: lineIndex, ...ofUnits }),
+    tooManyEvents,
+  ],
+  changes: [orderFulfilled],
+  decide(transaction, { order, lines: given, tracking }) {
+    const state = reversibleOrder(transaction, order);
+    if ("reason" in state) return state;
+    const unshipped = orderUnits(state).map(({ unfulfilled }) => unfulfilled);
+    const rest = (state.order.details?.shipping ?? [])
+      .map(({ line }) => ({ line, quantity: countUnits(unshipped[line] ?? []) }))
+      .filter(({ quantity }) => quantity > 0);
+    const lines = given ?? rest;
+    if (lines.length === 0) return { reason: "nothing-to-fulfill" } as const;
+    for (const { line, quantity: requested } of lines) {
+      const available = rest.find((each) => each.line === line)?.quantity ?? 0;
+      if (requested > available) return { reason: "fulfillment-too-large", line, requested, available } as const;
+    }
+    const kind = "order-fulfilled";
+    const tooMany = unitsIn(lines) < unitsIn(rest) && eventLimitRefusal(state, kind);
+    if (tooMany) return tooMany;
+    const moved = lines.flatMap(({ line, quantity }) =>
+      committedParts(state.order, line, splitUnits(unshipped[line] ?? [], quantity)[0]),
+    );
+    commitUnits(transaction, moved, -1);
+    const id = eventsOfKind(state, kind).length + 1;
+    const texts = tracking !== undefined && { texts: { ...erasedWith(transaction, state.order.customer), tracking } };
+    return stateReply(recordEvent(transaction, state, { kind, order, id, lines, moved, ...texts }));
+  },
+  describe: ({ order, lines }) => `ship ${lines === undefined ? "the rest" : `${unitsIn(lines)} units`} of order ${order}`,
+});
+
+const cancelFulfillment = command({
+  ...eventCommand,
+  kind: "cancel-fulfillment",
+  code: 211,
+  body: { order: varint<OrderNumber>(), fulfillment: varint() },
+  affects: ({ order }, writeSet) => writeSet.addItemsOfOrder(order),
+  refusals: [
+    ...reversalRefusals,
+    refusal("fulfillment-not-found", 212, {}),
+    refusal("fulfillment-returned", 213, {}),
+    tooManyEvents,
+  ],
+  changes: [fulfillmentCancelled],
+  decide(transaction, { order, fulfillment: id }) {
+    const state = reversibleOrder(transaction, order);
+    if ("reason" in state) return state;
+    const kind = "fulfillment-cancelled";
+    const shipped = eventsOfKind(state, "order-fulfilled")[id - 1];
+    if (shipped === undefined || eventsOfKind(state, kind).some((undone) => undone.id === id))
+      return { reason: "fulfillment-not-found" } as const;
+    const kept = orderUnits(state).flatMap(({ fulfilled }) => fulfilled.filter(({ fulfillment }) => fulfillment === id));
+    if (countUnits(kept) < unitsIn(shipped.lines)) return { reason: "fulfillment-returned" } as const;
+    const tooMany = eventLimitRefusal(state, kind);
+    if (tooMany) return tooMany;
+    commitUnits(transaction, shipped.moved, 1);
+    return stateReply(recordEvent(transaction, state, { kind, order, id, moved: shipped.moved }));
+  },
+  describe: ({ order, fulfillment }) => `undo fulfillment ${fulfillment} of order ${order}`,
+});
+
+export const fulfillments = {
+  name: "fulfillments",
+  tables: [],
+  commands: [fulfill, cancelFulfillment],
+  queries: [],
+} as const satisfies Feature;
