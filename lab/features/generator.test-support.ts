@@ -5,6 +5,8 @@
 import fc from "fast-check";
 import { inSession, underKey } from "../../src/app/fixture.test-support.ts";
 import type { ValueOf } from "../../src/lib/codec.ts";
+import { orderNumber } from "../../src/lib/units.ts";
+import type { MetadataChange } from "../../src/market/values/metadata.ts";
 import type { RequestId } from "../../src/market/values/request-id.ts";
 
 type CommandOfFeature<F extends { readonly commands: readonly unknown[] }> = Extract<
@@ -36,3 +38,10 @@ export const requestId: fc.Arbitrary<RequestId> = fc.oneof(
 
 /** The optional field of releases and cancellations. */
 export const writeOff = fc.constantFrom<{ readonly writeOff?: true }>({}, {}, {}, { writeOff: true });
+
+export const earlyOrder = fc.constantFrom(0, 0, 1, 2).map((number) => orderNumber(number));
+
+export const metadataChange = fc.constantFrom<MetadataChange>(
+  [{ key: "note", value: "gift" }],
+  [{ key: "address", value: null }],
+);

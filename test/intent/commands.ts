@@ -36,7 +36,7 @@ const saleName = (draw: Draws): string => draw.oneOf("drop", "fair");
 
 const setup = "It only sets up a market or a session.";
 const restore = "Only a restore sends it.";
-const unrelated = "It changes no goods, sale, list, hold or payment.";
+const unrelated = "It changes neither what can be bought nor who may buy it.";
 
 export const commands: { readonly [Kind in Command["kind"]]: Drawn<Kind> | string } = {
   place: [8, (draw) => ({ ...basket(draw), side: "buy", by: draw.caller() })],
@@ -44,6 +44,15 @@ export const commands: { readonly [Kind in Command["kind"]]: Drawn<Kind> | strin
   "return-units": [
     2,
     (draw) => ({ order: someOrder(draw), lines: [{ line: 0, quantity: 1 }], restock: draw.chance(0.7) }),
+  ],
+  exchange: [
+    4,
+    (draw) => ({
+      ...basket(draw),
+      order: someOrder(draw),
+      returned: { lines: [{ line: 0, quantity: 1 }], restock: draw.chance(0.8) },
+      by: draw.caller(),
+    }),
   ],
 
   hold: [
@@ -229,6 +238,12 @@ export const commands: { readonly [Kind in Command["kind"]]: Drawn<Kind> | strin
   "skip-orders": restore,
   "skip-items": restore,
   "keep-refund": restore,
+  refund: unrelated,
+  fulfill: unrelated,
+  "cancel-fulfillment": unrelated,
+  "annotate-order": unrelated,
+  "annotate-hold": unrelated,
+  "set-item-defaults": unrelated,
   "add-key": unrelated,
   "change-key": unrelated,
   "add-webhook": unrelated,

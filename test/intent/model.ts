@@ -195,6 +195,8 @@ function recordEntries(model: Model, command: Command): void {
 }
 
 function recordReturn(model: Model, command: Command): void {
+  if (command.kind === "exchange")
+    recordReturn(model, { ...command, ...command.returned, kind: "return-units" });
   if (command.kind !== "cancel" && command.kind !== "return-units") return;
   const order = present(model.orders[command.order], "the returned order");
   const restocks = command.kind === "cancel" ? !command.writeOff : command.restock;

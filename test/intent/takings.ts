@@ -54,6 +54,21 @@ function admit({ tick }: Model, sale: Sale, { how, command, purchase }: Taking):
   return true;
 }
 
+/** An exchange, which here always returns one unit of the first line, may take as many units of the sale as it returns. */
+function isEvenExchange(
+  { orders }: Model,
+  catalog: Catalog,
+  sale: Sale,
+  { command, added }: Taking,
+): boolean {
+  const returned = command.kind === "exchange" ? orders[command.order]?.lines[0] : undefined;
+  if (returned === undefined) return false;
+  const isOfSale = ({ id }: { readonly id: number }) => catalog[id - 1]?.sales.has(sale.id) === true;
+  const used = (returned.uses ?? []).filter(isOfSale).reduce((sum, { units }) => sum + units, 0);
+  const taken = added.filter(isOfSale).reduce((sum, { quantity }) => sum + quantity, 0);
+  return taken > 0 && taken <= Math.max(used, Number(isOfSale(returned)));
+}
+
 function* termsFaults(
   model: Model,
   catalog: Catalog,
@@ -92,6 +107,7 @@ export function* takingFaults(model: Model, taking: Taking): Iterable<string> {
     );
     // An import in progress may or may not have put the item into the sale, so the admission may remain unused.
     if (!is) continue;
+    if ([former, catalog].some((each) => isEvenExchange(model, each, sale, taking))) continue;
     if (admit(model, was ? sale : structuredClone(sale), taking)) purchase.sales.add(sale.id);
     else if (was) yield `${how} took units of a sale without an admission`;
   }

@@ -50,6 +50,17 @@ const admittedCommand = fc.tuple(plainCommand, fc.constantFrom("Lamp", "Äpfel")
 export const placeCommand: fc.Arbitrary<CommandOf<"place">> = fc.oneof(
   { weight: 5, arbitrary: plainCommand },
   admittedCommand,
+  plainCommand.map(
+    (command): CommandOf<"place"> => ({
+      ...command,
+      side: "buy",
+      adjustments: [
+        { kind: "shipping", amountMinor: 49 },
+        { kind: "discount", amountMinor: -101 },
+      ],
+      metadata: [{ key: "address", value: "1 High St" }],
+    }),
+  ),
   fc.tuple(plainCommand, sourcing).map(([command, choice]) => ({ ...command, sourcing: choice })),
 );
 const cancelCommand: fc.Arbitrary<CommandOf<"cancel">> = fc

@@ -12,11 +12,15 @@ import { api as holds } from "./holds/api.ts";
 import { api as payments } from "./holds/payments-api.ts";
 import { api as imports } from "./imports/api.ts";
 import { api as items } from "./items/api.ts";
+import { api as itemDefaults } from "./items/defaults-api.ts";
 import { api as locations } from "./items/locations-api.ts";
 import { api as products } from "./items/products-api.ts";
 import { api as live } from "./live/api.ts";
 import { api as office } from "./office/api.ts";
+import { api as amendments } from "./orders/amendments-api.ts";
 import { api as orders } from "./orders/api.ts";
+import { api as exchanges } from "./orders/exchanges-api.ts";
+import { api as fulfillments } from "./orders/fulfillments-api.ts";
 import { api as returns } from "./orders/returns-api.ts";
 import { api as reports } from "./reports/api.ts";
 import { api as waitingLists } from "./waiting-lists/api.ts";
@@ -25,8 +29,12 @@ import { api as webhooks } from "./webhooks/api.ts";
 
 export const featureApis: readonly FeatureApi[] = [
   items,
+  itemDefaults,
   orders,
   returns,
+  amendments,
+  fulfillments,
+  exchanges,
   holds,
   customers,
   imports,

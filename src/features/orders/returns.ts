@@ -67,16 +67,14 @@ export const returnBody = {
     list(choice(["any", "unfulfilled", "fulfilled"]), 1, requestLimits.linesPerOrder, "a number of lines"),
   ),
 };
-type ReturnRequest = RecordOf<typeof returnBody>;
+export type ReturnRequest = RecordOf<typeof returnBody>;
 
 export const repeatsLine = (lines: ReturnRequest["lines"]): boolean =>
   new Set(lines.map(({ line }) => line)).size < lines.length;
 
 export function returnProblem({ lines, states }: ReturnRequest): string | undefined {
   if (states !== undefined && states.length !== lines.length) return "states that do not match the lines";
-  return repeatsLine(lines)
-    ? "a line that is returned twice"
-    : undefined;
+  return repeatsLine(lines) ? "a line that is returned twice" : undefined;
 }
 
 interface PlannedLine extends Pick<ReturnRow["lines"][number], "line" | "fulfilled" | "uncommitted"> {
@@ -134,7 +132,9 @@ function plannedLine(
 /** Such a return is never one too many, because only after it can the order be cancelled. */
 function takesAllShipped(state: OrderState, lines: readonly PlannedLine[]): boolean {
   const units = orderUnits(state);
-  return lines.every(({ line, fulfilled, given }) => fulfilled && given.quantity === countUnits(units[line]?.fulfilled ?? []));
+  return lines.every(
+    ({ line, fulfilled, given }) => fulfilled && given.quantity === countUnits(units[line]?.fulfilled ?? []),
+  );
 }
 
 /** Checks a return from an order that is not cancelled. It changes nothing. */
@@ -147,8 +147,11 @@ export function planReturn(
   const { returns = [] } = state;
   const lines = planLines(state, request);
   if ("reason" in lines) return lines;
-  const parts = returns.flatMap((row) => row.lines).reduce((sum, { moved = [], uncommitted = [] }) => sum + Math.max(moved.length, uncommitted.length), 0);
-  if (parts >= requestLimits.returnedPartsPerOrder && !takesAllShipped(state, lines)) return { reason: "out-of-range", what: "returns" };
+  const parts = returns
+    .flatMap((row) => row.lines)
+    .reduce((sum, { moved = [], uncommitted = [] }) => sum + Math.max(moved.length, uncommitted.length), 0);
+  if (parts >= requestLimits.returnedPartsPerOrder && !takesAllShipped(state, lines))
+    return { reason: "out-of-range", what: "returns" };
   const target = location === undefined ? undefined : findLocation(market, location);
   if (location !== undefined && target === undefined) return { reason: "location-not-found", location };
   const { refundMinor = defaultRefund(state, request.lines) } = request;

@@ -113,7 +113,7 @@ export const saleTerms = [
 
 export function readTerms(fields: Fields): ItemTerms {
   const terms: Mutable<ItemTerms> = {};
-  for (const name of ["retired", "hidden"] as const) {
+  for (const name of ["retired", "hidden", "requiresShipping"] as const) {
     const value = fields.get(name) ?? false;
     if (typeof value !== "boolean") fields.add(name, "must be true or false");
     if (value === true) terms[name] = true;

@@ -126,7 +126,7 @@ function readItems(
 
 const itemFields = [
   ...["name", "title", "topic", "sku", "price", "priceMinor", "quantity"],
-  ...[...saleTerms, "unit", ...stockFields],
+  ...[...saleTerms, "unit", "requiresShipping", ...stockFields],
 ];
 
 function readItem(fields: Fields, money: Money, stock: StockReader): ItemDefinition {

@@ -38,6 +38,11 @@ export function eraser(
   const eraseOrder = database.prepare(
     "UPDATE orders SET customer = NULL, reference = NULL WHERE number = +?",
   );
+  const overwriteDetails = database.prepare(
+    `UPDATE order_details SET details = ${filler("details")} WHERE number = +?`,
+  );
+  const eraseDetails = database.prepare("UPDATE order_details SET details = ? WHERE number = +?");
+  const removeDetails = database.prepare("DELETE FROM order_details WHERE number = +?");
   const selectRow = database.prepare("SELECT * FROM journal WHERE position = +?");
   const overwriteRow = database.prepare(
     `UPDATE journal SET entries = ${filler("entries")} WHERE position = +?`,
@@ -59,7 +64,12 @@ export function eraser(
         overwriteOrder.run(number);
         shorten.push(() => eraseOrder.run(number));
         const order = orderFromColumns(columns);
-        changed?.(orderHash(order), orderHash(withoutCustomer(order)));
+        const after = withoutCustomer(order);
+        overwriteDetails.run(number);
+        shorten.push(() =>
+          after.details ? eraseDetails.run(JSON.stringify(after.details), number) : removeDetails.run(number),
+        );
+        changed?.(orderHash(order), orderHash(after));
       }
       for (const position of changes) {
         const columns = selectRow.get(position) as JournalColumns | undefined;

@@ -169,15 +169,17 @@ const routes: readonly Route<Limits>[] = [
   }),
   route("PATCH /holds/:id", {
     summary:
-      "Extend a hold, so that it lasts for at least `expiresIn` seconds from now; it is never shortened. Or replace its `lines` in one step: units that stay keep their price, and a refusal leaves the hold as it was.",
+      "Extend a hold, so that it lasts for at least `expiresIn` seconds from now; it is never shortened. Or replace its `lines` in one step: units that stay keep their price, and a refusal leaves the hold as it was. Or change its `metadata`.",
     allow: { ...openly("checkout"), buyers: true },
     parameter: holdInPath,
     body: holdChange,
     reply: data(shownHold),
     errors: [invalidTicket],
-    changes: { commands: ["extend-hold", "change-hold"], counter },
+    changes: { commands: ["extend-hold", "change-hold", "annotate-hold"], counter },
     handle(call, limits: Limits) {
       const { body, parameter: hold } = call;
+      if (body.metadata !== undefined)
+        return submit(call, { kind: "annotate-hold", hold, metadata: body.metadata });
       if ("lines" in body) {
         const change = withAdmission(call.context, body);
         if ("status" in change) return reject(call.exchange, change);

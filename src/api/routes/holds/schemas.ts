@@ -23,7 +23,7 @@ import {
 } from "../../http/schemas/reader.ts";
 import { boolean, integer, named, reply, timestamp, words } from "../../http/schemas/replies.ts";
 import { digits, limit, type PathParameter, parameter } from "../../http/schemas/url.ts";
-import { adjustmentsField, metadataField } from "../orders/detail-fields.ts";
+import { adjustmentsField, metadataChangeField, metadataField } from "../orders/detail-fields.ts";
 import { lineForms, lineList, orderFields, orderForms, readLines, readOrder } from "../orders/order-body.ts";
 import { restock } from "../orders/restock.ts";
 import { metadataReply, purchaseDetails, purchaseFacts, secret } from "../orders/schemas.ts";
@@ -62,11 +62,21 @@ const version = optional(
   describe("The hold's `version` as you know it. If it has another, nothing happens.", integerIn(1)),
 );
 
-/** An extension, or new lines. */
+/** An extension, new lines, or a change of the metadata. */
 export const holdChange = publishAs(
   convert(
-    object("a change of a hold", { ...duration, lines: optional(lineList), version, ...ticketField }),
-    ({ expiresIn: seconds, ...body }) => {
+    object("a change of a hold", {
+      ...duration,
+      lines: optional(lineList),
+      version,
+      ...ticketField,
+      metadata: optional(metadataChangeField),
+    }),
+    ({ expiresIn: seconds, metadata, ...body }) => {
+      if (metadata !== undefined)
+        return (seconds ?? body.lines ?? body.version ?? body.ticket) === undefined
+          ? { metadata }
+          : invalid("a change of metadata has no other field; send two requests");
       if (body.lines === undefined) {
         if (seconds === undefined) return missing("expiresIn", expiresIn);
         const extra = (["version", "ticket"] as const).find((name) => body[name] !== undefined);
@@ -82,6 +92,7 @@ export const holdChange = publishAs(
     title: "HoldChange",
     oneOf: [
       object("an extension", { expiresIn }),
+      object("new metadata", { metadata: metadataChangeField }),
       object("new lines", { lines: lineForms("buy"), version, ...ticketField }),
     ],
     examples: [{ expiresIn: 1 }],

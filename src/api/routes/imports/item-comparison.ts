@@ -184,8 +184,11 @@ function newItem(row: ItemFileRow, options: ComparisonOptions): Comparison {
   if (typeof links === "string") return impossible(links);
   const change = changedTerms(row, undefined, new Set());
   if (typeof change === "string") return impossible(change);
-  // There is nothing to remove from a new item.
-  const terms = change as ItemTerms;
+  // There is nothing to remove from a new item, except the market's default.
+  const terms = {
+    ...(row.terms?.requiresShipping !== undefined && { requiresShipping: false }),
+    ...change,
+  } as ItemTerms;
   const item = {
     name: comparableText(name),
     ...(title !== undefined && { title: comparableText(title) }),

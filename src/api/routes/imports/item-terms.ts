@@ -20,6 +20,7 @@ function readTerm(
   switch (column) {
     case "retired":
     case "hidden":
+    case "requiresShipping":
       if (yes.test(cell)) return { value: true };
       return no.test(cell) ? { value: null } : `"${column}" must be yes or no, not ${JSON.stringify(cell)}.`;
     case "maxPerOrder":

@@ -3,10 +3,12 @@
 import {
   adjustedUnits,
   defaultLocation,
+  onHand,
   ownQuantity,
   type Place,
   stockAt,
 } from "../../../market/items/item-stock.ts";
+import { requiresShipping } from "../../../market/items/item-table.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { requestLimits } from "../../../market/values/request-limits.ts";
 import type { FileStock, ItemFileRow } from "../../spreadsheets/columns/item-row.ts";
@@ -104,6 +106,12 @@ export function compareStocks(
     changes.push({ location, delta, supplied: place.supplied });
     if (!aside?.has(location)) added += delta;
   }
+  if (added > 0 && isCount && requiresShipping(item))
+    note ??=
+      "The count raises the stock. If parcels have left since the count, their units would be sold again.";
+  if (added > 0 && !isCount && item.committed !== undefined)
+    note ??=
+      "The quantity of an export is what can be bought. It must leave out the committed units on the shelf.";
   const stock = ownQuantity(item) + added;
   if (added > 0 && stock + (item.held ?? 0) > maxStock) return tooMany(stock, maxStock);
   const delta = changes.find(({ location }) => location === defaultLocation)?.delta;
@@ -125,9 +133,9 @@ function countedStocks(
   { listsAllStores, mayHaveTotals }: StockOptions,
 ): { readonly stocks: readonly FileStock[]; readonly note?: string } | string {
   const stocks = quantitiesOf(row);
-  const { quantity, held } = stockAt(item);
-  const atDefault = quantity + held;
-  const elsewhere = ownQuantity(item) + (item.held ?? 0) - atDefault;
+  const { quantity, held, committed = 0 } = stockAt(item);
+  const atDefault = quantity + held + committed;
+  const elsewhere = onHand(item) - atDefault;
   if (row.stocks === undefined && elsewhere > 0) {
     if (mayHaveTotals && row.quantity !== atDefault)
       return `${quoted(item.name)} has ${elsewhere} units at other locations than "default", and the file's quantity may include them. Say where its units are, as in --location default, or leave them out with ${columnFlag("quantity", "")}.`;
@@ -141,6 +149,8 @@ function countedStocks(
       stocks,
       note: 'The item also keeps its units at "default", for which the file has no quantity.',
     };
+  if (committed > 0)
+    return `Of ${quoted(item.name)}, ${committed} units are committed at "default", and the stores' quantities would count them again. Import the file when these orders are shipped.`;
   if (held > 0)
     return `Of ${quoted(item.name)}, ${held} units are held at "default", and the stores' quantities would count them again. Import the file when these holds have ended, or release them first.`;
   return {
@@ -152,7 +162,7 @@ function countedStocks(
 /**
  * The units to add. A quantity that was edited in an exported file means the difference, so that sales since the export
  * are kept. If the same difference is in the item's supply already, the file was imported before. Any other quantity
- * that replaces the stock was counted, and held units are still on the shelf. Returns `undefined` if the quantity is
+ * that replaces the stock was counted, and held and committed units are still on the shelf. Returns `undefined` if the quantity is
  * ignored, and a sentence if it is unclear.
  */
 function stockChange(
@@ -164,10 +174,12 @@ function stockChange(
 ): number | undefined | string {
   if (exported === undefined) {
     if (!setStock) return quantity === place.quantity ? 0 : undefined;
-    const { held } = place;
+    const { held, committed = 0 } = place;
     if (quantity < held)
       return `Of ${about}, ${held} units are held for customers, so there cannot be only ${quantity}. Count again, or release holds first.`;
-    return quantity - held - place.quantity;
+    if (quantity < held + committed)
+      return `Of ${about}, ${held + committed} units are held or sold and not yet shipped, so there cannot be only ${quantity}. Count these too, or record the parcels that have left.`;
+    return quantity - onHand(place);
   }
   const before = exported.stockAt(place.location);
   const difference = quantity - before.quantity;

@@ -12,8 +12,8 @@ import { featureApi } from "../../http/feature-api.ts";
 import type { Call } from "../../http/route.ts";
 import { mediaTypes, route } from "../../http/route.ts";
 import { text, word } from "../../http/schemas/fields.ts";
-import { readValue } from "../../http/schemas/reader.ts";
-import { data, page, string } from "../../http/schemas/replies.ts";
+import { describe, optional, readValue } from "../../http/schemas/reader.ts";
+import { boolean, data, page, string } from "../../http/schemas/replies.ts";
 import type { PathParameter } from "../../http/schemas/url.ts";
 import { allDigits, freshness, parameter, parseDigits } from "../../http/schemas/url.ts";
 import { exportItems } from "./export-items.ts";
@@ -117,5 +117,9 @@ export const api = featureApi({
     "item-changed": { show: ({ item }, { renderer }) => renderer.item(item) },
   },
   refusals: itemRefusals,
-  changes: { "item-added": { item: itemReply }, "item-changed": { item: itemReply }, "item-restocked": {} },
+  changes: {
+    "item-added": { item: itemReply },
+    "item-changed": { item: itemReply, counted: optional(describe("Only if it was a stocktake.", boolean)) },
+    "item-restocked": {},
+  },
 });

@@ -1,7 +1,7 @@
 /** The export of all items, which can be edited and imported again. */
 
 import { boolean } from "../../../lib/codec.ts";
-import { defaultLocation, stockAt } from "../../../market/items/item-stock.ts";
+import { defaultLocation, onHand, stockAt } from "../../../market/items/item-stock.ts";
 import { locationRow } from "../../../market/stock/locations.ts";
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { decimal } from "../../../market/values/money.ts";
@@ -12,7 +12,7 @@ import { describeExported } from "../../spreadsheets/columns/exported-item.ts";
 import { type ItemColumn, itemColumns } from "../../spreadsheets/columns/item-columns.ts";
 import { linkCell, linkColumns } from "../../spreadsheets/columns/link-columns.ts";
 import { storeHeading } from "../../spreadsheets/columns/store-columns.ts";
-import { fixedTermColumns, termCell, termColumns } from "../../spreadsheets/columns/term-columns.ts";
+import { fixedTermColumns, flagColumns, termCell } from "../../spreadsheets/columns/term-columns.ts";
 
 const headingsOf = (columns: readonly ItemColumn[]): readonly string[] =>
   columns.map((column) => itemColumns[column][0]);
@@ -35,13 +35,16 @@ export async function* exportItems(
     for await (const items of reads.items()) yield items.map((item) => `${renderer.item(item)}\n`).join("");
     return;
   }
-  const [all, [hasLinks], [hasHidden]] = await Promise.all([
+  const [all, [hasLinks], [hidden, requiresShipping]] = await Promise.all([
     reads.rows({ kind: "locations" }, locationRow, stockSince),
     reads.rows({ kind: "has-links" }, boolean, stockSince),
-    reads.rows({ kind: "has-hidden" }, boolean, integritySince),
+    reads.rows({ kind: "export-columns" }, boolean, integritySince),
   ]);
   const locations = all.length > 1 ? all.map(({ name }) => name) : [defaultLocation];
-  const shownTerms = hasHidden ? termColumns : fixedTermColumns;
+  const shownTerms = [
+    ...fixedTermColumns,
+    ...flagColumns.filter((flag) => ({ hidden, requiresShipping })[flag]),
+  ];
   const links = hasLinks ? linkColumns : [];
   const decimalComma = mark === "comma";
   const separator = decimalComma ? ";" : ",";
@@ -51,6 +54,7 @@ export async function* exportItems(
     const cells = [
       ...[name, sku, title, topic, decimalComma ? amount.replace(".", ",") : amount],
       ...locations.map((location) => quantityCell(item, location)),
+      ...(requiresShipping ? [item.committed ?? 0, onHand(item)] : []),
       ...shownTerms.map((column) => termCell(column, terms)),
       ...links.map((column) => linkCell(column, item.links)),
       describeExported(item, market),
@@ -60,6 +64,7 @@ export async function* exportItems(
   const headings = [
     ...headingsOf(["name", "sku", "title", "topic", "price"]),
     ...(all.length > 1 ? all.map(storeHeading) : headingsOf(["quantity"])),
+    ...(requiresShipping ? ["committed read-only", "on hand read-only"] : []),
     ...headingsOf([...shownTerms, ...links, "exported"]),
   ];
   yield byteOrderMark + csvLine(headings, separator);

@@ -45,6 +45,10 @@ export const saleTermFields = {
 };
 const termFields = {
   ...saleTermFields,
+  requiresShipping: removable(
+    "`true`: units that are sold from now on count as `committed` until they are shipped.",
+    flag,
+  ),
   unit: removable(
     "What one unit is, such as `g`. Quantities are whole numbers: sell 300 g, not 0.3 kg.",
     newText,
@@ -115,10 +119,11 @@ function newItem({ name, other }: TextSchemas): Reader<ItemDefinition & Noted> {
   return convert(body, (fields) => {
     const split = splitTerms(fields);
     if (split instanceof Invalid) return split;
-    // A new item has none to remove.
-    const terms: ItemTerms = Object.fromEntries(
-      Object.entries(split.terms).filter(([, term]) => term !== null),
-    );
+    // A new item has none to remove, except the market's default.
+    const terms: ItemTerms = {
+      ...Object.fromEntries(Object.entries(split.terms).filter(([, term]) => term !== null)),
+      ...(split.terms.requiresShipping === null && { requiresShipping: false }),
+    };
     const { name, title, topic, sku, priceMinor, note } = fields;
     const texts = {
       name,
@@ -157,11 +162,14 @@ function itemChange({ other }: TextSchemas): Reader<ItemChange & Noted> {
     ...labels(other),
     name: optional(describe(nameMeaning, newName)),
     onHand: optional(
-      describe("Of a stocktake: the units that were counted, held ones included.", integerIn(0, stockMax)),
+      describe(
+        "Of a stocktake: the units that were counted, with held and committed ones. Leave out sold units that are not committed.",
+        integerIn(0, stockMax),
+      ),
     ),
     expected: optional(
       describe(
-        "Of a stocktake: what the market had at the location when you began: `quantity` + `held`, or with `uses`, `ownQuantity` + `held`. If that has changed since, the count is refused.",
+        "Of a stocktake: what the market had at the location when you began: `quantity` + `held` + `committed`, with `ownQuantity` if it has `uses`. If that has changed since, the count is refused.",
         integerIn(0),
       ),
     ),

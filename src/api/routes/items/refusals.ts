@@ -25,7 +25,7 @@ function shortageMessage(refusal: Extract<Refusal, { reason: "insufficient-stock
       : ` at ${locations.slice(0, 5).map(quote).join(", ")}${locations.length > 5 ? ", …" : ""}`;
   // Without a line, an operator is lowering the stock or has counted it.
   if (line === undefined)
-    return `The stock of ${quote(name)}${where} cannot fall by ${requested}: only ${available} units are free. If the others are in holds, release these with "restock": false, which writes their units off. To write off only some, pause offers to waiting lists, release the holds, and count again.${where && " If they are elsewhere, name their location."}`;
+    return `The stock of ${quote(name)}${where} cannot fall by ${requested}: only ${available} units are free. If the others are in holds, release these with "restock": false, which writes their units off. To write off only some, pause offers to waiting lists, release the holds, and count again. If they are committed to orders, record the parcels that have left, or cancel orders with "restock": false.${where && " If they are elsewhere, name their location."}`;
   const item = usedBy === undefined ? quote(name) : `${quote(name)}, which ${quote(usedBy)} uses,`;
   const holds =
     held === undefined
@@ -88,8 +88,8 @@ export const itemRefusals: Views["refusals"] = {
     facts: { name: string, onHand: integer, location: optional(string) },
     message: ({ name, onHand, location }) =>
       location !== undefined
-        ? `The location ${quote(location)} has ${onHand} of ${quote(name)}, other than expected. A stocktake counts one location: name it with location. If this is the one, something was bought, sold or held since; count again.`
-        : `The market has ${onHand} of ${quote(name)} now, other than expected: something was bought, sold or held since. Count again, or correct your count by the difference.`,
+        ? `The location ${quote(location)} has ${onHand} of ${quote(name)}, other than expected. A stocktake counts one location: name it with location. If this is the one, something was bought, sold, held or shipped since; count again.`
+        : `The market has ${onHand} of ${quote(name)} now, other than expected: something was bought, sold, held or shipped since. Count again, or correct your count by the difference.`,
   },
   "out-of-range": {
     status: 422,

@@ -37,13 +37,13 @@ const itemFields = {
   minPriceMinor: optional(price),
 };
 const lineFields = { ...itemFields, id: optional(itemNames.id) };
-const orderTexts = {
+export const orderTexts = {
   reference: optional(describe("Your own label, by which orders can be listed.", text)),
   customer: optional(describe("Who orders, for lists, limits and erasure (docs/api.md#customers).", text)),
   metadata: optional(metadataField),
 };
 
-const purchaseFields = {
+export const purchaseFields = {
   ...ticketField,
   from: optional(
     describe(
@@ -64,7 +64,7 @@ export const orderFields = {
   ...purchaseFields,
 };
 
-const amountFields = { adjustments: optional(adjustmentsField) };
+export const amountFields = { adjustments: optional(adjustmentsField) };
 
 type Line = ValuesOf<typeof lineFields>;
 

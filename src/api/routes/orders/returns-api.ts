@@ -1,36 +1,20 @@
 /** Returns over HTTP. */
 
-import { requestLimits } from "../../../market/values/request-limits.ts";
 import { operators } from "../../http/exchange/caller.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { noteField, route, submit } from "../../http/route.ts";
-import { integerIn, quantity, text } from "../../http/schemas/fields.ts";
-import { annotate, convert, describe, invalid, list, object, optional } from "../../http/schemas/reader.ts";
+import { annotate, convert, Invalid, object } from "../../http/schemas/reader.ts";
 import { data, integer, reply } from "../../http/schemas/replies.ts";
 import { ofUnits } from "../items/refusals.ts";
-import { restock } from "./restock.ts";
+import { readReturn, returnedLines, returnFields, writeOffWithLocation } from "./return-fields.ts";
 import { orderInPath, orderReply, returnedTo, returnedUnits } from "./schemas.ts";
 
-const { linesPerOrder } = requestLimits;
-
-const line = object("a returned line", {
-  line: describe("Its place in the order, from 0.", integerIn(0, linesPerOrder - 1)),
-  quantity,
-});
-
-const lines = convert(list("lines", line, linesPerOrder), (all) => {
-  const twice = all.find((each, i) => all.findIndex((other) => other.line === each.line) < i);
-  return twice === undefined
-    ? all
-    : invalid(`has line ${twice.line} twice; add its quantities up in one entry`);
-});
-
-const location = optional(describe("Where the units go. By default to where they came from.", text));
-
-const returnBody = convert(object("a return", { lines, restock, location, ...noteField }), (body) =>
-  body.restock === false && body.location !== undefined
-    ? invalid("units that are written off go to no location; leave out restock or location")
-    : body,
+const returnBody = convert(
+  object("a return", { lines: returnedLines, ...returnFields, ...noteField }),
+  (body) => {
+    const returned = readReturn(body.lines, body);
+    return returned instanceof Invalid ? returned : { returned, note: body.note };
+  },
 );
 
 export const api = featureApi({
@@ -42,7 +26,7 @@ export const api = featureApi({
       parameter: orderInPath,
       body: annotate(returnBody, {
         title: "NewReturn",
-        not: { required: ["restock", "location"], properties: { restock: { const: false } } },
+        not: writeOffWithLocation,
         examples: [{ lines: [{ line: 0, quantity: 1 }] }],
       }),
       reply: data(orderReply),
@@ -51,8 +35,8 @@ export const api = featureApi({
         counter: { name: "bazaar_returns_total", help: "Answered returns of units by outcome." },
       },
       handle(call) {
-        const { note, ...returned } = call.body;
-        submit(call, { kind: "return-units", order: call.parameter, restock: true, ...returned }, { note });
+        const { note, returned } = call.body;
+        submit(call, { kind: "return-units", order: call.parameter, ...returned }, { note });
       },
     }),
   ],

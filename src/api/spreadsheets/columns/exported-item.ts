@@ -8,16 +8,16 @@ import { adjustedUnits, defaultLocation, stockAt } from "../../../market/items/i
 import type { ItemRow } from "../../../market/tables/rows.ts";
 import { cleanName, foldName } from "../../../market/values/names.ts";
 import { linkCell, linkColumns } from "./link-columns.ts";
-import { fixedTermColumns, termCell } from "./term-columns.ts";
+import { fixedTermColumns, flagColumns, termCell } from "./term-columns.ts";
 
 const textFields = ["name", "sku", "title", "topic"] as const;
 export type TextField = (typeof textFields)[number];
 
 const fields = [...textFields, ...fixedTermColumns, ...linkColumns] as const;
-type Field = (typeof fields)[number] | "hidden";
+type Field = (typeof fields)[number] | (typeof flagColumns)[number];
 
-/** Precedes the cell of a hidden item, in any form. */
-const hiddenMark = "hidden:";
+/** The names of the flags that an item has precede its cell, in any form. */
+const flagsPattern = new RegExp(`^(?:(?:${flagColumns.join("|")}):)*`);
 
 export interface ExportedItem {
   /** Whether it was exported from this market. In another one, its id is that of another item. */
@@ -48,7 +48,7 @@ function fingerprint(text: string | undefined): string {
 
 /** `market`: what identifies the market. */
 export function describeExported(item: ItemRow, market: string): string {
-  return (item.terms?.hidden ? hiddenMark : "") + describeFields(item, market);
+  return [...flagColumns.filter((flag) => item.terms?.[flag]), describeFields(item, market)].join(":");
 }
 
 function describeFields(item: ItemRow, market: string): string {
@@ -79,9 +79,9 @@ const placePattern = /^(\w+):(\d{1,15}):(-?\d{1,15})$/;
 
 /** Returns `undefined` if the cell was changed. */
 export function parseExported(cell: string): ExportedItem | undefined {
-  const wasHidden = cell.startsWith(hiddenMark);
+  const [flags = ""] = flagsPattern.exec(cell) ?? [];
   const [, version, market, id, priceMinor, quantity, supplied, texts, others = ""] =
-    pattern.exec(wasHidden ? cell.slice(hiddenMark.length) : cell) ?? [];
+    pattern.exec(cell.slice(flags.length)) ?? [];
   if (texts === undefined) return undefined;
   if (![id, priceMinor, quantity, supplied].every((number) => Number.isSafeInteger(Number(number))))
     return undefined;
@@ -106,8 +106,8 @@ export function parseExported(cell: string): ExportedItem | undefined {
       return [...places].some(([location, stock]) => stock.quantity > 0 && !known.has(location));
     },
     had: (field, text) =>
-      field === "hidden"
-        ? text === (wasHidden ? "yes" : undefined)
+      field === "hidden" || field === "requiresShipping"
+        ? text === (flags.includes(field) ? "yes" : undefined)
         : fingerprint(text) === (fingerprints[fields.indexOf(field)] ?? fingerprint(undefined)),
   };
 }

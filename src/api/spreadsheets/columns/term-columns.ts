@@ -11,7 +11,10 @@ export const fixedTermColumns = [
   "unit",
 ] as const satisfies readonly (keyof ItemTerms)[];
 
-export const termColumns = [...fixedTermColumns, "hidden"] as const;
+/** An export has each of these only if some item needs it. */
+export const flagColumns = ["hidden", "requiresShipping"] as const;
+
+export const termColumns = [...fixedTermColumns, ...flagColumns] as const;
 
 export type TermColumn = (typeof termColumns)[number];
 

@@ -170,6 +170,7 @@ export class LayoutReader implements ShopReader {
         : ([
             "retired",
             "hidden",
+            "requiresShipping",
             "maxPerOrder",
             "maxPerCustomer",
             "availableFrom",

@@ -1,0 +1,25 @@
+/** Random commands of the feature `fulfillments`. */
+
+import fc from "fast-check";
+import type { fulfillments } from "../../../src/features/orders/fulfillments.ts";
+import { type CommandGenerator, earlyOrder, requestId } from "../generator.test-support.ts";
+
+export const generator: CommandGenerator<typeof fulfillments> = {
+  fulfill: {
+    weight: 5,
+    arbitrary: fc
+      .tuple(requestId, earlyOrder, fc.boolean())
+      .map(([id, order, isPart]) => ({
+        kind: "fulfill",
+        id,
+        order,
+        ...(isPart && { lines: [{ line: 0, quantity: 1 }], tracking: "DHL 1" }),
+      })),
+  },
+  "cancel-fulfillment": {
+    weight: 2,
+    arbitrary: fc
+      .tuple(requestId, earlyOrder)
+      .map(([id, order]) => ({ kind: "cancel-fulfillment", id, order, fulfillment: 1 })),
+  },
+};

@@ -1,0 +1,91 @@
+/** Exchanges over HTTP. */
+
+import { operators } from "../../http/exchange/caller.ts";
+import { reject } from "../../http/exchange/http-exchange.ts";
+import { featureApi } from "../../http/feature-api.ts";
+import { noteField, route, submit } from "../../http/route.ts";
+import { integerIn } from "../../http/schemas/fields.ts";
+import {
+  annotate,
+  convert,
+  describe,
+  Invalid,
+  object,
+  optional,
+  publishAs,
+} from "../../http/schemas/reader.ts";
+import { data, integer } from "../../http/schemas/replies.ts";
+import { invalidTicket, withAdmission } from "../waiting-room/ticket.ts";
+import { orderCounter } from "./api.ts";
+import { amountFields, lineForms, lineList, orderTexts, purchaseFields, readOrder } from "./order-body.ts";
+import { readReturn, returnedLines, returnFields, writeOffWithLocation } from "./return-fields.ts";
+import { orderInPath, placedOrder } from "./schemas.ts";
+
+const fields = {
+  return: returnedLines,
+  ...returnFields,
+  lines: publishAs(lineList, { extends: lineForms("buy") }),
+  ...orderTexts,
+  ...purchaseFields,
+  ...amountFields,
+  differenceMinor: optional(
+    describe(
+      "What the buyer is to pay, or to get if negative. If it is another amount, nothing happens.",
+      integerIn(-Number.MAX_SAFE_INTEGER),
+    ),
+  ),
+  ...noteField,
+};
+
+const newExchange = convert(object("an exchange", fields), (body) => {
+  const [returned, order] = [readReturn(body.return, body), readOrder(body)];
+  if (returned instanceof Invalid) return returned;
+  if (order instanceof Invalid) return order;
+  const { side: _, ...purchase } = order;
+  const { differenceMinor, note } = body;
+  return {
+    request: {
+      returned,
+      ...purchase,
+      ...(differenceMinor !== undefined && { expected: { differenceMinor } }),
+    },
+    note,
+  };
+});
+
+export const api = featureApi({
+  routes: [
+    route("POST /orders/:number/exchange", {
+      summary:
+        "Return units of an order and place a new order in one step, or do neither. With another `customer`, it hands units on. The reply is the new order.",
+      allow: operators("checkout"),
+      parameter: orderInPath,
+      body: annotate(newExchange, {
+        title: "NewExchange",
+        not: writeOffWithLocation,
+        examples: [{ return: [{ line: 0, quantity: 1 }], lines: [{ id: 1, quantity: 1 }] }],
+      }),
+      reply: data(placedOrder),
+      errors: [invalidTicket],
+      changes: { commands: ["exchange"], counter: orderCounter },
+      handle(call) {
+        const request = withAdmission(call.context, call.body.request);
+        if ("status" in request) return reject(call.exchange, request);
+        return submit(
+          call,
+          { kind: "exchange", order: call.parameter, ...request },
+          { note: call.body.note },
+        );
+      },
+    }),
+  ],
+  refusals: {
+    "difference-changed": {
+      status: 409,
+      meaning: "The exchange has another `differenceMinor` than the request expects.",
+      facts: { differenceMinor: integer },
+      message: ({ differenceMinor }) =>
+        `This exchange has the differenceMinor ${differenceMinor}, so nothing was exchanged. Agree on that amount, or change the adjustments.`,
+    },
+  },
+});

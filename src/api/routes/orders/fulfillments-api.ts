@@ -1,0 +1,83 @@
+/** Shipping over HTTP. */
+
+import { featureApi } from "../../http/feature-api.ts";
+import { noteField, route, submit } from "../../http/route.ts";
+import { integerIn, text } from "../../http/schemas/fields.ts";
+import { annotate, describe, object, optional } from "../../http/schemas/reader.ts";
+import { integer } from "../../http/schemas/replies.ts";
+import { ofUnits } from "../items/refusals.ts";
+import { counter, onOrder } from "./amendments-api.ts";
+import { distinctLines, lineUnits } from "./return-fields.ts";
+
+const newFulfillment = object("a fulfillment", {
+  lines: optional(
+    describe(
+      "By default all units that are still to ship.",
+      distinctLines(object("a shipped line", lineUnits)),
+    ),
+  ),
+  tracking: optional(describe("For example the carrier and the parcel's number.", text)),
+  ...noteField,
+});
+
+export const api = featureApi({
+  routes: [
+    route("POST /orders/:number/fulfillments", {
+      ...onOrder,
+      summary: "Ship all or some units of an order. They are no longer committed, and no longer on hand.",
+      body: annotate(newFulfillment, { title: "NewFulfillment", examples: [{ tracking: "DHL 0034" }] }),
+      changes: { commands: ["fulfill"], counter },
+      handle(call) {
+        const { note, ...shipped } = call.body;
+        submit(call, { kind: "fulfill", order: call.parameter, ...shipped }, { note });
+      },
+    }),
+    route("POST /orders/:number/fulfillments/cancel", {
+      ...onOrder,
+      summary: "Undo a fulfillment that was recorded by mistake. Its units are committed again.",
+      body: annotate(object("a cancellation of a fulfillment", { id: integerIn(1), ...noteField }), {
+        examples: [{ id: 1 }],
+      }),
+      changes: { commands: ["cancel-fulfillment"], counter },
+      handle(call) {
+        const { note, id } = call.body;
+        submit(call, { kind: "cancel-fulfillment", order: call.parameter, fulfillment: id }, { note });
+      },
+    }),
+  ],
+  refusals: {
+    "nothing-to-fulfill": {
+      status: 409,
+      meaning: "The order has no units to ship.",
+      message:
+        "This order has nothing to ship: its units were shipped or returned, or its items did not require shipping when it was placed.",
+    },
+    "fulfillment-too-large": {
+      status: 409,
+      meaning: "The line has fewer units to ship. `available` says how many.",
+      facts: { line: integer, ...ofUnits },
+      message: ({ line, requested, available }) =>
+        `Only ${available} units of line ${line} are still to ship, not ${requested}.`,
+    },
+    "fulfillment-not-found": {
+      status: 404,
+      meaning: "The order has no such fulfillment, or it was undone before.",
+      message:
+        "This order has no fulfillment with this id, or it was undone before. Look at the order's fulfillments.",
+    },
+    "fulfillment-returned": {
+      status: 409,
+      meaning: "Units of this fulfillment were returned, so it cannot be undone.",
+      isFinal: true,
+      message:
+        "Units of this fulfillment were returned, so it cannot be undone. Take the others back by a return.",
+    },
+    "order-fulfilled": {
+      status: 409,
+      meaning: "The order has shipped units, which come back only by a return.",
+      facts: { line: integer },
+      message: ({ line }) =>
+        `Line ${line} has shipped units, so the order cannot be cancelled. Return them first, or undo the fulfillment if they were never sent.`,
+    },
+  },
+});

@@ -1,0 +1,73 @@
+/** The fields by which returns, exchanges and fulfilments name units of an order. */
+
+import type { ReturnRequest } from "../../../features/orders/returns.ts";
+import { requestLimits } from "../../../market/values/request-limits.ts";
+import { flag, integerIn, quantity, text } from "../../http/schemas/fields.ts";
+import {
+  convert,
+  describe,
+  type Invalid,
+  invalid,
+  list,
+  object,
+  optional,
+  type Reader,
+  type ValuesOf,
+} from "../../http/schemas/reader.ts";
+import { restock } from "./restock.ts";
+
+const { linesPerOrder } = requestLimits;
+
+export const lineUnits = {
+  line: describe("Its place in the order, from 0.", integerIn(0, linesPerOrder - 1)),
+  quantity,
+};
+
+export const distinctLines = <Line extends { readonly line: number }>(
+  line: Reader<Line>,
+): Reader<readonly Line[]> =>
+  convert(list("lines", line, linesPerOrder), (all) => {
+    const twice = all.find((each, i) => all.findIndex((other) => other.line === each.line) < i);
+    return twice === undefined
+      ? all
+      : invalid(`has line ${twice.line} twice; add its quantities up in one entry`);
+  });
+
+const returnedLine = {
+  ...lineUnits,
+  fulfilled: optional(describe("Whether the units were shipped. Required if the line has both kinds.", flag)),
+};
+
+export const returnedLines = distinctLines(object("a returned line", returnedLine));
+
+export const returnFields = {
+  restock,
+  location: optional(describe("Where the returned units go. By default to where they came from.", text)),
+  refundMinor: optional(
+    describe("By default the returned units' price, with their share of discounts and tax.", integerIn(0)),
+  ),
+};
+
+/** What `readReturn` refuses, as a JSON schema. */
+export const writeOffWithLocation = {
+  required: ["restock", "location"],
+  properties: { restock: { const: false } },
+};
+
+export function readReturn(
+  lines: readonly ValuesOf<typeof returnedLine>[],
+  { restock: isRestocked = true, location, refundMinor }: ValuesOf<typeof returnFields>,
+): ReturnRequest | Invalid {
+  if (!isRestocked && location !== undefined)
+    return invalid("units that are written off go to no location; leave out restock or location");
+  const states = lines.map(({ fulfilled }) =>
+    fulfilled === undefined ? "any" : fulfilled ? "fulfilled" : "unfulfilled",
+  );
+  return {
+    lines: lines.map((each) => ({ line: each.line, quantity: each.quantity })),
+    restock: isRestocked,
+    ...(location !== undefined && { location }),
+    ...(refundMinor !== undefined && { refundMinor }),
+    ...(states.some((state) => state !== "any") && { states }),
+  };
+}
