@@ -3,19 +3,19 @@
  * state is encoded. A folder may have several descriptors, so that each keeps its position.
  */
 import { access } from "../features/access/feature.ts";
-import { itemDefaults } from "../features/items/item-defaults.ts";
-import { exchanges } from "../features/orders/exchanges.ts";
-import { fulfillments } from "../features/orders/fulfillments.ts";
-import { amendments } from "../features/orders/amendments.ts";
 import { customers } from "../features/customers/feature.ts";
 import { holds } from "../features/holds/feature.ts";
 import { payments } from "../features/holds/payments.ts";
 import { imports } from "../features/imports/feature.ts";
 import { itemSources } from "../features/imports/sources.ts";
 import { items } from "../features/items/feature.ts";
+import { itemDefaults } from "../features/items/item-defaults.ts";
 import { locations } from "../features/items/locations.ts";
 import { products } from "../features/items/products.ts";
+import { amendments } from "../features/orders/amendments.ts";
+import { exchanges } from "../features/orders/exchanges.ts";
 import { orders } from "../features/orders/feature.ts";
+import { fulfillments } from "../features/orders/fulfillments.ts";
 import { returns } from "../features/orders/returns.ts";
 import { waitingLists } from "../features/waiting-lists/feature.ts";
 import { unitsAwaited } from "../features/waiting-lists/offers.ts";

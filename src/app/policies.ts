@@ -25,8 +25,6 @@ import {
   ownerAndLimitsOnExtension,
   ownerOnly,
 } from "../features/access/buyer-rules.ts";
-import { saleAdmissionOnExchange } from "../features/waiting-room/gate.ts";
-import { waitingListPriorityOnExchange } from "../features/waiting-lists/policies.ts";
 import { hiddenItem, hiddenLines } from "../features/access/hidden-items.ts";
 import { beforeRetake } from "../features/holds/payments.ts";
 import { importLock } from "../features/imports/import-lock.ts";
@@ -36,11 +34,16 @@ import {
   offerToWaitingLists,
   waitingListPriority,
   waitingListPriorityOnChange,
+  waitingListPriorityOnExchange,
   waitingListsFirst,
 } from "../features/waiting-lists/policies.ts";
 import { endBoughtEntries } from "../features/waiting-lists/removal.ts";
 import { requeueWithdrawnOffer } from "../features/waiting-lists/withdrawal.ts";
-import { saleAdmission, saleAdmissionOnChange } from "../features/waiting-room/gate.ts";
+import {
+  saleAdmission,
+  saleAdmissionOnChange,
+  saleAdmissionOnExchange,
+} from "../features/waiting-room/gate.ts";
 import { newerQueuesFirst } from "../features/waiting-room/late-payments.ts";
 import {
   importLockOnSale,

@@ -35,5 +35,6 @@ export const salesSince = 8;
  * Edits and imports keep sales, limits and quotas. Products can be renamed, sales postponed, and admissions issued.
  * Items and sales figures can be hidden. Imported items store their source, and all items count their write-offs.
  * Each payment has one outcome, and a late one gets only what was held. Units added to a hold obey the caller's time limit.
+ * Orders have adjustments, refunds, metadata, fulfilments and exchanges. Sold units can be committed until they are shipped.
  */
 export const integritySince = 9;

@@ -7,14 +7,12 @@ import { type CommandGenerator, earlyOrder, requestId } from "../generator.test-
 export const generator: CommandGenerator<typeof fulfillments> = {
   fulfill: {
     weight: 5,
-    arbitrary: fc
-      .tuple(requestId, earlyOrder, fc.boolean())
-      .map(([id, order, isPart]) => ({
-        kind: "fulfill",
-        id,
-        order,
-        ...(isPart && { lines: [{ line: 0, quantity: 1 }], tracking: "DHL 1" }),
-      })),
+    arbitrary: fc.tuple(requestId, earlyOrder, fc.boolean()).map(([id, order, isPart]) => ({
+      kind: "fulfill",
+      id,
+      order,
+      ...(isPart && { lines: [{ line: 0, quantity: 1 }], tracking: "DHL 1" }),
+    })),
   },
   "cancel-fulfillment": {
     weight: 2,

@@ -4,7 +4,7 @@ import fc from "fast-check";
 import type { CommandOf } from "../../../src/app/schema.ts";
 import type { holds } from "../../../src/features/holds/feature.ts";
 import type { Hash128 } from "../../../src/lib/hash128.ts";
-import { type CommandGenerator, requestId, writeOff } from "../generator.test-support.ts";
+import { type CommandGenerator, metadataChange, requestId, writeOff } from "../generator.test-support.ts";
 import { placeCommand } from "../orders/generator.test-support.ts";
 
 /** Few ids, so that holds are confirmed, released and extended, also twice. */
@@ -12,7 +12,7 @@ export const holdId = fc.integer({ min: 1, max: 6 }).map((word): Hash128 => [wor
 const holdTicks = fc.integer({ min: 1, max: 4 });
 const holdCommand: fc.Arbitrary<CommandOf<"hold">> = fc
   .tuple(placeCommand, holdId, holdTicks)
-  .map(([{ kind: _, side: __, ...terms }, hold, ticks]) => ({
+  .map(([{ kind: _, side: __, adjustments: ___, ...terms }, hold, ticks]) => ({
     kind: "hold",
     ...terms,
     hold,
@@ -65,6 +65,12 @@ export const generator: CommandGenerator<typeof holds> = {
   "release-hold": { weight: 4, arbitrary: releaseCommand },
   "extend-hold": { weight: 4, arbitrary: extendCommand },
   "change-hold": { weight: 6, arbitrary: changeCommand },
+  "annotate-hold": {
+    weight: 2,
+    arbitrary: fc
+      .tuple(requestId, holdId, metadataChange)
+      .map(([id, hold, metadata]) => ({ kind: "annotate-hold", id, hold, metadata })),
+  },
   "release-holds": { weight: 1, arbitrary: releaseManyCommand },
   "expire-holds": { weight: 3, arbitrary: fc.constant({ kind: "expire-holds" }) },
 };

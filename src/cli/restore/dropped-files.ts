@@ -86,7 +86,10 @@ export class DroppedFiles implements DroppedSink {
       file.count === 0 ? "" : `            ${file.finish(contents)}`;
     return (
       `dropped     ${orders.finish(`${orders.count} later orders`)}` +
-      ifAny(returns, `later shipments, refunds, edits, cancellations and returns of ${returns.count} earlier orders`) +
+      ifAny(
+        returns,
+        `later shipments, refunds, edits, cancellations and returns of ${returns.count} earlier orders`,
+      ) +
       ifAny(changes, `all later changes (${kinds.join(", ")})`) +
       ifAny(commands, `other requests (${commands.count})`)
     );

@@ -1,22 +1,15 @@
 /** Changes the metadata of an active hold. Its version stays, so a payment that is under way still buys it. */
 
 import { command, noItems, nothing } from "../../market/core/command.ts";
-import { type Feature } from "../../market/core/feature.ts";
-import { type OrderNumber } from "../../lib/units.ts";
+import { putRow, recordChange } from "../../market/state/transaction.ts";
+import { hash } from "../../market/values/field-codecs.ts";
+import { mergeMetadata, metadataChange, metadataProblem } from "../../market/values/metadata.ts";
+import { unknownLinesWork } from "../../market/values/work.ts";
 import { integritySince } from "../../market/versions.ts";
-import { unknownLinesWork, orderWork, smallWork } from "../../market/values/work.ts";
-import { outOfRange, ofUnits } from "../../market/stock/stock-refusals.ts";
-import { refusal, reply, type OneOf } from "../../market/state/reply.ts";
-import { lineIndex, orderFields, text, hash } from "../../market/values/field-codecs.ts";
-import { optional, varint, record, signed, flag, integer, type RecordOf } from "../../lib/codec.ts";
-import { orderState, recordEvent, putRow, recordChange, removeRows, type Transaction } from "../../market/state/transaction.ts";
-import { eventsOfKind, lineQuantities, type OrderEvent } from "../../market/tables/order-events.ts";
-import { type OrderState } from "../../market/tables/rows.ts";
 import { metadataTooLarge } from "../orders/amendments.ts";
-import { metadataChange, mergeMetadata, metadataProblem } from "../../market/values/metadata.ts";
+import { describeHold, holdReply, holdRevised, inactiveRefusals } from "./replies.ts";
 import { findActive } from "./rules.ts";
 import { holdsTable, withMetadata } from "./tables.ts";
-import { describeHold, holdReply, holdRevised, inactiveRefusals } from "./replies.ts";
 
 export const annotateHold = command({
   kind: "annotate-hold",

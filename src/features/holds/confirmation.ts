@@ -1,11 +1,10 @@
 /** What a confirmation must agree with, and what it adds to the order that its hold becomes. */
 
 import type { RecordOf, ValueOf } from "../../lib/codec.ts";
-import { inheritMetadata } from "../../market/values/metadata.ts";
 import { grandTotal } from "../../market/changes/order-amounts.ts";
 import type { Transaction } from "../../market/state/transaction.ts";
 import type { OrderLine } from "../../market/tables/order-line.ts";
-import { type Metadata, mergeMetadata, metadataProblem } from "../../market/values/metadata.ts";
+import { inheritMetadata } from "../../market/values/metadata.ts";
 import { addOrder, adjustmentsRefusal, type InvalidAdjustments, type Placed } from "../orders/place-order.ts";
 import type { holdChanged } from "./replies.ts";
 import { type confirmationBody, type expectations, holdRules } from "./requests.ts";

@@ -1,7 +1,6 @@
 /** Holds reserve units for a buyer, who may confirm them later. rules.ts has the decisions. */
 
 import { varint } from "../../lib/codec.ts";
-import { annotateHold } from "./annotate-hold.ts";
 import type { Hash128 } from "../../lib/hash128.ts";
 import { orderPlaced } from "../../market/changes/order-changes.ts";
 import { command, noItems, nothing } from "../../market/core/command.ts";
@@ -17,6 +16,7 @@ import { integritySince, journalSince, stockSince } from "../../market/versions.
 import { affectsLines, describeLines, linesSince, shapeProblem, stockWork } from "../orders/order-request.ts";
 import { invalidAdjustments, lineRefusals, placedReply } from "../orders/replies.ts";
 import { unitsWrittenOff, writeOffField } from "../orders/write-off.ts";
+import { annotateHold } from "./annotate-hold.ts";
 import { changeHold } from "./change-hold.ts";
 import {
   describeHold,

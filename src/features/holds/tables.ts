@@ -4,7 +4,6 @@
  */
 
 import type { Described } from "../../lib/codec.ts";
-import { type Metadata } from "../../market/values/metadata.ts";
 import { checked, choice, constant, flag, list, optional, record, varint } from "../../lib/codec.ts";
 import type { Hash128 } from "../../lib/hash128.ts";
 import { formatHash } from "../../lib/hash128.ts";
@@ -14,7 +13,7 @@ import type { TableIndex } from "../../market/tables/table.ts";
 import { table } from "../../market/tables/table.ts";
 import { customerKey } from "../../market/values/customer-key.ts";
 import { commandPosition, hash, orderFields, text } from "../../market/values/field-codecs.ts";
-import { metadata, metadataBytes } from "../../market/values/metadata.ts";
+import { type Metadata, metadata, metadataBytes } from "../../market/values/metadata.ts";
 import { journalSince } from "../../market/versions.ts";
 import { sourcing } from "../orders/order-request.ts";
 

@@ -3,13 +3,13 @@
  * check to all of them. The checks themselves are listed in app/policies.ts.
  */
 import type { RecordOf, ValueOf } from "../../lib/codec.ts";
-import { type ExchangePlan, type ExchangeRequest, planExchange } from "../orders/exchanges.ts";
 import type { ItemId } from "../../lib/units.ts";
 import type { AnyCommand } from "../../market/core/command.ts";
 import type { Policy } from "../../market/core/policy.ts";
 import { type Item, type Market, resolveItem } from "../../market/state/market.ts";
 import type { AnyDecision } from "../../market/state/reply.ts";
 import type { Transaction } from "../../market/state/transaction.ts";
+import { type ExchangePlan, type ExchangeRequest, planExchange } from "../orders/exchanges.ts";
 import type { LinesRequest, OrderRequest } from "../orders/order-request.ts";
 import type { changeBody } from "./requests.ts";
 import { findActive } from "./rules.ts";
@@ -104,7 +104,9 @@ export function takingPolicies<Refusals>({ refusals, applies, decide: check }: T
       if (exchange === undefined || "reason" in exchange) return decide(command);
       const { admission, lines: requested } = command;
       const lines = takenLines(transaction.market, requested);
-      return check(transaction, { admission, lines, customer: exchange.customer, exchange, requested }, () => decide(command));
+      return check(transaction, { admission, lines, customer: exchange.customer, exchange, requested }, () =>
+        decide(command),
+      );
     },
   };
   return { making, changing, exchanging };

@@ -3,9 +3,8 @@
  * earlier row would make room, as by leaving a product, the check does not count on that.
  */
 import type { ProductRequest, UsesRequest } from "../../market/items/item-links.ts";
-import { onHand } from "../../market/items/item-stock.ts";
 import { referenceText } from "../../market/items/item-reference.ts";
-import { stockAt } from "../../market/items/item-stock.ts";
+import { onHand, stockAt } from "../../market/items/item-stock.ts";
 import { type Item, indexOf, type Market } from "../../market/state/market.ts";
 import type { OneOf } from "../../market/state/reply.ts";
 import { findLocation } from "../../market/stock/locations.ts";

@@ -1,7 +1,6 @@
 /** What the commands on items answer, and show in the feed of changes. */
 
-import { optional, signed, varint } from "../../lib/codec.ts";
-import { constant } from "../../lib/codec.ts";
+import { constant, optional, signed, varint } from "../../lib/codec.ts";
 import type { ShownChange } from "../../market/changes/change.ts";
 import { change } from "../../market/changes/change.ts";
 import type { Renderer } from "../../market/changes/renderer.ts";

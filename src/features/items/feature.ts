@@ -1,7 +1,6 @@
 /** Items are added, edited, counted and restocked. Their table is in the kernel, because its ledger moves their units. */
 
 import type { RecordOf } from "../../lib/codec.ts";
-import { requiresShipping } from "../../market/items/item-table.ts";
 import { boolean, integer, optional, record, signed, varint } from "../../lib/codec.ts";
 import { command, nothing } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
@@ -12,7 +11,7 @@ import { itemDefinition } from "../../market/definition/definition-codec.ts";
 import type { ItemReference } from "../../market/items/item-reference.ts";
 import { describeReference, itemReference, referenceText } from "../../market/items/item-reference.ts";
 import { defaultLocation, locationName, stockAt } from "../../market/items/item-stock.ts";
-import { isHidden } from "../../market/items/item-table.ts";
+import { isHidden, requiresShipping } from "../../market/items/item-table.ts";
 import { hasLaterTerms } from "../../market/items/item-terms.ts";
 import { resolveItem } from "../../market/state/market.ts";
 import type { Transaction } from "../../market/state/transaction.ts";
@@ -201,7 +200,10 @@ const exportColumns = query({
   code: 140,
   fields: {},
   row: boolean,
-  run: (market) => [market.items.some(isHidden), market.items.some((item) => requiresShipping(item) || item.committed)],
+  run: (market) => [
+    market.items.some(isHidden),
+    market.items.some((item) => requiresShipping(item) || item.committed),
+  ],
 });
 
 export const items = {

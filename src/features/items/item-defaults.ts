@@ -1,20 +1,15 @@
 /** The terms that new items get unless they say otherwise. */
 
+import { flag, integer, record } from "../../lib/codec.ts";
 import { command, noItems, nothing } from "../../market/core/command.ts";
-import { type Feature } from "../../market/core/feature.ts";
-import { type OrderNumber } from "../../lib/units.ts";
-import { integritySince } from "../../market/versions.ts";
-import { unknownLinesWork, orderWork, smallWork } from "../../market/values/work.ts";
-import { outOfRange, ofUnits } from "../../market/stock/stock-refusals.ts";
-import { refusal, reply, type OneOf } from "../../market/state/reply.ts";
-import { lineIndex, orderFields, text, hash } from "../../market/values/field-codecs.ts";
-import { optional, varint, record, signed, flag, integer, type RecordOf } from "../../lib/codec.ts";
-import { orderState, recordEvent, putRow, recordChange, removeRows, type Transaction } from "../../market/state/transaction.ts";
-import { eventsOfKind, lineQuantities, type OrderEvent } from "../../market/tables/order-events.ts";
-import { type OrderState } from "../../market/tables/rows.ts";
+import type { Feature } from "../../market/core/feature.ts";
 import { query } from "../../market/core/query.ts";
-import { rowsOf, type Market } from "../../market/state/market.ts";
+import { type Market, rowsOf } from "../../market/state/market.ts";
+import { reply } from "../../market/state/reply.ts";
+import { putRow } from "../../market/state/transaction.ts";
 import { table } from "../../market/tables/table.ts";
+import { smallWork } from "../../market/values/work.ts";
+import { integritySince } from "../../market/versions.ts";
 
 const fields = { requiresShipping: flag(1) };
 export const defaultsRow = record("the defaults for new items", fields);
@@ -28,7 +23,8 @@ const defaultsTable = table({
   key: ["id"],
 });
 
-export const shipsByDefault = (market: Market): boolean => rowsOf(market, defaultsTable).get(1)?.requiresShipping === true;
+export const shipsByDefault = (market: Market): boolean =>
+  rowsOf(market, defaultsTable).get(1)?.requiresShipping === true;
 
 const setDefaults = command({
   kind: "set-item-defaults",

@@ -1,7 +1,6 @@
 /** Decides additions, edits and restocks of items. */
 
 import type { ItemDefinition, RestockRule } from "../../market/definition/definition.ts";
-import { shipsByDefault } from "./item-defaults.ts";
 import type { ProductRequest } from "../../market/items/item-links.ts";
 import { defaultLocation } from "../../market/items/item-stock.ts";
 import { isRetired, setName, setSku, setTexts } from "../../market/items/item-table.ts";
@@ -24,6 +23,7 @@ import {
   itemRestocked,
 } from "./changes.ts";
 import type { ItemEdit } from "./edit-fields.ts";
+import { shipsByDefault } from "./item-defaults.ts";
 import { productRefusal, usesRefusal } from "./link-refusals.ts";
 import { changeStocks, type FindLocation, stockChangeRefusal } from "./stock-changes.ts";
 
@@ -50,7 +50,9 @@ export function additionRefusal(
 
 /** Adds an item for which there is no refusal. */
 export function addItem(transaction: Transaction, definition: ItemDefinition): ItemRow {
-  const defaults = shipsByDefault(transaction.market) && { terms: { requiresShipping: true, ...definition.terms } };
+  const defaults = shipsByDefault(transaction.market) && {
+    terms: { requiresShipping: true, ...definition.terms },
+  };
   const item = shownItem(transaction.market, createItem(transaction, { ...definition, ...defaults }));
   recordChange(transaction, itemAdded, { item });
   return item;

@@ -1,23 +1,22 @@
 /** Refunds without goods, and changes of an order's metadata. Neither moves units. */
 
-import { command, noItems, nothing } from "../../market/core/command.ts";
-import { type Feature } from "../../market/core/feature.ts";
-import { type OrderNumber } from "../../lib/units.ts";
-import { integritySince } from "../../market/versions.ts";
-import { unknownLinesWork, orderWork, smallWork } from "../../market/values/work.ts";
-import { outOfRange, ofUnits } from "../../market/stock/stock-refusals.ts";
-import { refusal, reply, type OneOf } from "../../market/state/reply.ts";
-import { lineIndex, orderFields, text, hash } from "../../market/values/field-codecs.ts";
-import { optional, varint, record, signed, flag, integer, type RecordOf } from "../../lib/codec.ts";
-import { orderState, recordEvent, putRow, recordChange, removeRows, type Transaction } from "../../market/state/transaction.ts";
-import { eventsOfKind, lineQuantities, type OrderEvent } from "../../market/tables/order-events.ts";
-import { type OrderState } from "../../market/tables/rows.ts";
-import { reversibleOrder } from "./cancel-order.ts";
-import { orderStateReply, stateReply, reversalRefusals, refundTooLarge, placedReply, lineRefusals, invalidAdjustments } from "./replies.ts";
-import { orderChanged, orderRefunded, orderFulfilled, fulfillmentCancelled } from "../../market/changes/event-changes.ts";
+import { varint } from "../../lib/codec.ts";
+import type { OrderNumber } from "../../lib/units.ts";
+import { orderChanged, orderRefunded } from "../../market/changes/event-changes.ts";
 import { refundable } from "../../market/changes/order-amounts.ts";
 import { currentMetadata, metadataOwner } from "../../market/changes/shown-order.ts";
-import { metadataChange, mergeMetadata, metadataProblem } from "../../market/values/metadata.ts";
+import { command, noItems } from "../../market/core/command.ts";
+import type { Feature } from "../../market/core/feature.ts";
+import { refusal } from "../../market/state/reply.ts";
+import { orderState, recordEvent, type Transaction } from "../../market/state/transaction.ts";
+import { eventsOfKind, type OrderEvent } from "../../market/tables/order-events.ts";
+import type { OrderState } from "../../market/tables/rows.ts";
+import { orderFields } from "../../market/values/field-codecs.ts";
+import { mergeMetadata, metadataChange, metadataProblem } from "../../market/values/metadata.ts";
+import { unknownLinesWork } from "../../market/values/work.ts";
+import { integritySince } from "../../market/versions.ts";
+import { reversibleOrder } from "./cancel-order.ts";
+import { orderStateReply, refundTooLarge, reversalRefusals, stateReply } from "./replies.ts";
 
 /** An order's reply lists its events, so those of a kind that could be repeated for ever are limited. */
 export const eventsOfKindMax = 100;
@@ -54,11 +53,17 @@ const refund = command({
     const state = reversibleOrder(transaction, order);
     if ("reason" in state) return state;
     const available = state.order.side === "buy" ? refundable(state) : 0;
-    if (refundMinor > available) return { reason: "refund-too-large", requested: refundMinor, available } as const;
-    const texts = reference !== undefined && { texts: { ...erasedWith(transaction, state.order.customer), reference } };
+    if (refundMinor > available)
+      return { reason: "refund-too-large", requested: refundMinor, available } as const;
+    const texts = reference !== undefined && {
+      texts: { ...erasedWith(transaction, state.order.customer), reference },
+    };
     const event = { kind: "order-refunded", order, refundMinor, ...texts } as const;
     const isRest = available > 0 && refundMinor === available;
-    return (isRest ? undefined : eventLimitRefusal(state, event.kind)) ?? stateReply(recordEvent(transaction, state, event));
+    return (
+      (isRest ? undefined : eventLimitRefusal(state, event.kind)) ??
+      stateReply(recordEvent(transaction, state, event))
+    );
   },
   describe: ({ order, refundMinor }) => `refund ${refundMinor} of order ${order}`,
 });

@@ -8,11 +8,9 @@
  */
 
 import type { ValueOf } from "../../lib/codec.ts";
-import { type hasShippedUnits } from "./replies.ts";
-import { orderUnits } from "../../market/changes/order-units.ts";
 import type { OrderNumber } from "../../lib/units.ts";
 import { remainingLines } from "../../market/changes/order-changes.ts";
-import { stillCommitted } from "../../market/changes/order-units.ts";
+import { orderUnits, stillCommitted } from "../../market/changes/order-units.ts";
 import type { Item, Market } from "../../market/state/market.ts";
 import { itemWithId } from "../../market/state/market.ts";
 import type { OneOf } from "../../market/state/reply.ts";
@@ -23,10 +21,12 @@ import type { outOfRange, stockRefusals } from "../../market/stock/stock-refusal
 import type { OrderState } from "../../market/tables/rows.ts";
 import { countLines } from "../customers/purchases.ts";
 import { orderRules } from "./order-request.ts";
-import type { reversalRefusals } from "./replies.ts";
+import type { hasShippedUnits, reversalRefusals } from "./replies.ts";
 import { type nothingToWriteOff, writeOff } from "./write-off.ts";
 
-type Refusal = OneOf<typeof stockRefusals> | ValueOf<typeof outOfRange | typeof nothingToWriteOff | typeof hasShippedUnits>;
+type Refusal =
+  | OneOf<typeof stockRefusals>
+  | ValueOf<typeof outOfRange | typeof nothingToWriteOff | typeof hasShippedUnits>;
 
 /** The order, if units of it can still be given back. */
 export function reversibleOrder(

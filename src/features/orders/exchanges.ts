@@ -3,34 +3,44 @@
  * as if the return had happened. The return's refund is not paid out, but credited to the new order.
  */
 
-import { command, noItems, nothing } from "../../market/core/command.ts";
-import { type Feature } from "../../market/core/feature.ts";
-import { type OrderNumber } from "../../lib/units.ts";
-import { integritySince } from "../../market/versions.ts";
-import { unknownLinesWork, orderWork, smallWork } from "../../market/values/work.ts";
-import { outOfRange, ofUnits } from "../../market/stock/stock-refusals.ts";
-import { refusal, reply, type OneOf } from "../../market/state/reply.ts";
-import { lineIndex, orderFields, text, hash } from "../../market/values/field-codecs.ts";
-import { optional, varint, record, signed, flag, integer, type RecordOf } from "../../lib/codec.ts";
-import { orderState, recordEvent, putRow, recordChange, removeRows, type Transaction } from "../../market/state/transaction.ts";
-import { eventsOfKind, lineQuantities, type OrderEvent } from "../../market/tables/order-events.ts";
-import { type OrderState } from "../../market/tables/rows.ts";
-import { reversibleOrder } from "./cancel-order.ts";
-import { orderStateReply, stateReply, reversalRefusals, refundTooLarge, placedReply, lineRefusals, invalidAdjustments } from "./replies.ts";
-import { orderChanged, orderRefunded, orderFulfilled, fulfillmentCancelled } from "../../market/changes/event-changes.ts";
-import { applyReturn, planReturn, returnBody, returnProblem, returnRefusals, type ReturnPlan } from "./returns.ts";
-import { affectsLines, describeLines, linesBody, orderBody, shapeProblem, stockWork } from "./order-request.ts";
-import { addOrder, adjustmentsRefusal, selectLines, totalOf } from "./place-order.ts";
-import { countLines } from "../customers/purchases.ts";
-import { tradeLine } from "../../market/stock/ledger.ts";
+import { optional, type RecordOf, record, signed, varint } from "../../lib/codec.ts";
+import type { OrderNumber } from "../../lib/units.ts";
 import { grandTotal } from "../../market/changes/order-amounts.ts";
 import { orderPlaced, unitsReturned } from "../../market/changes/order-changes.ts";
 import { currentMetadata, metadataOwner } from "../../market/changes/shown-order.ts";
-import { inheritMetadata } from "../../market/values/metadata.ts";
-import { isSameCustomer } from "../../market/values/customer-key.ts";
-import { newOrderNumber } from "../../market/state/order-numbers.ts";
-import { partsOf, type OrderLine } from "../../market/tables/order-line.ts";
+import { command } from "../../market/core/command.ts";
+import type { Feature } from "../../market/core/feature.ts";
 import { defaultLocation } from "../../market/items/item-stock.ts";
+import { newOrderNumber } from "../../market/state/order-numbers.ts";
+import { type OneOf, refusal } from "../../market/state/reply.ts";
+import type { Transaction } from "../../market/state/transaction.ts";
+import { tradeLine } from "../../market/stock/ledger.ts";
+import { type OrderLine, partsOf } from "../../market/tables/order-line.ts";
+import type { OrderState } from "../../market/tables/rows.ts";
+import { isSameCustomer } from "../../market/values/customer-key.ts";
+import { inheritMetadata } from "../../market/values/metadata.ts";
+import { orderWork, unknownLinesWork } from "../../market/values/work.ts";
+import { integritySince } from "../../market/versions.ts";
+import { countLines } from "../customers/purchases.ts";
+import { reversibleOrder } from "./cancel-order.ts";
+import {
+  affectsLines,
+  describeLines,
+  linesBody,
+  orderBody,
+  shapeProblem,
+  stockWork,
+} from "./order-request.ts";
+import { addOrder, adjustmentsRefusal, selectLines, totalOf } from "./place-order.ts";
+import { invalidAdjustments, lineRefusals, placedReply, reversalRefusals } from "./replies.ts";
+import {
+  applyReturn,
+  planReturn,
+  type ReturnPlan,
+  returnBody,
+  returnProblem,
+  returnRefusals,
+} from "./returns.ts";
 
 const difference = { differenceMinor: signed(1) };
 
@@ -63,7 +73,9 @@ export function planExchange(
   const { restock, target } = plan;
   const goesBack = (line: OrderLine): boolean =>
     target === undefined ||
-    partsOf([line]).every(({ location = defaultLocation, isUnstocked }) => isUnstocked || location === target.name);
+    partsOf([line]).every(
+      ({ location = defaultLocation, isUnstocked }) => isUnstocked || location === target.name,
+    );
   const returned = plan.lines.map(({ given }) => given);
   const customer = request.customer ?? plan.state.order.customer;
   return { ...plan, customer, returned, restocked: restock ? returned.filter(goesBack) : [] };
@@ -83,8 +95,17 @@ function decideExchange(transaction: Transaction, request: ExchangeRequest) {
   if ("reason" in plan) return plan;
   const { state, customer, returned, restocked, refundMinor: creditMinor } = plan;
   const isKept = customer === undefined || isSameCustomer(state.order.customer, customer);
-  const purchase = { ...request, ...(customer !== undefined && { customer }), ...(isKept && inheritedTexts(state, request)) };
-  const basket = { kept: [], dropped: restocked, returned: isKept ? returned : [], since: state.order.position };
+  const purchase = {
+    ...request,
+    ...(customer !== undefined && { customer }),
+    ...(isKept && inheritedTexts(state, request)),
+  };
+  const basket = {
+    kept: [],
+    dropped: restocked,
+    returned: isKept ? returned : [],
+    since: state.order.position,
+  };
   const lines = selectLines(market, "buy", purchase, basket);
   if ("reason" in lines) return lines;
   const invalid = adjustmentsRefusal(lines, request);
@@ -96,7 +117,13 @@ function decideExchange(transaction: Transaction, request: ExchangeRequest) {
   applyReturn(transaction, plan, newOrderNumber(market));
   for (const line of lines) tradeLine(transaction, line, "free", "customers");
   countLines(transaction, lines, customer, 1, market.position);
-  return addOrder(transaction, "buy", { ...purchase, exchange: { of: request.order, creditMinor } }, lines, totalMinor);
+  return addOrder(
+    transaction,
+    "buy",
+    { ...purchase, exchange: { of: request.order, creditMinor } },
+    lines,
+    totalMinor,
+  );
 }
 
 const exchange = command({
@@ -115,7 +142,13 @@ const exchange = command({
   work: (request) => unknownLinesWork + orderWork(request),
   workIn: stockWork,
   replies: [placedReply],
-  refusals: [...reversalRefusals, ...returnRefusals, ...lineRefusals, invalidAdjustments, refusal("difference-changed", 230, difference)],
+  refusals: [
+    ...reversalRefusals,
+    ...returnRefusals,
+    ...lineRefusals,
+    invalidAdjustments,
+    refusal("difference-changed", 230, difference),
+  ],
   changes: [unitsReturned, orderPlaced],
   decide: decideExchange,
   describe: (request) => `exchange units of order ${request.order} for ${describeLines(request)}`,

@@ -1,9 +1,7 @@
 /** Orders are placed and cancelled. Their rows grow without bound, so the store keeps them, in tables that are tuned by hand. */
 
 import { bytes, varint } from "../../lib/codec.ts";
-import { hasShippedUnits } from "./replies.ts";
 import type { OrderNumber } from "../../lib/units.ts";
-import { eventChanges } from "../../market/changes/event-changes.ts";
 import { orderCancelled, orderPlaced } from "../../market/changes/order-changes.ts";
 import { command, nothing } from "../../market/core/command.ts";
 import type { Feature } from "../../market/core/feature.ts";
@@ -27,6 +25,7 @@ import {
 import { placeOrder } from "./place-order.ts";
 import {
   cancelledReply,
+  hasShippedUnits,
   invalidAdjustments,
   lineRefusals,
   orderStateReply,

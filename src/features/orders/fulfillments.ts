@@ -1,24 +1,21 @@
 /** Shipping takes an order's committed units off the shelf. Neither it nor its undoing changes what can be bought. */
 
-import { command, noItems, nothing } from "../../market/core/command.ts";
-import { type Feature } from "../../market/core/feature.ts";
-import { type OrderNumber } from "../../lib/units.ts";
-import { integritySince } from "../../market/versions.ts";
-import { unknownLinesWork, orderWork, smallWork } from "../../market/values/work.ts";
-import { outOfRange, ofUnits } from "../../market/stock/stock-refusals.ts";
-import { refusal, reply, type OneOf } from "../../market/state/reply.ts";
-import { lineIndex, orderFields, text, hash } from "../../market/values/field-codecs.ts";
-import { optional, varint, record, signed, flag, integer, type RecordOf } from "../../lib/codec.ts";
-import { orderState, recordEvent, putRow, recordChange, removeRows, type Transaction } from "../../market/state/transaction.ts";
-import { eventsOfKind, lineQuantities, type OrderEvent } from "../../market/tables/order-events.ts";
-import { type OrderState } from "../../market/tables/rows.ts";
-import { reversibleOrder } from "./cancel-order.ts";
-import { orderStateReply, stateReply, reversalRefusals, refundTooLarge, placedReply, lineRefusals, invalidAdjustments } from "./replies.ts";
-import { orderChanged, orderRefunded, orderFulfilled, fulfillmentCancelled } from "../../market/changes/event-changes.ts";
-import { erasedWith, eventCommand, eventLimitRefusal, tooManyEvents } from "./amendments.ts";
-import { repeatsLine } from "./returns.ts";
-import { commitUnits } from "../../market/stock/ledger.ts";
+import { optional, varint } from "../../lib/codec.ts";
+import type { OrderNumber } from "../../lib/units.ts";
+import { fulfillmentCancelled, orderFulfilled } from "../../market/changes/event-changes.ts";
 import { committedParts, countUnits, orderUnits, splitUnits } from "../../market/changes/order-units.ts";
+import { command } from "../../market/core/command.ts";
+import type { Feature } from "../../market/core/feature.ts";
+import { refusal } from "../../market/state/reply.ts";
+import { recordEvent } from "../../market/state/transaction.ts";
+import { commitUnits } from "../../market/stock/ledger.ts";
+import { ofUnits } from "../../market/stock/stock-refusals.ts";
+import { eventsOfKind, lineQuantities } from "../../market/tables/order-events.ts";
+import { lineIndex, text } from "../../market/values/field-codecs.ts";
+import { erasedWith, eventCommand, eventLimitRefusal, tooManyEvents } from "./amendments.ts";
+import { reversibleOrder } from "./cancel-order.ts";
+import { reversalRefusals, stateReply } from "./replies.ts";
+import { repeatsLine } from "./returns.ts";
 
 const unitsIn = (lines: readonly { readonly quantity: number }[]): number =>
   lines.reduce((sum, { quantity }) => sum + quantity, 0);
@@ -53,7 +50,8 @@ const fulfill = command({
     if (lines.length === 0) return { reason: "nothing-to-fulfill" } as const;
     for (const { line, quantity: requested } of lines) {
       const available = rest.find((each) => each.line === line)?.quantity ?? 0;
-      if (requested > available) return { reason: "fulfillment-too-large", line, requested, available } as const;
+      if (requested > available)
+        return { reason: "fulfillment-too-large", line, requested, available } as const;
     }
     const kind = "order-fulfilled";
     const tooMany = unitsIn(lines) < unitsIn(rest) && eventLimitRefusal(state, kind);
@@ -63,10 +61,13 @@ const fulfill = command({
     );
     commitUnits(transaction, moved, -1);
     const id = eventsOfKind(state, kind).length + 1;
-    const texts = tracking !== undefined && { texts: { ...erasedWith(transaction, state.order.customer), tracking } };
+    const texts = tracking !== undefined && {
+      texts: { ...erasedWith(transaction, state.order.customer), tracking },
+    };
     return stateReply(recordEvent(transaction, state, { kind, order, id, lines, moved, ...texts }));
   },
-  describe: ({ order, lines }) => `ship ${lines === undefined ? "the rest" : `${unitsIn(lines)} units`} of order ${order}`,
+  describe: ({ order, lines }) =>
+    `ship ${lines === undefined ? "the rest" : `${unitsIn(lines)} units`} of order ${order}`,
 });
 
 const cancelFulfillment = command({
@@ -89,7 +90,9 @@ const cancelFulfillment = command({
     const shipped = eventsOfKind(state, "order-fulfilled")[id - 1];
     if (shipped === undefined || eventsOfKind(state, kind).some((undone) => undone.id === id))
       return { reason: "fulfillment-not-found" } as const;
-    const kept = orderUnits(state).flatMap(({ fulfilled }) => fulfilled.filter(({ fulfillment }) => fulfillment === id));
+    const kept = orderUnits(state).flatMap(({ fulfilled }) =>
+      fulfilled.filter(({ fulfillment }) => fulfillment === id),
+    );
     if (countUnits(kept) < unitsIn(shipped.lines)) return { reason: "fulfillment-returned" } as const;
     const tooMany = eventLimitRefusal(state, kind);
     if (tooMany) return tooMany;

@@ -4,7 +4,6 @@
  */
 
 import { firstWhere } from "../../lib/binary-search.ts";
-import { type OrderLine, partsOf } from "../../market/tables/order-line.ts";
 import type { ValueOf } from "../../lib/codec.ts";
 import { type ItemId, ticks } from "../../lib/units.ts";
 import { availableUnits, stocksTaken } from "../../market/items/item-stock.ts";
@@ -14,6 +13,7 @@ import { removeRows, type Transaction } from "../../market/state/transaction.ts"
 import { moveLine } from "../../market/stock/ledger.ts";
 import type { stockRefusals } from "../../market/stock/stock-refusals.ts";
 import type { OrderLine } from "../../market/tables/order-line.ts";
+import { partsOf } from "../../market/tables/order-line.ts";
 import type { Mutable } from "../../market/tables/rows.ts";
 import { unitsRefusal } from "../access/buyer-rules.ts";
 import { countLines } from "../customers/purchases.ts";

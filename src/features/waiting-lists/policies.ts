@@ -18,9 +18,11 @@ import { holdOffered, listLeft } from "./replies.ts";
 import { entriesTable } from "./tables.ts";
 
 /** Withholds the units for which an entry waits, unless a sale's queue comes first. */
-export const { making: waitingListPriority, changing: waitingListPriorityOnChange, exchanging: waitingListPriorityOnExchange } = takingPolicies<
-  (typeof stockRefusals)[0]
->({
+export const {
+  making: waitingListPriority,
+  changing: waitingListPriorityOnChange,
+  exchanging: waitingListPriorityOnExchange,
+} = takingPolicies<(typeof stockRefusals)[0]>({
   refusals: [stockRefusals[0]],
   applies: (market) => indexOf(market, entriesTable).byItem.size > 0,
   decide: ({ market }, { lines, exchange }, decide) =>

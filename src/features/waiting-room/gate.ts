@@ -1,11 +1,11 @@
 /** Who may take the units of a sale: an admitted customer, once, and the market's administrators. */
 import { choice, type ValueOf } from "../../lib/codec.ts";
-import { partsOf } from "../../market/tables/order-line.ts";
 import { equalHash } from "../../lib/hash128.ts";
 import { type Item, indexOf, itemWithId, type Market, rowsOf } from "../../market/state/market.ts";
 import { refusal } from "../../market/state/reply.ts";
 import { putRow, type Transaction } from "../../market/state/transaction.ts";
 import { outOfRange } from "../../market/stock/stock-refusals.ts";
+import { partsOf } from "../../market/tables/order-line.ts";
 import { isSameCustomer } from "../../market/values/customer-key.ts";
 import { keysTable } from "../access/tables.ts";
 import { holdRules } from "../holds/requests.ts";
@@ -86,7 +86,10 @@ function isEvenExchange(market: Market, sale: SaleRow, { exchange, lines }: Taki
   // A returned line gives back what it took then, whatever its item uses now.
   const returned = exchange.returned
     .flatMap((line) => (saleOfItem(market, itemWithId(market, line.id)) === sale ? [line] : partsOf([line])))
-    .reduce((sum, { id, quantity }) => sum + (saleOfItem(market, itemWithId(market, id)) === sale ? quantity : 0), 0);
+    .reduce(
+      (sum, { id, quantity }) => sum + (saleOfItem(market, itemWithId(market, id)) === sale ? quantity : 0),
+      0,
+    );
   return unitsOfSale(market, sale, lines) <= returned;
 }
 
@@ -129,9 +132,11 @@ function verdictOf(
 }
 
 /** A sale's units need an admission, which is spent if the command succeeds. */
-export const { making: saleAdmission, changing: saleAdmissionOnChange, exchanging: saleAdmissionOnExchange } = takingPolicies<
-  typeof notAdmitted | typeof outOfRange
->({
+export const {
+  making: saleAdmission,
+  changing: saleAdmissionOnChange,
+  exchanging: saleAdmissionOnExchange,
+} = takingPolicies<typeof notAdmitted | typeof outOfRange>({
   refusals: [notAdmitted, outOfRange],
   applies: (market) => indexOf(market, salesTable).byName.size > 0,
   decide(transaction, taking, decide) {

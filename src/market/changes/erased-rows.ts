@@ -1,7 +1,7 @@
 /** Rows without a customer's name and references, and the change from which every store learns what to erase. */
 import { list, type ValueOf, varint } from "../../lib/codec.ts";
-import { type OrderChanges } from "../tables/rows.ts";
 import type { OrderNumber, Position } from "../../lib/units.ts";
+import type { OrderChanges } from "../tables/rows.ts";
 import { type AnyChange, change, changesIn, type JournalRow, type PersonalRow } from "./change.ts";
 
 export const customerErased = change({
@@ -64,7 +64,9 @@ export function withErasedEvents<State extends Pick<OrderChanges, "events">>(
 ): State {
   if (state.events === undefined) return state;
   const events = state.events.map((event) =>
-    "texts" in event && erased.has(event.position) ? { ...event, texts: withoutCustomer(event.texts) } : event,
+    "texts" in event && erased.has(event.position)
+      ? { ...event, texts: withoutCustomer(event.texts) }
+      : event,
   );
   return { ...state, events };
 }

@@ -45,7 +45,7 @@ export const orderChanged = change({
   show: ({ order, texts }) => shown("changed", order, { metadata: shownMetadata(texts.metadata) ?? {} }),
 });
 
-const eventChanges = [orderFulfilled, fulfillmentCancelled, orderRefunded, orderChanged] as const;
+export const eventChanges = [orderFulfilled, fulfillmentCancelled, orderRefunded, orderChanged] as const;
 
 const kinds = new Set(eventChanges.map(({ name }) => name));
 

@@ -4,11 +4,10 @@
  */
 
 import type { Hash128 } from "../../lib/hash128.ts";
-import { withErasedEvents } from "../changes/erased-rows.ts";
 import type { OrderNumber, Position } from "../../lib/units.ts";
 import type { JournalRow } from "../changes/change.ts";
 import type { PersonalFields } from "../changes/erased-rows.ts";
-import { erasuresIn, journalWithout, withoutCustomer } from "../changes/erased-rows.ts";
+import { erasuresIn, journalWithout, withErasedEvents, withoutCustomer } from "../changes/erased-rows.ts";
 import { eventsIn } from "../changes/event-changes.ts";
 import { returnsIn, withLaterChanges } from "../changes/order-changes.ts";
 import type { OrderState } from "../tables/rows.ts";

@@ -4,12 +4,12 @@
  */
 
 import { assert, present } from "../../lib/assert.ts";
-import { withErasedEvents } from "../changes/erased-rows.ts";
 import type { Hash128 } from "../../lib/hash128.ts";
 import type { OrderNumber, Position, SessionId } from "../../lib/units.ts";
 import { orderNumber } from "../../lib/units.ts";
 import type { Actor } from "../changes/actor.ts";
 import type { AnyChange, ChangeKind, JournalRow } from "../changes/change.ts";
+import { withErasedEvents } from "../changes/erased-rows.ts";
 import { unitsReturned, withLaterChanges } from "../changes/order-changes.ts";
 import type { MarketDefinition } from "../definition/definition.ts";
 import type { StockMovement } from "../items/item-stock.ts";

@@ -1,6 +1,5 @@
 /** The shop's own texts on a hold or an order. They are pairs in the order of their keys, so that a map has one encoding. */
-import { checked, type Described, list, record, string } from "../../lib/codec.ts";
-import { nullable } from "../../lib/codec.ts";
+import { checked, type Described, list, nullable, record, string } from "../../lib/codec.ts";
 
 export const metadataLimits = { keys: 20, keyCodePoints: 40, valueCodePoints: 500, bytes: 2_048 } as const;
 
@@ -39,7 +38,12 @@ export const metadata = checked(list(pair, 1, metadataLimits.keys, "a number of 
 });
 
 export const metadataChange = checked(
-  list(record("a change of metadata", { key: string, value: nullable(string) }), 0, metadataLimits.keys, "a number of keys"),
+  list(
+    record("a change of metadata", { key: string, value: nullable(string) }),
+    0,
+    metadataLimits.keys,
+    "a number of keys",
+  ),
   metadataProblem,
 );
 

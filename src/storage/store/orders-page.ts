@@ -4,9 +4,8 @@
  */
 
 import { ByteReader, ByteWriter } from "../../lib/bytes.ts";
-import { withErasedEvents } from "../../market/changes/erased-rows.ts";
 import type { OrderNumber, Position } from "../../lib/units.ts";
-import { withoutCustomer } from "../../market/changes/erased-rows.ts";
+import { withErasedEvents, withoutCustomer } from "../../market/changes/erased-rows.ts";
 import { changesAsOf, withLaterChanges } from "../../market/changes/order-changes.ts";
 import type { OrderChanges, OrderRow, OrderState } from "../../market/tables/rows.ts";
 import { orderChanges, orderRow, orderStateRow } from "../../market/tables/rows.ts";

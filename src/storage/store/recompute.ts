@@ -6,10 +6,10 @@
  */
 
 import { schema } from "../../app/schema.ts";
-import { stillCommitted } from "../../market/changes/order-units.ts";
 import { formatHash, HashSum } from "../../lib/hash128.ts";
 import type { JournalRow } from "../../market/changes/change.ts";
 import { remainingLines } from "../../market/changes/order-changes.ts";
+import { stillCommitted } from "../../market/changes/order-units.ts";
 import { stockAt } from "../../market/items/item-stock.ts";
 import type { StoredReply } from "../../market/state/reply.ts";
 import type { MarketState } from "../../market/state/state.ts";
@@ -46,7 +46,13 @@ export function recompute(rows: RowSource): Digest {
   const { counters, items } = rows.state;
   const hash = new HashSum(hashOfRows(schema, rows.state));
   const held = reservedUnits(schema, rows.state);
-  const traded: Totals = { bought: new UnitSums(), sold: new UnitSums(), volume: new UnitSums(), committed: new UnitSums(), held };
+  const traded: Totals = {
+    bought: new UnitSums(),
+    sold: new UnitSums(),
+    volume: new UnitSums(),
+    committed: new UnitSums(),
+    held,
+  };
 
   const skipped = rowsIn(rows.state, skippedOrdersTable);
   let orders = 0;
@@ -100,7 +106,10 @@ function addOrder(state: OrderState, traded: Totals, report: (problem: string) =
 
 function checkItem(item: ItemRow, traded: Totals, report: (problem: string) => void): void {
   const { id } = item;
-  const check = (stock: Pick<ItemRow, "quantity" | "held" | "committed" | "supplied">, location?: string): void => {
+  const check = (
+    stock: Pick<ItemRow, "quantity" | "held" | "committed" | "supplied">,
+    location?: string,
+  ): void => {
     const sumOf = (sums: UnitSums): number =>
       location === undefined ? sums.total(id) : sums.at(id, location);
     const [bought, sold, held] = [sumOf(traded.bought), sumOf(traded.sold), sumOf(traded.held)];
@@ -109,7 +118,9 @@ function checkItem(item: ItemRow, traded: Totals, report: (problem: string) => v
     if ((stock.held ?? 0) !== held)
       report(`${what} has ${stock.held ?? 0} held units, but ${held} are reserved`);
     if ((stock.committed ?? 0) !== sumOf(traded.committed))
-      report(`${what} has ${stock.committed ?? 0} committed units, but ${sumOf(traded.committed)} are to ship`);
+      report(
+        `${what} has ${stock.committed ?? 0} committed units, but ${sumOf(traded.committed)} are to ship`,
+      );
     const expected = stock.supplied - bought + sold - held;
     if (stock.quantity !== expected) {
       report(

@@ -4,9 +4,8 @@
  */
 
 import { readChangeRow, schema } from "../../../app/schema.ts";
-import { withMetadata } from "../../../features/holds/tables.ts";
 import type { HoldRow } from "../../../features/holds/tables.ts";
-import { holdRow } from "../../../features/holds/tables.ts";
+import { holdRow, withMetadata } from "../../../features/holds/tables.ts";
 import { setOrderTexts } from "../../../features/orders/place-order.ts";
 import type { PersonalRow } from "../../../market/changes/change.ts";
 import { personalRow } from "../../../market/changes/erased-rows.ts";

@@ -1,8 +1,7 @@
 /** `GET /orders/<number>`. */
 
 import type { OrderNumber } from "../../../lib/units.ts";
-import { withErasedEvents } from "../../../market/changes/erased-rows.ts";
-import { withoutCustomer } from "../../../market/changes/erased-rows.ts";
+import { withErasedEvents, withoutCustomer } from "../../../market/changes/erased-rows.ts";
 import { audienceOf } from "../../http/exchange/caller.ts";
 import { reject, respondData, respondProblem, withPosition } from "../../http/exchange/http-exchange.ts";
 import { isOwn } from "../../http/exchange/own-customer.ts";
@@ -33,7 +32,9 @@ export function lookUpOrder({
       if (state === undefined || !isOwn(exchange, state.order))
         return respondProblem(exchange, orderNotFound(number), withPosition(headers, at));
       const { position } = state.cancellation ?? state.order;
-      const visible = seesCustomer ? state : withErasedEvents({ ...state, order: withoutCustomer(state.order) }, { has: () => true });
+      const visible = seesCustomer
+        ? state
+        : withErasedEvents({ ...state, order: withoutCustomer(state.order) }, { has: () => true });
       return respondData(
         exchange,
         context.renderer.for(audienceOf(exchange.caller)).order(visible),

@@ -9,12 +9,11 @@
  */
 
 import { schema } from "../../../app/schema.ts";
-import { type Position } from "../../../lib/units.ts";
 import { present } from "../../../lib/assert.ts";
 import { firstWhere } from "../../../lib/binary-search.ts";
 import { ByteReader, ByteWriter } from "../../../lib/bytes.ts";
 import type { Hash128 } from "../../../lib/hash128.ts";
-import type { LogIndex, OrderNumber, SessionId, Term } from "../../../lib/units.ts";
+import type { LogIndex, OrderNumber, Position, SessionId, Term } from "../../../lib/units.ts";
 import type { JournalRow } from "../../../market/changes/change.ts";
 import { erasuresIn } from "../../../market/changes/erased-rows.ts";
 import { eventsIn } from "../../../market/changes/event-changes.ts";
@@ -130,9 +129,9 @@ export class EntryGroup {
       this.events.set(event.order, [...(this.events.get(event.order) ?? []), event]);
     }
     for (const { orders, changes } of erasuresIn(rows.journal)) {
-for (const number of orders) this.erased.add(number);
-this.erasedChanges.push(...changes);
-}
+      for (const number of orders) this.erased.add(number);
+      this.erasedChanges.push(...changes);
+    }
     for (const answer of rows.answers) this.#addAnswer(answer);
     for (const { session, sequence } of rows.forgotten) {
       if (this.#sessionAnswers.get(session)?.delete(sequence)) this.weight--;

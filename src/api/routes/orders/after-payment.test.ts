@@ -1,0 +1,219 @@
+import assert from "node:assert/strict";
+import { describe, type TestContext, test } from "node:test";
+import { linesOf, shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
+
+const units = (quantity: number, more: object = {}) => [{ line: 0, quantity, ...more }];
+const key = { "idempotency-key": "once" };
+
+async function hoodies(t: TestContext, quantity = 120) {
+  const shop = await shopFor(t);
+  await shop.ok("PATCH /item-defaults", { requiresShipping: true });
+  for (const name of ["M", "L"]) await shop.add(name, { quantity, priceMinor: 2500, product: "Hoodie" });
+  const buy = (lines: Record<string, number>, more: object = {}) =>
+    shop.ok("POST /orders", { ...linesOf(lines), customer: "ann", ...more });
+  /** Available, committed, on hand. */
+  const shelf = async (name = "M") => {
+    const item = await shop.ok(`GET /stocks/${name}`);
+    return [item.quantity, item.committed, item.onHand];
+  };
+  const swap = (lines: Record<string, number>, more: object = {}, number = 0) =>
+    [`POST /orders/${number}/exchange`, { return: units(1), ...linesOf(lines), ...more }] as const;
+  return { ...shop, buy, shelf, swap };
+}
+
+describe("shipping", { concurrency: true }, () => {
+  test("keeps a count from selling sold units again", async (t) => {
+    const { ok, refused, buy, shelf } = await hoodies(t);
+    await buy({ M: 116 });
+    await ok("PATCH /stocks/M", { onHand: 120, expected: 120 });
+    assert.deepEqual(await shelf(), [4, 116, 120]);
+    assert.equal((await ok("GET /changes?after=0")).at(-1).counted, true);
+    await refused("insufficient-stock", "PATCH /stocks/M", { onHand: 115, expected: 120 });
+    const ship = ["POST /orders/0/fulfillments", { lines: units(16), tracking: "DHL 1" }, key] as const;
+    const first = await ok(...ship);
+    assert.deepEqual(
+      [await ok(...ship), first.fulfillment, await shelf()],
+      [first, "partial", [4, 100, 104]],
+    );
+    await refused("stock-changed", "PATCH /stocks/M", { onHand: 120, expected: 120 });
+    await refused("fulfillment-too-large", "POST /orders/0/fulfillments", { lines: units(101) });
+    assert.equal((await ok("POST /orders/0/fulfillments")).fulfillment, "fulfilled");
+    await refused("nothing-to-fulfill", "POST /orders/0/fulfillments");
+    assert.deepEqual(await shelf(), [4, 0, 4]);
+  });
+
+  test("is undone once, and shipped units come back only by a return", async (t) => {
+    const { ok, refused, buy, shelf } = await hoodies(t, 3);
+    await buy({ M: 3 });
+    await ok("POST /orders/0/fulfillments");
+    await ok("POST /orders/0/fulfillments/cancel", { id: 1 });
+    await refused("fulfillment-not-found", "POST /orders/0/fulfillments/cancel", { id: 1 });
+    await ok("POST /orders/0/fulfillments", { lines: units(1) });
+    await refused("order-fulfilled", "POST /orders/0/cancel");
+    await refused("return-ambiguous", "POST /orders/0/return", { lines: units(1) });
+    await ok("POST /orders/0/return", { lines: units(1, { fulfilled: true }) });
+    await refused("fulfillment-returned", "POST /orders/0/fulfillments/cancel", { id: 2 });
+    assert.deepEqual(await shelf(), [1, 2, 3]);
+    await ok("POST /orders/0/cancel");
+    assert.deepEqual(await shelf(), [3, 0, 3]);
+  });
+
+  test("commits what a bundle uses at its locations, whatever is edited later", async (t) => {
+    const { ok, add, buy, shelf } = await hoodies(t, 1);
+    await ok("POST /locations", { name: "north" });
+    await ok("PATCH /stocks/M", { location: "north", delta: 2 });
+    const pair = await add("Pair", { uses: [{ name: "M", units: 2 }], requiresShipping: false });
+    assert.equal(pair.requiresShipping, undefined);
+    await buy({ Pair: 1 });
+    await ok("PATCH /stocks/M", { location: "north", onHand: 2, expected: 2, requiresShipping: false });
+    assert.deepEqual(await shelf(), [1, 2, 3]);
+    await ok("POST /orders/0/fulfillments");
+    await ok("PATCH /stocks/M", { location: "north", onHand: 0, expected: 0 });
+  });
+
+  test("is respected by counts in files, and by exports", async (t) => {
+    const { buy, shelf, world } = await hoodies(t);
+    const load = async (body: string, query = "") => {
+      const init = { method: "POST", headers: { "content-type": "text/csv" }, body };
+      return (await world.get(`/stocks/import${query}`, init)).status;
+    };
+    await buy({ M: 116 });
+    assert.deepEqual(
+      [await load("name,quantity\nM,119\n", "?setStock=true"), await shelf()],
+      [200, [3, 116, 119]],
+    );
+    assert.equal(await load("name,quantity\nM,100\n", "?setStock=true"), 422);
+    const exported = await (await fetch(`${world.url}/stocks?format=csv`)).text();
+    assert.match(exported, /^M,,,,25.00,3,116,119,/m);
+    assert.deepEqual([await load(exported, "?setStock=true"), await shelf()], [200, [3, 116, 119]]);
+    await load("name,price,quantity,requires shipping\nCap,1,1,\nPass,1,1,no\n");
+    assert.deepEqual(
+      [await shelf("Cap"), await shelf("Pass")],
+      [
+        [1, 0, 1],
+        [1, undefined, undefined],
+      ],
+    );
+  });
+});
+
+test("refunds never exceed the payment, and equal it after a cancellation", async (t) => {
+  const { ok, refused, buy } = await hoodies(t);
+  await buy(
+    { M: 2 },
+    {
+      adjustments: [
+        { kind: "discount", amountMinor: -2500 },
+        { kind: "shipping", amountMinor: 490 },
+      ],
+    },
+  );
+  assert.equal((await ok("POST /orders/0/return", { lines: units(1) })).refundedMinor, 1250);
+  for (const _ of [1, 2])
+    assert.equal((await ok("POST /orders/0/refunds", { refundMinor: 740 }, key)).refundedMinor, 1990);
+  await refused("refund-too-large", "POST /orders/0/refunds", { refundMinor: 1001 });
+  await refused("refund-too-large", "POST /orders/0/return", { lines: units(1), refundMinor: 1001 });
+  assert.partialDeepStrictEqual(await ok("POST /orders/0/cancel"), {
+    refundMinor: 1000,
+    refundedMinor: 2990,
+  });
+  await refused("already-cancelled", "POST /orders/0/refunds", { refundMinor: 1 });
+});
+
+describe("an exchange", { concurrency: true }, () => {
+  test("happens once or not at all, and links both orders", async (t) => {
+    const { ok, refused, buy, shelf, swap } = await hoodies(t, 1);
+    const metadata = { address: "1 High St" };
+    await buy({ M: 1 }, { metadata, adjustments: [{ kind: "discount", amountMinor: -500 }] });
+    await refused("insufficient-stock", ...swap({ L: 2 }));
+    await refused("insufficient-stock", ...swap({ M: 1 }, { restock: false }));
+    await refused("difference-changed", ...swap({ L: 1 }, { differenceMinor: -1 }));
+    assert.deepEqual(await shelf(), [0, 1, 1]);
+    const order = await ok(...swap({ L: 1 }), key);
+    assert.partialDeepStrictEqual(order, {
+      customer: "ann",
+      metadata,
+      exchange: { of: 0, creditMinor: 2000, differenceMinor: 500 },
+    });
+    assert.deepEqual(
+      [await ok(...swap({ L: 1 }), key), await shelf(), await shelf("L")],
+      [order, [1, 0, 1], [0, 1, 1]],
+    );
+    assert.equal((await ok("GET /orders/0")).returns[0].exchangedFor, 1);
+    const kinds = async (path: string) => (await ok(`GET ${path}`)).map(({ kind }: { kind: string }) => kind);
+    assert.deepEqual((await kinds("/changes?after=0")).slice(-2), ["units-returned", "order-placed"]);
+    assert.deepEqual(await kinds("/orders/0/history"), ["order-placed", "units-returned"]);
+    assert.deepEqual(await kinds("/orders/1/history"), ["order-placed"]);
+  });
+
+  test("is limited by its result, also for the customer to whom it hands units on", async (t) => {
+    const { ok, refused, buy, swap } = await hoodies(t);
+    await ok("PATCH /product-groups/Hoodie", { maxPerCustomer: 1 });
+    await buy({ M: 1 }, { reference: "pay-1", metadata: { address: "1 High St" } });
+    await buy({ M: 1 }, { customer: "bob" });
+    await refused("customer-limit", ...swap({ L: 2 }));
+    await refused("customer-limit", ...swap({ M: 1 }, { customer: "bob" }));
+    await ok(...swap({ L: 1 }, { restock: false }));
+    const { customer, reference, metadata } = await ok(...swap({ L: 1 }, { customer: "cy" }, 2));
+    assert.deepEqual([customer, reference, metadata], ["cy", undefined, undefined]);
+    await buy({ M: 1 });
+  });
+
+  test("needs a ticket only for more units of a sale than it gives back", async (t) => {
+    const { ok, refused, buy, swap } = await hoodies(t);
+    await buy({ M: 1 });
+    await buy({ FishCo: 1 });
+    await ok("POST /sales", { name: "drop", products: ["Hoodie"], opensAt: "2030-01-01T00:00:00Z" });
+    await refused("not-admitted", ...swap({ L: 2 }));
+    await refused("not-admitted", ...swap({ L: 1 }, {}, 1));
+    await ok(...swap({ L: 1 }));
+  });
+
+  test("passes over waiting customers only for its own units", async (t) => {
+    const { ok, refused, buy, swap } = await hoodies(t, 1);
+    await buy({ M: 1 });
+    await ok("POST /waiting-list", { name: "M", customer: "bob" });
+    await ok("PATCH /waiting-list/offers", { paused: true });
+    await ok("PATCH /stocks/M", { delta: 1 });
+    await refused("insufficient-stock", ...swap({ M: 2 }));
+    await refused("insufficient-stock", ...swap({ M: 1 }, { restock: false }));
+    await ok(...swap({ M: 1 }, { customer: "cy" }));
+  });
+});
+
+test("metadata is changed by key, hidden from strangers, and erased with its customer", async (t) => {
+  const token = "a-token-of-the-market";
+  const shop = await shopFor(t, { token });
+  const authorization = `Bearer ${token}`;
+  const ok = (request: string, body?: object, headers = {}) =>
+    shop.ok(request, body, { authorization, ...headers });
+  await ok("PATCH /stocks/FishCo", { requiresShipping: true });
+  const body = {
+    name: "FishCo",
+    quantity: 1,
+    customer: "ann",
+    reference: "PRIVATE",
+    metadata: { a: "PRIVATE" },
+  };
+  const hold = await ok("POST /holds", body, key);
+  assert.deepEqual(await ok("POST /holds", body, key), hold);
+  assert.equal((await ok(`PATCH /holds/${hold.id}`, { metadata: { b: "PRIVATE" } })).version, 1);
+  await ok(`POST /holds/${hold.id}/confirm`, { reference: "pay-1" });
+  const { metadata } = await ok("PATCH /orders/0", { metadata: { a: null, c: "PRIVATE" } });
+  assert.deepEqual(Object.keys(metadata), ["b", "c"]);
+  const many = Object.fromEntries(Array.from({ length: 19 }, (_, i) => [`key ${i}`, ""]));
+  await shop.refused("metadata-too-large", "PATCH /orders/0", { metadata: many }, { authorization });
+  await ok("POST /orders/0/fulfillments", { tracking: "PRIVATE" });
+  await ok("POST /orders/0/refunds", { refundMinor: 1, reference: "PRIVATE" });
+  await ok("POST /orders/0/exchange", { return: units(1), ...linesOf({ FishCo: 1 }) });
+  await ok("POST /orders/0/cancel");
+  assert.doesNotMatch(
+    JSON.stringify([await shop.ok("GET /orders/0"), await shop.ok("GET /orders/1")]),
+    /PRIVATE/,
+  );
+  for (let after: string | undefined = "0"; after !== undefined; )
+    after = (await ok("POST /customers/forget", { customer: "ann", after })).next;
+  const seen = [await ok("PATCH /orders/0", { metadata: { d: "new" } }), await ok("POST /holds", body, key)];
+  for (const path of ["orders", "changes?after=0", `holds/${hold.id}`]) seen.push(await ok(`GET /${path}`));
+  assert.doesNotMatch(JSON.stringify(seen), /PRIVATE/);
+});
