@@ -2,9 +2,11 @@ import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, test } from "node:test";
-import { inSession, named, openShop, order } from "../../app/fixture.test-support.ts";
+import { goods, inSession, named, openShop, order, Shop, underKey } from "../../app/fixture.test-support.ts";
 import type { Command } from "../../app/schema.ts";
-import { logIndex, orderNumber, term } from "../../lib/units.ts";
+import { logIndex, orderNumber, position, term } from "../../lib/units.ts";
+import { integritySince } from "../../market/versions.ts";
+import { findOrders } from "../store/all-pages.test-support.ts";
 import { Scratch } from "./scratch.test-support.ts";
 
 const scratch = new Scratch();
@@ -33,4 +35,54 @@ test("an erased customer's texts are nowhere in the files, not even in their unu
     assert.ok(files.some((bytes) => bytes.includes("Bob Example")));
     assert.ok(!files.some((bytes) => bytes.includes("Ann Example")));
   }
+});
+
+test("metadata and the texts of events are erased at once, and then from the files", async () => {
+  const store = await scratch.open();
+  const shop = new Shop();
+  let [index, keys] = [0, 0];
+  const append = (...commands: readonly Command[]): void => {
+    store.append(logIndex(++index), term(1), shop.run(commands).rows);
+  };
+  const id = () => underKey(++keys);
+  const items = [{ name: "Lamp", priceMinor: 5, quantity: 100, terms: { requiresShipping: true } }];
+  append({ kind: "found", rules: integritySince, definition: { ...goods, items } });
+  const orders = Array.from({ length: 60 }, (_, number) => orderNumber(number));
+  for (const number of orders) {
+    const customer = number % 3 === 0 ? "Ann" : "Bob";
+    const value = `home of ${customer}`;
+    const [hold, metadata] = [[number, 0, 0, 1] as const, [{ key: "address", value }]];
+    const texts = { customer, metadata, reference: value };
+    append(
+      {
+        kind: "hold",
+        id: id(),
+        shape: "single",
+        lines: [named("Lamp", 1)],
+        hold,
+        ticks: 9,
+        ticksMax: 9,
+        unitsMax: 9,
+        ...texts,
+      },
+      { kind: "confirm-hold", id: id(), hold, reference: "paid" },
+      { kind: "fulfill", id: id(), order: number, tracking: value },
+      { kind: "annotate-order", id: id(), order: number, metadata },
+    );
+  }
+  await store.flush();
+  const changes = Array.from({ length: shop.market.position }, (_, at) => position(at + 1));
+  append(
+    { kind: "forget-customer", customer: "Ann", orders, changes },
+    { kind: "annotate-order", id: id(), order: orderNumber(0), metadata: [{ key: "note", value: "later" }] },
+  );
+  const buffered = await findOrders(store, { limit: 100 });
+  assert.doesNotMatch(JSON.stringify([buffered, await store.order(orderNumber(3))]), /Ann/);
+  await store.flush();
+  assert.deepEqual(await findOrders(store, { limit: 100 }), buffered);
+  assert.deepEqual((await store.digest()).problems, []);
+  await store.close();
+  const files = readdirSync(scratch.dir).map((name) => readFileSync(join(scratch.dir, name)));
+  assert.ok(files.some((bytes) => bytes.includes("home of Bob")));
+  assert.ok(!files.some((bytes) => bytes.includes("home of Ann")));
 });

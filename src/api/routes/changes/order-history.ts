@@ -33,7 +33,7 @@ export function readOrderHistory({ context, exchange, parameter: order }: Call<O
     const withinMs = orderTimes.readDeadlineMs;
     const query = { kind: "changes", order, after, limit: requestLimits.pageMax, withinMs } as const;
     context.replicas.askList(query, freshness, deadlineMs, (found) => {
-      const page = found.kind === "rows" ? renderPage(context.renderer, found.rows) : undefined;
+      const page = found.kind === "rows" ? renderPage(context.renderer, order, found.rows) : undefined;
       if (found.kind === "failed" || page === undefined) return failWith(exchange, noHistory);
       shown.push(...page);
       const { next, position } = found;
@@ -52,10 +52,11 @@ export function readOrderHistory({ context, exchange, parameter: order }: Call<O
 }
 
 /** Undefined if the rows are damaged, which counts as no answer. */
-function renderPage(renderer: Renderer, rows: Uint8Array): readonly string[] | undefined {
+function renderPage(renderer: Renderer, order: OrderNumber, rows: Uint8Array): readonly string[] | undefined {
   try {
+    // An exchange returns units of one order and places another.
     return [...renderChanges(renderer, rows)].flatMap(({ change, json }) =>
-      shownKinds.has(change.kind) ? json : [],
+      shownKinds.has(change.kind) && (change.kind !== "units-returned" || change.order === order) ? json : [],
     );
   } catch (error) {
     if (error instanceof DecodeError) return undefined;

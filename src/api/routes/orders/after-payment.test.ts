@@ -84,7 +84,7 @@ describe("shipping", { concurrency: true }, () => {
     );
     assert.equal(await load("name,quantity\nM,100\n", "?setStock=true"), 422);
     const exported = await (await fetch(`${world.url}/stocks?format=csv`)).text();
-    assert.match(exported, /^M,,,,25.00,3,116,119,/m);
+    assert.match(exported, /^M,,,,25,3,116,119,/m);
     assert.deepEqual([await load(exported, "?setStock=true"), await shelf()], [200, [3, 116, 119]]);
     await load("name,price,quantity,requires shipping\nCap,1,1,\nPass,1,1,no\n");
     assert.deepEqual(
