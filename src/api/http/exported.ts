@@ -1,8 +1,10 @@
 /** Lets a route that lists a table page by page also export all of it, with `format=csv` or `format=jsonl`. */
 
+import type { RulesNotice } from "../../protocol/service.ts";
 import type { Allow } from "./exchange/caller.ts";
 import { operators } from "./exchange/caller.ts";
 import { reject, respondProblem } from "./exchange/http-exchange.ts";
+import type { Problem } from "./exchange/problem.ts";
 import { type ExportTable, exportTypes } from "./exports/export-table.ts";
 import { mediaTypes, type Route } from "./route.ts";
 import { time, word } from "./schemas/fields.ts";
@@ -11,7 +13,7 @@ import { string } from "./schemas/replies.ts";
 import { parameter, queryReader } from "./schemas/url.ts";
 
 const format = parameter(
-  "The whole table instead of a page, for spreadsheets and programs. Needs the token, or a key with the scope `read`. Only `since`, `until` and `decimal` can be added, where the call has them.",
+  "The whole table instead of a page, for spreadsheets and programs. Needs the token, or a key with the scope `read`. An export of orders takes every filter of the list; others take only `since`, `until` and `decimal`, where the call has them.",
   word("csv", "jsonl"),
 );
 
@@ -26,6 +28,7 @@ export function withExport<Part, const Query extends Entries>(
   query: Query,
   table: ExportTable<ValuesOf<Query>>,
   allow: Allow = operators("read"),
+  refusal?: (options: Parameters<typeof table>[2], rules: RulesNotice | undefined) => Problem | undefined,
 ): Route<Part> {
   const readQuery = queryReader<Entries>({ format, ...query });
   const files = Object.values(exportTypes).map((type) => [type.replace(/;.*/, ""), string]);
@@ -40,7 +43,11 @@ export function withExport<Part, const Query extends Entries>(
       if ("status" in options) return reject(exchange, options);
       const lacking = exchange.caller.lacks(allow);
       if (lacking !== undefined) return respondProblem(exchange, lacking);
-      return context.exports.send(exchange, table, options.value as Parameters<typeof table>[2]);
+      const values = options.value as Parameters<typeof table>[2];
+      const refused = refusal?.(values, context.replicas.rules);
+      return refused === undefined
+        ? context.exports.send(exchange, table, values)
+        : reject(exchange, refused);
     },
   };
 }

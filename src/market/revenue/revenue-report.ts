@@ -1,8 +1,10 @@
 /** Builds a revenue report from sums by quarters of an hour (revenue-sums.ts). */
+
 import { present } from "../../lib/assert.ts";
 import { firstWhere } from "../../lib/binary-search.ts";
-import { checked, type Described, list, record, string, varint } from "../../lib/codec.ts";
+import { added, checked, type Described, list, record, string, varint } from "../../lib/codec.ts";
 import type { Position } from "../../lib/units.ts";
+import { addCash, type CashTotals, cashTotals, noCash } from "./cash-totals.ts";
 import { exactSum } from "./exact-sum.ts";
 import { type ItemSum, ItemSums } from "./item-sums.ts";
 import { addTotals, noRevenue, type RevenueSums, type RevenueTotals, revenueTotals } from "./revenue-sums.ts";
@@ -24,6 +26,8 @@ export const revenueReport = record("a report of sales", {
   bestSellers: list(
     record("a best seller", { id: varint(), name: string, units: exactSum, revenueMinor: exactSum }),
   ),
+  /** For each period. Sent only to a front-end that asks for it. */
+  cash: added(list(cashTotals)),
 });
 export type RevenueReport = Described<typeof revenueReport>;
 
@@ -33,6 +37,7 @@ export class RevenueReportBuilder {
   readonly end: number;
   readonly #bounds: PeriodBounds;
   readonly #periods: readonly RevenueTotals[];
+  readonly #cash: readonly CashTotals[];
   readonly #items = new ItemSums();
 
   constructor(bounds: PeriodBounds) {
@@ -40,12 +45,21 @@ export class RevenueReportBuilder {
     this.end = present(bounds.at(-1), "a bound");
     this.#bounds = bounds;
     this.#periods = bounds.slice(1).map(noRevenue);
+    this.#cash = bounds.slice(1).map(noCash);
   }
 
   /** The quarter must be one of the report's. */
-  addTotals(quarter: number, totals: RevenueTotals): void {
+  #periodOf<T>(periods: readonly T[], quarter: number): T {
     const next = firstWhere(0, this.#bounds.length, (i) => (this.#bounds[i] as number) > quarter);
-    addTotals(present(this.#periods[next - 1], "a quarter's period"), totals);
+    return present(periods[next - 1], "a quarter's period");
+  }
+
+  addTotals(quarter: number, totals: RevenueTotals): void {
+    addTotals(this.#periodOf(this.#periods, quarter), totals);
+  }
+
+  addCash(quarter: number, cash: CashTotals): void {
+    addCash(this.#periodOf(this.#cash, quarter), cash);
   }
 
   addItems(piece: Uint8Array): void {
@@ -53,7 +67,9 @@ export class RevenueReportBuilder {
   }
 
   /** Ignores the quarters outside the report. */
-  add({ quarters }: RevenueSums): void {
+  add({ quarters, cash }: RevenueSums): void {
+    for (const [quarter, totals] of cash)
+      if (quarter >= this.first && quarter < this.end) this.addCash(quarter, totals);
     for (const [quarter, { totals, items }] of quarters) {
       if (quarter < this.first || quarter >= this.end) continue;
       this.addTotals(quarter, totals);
@@ -70,7 +86,7 @@ export class RevenueReportBuilder {
       if (best.length > bestSellersMax) best.pop();
     });
     const bestSellers = best.map((sum) => ({ ...sum, name: nameOf(sum.id) }));
-    return { position, periods: this.#periods, bestSellers };
+    return { position, periods: this.#periods, bestSellers, cash: this.#cash };
   }
 }
 

@@ -3,11 +3,15 @@
  * consist of whole quarters. Returns and cancellations are subtracted from the quarter of their order, so sums of any
  * parts of the history can be added up, and the sums of a part may be negative.
  */
+
 import { present } from "../../lib/assert.ts";
 import { ByteWriter } from "../../lib/bytes.ts";
 import { type Described, record } from "../../lib/codec.ts";
+import { refundable, refundOfReturn } from "../changes/order-amounts.ts";
 import { remainingUnits } from "../changes/order-changes.ts";
+import { eventsOfKind } from "../tables/order-events.ts";
 import type { Mutable, OrderRow, OrderState, ReturnRow } from "../tables/rows.ts";
+import { addPayment, type CashTotals, noCash } from "./cash-totals.ts";
 import { exactSum, plus } from "./exact-sum.ts";
 import { writeItemSum } from "./item-sums.ts";
 
@@ -43,30 +47,41 @@ export interface QuarterSums {
   readonly items: ByteWriter;
 }
 
-export type SummedOrder = Pick<OrderRow, "side" | "at" | "lines">;
+export type SummedOrder = Pick<OrderRow, "side" | "at" | "lines" | "totalMinor" | "details">;
 
 /** Ignores orders that sell to the market. */
 export class RevenueSums {
   readonly quarters = new Map<number, QuarterSums>();
+  /** By the quarter of each payment or refund. A plain order adds nothing. */
+  readonly cash = new Map<number, CashTotals>();
 
   addOrder(order: SummedOrder): void {
     if (order.side !== "buy") return;
     const quarter = this.#quarterOf(order);
     quarter.totals.orders = plus(quarter.totals.orders, 1);
     for (const line of order.lines) addUnits(quarter, line, line.quantity);
+    if (order.details !== undefined) addPayment(this.#cashAt(order.at), order);
   }
 
-  addReturn(order: SummedOrder, { lines }: Pick<ReturnRow, "lines">): void {
+  addRefund(at: number, refundMinor: number): void {
+    const cash = this.#cashAt(at);
+    cash.refundedMinor = plus(cash.refundedMinor, refundMinor);
+  }
+
+  addReturn(order: SummedOrder, row: ReturnRow): void {
+    this.addRefund(row.at, refundOfReturn(order, row));
     const quarter = this.#quarterOf(order);
-    for (const { line, quantity } of lines)
+    for (const { line, quantity } of row.lines)
       takeUnitsBack(quarter, present(order.lines[line], "a returned line"), quantity);
   }
 
-  /** `changes`: the order's returns, which are added separately. */
-  addCancellation(order: SummedOrder, changes: Pick<OrderState, "returns">): void {
-    if (order.side !== "buy") return;
+  /** The order's returns and refunds are added separately. */
+  addCancellation(state: OrderState): void {
+    const { order, cancellation } = state;
+    if (order.side !== "buy" || cancellation === undefined) return;
+    this.addRefund(cancellation.at, refundable(state));
     const quarter = this.#quarterOf(order);
-    const remaining = remainingUnits(order, changes);
+    const remaining = remainingUnits(order, state);
     quarter.totals.orders = plus(quarter.totals.orders, -1);
     for (const [i, line] of order.lines.entries()) takeUnitsBack(quarter, line, remaining[i] ?? 0);
   }
@@ -75,7 +90,15 @@ export class RevenueSums {
   addState(state: OrderState): void {
     this.addOrder(state.order);
     for (const row of state.returns ?? []) this.addReturn(state.order, row);
-    if (state.cancellation !== undefined) this.addCancellation(state.order, state);
+    for (const { at, refundMinor } of eventsOfKind(state, "order-refunded")) this.addRefund(at, refundMinor);
+    this.addCancellation(state);
+  }
+
+  #cashAt(at: number): CashTotals {
+    const quarter = Math.floor(at / quarterMs);
+    const cash = this.cash.get(quarter) ?? noCash();
+    this.cash.set(quarter, cash);
+    return cash;
   }
 
   #quarterOf({ at }: SummedOrder): QuarterSums {

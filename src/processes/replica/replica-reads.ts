@@ -26,7 +26,8 @@ import { emptyPage, encodeRow, encodeRows, type Page } from "../../protocol/read
 import type { Query } from "../../protocol/reads/read-request.ts";
 import { isItemQuery } from "../../protocol/reads/read-request.ts";
 import { orderTimes } from "../../protocol/request-deadlines.ts";
-import type { OrderFilter, OrdersPage, Store } from "../../storage/store/port.ts";
+import { orderFilter } from "../../storage/store/order-filter.ts";
+import type { OrdersPage, Store } from "../../storage/store/port.ts";
 import type { AppliedProgress } from "./applied-progress.ts";
 
 export interface ReplicaReadHost {
@@ -90,7 +91,9 @@ export function runQuery({ market, store }: ReplicaReadHost, query: Query): Page
     case "sales-report":
       return store
         .revenue(query.bounds, performance.now() + query.withinMs)
-        .then((report) => encodeRow(report, revenueReport.write));
+        .then(({ cash, ...report }) =>
+          encodeRow({ ...report, ...(query.withCash && cash && { cash }) }, revenueReport.write),
+        );
     case "answered-at":
       return store
         .answers([query.key])
@@ -122,22 +125,3 @@ function encodeOrders({ numbers, rows, next }: OrdersPage, supportsNext: boolean
 
 const findNamed = (market: Market, name: string): Item | undefined =>
   lookUpByCleanName(market, { kind: "name", name });
-
-/** Builds the store's filter for a query. Returns `undefined` if no order can match because the item does not exist. */
-function orderFilter(
-  market: Market,
-  { item, customer, reference, after, before, time, limit }: Extract<Query, { kind: "orders" }>,
-): OrderFilter | undefined {
-  const found = item === undefined ? undefined : findNamed(market, item);
-  if (item !== undefined && found === undefined) return undefined;
-  return {
-    ...(found !== undefined && { item: found.id }),
-    ...(customer !== undefined && { customer }),
-    ...(reference !== undefined && { reference }),
-    ...(after !== undefined && { after: orderNumber(after) }),
-    before: orderNumber(Math.min(before ?? market.nextOrder, market.nextOrder)),
-    ...time,
-    asOf: market.position,
-    limit,
-  };
-}

@@ -20,6 +20,7 @@ import {
 } from "../../lib/codec.ts";
 import { frame } from "../../lib/net/frame.ts";
 import type { OrderNumber, Position } from "../../lib/units.ts";
+import { fulfillmentStates } from "../../market/changes/order-units.ts";
 import { periodBounds } from "../../market/revenue/revenue-report.ts";
 import type { OneOf } from "../../market/state/reply.ts";
 import { hash } from "../../market/values/field-codecs.ts";
@@ -102,17 +103,22 @@ const time = record("conditions", {
   status: marked(choice(["filled", "cancelled"])),
 });
 
+/** Since version 9 of the rules. */
+const search = record("a search", { q: text, fulfillment: marked(list(choice(fulfillmentStates), 1)) });
+
 const firstOrders = member("kind", "orders", 4, orderFilter);
 type OrdersQuery = ValueOf<typeof firstOrders> & {
   readonly withinMs?: number;
   readonly time?: Described<typeof time>;
+  readonly search?: Described<typeof search>;
 };
 
-/** The three encodings of a query for a list of orders. They share one kind, so they are named by their codes. */
+/** The encodings of a query for a list of orders. They share one kind, so they are named by their codes. */
 const orderLists = [
   firstOrders,
   member("kind", "orders", 7, { withinMs, ...orderFilter }),
   member("kind", "orders", 13, { time, withinMs, ...orderFilter }),
+  member("kind", "orders", 240, { search, time: marked(time), withinMs, ...orderFilter }),
 ].map((form) => ({ ...form, name: `${form.code}` })) as readonly Member<OrdersQuery>[];
 
 const storeQueries = [
@@ -124,8 +130,10 @@ const storeQueries = [
     // `key` since version 8 of the rules, `order` since version 4 of the protocol.
     { key: optional(1, hash), order: optional(2, varint<OrderNumber>()) },
   ),
-  /** Since version 4 of the protocol. The reply has one row, a `revenueReport`. */
-  member("kind", "sales-report", 14, { bounds: periodBounds, withinMs }),
+  /** Since version 4 of the protocol. The reply has one row, a `revenueReport`. `withCash` since version 9 of the rules. */
+  later(member("kind", "sales-report", 14, { bounds: periodBounds, withinMs }), 241, {
+    withCash: optional(1, constant(true)),
+  }),
   /** Since version 5 of the protocol. One row, a position, if a request with this idempotency key was answered. */
   member("kind", "answered-at", 16, { key: hash }),
 ] as const;
@@ -134,6 +142,7 @@ export type Query = ItemQuery | OrdersQuery | OneOf<typeof storeQueries> | Featu
 
 function nameOf(query: Query): string {
   if (query.kind !== "orders") return query.kind;
+  if (query.search !== undefined) return "240";
   return query.time !== undefined ? "13" : query.withinMs === undefined ? "4" : "7";
 }
 

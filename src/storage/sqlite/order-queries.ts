@@ -2,6 +2,7 @@
  * Finds orders by number or by filter. The time per page is bounded, however many orders there are. A page may end
  * before anything is found, and says how far the search came.
  */
+
 import type Database from "better-sqlite3";
 import { assert, present } from "../../lib/assert.ts";
 import type { OrderNumber } from "../../lib/units.ts";
@@ -9,6 +10,7 @@ import type { OrderState } from "../../market/tables/rows.ts";
 import { matchesFilter, OrdersPageBuilder } from "../store/orders-page.ts";
 import type { OrderFilter, OrdersPage } from "../store/port.ts";
 import { periodRanges } from "./indexes/clock-steps.ts";
+import { fulfillmentFinder } from "./indexes/fulfillment-index.ts";
 import { intersectDescending, type NumbersBelow } from "./indexes/intersect-descending.ts";
 import { orderFinder } from "./indexes/order-finder.ts";
 import { joinDetails, type OrderStateColumns, stateFromColumns } from "./tables/columns.ts";
@@ -62,6 +64,7 @@ export function orderQueries(
       "AND NOT EXISTS (SELECT 1 FROM skipped_orders WHERE first <= +$number AND next > +$number)",
   );
   const finder = orderFinder(database);
+  const ofFulfillment = fulfillmentFinder(database);
   const rangesOf = periodRanges(database);
   const withChanges = changesFinder(database);
 
@@ -78,12 +81,15 @@ export function orderQueries(
     item,
     customer,
     reference,
+    fulfillment,
+    asOf,
     after = -1 as OrderNumber,
   }: OrderFilter): NumbersBelow[] => {
     const found: NumbersBelow[] = [];
     if (reference !== undefined) found.push((before) => finder.ofReference(reference, after, before));
     if (customer !== undefined) found.push((before) => finder.ofCustomer(customer, after, before));
     if (item !== undefined) found.push((before) => finder.ofItem(item, after, before));
+    if (fulfillment !== undefined) found.push(ofFulfillment(fulfillment, after, asOf));
     return found;
   };
 
@@ -104,7 +110,9 @@ export function orderQueries(
     const conditions = conditionLists({ ...filter, after: after as OrderNumber });
     if (conditions.length === 0) {
       for (const row of newest.iterate(after, before)) {
-        const state = checkedState(row as CheckedColumns, withChanges);
+        const state = checkedState(row as CheckedColumns, (found) =>
+          matchesFilter(found.order, filter) ? withChanges(found) : found,
+        );
         yield { number: state.order.number, state };
       }
       return;

@@ -271,6 +271,12 @@ export class SqliteStore implements Store {
    * such searches take turns, with a rest after each, so that orders come first.
    */
   async orders(filter: OrderFilter, deadlineMs = Number.POSITIVE_INFINITY): Promise<OrdersPage> {
+    if (filter.fulfillment !== undefined) {
+      // A buffered change can make an old order match, and only the file's index finds that order.
+      if (this.#full) throw unavailable("the disk is full");
+      await this.flush();
+      return this.#lists.orders(filter, deadlineMs);
+    }
     const search = (): Promise<OrdersPage> =>
       readOrders(this.#buffer, (rest) => this.#lists.orders(rest, deadlineMs), filter);
     if (takesEveryOrder(filter) || this.#buffer.isQuicklySearched) return search();

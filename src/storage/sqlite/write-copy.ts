@@ -20,6 +20,7 @@ import type { Table } from "../../market/tables/table.ts";
 import type { CopyProgress } from "../store/port.ts";
 import { type AppendOnlyTable, decodeRange, readRange, rowFormats } from "../store/row-ranges.ts";
 import { eraser } from "./erase.ts";
+import { trimFulfillments } from "./indexes/fulfillment-index.ts";
 import { itemOrdersTrimmer } from "./indexes/item-orders.ts";
 import type { OrderIndexWriter } from "./indexes/order-index-writer.ts";
 import { trimRuns } from "./indexes/order-runs.ts";
@@ -263,11 +264,13 @@ function removeBeyond(database: Database.Database, { nextOrder: orders, position
     "returns",
     "return_details",
     "order_events",
+    "refunds",
     "erasures",
     "journal_keys",
   ]) {
     database.prepare(`DELETE FROM ${table} WHERE position > +?`).run(position);
   }
+  trimFulfillments(database, { nextOrder: orders, position });
   if (isNewestFormat(database)) trimRuns(database, orders);
   else itemOrdersTrimmer(database)(orders);
   writeMark(database, sum.value());

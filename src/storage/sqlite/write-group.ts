@@ -13,6 +13,7 @@ import type { StoredReply } from "../../market/state/reply.ts";
 import { orderRow } from "../../market/tables/rows.ts";
 import type { AppendOnlyRows, AppendOnlyTable } from "../store/row-ranges.ts";
 import { eraser } from "./erase.ts";
+import { fulfillmentWriter } from "./indexes/fulfillment-index.ts";
 import type { OrderIndexWriter } from "./indexes/order-index-writer.ts";
 import type { RevenueWriter } from "./revenue/revenue-writer.ts";
 import { bulkInsert, type RowWriter } from "./tables/bulk-insert.ts";
@@ -43,6 +44,7 @@ export function groupWriter(
     }
     tables.orders.end();
     for (const row of group.cancellations) tables.cancellations.add(row);
+    tables.cancellations.end();
     for (const row of group.journal) tables.journal.add(row);
     tables.journal.end();
     erase(group.journal);
@@ -82,6 +84,8 @@ export function appendOnlyWriters(
   const addDetails = database.prepare("INSERT INTO order_details VALUES (?, ?)");
   const addEvent = database.prepare("INSERT INTO order_events VALUES (?, ?)");
   const addReturnDetails = database.prepare("INSERT INTO return_details VALUES (?, ?, ?)");
+  const addRefund = database.prepare("INSERT INTO refunds VALUES (?, ?, ?)");
+  const fulfillments = fulfillmentWriter(database);
   const addReturn = database.prepare("INSERT INTO returns VALUES (?, ?, ?, ?, ?)");
   return {
     orders: {
@@ -93,18 +97,21 @@ export function appendOnlyWriters(
         orders.add([number, position, isSale, hasLines, lines, totalMinor, reference, customer, at]);
         if (order.details !== undefined) addDetails.run(number, JSON.stringify(order.details));
         orderIndex.add(order);
+        fulfillments.add(order);
       },
       end() {
         orders.end();
         orderIndex.end();
+        fulfillments.end();
       },
     },
     cancellations: {
       add({ position, order, at }) {
         if (cancel.run(position, order, at).changes === 0)
           throw new DecodeError(`order ${order} is cancelled twice`);
+        fulfillments.touch(order);
       },
-      end() {},
+      end: fulfillments.end,
     },
     journal: {
       add(row) {
@@ -125,12 +132,20 @@ export function appendOnlyWriters(
           exchangedFor = null,
         } of returnsIn([row])) {
           addReturn.run(position, order, at, JSON.stringify(lines), restocked ? 1 : 0);
+          fulfillments.touch(order);
           if ((refundMinor ?? exchangedFor) !== null)
             addReturnDetails.run(position, refundMinor, exchangedFor);
         }
-        for (const { order, position } of eventsIn([row])) addEvent.run(order, position);
+        for (const event of eventsIn([row])) {
+          addEvent.run(event.order, event.position);
+          if (event.kind === "order-refunded") addRefund.run(event.position, event.at, event.refundMinor);
+          else fulfillments.touch(event.order);
+        }
       },
-      end: record.end,
+      end() {
+        record.end();
+        fulfillments.end();
+      },
     },
     answers: {
       add(answer) {

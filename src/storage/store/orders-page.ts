@@ -7,6 +7,7 @@ import { ByteReader, ByteWriter } from "../../lib/bytes.ts";
 import type { OrderNumber, Position } from "../../lib/units.ts";
 import { withErasedEvents, withoutCustomer } from "../../market/changes/erased-rows.ts";
 import { changesAsOf, withLaterChanges } from "../../market/changes/order-changes.ts";
+import { fulfillmentOf } from "../../market/changes/order-units.ts";
 import type { OrderChanges, OrderRow, OrderState } from "../../market/tables/rows.ts";
 import { orderChanges, orderRow, orderStateRow } from "../../market/tables/rows.ts";
 import { isSameCustomer } from "../../market/values/customer-key.ts";
@@ -19,21 +20,34 @@ const pageBytes = 256 * 1024;
 
 /** Whether an order matches a filter. Only immutable fields count, not whether the order is cancelled. */
 export function matchesFilter(order: OrderRow, filter: OrderFilter): boolean {
-  const { item, customer, reference, after, before, since, until } = filter;
+  const { item, customer, reference, after, before, since, until, search } = filter;
   return (
     (before === undefined || order.number < before) &&
     (after === undefined || order.number > after) &&
     (since === undefined || order.at >= since) &&
     (until === undefined || order.at < until) &&
     (customer === undefined || isSameCustomer(order.customer, customer)) &&
-    (reference === undefined || order.reference === reference) &&
+    (reference === undefined ||
+      order.reference === reference ||
+      order.details?.holdReference === reference) &&
+    (search === undefined || matchesSearch(order, search)) &&
     (item === undefined || order.lines.some((line) => line.id === item))
   );
 }
 
+function matchesSearch(order: OrderRow, { text, items }: NonNullable<OrderFilter["search"]>): boolean {
+  const hasText = (value: string | undefined): boolean => value?.toLowerCase().includes(text) === true;
+  return (
+    `${order.number}` === text ||
+    [order.customer, order.reference, order.details?.holdReference].some(hasText) ||
+    order.lines.some(({ id, name }) => items.has(id) || hasText(name))
+  );
+}
+
 /** Whether the filter selects by numbers only. Then no order has to be decoded. */
-export function takesEveryOrder({ item, customer, reference, since, until }: OrderFilter): boolean {
-  return [item, customer, reference, since, until].every((value) => value === undefined);
+export function takesEveryOrder(filter: OrderFilter): boolean {
+  const { item, customer, reference, since, until, search, fulfillment } = filter;
+  return [item, customer, reference, since, until, search, fulfillment].every((value) => value === undefined);
 }
 
 export class OrdersPageBuilder {
@@ -41,6 +55,7 @@ export class OrdersPageBuilder {
   readonly #asOf: Position | undefined;
   readonly #status: OrderFilter["status"];
   readonly #alsoCancelled: OrderFilter["alsoCancelled"];
+  readonly #fulfillment: OrderFilter["fulfillment"];
   readonly #numbers: OrderNumber[] = [];
   readonly #rows = new ByteWriter(4_096);
 
@@ -49,11 +64,13 @@ export class OrdersPageBuilder {
     asOf,
     status,
     alsoCancelled,
-  }: Pick<OrderFilter, "limit" | "asOf" | "status" | "alsoCancelled">) {
+    fulfillment,
+  }: Pick<OrderFilter, "limit" | "asOf" | "status" | "alsoCancelled" | "fulfillment">) {
     this.#limit = limit;
     this.#asOf = asOf;
     this.#status = status;
     this.#alsoCancelled = alsoCancelled;
+    this.#fulfillment = fulfillment;
   }
 
   get count(): number {
@@ -64,15 +81,19 @@ export class OrdersPageBuilder {
     return this.count >= this.#limit || this.#rows.length >= pageBytes;
   }
 
-  /** Adds an order to the page, unless the filter demands another status. */
+  /** Adds an order to the page, unless the filter demands another status or state of fulfilment. */
   add(order: OrderRow, changes: OrderChanges): void {
     const visible = changesAsOf(changes, this.#asOf);
     if (!this.#hasStatus(order.number, visible)) return;
+    if (this.#fulfillment !== undefined) {
+      const state = fulfillmentOf({ ...visible, order });
+      if (state === undefined || !this.#fulfillment.includes(state)) return;
+    }
     orderRow.write(this.#rows, order);
     this.#end(order.number, visible);
   }
 
-  /** Like `add`, for an order that `orderRow.write` has already encoded. */
+  /** Like `add`, for an order that `orderRow.write` has already encoded. It ignores `fulfillment`. */
   addWritten(number: OrderNumber, order: Uint8Array, changes: OrderChanges): void {
     const visible = changesAsOf(changes, this.#asOf);
     if (!this.#hasStatus(number, visible)) return;
@@ -126,12 +147,13 @@ export function withBufferedChanges(
   changesOf: FindChanges,
   filter: OrderFilter,
 ): OrdersPage {
-  const { asOf, status } = filter;
+  const { asOf, status, fulfillment } = filter;
   if (!page.numbers.some((number) => changesOf(number) !== undefined)) return page;
   const builder = new OrdersPageBuilder({
     limit: page.numbers.length,
     ...(asOf !== undefined && { asOf }),
     ...(status !== undefined && { status }),
+    ...(fulfillment && { fulfillment }),
   });
   const reader = new ByteReader(page.rows);
   for (const number of page.numbers) {

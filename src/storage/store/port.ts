@@ -13,9 +13,11 @@
  * 4. A snapshot shows the state at one index, whatever is appended afterwards. A copied state takes effect only
  *    when it is installed. An interrupted copy continues where it stopped, even after a restart.
  */
+
 import type { Hash128 } from "../../lib/hash128.ts";
 import type { LogIndex, OrderNumber, Position, Term } from "../../lib/units.ts";
 import type { JournalRow } from "../../market/changes/change.ts";
+import type { FulfillmentState } from "../../market/changes/order-units.ts";
 import type { PeriodBounds, RevenueReport } from "../../market/revenue/revenue-report.ts";
 import type { ChangesFilter, ChangesPage } from "../../market/state/changes-page.ts";
 import type { StoredReply } from "../../market/state/reply.ts";
@@ -76,7 +78,12 @@ export interface OrderFilter {
   readonly item?: number;
   /** Orders of this customer, in any spelling (market/values/customer-key.ts). */
   readonly customer?: string;
+  /** The order's own, or that of its hold. */
   readonly reference?: string;
+  /** Orders with `text`, in lower case, as their number or in a customer, reference or line's name, or with one of the items. */
+  readonly search?: { readonly text: string; readonly items: ReadonlySet<number> };
+  /** Orders in any of these states. */
+  readonly fulfillment?: readonly FulfillmentState[];
   /** Order numbers above `after` and below `before`, both exclusive. */
   readonly after?: OrderNumber;
   readonly before?: OrderNumber;

@@ -23,7 +23,9 @@ export interface Period {
   readonly until?: number;
 }
 
-const isIn = ({ since = 0, until = Number.POSITIVE_INFINITY }: Period, at: number): boolean =>
+export type OrderSelection = Omit<Extract<ListQuery, { kind: "orders" }>, "kind" | "limit" | "withinMs">;
+
+export const isIn = ({ since = 0, until = Number.POSITIVE_INFINITY }: Period, at: number): boolean =>
   at >= since && at < until;
 
 /** Nobody could answer in time. */
@@ -115,14 +117,23 @@ export class TableReads {
     return items;
   }
 
-  async *orders(period: Period): AsyncGenerator<readonly OrderState[], void> {
-    const end = ((await this.#newestOrder(period))?.number ?? -1) + 1;
-    for (let from = await this.#firstOrder(period, end); from < end; ) {
-      const orders = await this.#ordersBetween(from, Math.min(end, from + exportLimits.rowsPerPage));
-      yield orders.filter(({ order: { at } }) => isIn(period, at));
-      // A restore may have skipped millions of numbers.
-      from =
-        orders.length === 0 ? await this.#searchOrder(period, from, end) : from + exportLimits.rowsPerPage;
+  /** Reads ranges of numbers, which grow where few orders match or a restore has skipped numbers. */
+  async *orders(selection: OrderSelection): AsyncGenerator<readonly OrderState[], void> {
+    const { after = -1, before, ...conditions } = selection;
+    const { time: period = {} } = conditions;
+    const { rowsPerPage } = exportLimits;
+    const end = ((await this.#newestOrder(period, before))?.number ?? -1) + 1;
+    let span: number = rowsPerPage;
+    for (let from = Math.max(after + 1, await this.#firstOrder(period, end)); from < end; ) {
+      const to = Math.min(end, from + span);
+      const orders = await this.#ordersBetween(conditions, from, to);
+      if (orders.length >= rowsPerPage && span > rowsPerPage) {
+        span /= 2;
+        continue;
+      }
+      yield orders;
+      from = to;
+      if (orders.length < rowsPerPage / 4) span *= 2;
     }
   }
 
@@ -144,12 +155,17 @@ export class TableReads {
     return undefined;
   }
 
-  /** Pages have the newest order first, and may end early. */
-  async #ordersBetween(from: number, to: number): Promise<readonly OrderState[]> {
+  /** Stops when it has `rowsPerPage` orders. Pages have the newest order first, and may end early. */
+  async #ordersBetween(conditions: OrderSelection, from: number, to: number): Promise<readonly OrderState[]> {
     const found: OrderState[] = [];
-    for (let before: number | undefined = to; before !== undefined; ) {
+    for (
+      let before: number | undefined = to;
+      before !== undefined && found.length < exportLimits.rowsPerPage;
+    ) {
       const after = from === 0 ? {} : { after: from - 1 };
-      const page: Rows = await this.#list(ordersQuery({ before, ...after, limit: exportLimits.rowsPerPage }));
+      const page: Rows = await this.#list(
+        ordersQuery({ ...conditions, before, ...after, limit: exportLimits.rowsPerPage }),
+      );
       found.push(...readOrders(page.rows));
       before = page.next;
     }
@@ -158,16 +174,12 @@ export class TableReads {
 
   /** The number of the period's first order, or `end` if none is below that. Times need not ascend with the numbers. */
   async #firstOrder(period: Period, end: number): Promise<number> {
-    return (period.since ?? 0) > 0 ? await this.#searchOrder(period, 0, end) : 0;
-  }
-
-  /** The same among the numbers from `from` on. */
-  async #searchOrder(period: Period, from: number, end: number): Promise<number> {
-    let [low, high] = [from, end];
+    if ((period.since ?? 0) <= 0) return 0;
+    let [low, high] = [0, end];
     while (low < high) {
       const middle = Math.floor((low + high) / 2);
       const found = await this.#newestOrder(period, middle + 1);
-      if (found === undefined || found.number < from) low = middle + 1;
+      if (found === undefined) low = middle + 1;
       else high = found.number;
     }
     return low;
@@ -209,9 +221,7 @@ export class TableReads {
   }
 }
 
-function ordersQuery(
-  filter: Pick<Extract<ListQuery, { kind: "orders" }>, "after" | "before" | "time" | "limit">,
-): ListQuery {
+function ordersQuery(filter: OrderSelection & { readonly limit: number }): ListQuery {
   return { kind: "orders", ...filter, withinMs: orderTimes.readDeadlineMs };
 }
 

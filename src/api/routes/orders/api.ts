@@ -7,7 +7,7 @@ import { openly, operators } from "../../http/exchange/caller.ts";
 import { reject } from "../../http/exchange/http-exchange.ts";
 import type { ChangeCounter } from "../../http/exchange/metrics.ts";
 import { countsOf } from "../../http/exchange/metrics.ts";
-import { period, withExport } from "../../http/exported.ts";
+import { withExport } from "../../http/exported.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { mediaTypes, noteField, route, submit } from "../../http/route.ts";
 import type { RouteContext } from "../../http/route-context.ts";
@@ -15,7 +15,7 @@ import { object } from "../../http/schemas/reader.ts";
 import { anyError, array, data, described, page } from "../../http/schemas/replies.ts";
 import { freshness, parameter } from "../../http/schemas/url.ts";
 import { invalidTicket, withAdmission } from "../waiting-room/ticket.ts";
-import { exportOptions, exportOrders } from "./export-orders.ts";
+import { exportOptions, exportOrders, exportRefusal } from "./export-orders.ts";
 import { failedOrderEvents } from "./failed-order-events.ts";
 import { batchBody, orderBody } from "./order-body.ts";
 import { OrderLists, orderFilters } from "./order-lists.ts";
@@ -93,7 +93,7 @@ export const api = featureApi({
       changes: { commands: [], counter: orderCounter },
       handle: placeBatch,
     }),
-    withExport(list, { ...period, ...exportOptions }, exportOrders),
+    withExport(list, exportOptions, exportOrders, operators("read"), exportRefusal),
     route("GET /orders/:number", {
       summary:
         "Look an order up by its number. If the market has a token, customer and reference are shown only with the token or the order's secret.",

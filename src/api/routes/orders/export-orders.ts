@@ -1,25 +1,45 @@
-/** The export of all orders. */
-import type { ExportTable } from "../../http/exports/export-table.ts";
-import type { Period } from "../../http/exports/table-reads.ts";
+/** The export of orders. */
+
+import type { RulesNotice } from "../../../protocol/service.ts";
+import { malformed, type Problem } from "../../http/exchange/problem.ts";
+import type { ExportOptions, ExportTable } from "../../http/exports/export-table.ts";
+import type { ValuesOf } from "../../http/schemas/reader.ts";
 import { parameter, toggle } from "../../http/schemas/url.ts";
+import { exportPayments } from "./export-payments.ts";
+import { orderConditions, orderSelection, unsupportedConditions } from "./order-conditions.ts";
 import { csvHeader, csvRows } from "./orders-csv.ts";
 
 export const exportOptions = {
+  ...orderConditions,
+  payments: parameter(
+    "With `format=csv`: a row for each payment and refund, with discounts, shipping and tax. `since` and `until` then apply to the time of each row.",
+    toggle,
+  ),
   revenue: parameter(
     "With `format=csv`: add a last column whose sum is the revenue of `GET /reports/sales`.",
     toggle,
   ),
 };
 
+type Options = ValuesOf<typeof exportOptions>;
+
+export function exportRefusal(
+  { format, revenue, payments, ...conditions }: Options & ExportOptions,
+  rules: RulesNotice | undefined,
+): Problem | undefined {
+  if (payments && (format !== "csv" || revenue))
+    return malformed("payments=true is a table of its own; ask for it with format=csv and without revenue");
+  return unsupportedConditions(conditions, rules);
+}
+
 export async function* exportOrders(
-  ...[reads, renderer, { format, revenue, ...period }]: Parameters<
-    ExportTable<Period & { readonly revenue?: boolean | undefined }>
-  >
+  ...[reads, renderer, { format, revenue, payments, ...conditions }]: Parameters<ExportTable<Options>>
 ): AsyncGenerator<string, void> {
+  if (payments) return yield* exportPayments(reads, renderer, conditions);
   const hasLocations = format === "csv" && (await reads.hasLocations());
   const allColumns = { hasSkus: true, hasReturns: true, hasLocations, hasRevenue: revenue === true };
   if (format === "csv") yield csvHeader(allColumns);
-  for await (const orders of reads.orders(period)) {
+  for await (const orders of reads.orders(orderSelection(conditions))) {
     if (format === "jsonl") {
       yield orders.map((state) => `${renderer.order(state)}\n`).join("");
       continue;

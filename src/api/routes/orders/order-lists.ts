@@ -23,8 +23,7 @@ import {
 } from "../../http/exchange/http-exchange.ts";
 import { listLimits } from "../../http/exchange/limits.ts";
 import { otherCustomer } from "../../http/exchange/own-customer.ts";
-import { orderLost, unsupported } from "../../http/exchange/problem.ts";
-import { period } from "../../http/exported.ts";
+import { orderLost } from "../../http/exchange/problem.ts";
 import { ConcurrencyLimiter } from "../../http/reads/concurrency-limiter.ts";
 import type { Consistency } from "../../http/reads/consistency.ts";
 import { tryReadOrder } from "../../http/reads/decoding.ts";
@@ -38,23 +37,13 @@ import {
 } from "../../http/reads/read-services.ts";
 import type { Call } from "../../http/route.ts";
 import type { ListRenderer } from "../../http/route-context.ts";
-import { text, word } from "../../http/schemas/fields.ts";
 import type { ValuesOf } from "../../http/schemas/reader.ts";
-import { digits, freshness, limit, parameter } from "../../http/schemas/url.ts";
+import { freshness, limit } from "../../http/schemas/url.ts";
 import type { HeldLease } from "../../http/services/read-positions.ts";
 import type { ListQuery, ReadResult } from "../../http/services/replica-client.ts";
+import { orderConditions, orderSelection, unsupportedConditions } from "./order-conditions.ts";
 
-export const orderFilters = {
-  name: parameter("Only orders with a line of this item.", text),
-  customer: parameter("Only this customer's.", text),
-  reference: parameter("Only under this reference.", text),
-  ...period,
-  status: parameter("Only orders with this status.", word("filled", "cancelled")),
-  after: parameter("Only higher numbers.", digits(0)),
-  before: parameter("Only lower numbers; the `next` of the previous page.", digits(0)),
-  limit,
-  ...freshness,
-};
+export const orderFilters = { ...orderConditions, limit, ...freshness };
 
 interface OrdersRead {
   readonly filter: Extract<ListQuery, { kind: "orders" }>;
@@ -85,16 +74,7 @@ export class OrderLists {
   }
 
   list({ exchange, query, consistency }: Call<undefined, ValuesOf<typeof orderFilters>>): void {
-    const {
-      name: item,
-      since,
-      until,
-      status,
-      limit = requestLimits.pageDefault,
-      consistency: _,
-      atLeast,
-      ...others
-    } = query;
+    const { limit = requestLimits.pageDefault, consistency: _, atLeast, ...conditions } = query;
     const buyer = exchange.caller.actor?.buyer;
     // A checkout looks orders up. To go through all of them takes `read`.
     const isLookUp = (buyer ?? query.customer ?? query.reference) !== undefined;
@@ -102,19 +82,11 @@ export class OrderLists {
       otherCustomer(exchange, query.customer) ??
       (isLookUp ? undefined : exchange.caller.lacks(operators("read")));
     if (refused !== undefined) return reject(exchange, refused);
-    const time = {
-      ...(since !== undefined && { since }),
-      ...(until !== undefined && { until }),
-      ...(status && { status }),
-    };
-    const hasTime = Object.keys(time).length > 0;
-    const early = hasTime ? unsupported(this.#services.replicas.rules, 4, "this filter") : undefined;
+    const early = unsupportedConditions(conditions, this.#services.replicas.rules);
     if (early !== undefined) return reject(exchange, early);
     const filter = {
       kind: "orders",
-      ...(hasTime && { time }),
-      ...(item !== undefined && { item }),
-      ...others,
+      ...orderSelection(conditions),
       ...(buyer !== undefined && { customer: buyer }),
       limit,
     } as const;

@@ -71,7 +71,7 @@ function quoted(text: string): string {
 }
 
 /** Spreadsheets treat what follows an apostrophe as text. */
-function neutralized(text: string): string {
+export function neutralized(text: string): string {
   return quoted(text.replace(formula, "$1'"));
 }
 

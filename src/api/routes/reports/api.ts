@@ -1,19 +1,34 @@
 /** Reports over HTTP. */
+
 import { operators } from "../../http/exchange/caller.ts";
 import { featureApi } from "../../http/feature-api.ts";
 import { route } from "../../http/route.ts";
+import { describe, optional } from "../../http/schemas/reader.ts";
 import { array, data, integer, named, reply, string, timestamp } from "../../http/schemas/replies.ts";
 import { reportQuery } from "./report-query.ts";
 import { RevenueReports } from "./revenue-reports.ts";
 
 const sold = { revenueMinor: integer, orders: integer, units: integer };
 
+/** Absent until the market has version 9 of the rules. */
+const amount = (meaning: string) => optional(describe(meaning, integer));
+const cash = {
+  discountMinor: amount("Discounts, as a negative amount."),
+  shippingMinor: amount("Charges for shipping."),
+  feeMinor: amount("Fees."),
+  taxMinor: amount("Tax on top of the prices."),
+  includedTaxMinor: amount("Tax that the prices contain."),
+  paidMinor: amount("What was paid for the orders of this time. An exchange counts with its difference."),
+  refundedMinor: amount("What was refunded in this time, for orders of any time."),
+  netMinor: amount("Paid less refunded."),
+};
+
 const report = reply({
   currency: string,
   since: timestamp,
   until: timestamp,
-  total: reply({ ...sold, returnedMinor: integer, returnedUnits: integer }),
-  periods: array(reply({ since: timestamp, ...sold })),
+  total: reply({ ...sold, returnedMinor: integer, returnedUnits: integer, ...cash }),
+  periods: array(reply({ since: timestamp, ...sold, ...cash })),
   bestSellers: array(reply({ id: integer, name: string, units: integer, revenueMinor: integer })),
 });
 
@@ -22,7 +37,7 @@ export const api = featureApi({
   routes: [
     route("GET /reports/sales", {
       summary:
-        "Revenue, orders and units of some days, by day or by hour, and the ten items with the most revenue. It counts the orders of type `buy` that were placed in these days, net of all that has been returned or cancelled of them since.",
+        "Revenue, orders and units of some days, by day or by hour, and the ten items with the most revenue. It counts the orders of type `buy` that were placed in these days, net of all that has been returned or cancelled of them since. Payments and refunds count at their own time.",
       allow: operators("read"),
       query: reportQuery,
       reply: data(named("SalesReport", report)),

@@ -16,6 +16,17 @@ async function post(time: string, path: string, body: object): Promise<void> {
   assert.equal((await world.post(path, body)).status, 200);
 }
 
+const cash = (paidMinor: number) => ({
+  discountMinor: 0,
+  shippingMinor: 0,
+  feeMinor: 0,
+  taxMinor: 0,
+  includedTaxMinor: 0,
+  paidMinor,
+  refundedMinor: 0,
+  netMinor: paidMinor,
+});
+
 test("orders count on the day on which they were placed, net of later returns and cancellations", async () => {
   await post("2027-02-01T00:00Z", "/stocks", { name: "Lamp", priceMinor: 250, quantity: 99 });
   const lamps = (quantity: number) => ({ name: "Lamp", quantity });
@@ -33,11 +44,18 @@ test("orders count on the day on which they were placed, net of later returns an
     currency: "USD",
     since: "2027-02-28T18:15:00.000Z",
     until: "2027-03-03T18:15:00.000Z",
-    total: { revenueMinor: 1_000, orders: 2, units: 4, returnedMinor: 1_250, returnedUnits: 5 },
+    total: {
+      revenueMinor: 1_000,
+      orders: 2,
+      units: 4,
+      returnedMinor: 1_250,
+      returnedUnits: 5,
+      ...cash(2_250),
+    },
     periods: [
-      { since: "2027-02-28T18:15:00.000Z", revenueMinor: 1_000, orders: 2, units: 4 },
-      { since: "2027-03-01T18:15:00.000Z", revenueMinor: 0, orders: 0, units: 0 },
-      { since: "2027-03-02T18:15:00.000Z", revenueMinor: 0, orders: 0, units: 0 },
+      { since: "2027-02-28T18:15:00.000Z", revenueMinor: 1_000, orders: 2, units: 4, ...cash(1_500) },
+      { since: "2027-03-01T18:15:00.000Z", revenueMinor: 0, orders: 0, units: 0, ...cash(0) },
+      { since: "2027-03-02T18:15:00.000Z", revenueMinor: 0, orders: 0, units: 0, ...cash(750) },
     ],
     bestSellers: [{ id, name: "Lamp", units: 4, revenueMinor: 1_000 }],
   });

@@ -1,11 +1,14 @@
 /** `GET /reports/sales`. The front-end turns days into periods, and a follower sums them. */
 
+import { addCash, type CashTotals, noCash } from "../../../market/revenue/cash-totals.ts";
+import { plus } from "../../../market/revenue/exact-sum.ts";
 import {
   type PeriodBounds,
   type RevenueReport,
   revenueReport,
 } from "../../../market/revenue/revenue-report.ts";
-import { addTotals, noRevenue, quarterMs } from "../../../market/revenue/revenue-sums.ts";
+import { addTotals, noRevenue, quarterMs, type RevenueTotals } from "../../../market/revenue/revenue-sums.ts";
+import { integritySince } from "../../../market/versions.ts";
 import { orderTimes } from "../../../protocol/request-deadlines.ts";
 import { protocolSince } from "../../../protocol/service.ts";
 import { reject, respondData, respondProblem, withPosition } from "../../http/exchange/http-exchange.ts";
@@ -42,7 +45,8 @@ export class RevenueReports {
     return whenCurrent(context, context.lease, (freshness) => {
       if (freshness === undefined) return answer();
       const withinMs = orderTimes.readDeadlineMs;
-      const asked = { kind: "sales-report", bounds, withinMs } as const;
+      const withCash = (context.replicas.rules?.version ?? 1) >= integritySince;
+      const asked = { kind: "sales-report", bounds, withinMs, ...(withCash && { withCash }) } as const;
       return context.replicas.askList(asked, freshness, context.now() + withinMs, (found) =>
         answer(found.kind === "rows" ? tryReadRows(found.rows, revenueReport)?.[0] : undefined),
       );
@@ -50,21 +54,44 @@ export class RevenueReports {
   }
 }
 
+/** The goods that were paid for are those of the revenue, and those that have come back since. */
+function shownCash({ revenueMinor, returnedMinor }: RevenueTotals, { exchangedMinor, ...cash }: CashTotals) {
+  const { discountMinor, shippingMinor, feeMinor, taxMinor } = cash;
+  const paidMinor = [
+    revenueMinor,
+    returnedMinor,
+    discountMinor,
+    shippingMinor,
+    feeMinor,
+    taxMinor,
+    -exchangedMinor,
+  ].reduce(plus);
+  const refundedMinor = plus(cash.refundedMinor, -exchangedMinor);
+  return { ...cash, paidMinor, refundedMinor, netMinor: plus(paidMinor, -refundedMinor) };
+}
+
 /** A sum beyond 2^53 becomes the nearest number, as it would in most readers of JSON. */
-function render(currency: string, bounds: PeriodBounds, { periods, bestSellers }: RevenueReport): string {
+function render(
+  currency: string,
+  bounds: PeriodBounds,
+  { periods, bestSellers, cash }: RevenueReport,
+): string {
   const times = bounds.map((quarter) => new Date(quarter * quarterMs).toISOString());
   const total = noRevenue();
   for (const period of periods) addTotals(total, period);
+  const totalCash = noCash();
+  for (const period of cash ?? []) addCash(totalCash, period);
   const shown = {
     currency,
     since: times[0],
     until: times.at(-1),
-    total,
-    periods: periods.map(({ revenueMinor, orders, units }, i) => ({
+    total: { ...total, ...(cash && shownCash(total, totalCash)) },
+    periods: periods.map((period, i) => ({
       since: times[i],
-      revenueMinor,
-      orders,
-      units,
+      revenueMinor: period.revenueMinor,
+      orders: period.orders,
+      units: period.units,
+      ...(cash?.[i] && shownCash(period, cash[i])),
     })),
     bestSellers,
   };

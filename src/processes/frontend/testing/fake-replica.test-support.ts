@@ -46,7 +46,6 @@ import { StoredRowCache } from "../../../market/state/stored-rows.ts";
 import type { TableChanges } from "../../../market/tables/keyed-rows.ts";
 import type { CancellationRow, ItemRow, OrderRow, OrderState } from "../../../market/tables/rows.ts";
 import { itemsTable, orderStateRow } from "../../../market/tables/rows.ts";
-import { isSameCustomer } from "../../../market/values/customer-key.ts";
 import { helloFrame, readHello } from "../../../protocol/hello.ts";
 import { queryItems } from "../../../protocol/reads/item-queries.ts";
 import type { Query, ReadRequest } from "../../../protocol/reads/read-request.ts";
@@ -61,6 +60,8 @@ import {
   type SubmissionOutcome,
   serviceFrames,
 } from "../../../protocol/service.ts";
+import { orderFilter } from "../../../storage/store/order-filter.ts";
+import { matchesFilter, OrdersPageBuilder } from "../../../storage/store/orders-page.ts";
 import { type Committed, FakeLeases } from "./fake-leases.test-support.ts";
 
 /** The one market, with what a store would hold. */
@@ -273,32 +274,14 @@ export class FakeMarket {
     return found === undefined ? [] : [itemRow(found)];
   }
 
-  #list({
-    item,
-    customer,
-    reference,
-    after,
-    before,
-    time,
-    limit,
-  }: Extract<Query, { kind: "orders" }>): OrderRow[] {
-    const id =
-      item === undefined ? undefined : (lookUpItem(this.#market, { kind: "name", name: item })?.id ?? 0);
-    return this.#orders
-      .filter(
-        (order) =>
-          (id === undefined || order.lines.some((line) => line.id === id)) &&
-          (customer === undefined || isSameCustomer(order.customer, customer)) &&
-          (reference === undefined || order.reference === reference) &&
-          (after === undefined || order.number > after) &&
-          (before === undefined || order.number < before) &&
-          order.at >= (time?.since ?? 0) &&
-          order.at < (time?.until ?? Number.POSITIVE_INFINITY) &&
-          (time?.status === undefined ||
-            (time.status === "cancelled") === (this.#known.order(order.number)?.cancellation !== undefined)),
-      )
-      .reverse()
-      .slice(0, limit);
+  #list(query: Extract<Query, { kind: "orders" }>): OrderRow[] {
+    const filter = orderFilter(this.#market, query);
+    if (filter === undefined) return [];
+    const page = new OrdersPageBuilder(filter);
+    for (const order of this.#orders.toReversed())
+      if (page.count < filter.limit && matchesFilter(order, filter))
+        page.add(order, present(this.#known.order(order.number), "an order"));
+    return page.complete().numbers.map((number) => present(this.#orders[number], "an order"));
   }
 }
 

@@ -30,7 +30,7 @@ export interface OrderFinder {
 }
 
 /** Numbers read at a time: about a page of the API. */
-const chunk = 100;
+export const chunk = 100;
 
 type Chunk<Value> = (value: Value, after: number, before: number) => OrderNumber[];
 
@@ -58,7 +58,7 @@ export function orderFinder(database: Database.Database): OrderFinder {
   };
 }
 
-function inChunks<Value>(read: Chunk<Value>): FindOrders<Value> {
+export function inChunks<Value>(read: Chunk<Value>): FindOrders<Value> {
   return function* (value, after, before) {
     for (let next = before; ; ) {
       const numbers = read(value, after, next);
@@ -95,7 +95,7 @@ function otherSpellings(database: Database.Database): FindOrders<string> {
 }
 
 /** The numbers of two descending lists, each once. */
-function* mergeDescending(a: Iterable<OrderNumber>, b: Iterable<OrderNumber>): Iterable<OrderNumber> {
+export function* mergeDescending(a: Iterable<OrderNumber>, b: Iterable<OrderNumber>): Iterable<OrderNumber> {
   const others = b[Symbol.iterator]();
   let other = others.next();
   for (const number of a) {

@@ -111,8 +111,12 @@ function finalizeHash(hash: number): number {
 }
 
 /** Call `add` with each hash under which the order is found. The same hash may occur twice. */
-export function forEachHash({ lines, customer, reference }: OrderRow, add: (hash: number) => void): void {
+export function forEachHash(
+  { lines, customer, reference, details }: OrderRow,
+  add: (hash: number) => void,
+): void {
   for (const line of lines) add(hashOfItem(line.id));
   if (customer !== undefined) add(hashOfText("customer", customer));
   if (reference !== undefined) add(hashOfText("reference", reference));
+  if (details?.holdReference !== undefined) add(hashOfText("reference", details.holdReference));
 }

@@ -19,13 +19,17 @@ export function revenueQuery(
   const positionNow = database.prepare("SELECT position FROM state").pluck();
   const nameOf = database.prepare("SELECT name FROM items WHERE id = +?").pluck();
   return database.transaction((bounds: PeriodBounds) => {
-    const unsummed = unsummedFrom(stored.mark());
+    const mark = stored.mark();
+    const unsummed = unsummedFrom(mark);
     if (!read(unsummed, revenueWork.report)) return undefined;
     const report = new RevenueReportBuilder(bounds);
     report.add(unsummed.sums);
-    for (const [quarter, totals] of stored.totals(report.first, report.end))
-      report.addTotals(quarter, totals);
-    for (const piece of stored.items(report.first, report.end)) report.addItems(piece);
+    if (mark !== undefined) {
+      for (const [quarter, totals] of stored.totals(report.first, report.end))
+        report.addTotals(quarter, totals);
+      for (const piece of stored.items(report.first, report.end)) report.addItems(piece);
+      for (const [quarter, cash] of stored.cash(report.first, report.end)) report.addCash(quarter, cash);
+    }
     return report.finish(position((positionNow.get() as number | undefined) ?? 0), (id) =>
       present(nameOf.get(id) as string | undefined, `item ${id}`),
     );

@@ -6,17 +6,24 @@
  * `sales_totals` has a row for each quarter of an hour. `item_sales` has the sums by item, for quarters and for longer
  * spans, so that a report of years reads few of them. A span's sums are in several pieces, which add up. So new sums are
  * appended, and the sums of all items are rewritten only when a span has too many pieces.
+ *
+ * `cash_totals` has the quarters' adjustments and refunds, and `cash_mark` repeats the mark. Version 0.3 keeps neither. So
+ * if the marks differ, no stored sum counts, and all rows are summed again.
  */
+
 import type Database from "better-sqlite3";
+import { ByteReader, ByteWriter } from "../../../lib/bytes.ts";
+import { addCash, type CashTotals, cashTotals } from "../../../market/revenue/cash-totals.ts";
 import { type ExactSum, toExactSum } from "../../../market/revenue/exact-sum.ts";
 import { ItemSums } from "../../../market/revenue/item-sums.ts";
 import { addTotals, type RevenueSums, type RevenueTotals } from "../../../market/revenue/revenue-sums.ts";
 
-/** The number of the first order that is not summed, and the positions of the last return and cancellation that are. */
+/** The number of the first order that is not summed, and the positions of the last return, cancellation and refund that are. */
 export interface RevenueMark {
   readonly nextOrder: number;
   readonly returns: number;
   readonly cancellations: number;
+  readonly refunds: number;
 }
 
 /**
@@ -47,14 +54,19 @@ function totalsFromColumns(row: TotalsColumns): RevenueTotals {
 
 /** Ranges of quarters include `first` and exclude `end`. */
 export interface StoredRevenue {
-  mark(): RevenueMark;
+  /** Undefined if there are no valid sums. */
+  mark(): RevenueMark | undefined;
+  cash(first: number, end: number): Iterable<readonly [quarter: number, cash: CashTotals]>;
   totals(first: number, end: number): Iterable<readonly [quarter: number, totals: RevenueTotals]>;
   /** Pieces, as in market/revenue/item-sums.ts. */
   items(first: number, end: number): Iterable<Uint8Array>;
 }
 
 export function storedRevenue(database: Database.Database): StoredRevenue {
-  const mark = database.prepare("SELECT next_order AS nextOrder, returns, cancellations FROM sales_mark");
+  const mark = database.prepare(
+    "SELECT next_order AS nextOrder, returns, cancellations, refunds FROM sales_mark NATURAL JOIN cash_mark",
+  );
+  const cash = database.prepare("SELECT * FROM cash_totals WHERE quarter >= +? AND quarter < +?").raw();
   const totals = database.prepare("SELECT * FROM sales_totals WHERE quarter >= +? AND quarter < +?").raw();
   const pieces = database
     .prepare("SELECT sums FROM item_sales WHERE level = +? AND span >= +? AND span < +?")
@@ -71,7 +83,11 @@ export function storedRevenue(database: Database.Database): StoredRevenue {
   }
 
   return {
-    mark: () => (mark.get() as RevenueMark | undefined) ?? { nextOrder: 0, returns: 0, cancellations: 0 },
+    mark: () => mark.get() as RevenueMark | undefined,
+    *cash(first, end) {
+      for (const [quarter, sums] of cash.iterate(first, end) as Iterable<[number, Uint8Array]>)
+        yield [quarter, cashTotals.read(new ByteReader(sums))];
+    },
     *totals(first, end) {
       for (const row of totals.iterate(first, end) as Iterable<TotalsColumns>)
         yield [row[0], totalsFromColumns(row)];
@@ -85,6 +101,9 @@ export function revenueAdder(database: Database.Database): (sums: RevenueSums, m
   const setMark = database.prepare(
     "REPLACE INTO sales_mark VALUES (1, $nextOrder, $returns, $cancellations)",
   );
+  const setCashMark = database.prepare("REPLACE INTO cash_mark SELECT *, ? FROM sales_mark");
+  const setCash = database.prepare("REPLACE INTO cash_totals VALUES (?, ?)");
+  const stored = storedRevenue(database);
   const getTotals = database.prepare("SELECT * FROM sales_totals WHERE quarter = +?").raw();
   const setTotals = database.prepare("REPLACE INTO sales_totals VALUES (?, ?, ?, ?, ?, ?)");
   const ofSpan = "FROM item_sales WHERE level = +? AND span = +?";
@@ -104,6 +123,14 @@ export function revenueAdder(database: Database.Database): (sums: RevenueSums, m
     setTotals.run(quarter, ...[revenueMinor, orders, units, returnedMinor, returnedUnits].map(toColumn));
   }
 
+  function addToCash(quarter: number, more: CashTotals): void {
+    const cash = { ...more };
+    for (const [, earlier] of stored.cash(quarter, quarter + 1)) addCash(cash, earlier);
+    const sums = new ByteWriter(32);
+    cashTotals.write(sums, cash);
+    setCash.run(quarter, sums.finish());
+  }
+
   function addToSpan(level: number, span: number, piece: Uint8Array): void {
     const pieces = [piece];
     if ((countPieces.get(level, span) as number) >= piecesMax) {
@@ -113,7 +140,10 @@ export function revenueAdder(database: Database.Database): (sums: RevenueSums, m
     insertPiece.run(level, span, merge(pieces));
   }
 
-  return ({ quarters }, mark) => {
+  return ({ quarters, cash }, mark) => {
+    if (stored.mark() === undefined)
+      database.exec("DELETE FROM sales_totals; DELETE FROM item_sales; DELETE FROM cash_totals");
+    for (const [quarter, totals] of cash) addToCash(quarter, totals);
     for (const [quarter, { totals }] of quarters) addToQuarter(quarter, totals);
     let spans = Array.from(quarters, ([span, { items }]) => ({
       span,
@@ -130,5 +160,6 @@ export function revenueAdder(database: Database.Database): (sums: RevenueSums, m
       for (const { span, piece } of spans) addToSpan(level, span, piece);
     }
     setMark.run(mark);
+    setCashMark.run(mark.refunds);
   };
 }

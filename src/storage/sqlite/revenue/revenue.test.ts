@@ -8,6 +8,7 @@ import { present } from "../../../lib/assert.ts";
 import { integerBetween, seededRandom } from "../../../lib/random.ts";
 import { itemId, logIndex, orderNumber, position, term } from "../../../lib/units.ts";
 import { returnsIn } from "../../../market/changes/order-changes.ts";
+import { noCash } from "../../../market/revenue/cash-totals.ts";
 import { toExactSum } from "../../../market/revenue/exact-sum.ts";
 import type { PeriodBounds, RevenueReport } from "../../../market/revenue/revenue-report.ts";
 import { quarterMs } from "../../../market/revenue/revenue-sums.ts";
@@ -91,7 +92,9 @@ function randomEntries(seed: number, { entries, quartersPerJump, linesMax }: His
 
 /** Looks at every order, and shares no arithmetic with the product. */
 function naiveReport(entries: readonly RowChanges[], bounds: PeriodBounds): RevenueReport {
-  const cancelled = new Set(entries.flatMap((rows) => rows.cancellations.map(({ order }) => order)));
+  const cancelled = new Map(
+    entries.flatMap((rows) => rows.cancellations.map(({ order, at }) => [order, at] as const)),
+  );
   const returns = Map.groupBy(returnsIn(entries.flatMap(({ journal }) => journal)), ({ order }) => order);
   const periods = bounds
     .slice(1)
@@ -114,6 +117,20 @@ function naiveReport(entries: readonly RowChanges[], bounds: PeriodBounds): Reve
       period.returnedMinor += back * BigInt(priceMinor);
     }
   }
+  const cash = periods.map(() => ({ ...noCash(), refundedMinor: 0n }));
+  const refund = (at: number, amount: number): void => {
+    const period = cash[bounds.findLastIndex((bound) => bound * quarterMs <= at)];
+    if (period !== undefined) period.refundedMinor += BigInt(amount);
+  };
+  for (const { number, side, lines, totalMinor } of entries.flatMap(({ orders }) => orders)) {
+    let left = totalMinor;
+    for (const row of returns.get(number) ?? []) {
+      const { priceMinor } = present(lines[row.lines[0]?.line ?? -1], "the returned line");
+      refund(row.at, priceMinor);
+      left -= priceMinor;
+    }
+    if (side === "buy") refund(cancelled.get(number) ?? -1, left);
+  }
   const exact = <T>(row: object): T =>
     Object.fromEntries(
       Object.entries(row).map(([name, value]) => [
@@ -124,6 +141,7 @@ function naiveReport(entries: readonly RowChanges[], bounds: PeriodBounds): Reve
   return {
     position: present(entries.at(-1), "an entry").counters.position,
     periods: periods.map((period) => exact(period)),
+    cash: cash.map((period) => exact(period)),
     bestSellers: items
       .filter(({ units }) => units > 0n)
       .sort((a, b) => Number(b.revenueMinor - a.revenueMinor) || Number(b.units - a.units))
@@ -162,7 +180,12 @@ test("a report equals the naive sum, whatever the clock, restarts, older program
       group.add(logIndex(i + 1), term(1), rows);
       program.write(group.seal());
       if (random() < 0.5) program.revenue.step();
-      if (random() < 0.05) program = restart();
+      if (random() < 0.05) {
+        // Version 0.3 moves only the other mark.
+        if (random() < 0.5)
+          database.exec("UPDATE cash_mark SET next_order = next_order - 1; DELETE FROM cash_totals");
+        program = restart();
+      }
       if (random() < 0.15) checkThrough(i + 1);
     }
     // The rest arrives as rows of a copy that is not installed.

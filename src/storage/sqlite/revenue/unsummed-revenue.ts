@@ -3,9 +3,16 @@ import type Database from "better-sqlite3";
 import { assert, present } from "../../../lib/assert.ts";
 import { RevenueSums, type SummedOrder } from "../../../market/revenue/revenue-sums.ts";
 import { countParts } from "../../../market/tables/order-line.ts";
-import type { OrderRow } from "../../../market/tables/rows.ts";
-import { type ReturnColumns, returnFromColumns, returnsWithDetails } from "../tables/columns.ts";
-import type { StateBounds } from "../tables/tables.ts";
+import type { OrderRow, OrderState } from "../../../market/tables/rows.ts";
+import {
+  joinDetails,
+  type OrderStateColumns,
+  type ReturnColumns,
+  returnFromColumns,
+  returnsWithDetails,
+  stateFromColumns,
+} from "../tables/columns.ts";
+import { changesFinder, type StateBounds } from "../tables/tables.ts";
 import type { RevenueMark } from "./revenue-tables.ts";
 
 /** Work is counted in parts of orders, which take a few microseconds each. */
@@ -27,7 +34,9 @@ export interface UnsummedRevenue {
   work: number;
 }
 
-export const unsummedFrom = (mark: RevenueMark): UnsummedRevenue => ({
+export const unsummedFrom = (
+  mark: RevenueMark = { nextOrder: 0, returns: 0, cancellations: 0, refunds: 0 },
+): UnsummedRevenue => ({
   sums: new RevenueSums(),
   mark: { ...mark },
   work: 0,
@@ -40,10 +49,23 @@ export function addNextOrder(unsummed: UnsummedRevenue, number: number, order: S
   unsummed.work += countParts(order.lines);
 }
 
-type OrderColumns = readonly [side: OrderRow["side"], at: number, lines: string, number: number];
+type OrderColumns = readonly [
+  side: OrderRow["side"],
+  at: number,
+  lines: string,
+  number: number,
+  totalMinor: number,
+  details: string | null,
+];
 
-function orderFromColumns([side, at, lines]: OrderColumns): SummedOrder {
-  return { side, at, lines: JSON.parse(lines) as OrderRow["lines"] };
+function orderFromColumns([side, at, lines, , totalMinor, details]: OrderColumns): SummedOrder {
+  return {
+    side,
+    at,
+    lines: JSON.parse(lines) as OrderRow["lines"],
+    totalMinor,
+    ...(details !== null && { details: JSON.parse(details) as NonNullable<OrderRow["details"]> }),
+  };
 }
 
 /**
@@ -54,23 +76,24 @@ export function unsummedReader(
   database: Database.Database,
 ): (unsummed: UnsummedRevenue, workMax: number) => boolean {
   const state = database.prepare("SELECT next_order AS nextOrder, position FROM state");
-  const selectOrders = "SELECT side, at, lines, number FROM orders WHERE";
+  const selectOrders = `SELECT side, at, lines, number, total_minor, details FROM orders ${joinDetails} WHERE`;
   const orders = database.prepare(`${selectOrders} number >= +? AND number < +? ORDER BY number`).raw();
-  const oneOrder = database.prepare(`${selectOrders} number = +?`).raw();
+  const oneOrder = database.prepare(`SELECT * FROM order_states ${joinDetails} WHERE number = +?`);
   const afterGap = database.prepare("SELECT next FROM skipped_orders WHERE first = +?").pluck();
   const between = "WHERE position > +? AND position <= +? ORDER BY position";
   const returns = database.prepare(`SELECT * FROM ${returnsWithDetails} ${between}`);
   const cancellations = database.prepare(`SELECT position, number FROM cancellations ${between}`).raw();
-  const returnsOf = database.prepare(`SELECT * FROM ${returnsWithDetails} WHERE number = +?`);
+  const refunds = database.prepare(`SELECT position, at, refund_minor FROM refunds ${between}`).raw();
+  const withChanges = changesFinder(database);
 
   return (unsummed, workMax) => {
     const { nextOrder = 0, position = 0 } = (state.get() as StateBounds | undefined) ?? {};
     const { sums, mark } = unsummed;
     const workEnd = unsummed.work + workMax;
-    const lookUp = (number: number): SummedOrder => {
-      const order = orderFromColumns(present(oneOrder.get(number) as OrderColumns, `order ${number}`));
-      unsummed.work += revenueWork.lookUp + countParts(order.lines);
-      return order;
+    const lookUp = (number: number): OrderState => {
+      const found = stateFromColumns(present(oneOrder.get(number) as OrderStateColumns, `order ${number}`));
+      unsummed.work += revenueWork.lookUp + countParts(found.order.lines);
+      return found;
     };
     for (const row of orders.iterate(mark.nextOrder, nextOrder) as Iterable<OrderColumns>) {
       if (unsummed.work >= workEnd) return false;
@@ -85,15 +108,21 @@ export function unsummedReader(
     );
     for (const row of returns.iterate(mark.returns, position) as Iterable<ReturnColumns>) {
       if (unsummed.work >= workEnd) return false;
-      sums.addReturn(lookUp(row.number), returnFromColumns(row));
+      sums.addReturn(lookUp(row.number).order, returnFromColumns(row));
       mark.returns = row.position;
+    }
+    for (const [through, at, refundMinor] of refunds.iterate(mark.refunds, position) as Iterable<
+      [number, number, number]
+    >) {
+      if (unsummed.work++ >= workEnd) return false;
+      sums.addRefund(at, refundMinor);
+      mark.refunds = through;
     }
     for (const [at, number] of cancellations.iterate(mark.cancellations, position) as Iterable<
       [number, number]
     >) {
       if (unsummed.work >= workEnd) return false;
-      const earlier = returnsOf.all(number) as ReturnColumns[];
-      sums.addCancellation(lookUp(number), { returns: earlier.map(returnFromColumns) });
+      sums.addCancellation(withChanges(lookUp(number)));
       mark.cancellations = at;
     }
     return true;

@@ -91,7 +91,7 @@ CREATE TABLE IF NOT EXISTS erasures (
 ) STRICT;
 `;
 
-/** What only some orders and returns have. `order_events` finds the rows of the journal with an order's events. */
+/** What only some orders and returns have. `order_events` finds the rows of the journal with an order's events. `refunds` repeats those without goods. */
 const details = `
 CREATE TABLE IF NOT EXISTS order_details (
   number INTEGER PRIMARY KEY,
@@ -101,6 +101,11 @@ CREATE TABLE IF NOT EXISTS return_details (
   position INTEGER PRIMARY KEY,
   refund_minor INTEGER,
   exchanged_for INTEGER
+) STRICT;
+CREATE TABLE IF NOT EXISTS refunds (
+  position INTEGER PRIMARY KEY,
+  at INTEGER NOT NULL,
+  refund_minor INTEGER NOT NULL
 ) STRICT;
 CREATE TABLE IF NOT EXISTS order_events (
   number INTEGER NOT NULL,
@@ -118,8 +123,15 @@ CREATE TABLE IF NOT EXISTS journal_keys (
 ) STRICT, WITHOUT ROWID;
 `;
 
-/** See customer-spellings.ts and clock-steps.ts. */
+/** See customer-spellings.ts, clock-steps.ts and fulfillment-index.ts. */
 const orderIndexes = `
+CREATE TABLE IF NOT EXISTS order_fulfillment (
+  number INTEGER PRIMARY KEY,
+  state TEXT,
+  changed INTEGER
+) STRICT;
+CREATE INDEX IF NOT EXISTS order_fulfillment_by_state ON order_fulfillment (state);
+CREATE INDEX IF NOT EXISTS order_fulfillment_by_change ON order_fulfillment (changed) WHERE changed IS NOT NULL;
 CREATE TABLE IF NOT EXISTS clock_steps (
   number INTEGER PRIMARY KEY
 ) STRICT;
@@ -145,6 +157,17 @@ CREATE TABLE IF NOT EXISTS sales_totals (
   units ANY NOT NULL,
   returned_minor ANY NOT NULL,
   returned_units ANY NOT NULL
+) STRICT;
+CREATE TABLE IF NOT EXISTS cash_mark (
+  one INTEGER PRIMARY KEY CHECK (one = 1),
+  next_order INTEGER NOT NULL,
+  returns INTEGER NOT NULL,
+  cancellations INTEGER NOT NULL,
+  refunds INTEGER NOT NULL
+) STRICT;
+CREATE TABLE IF NOT EXISTS cash_totals (
+  quarter INTEGER PRIMARY KEY,
+  sums BLOB NOT NULL
 ) STRICT;
 CREATE TABLE IF NOT EXISTS item_sales (
   id INTEGER PRIMARY KEY,

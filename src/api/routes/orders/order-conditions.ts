@@ -1,0 +1,75 @@
+/** The parameters that select orders, in lists and exports. */
+import { fulfillmentStates } from "../../../market/changes/order-units.ts";
+import { integritySince } from "../../../market/versions.ts";
+import type { RulesNotice } from "../../../protocol/service.ts";
+import { type Problem, unsupported } from "../../http/exchange/problem.ts";
+import { period } from "../../http/exported.ts";
+import type { OrderSelection } from "../../http/exports/table-reads.ts";
+import { text, word } from "../../http/schemas/fields.ts";
+import { field, mustBe, type ValuesOf } from "../../http/schemas/reader.ts";
+import { digits, parameter } from "../../http/schemas/url.ts";
+
+const states = field({ type: "string" }, (value) => {
+  const given = new Set(String(value).split(","));
+  const known = fulfillmentStates.filter((state) => given.has(state));
+  return known.length === given.size
+    ? known
+    : mustBe('"unfulfilled", "partial" or "fulfilled", or several of them with commas', value);
+});
+
+export const orderConditions = {
+  name: parameter("Only orders with a line of this item.", text),
+  customer: parameter("Only this customer's.", text),
+  reference: parameter("Only under this reference, the order's own or that of its hold.", text),
+  q: parameter(
+    "Search for an order's number, a sku, a product, or part of an item's name, a customer or a reference. `#17` finds only order 17.",
+    text,
+  ),
+  ...period,
+  status: parameter("Only orders with this status.", word("filled", "cancelled")),
+  fulfillment: parameter(
+    "Only orders that are `unfulfilled`, `partial` or `fulfilled`. Separate several states with commas.",
+    states,
+  ),
+  after: parameter("Only higher numbers.", digits(0)),
+  before: parameter("Only lower numbers; the `next` of the previous page.", digits(0)),
+};
+
+export type OrderConditions = ValuesOf<typeof orderConditions>;
+
+export function orderSelection(conditions: OrderConditions): OrderSelection {
+  const { name: item, since, until, status, q, fulfillment, ...others } = withNumberAsRange(conditions);
+  const time = {
+    ...(since !== undefined && { since }),
+    ...(until !== undefined && { until }),
+    ...(status && { status }),
+  };
+  const search = { ...(q !== undefined && { q }), ...(fulfillment && { fulfillment }) };
+  return {
+    ...(Object.keys(time).length > 0 && { time }),
+    ...(Object.keys(search).length > 0 && { search }),
+    ...(item !== undefined && { item }),
+    ...others,
+  };
+}
+
+function withNumberAsRange(conditions: OrderConditions): OrderConditions {
+  const { q = "", ...others } = conditions;
+  if (!/^#\d{1,15}$/.test(q)) return conditions;
+  const number = Number(q.slice(1));
+  const { after = -1, before = number + 1 } = others;
+  return {
+    ...others,
+    ...(number - 1 > after && { after: number - 1 }),
+    before: Math.min(before, number + 1),
+  };
+}
+
+/** Refuses conditions that replicas of an older version cannot read. */
+export function unsupportedConditions(
+  conditions: OrderConditions,
+  rules: RulesNotice | undefined,
+): Problem | undefined {
+  const { time, search } = orderSelection(conditions);
+  return (search ?? time) && unsupported(rules, search === undefined ? 4 : integritySince, "this filter");
+}

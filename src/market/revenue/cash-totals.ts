@@ -1,0 +1,46 @@
+/**
+ * What a period's payments had besides goods, and what was refunded in the period. Unlike revenue, these sums never
+ * change for a past period, so they can be compared with those of a payment provider.
+ */
+import { type Described, record } from "../../lib/codec.ts";
+import { grandTotal } from "../changes/order-amounts.ts";
+import type { Mutable, OrderRow } from "../tables/rows.ts";
+import { exactSum, plus } from "./exact-sum.ts";
+
+/** Databases have these bytes, so they must never change. */
+export const cashTotals = record("totals of cash", {
+  discountMinor: exactSum,
+  shippingMinor: exactSum,
+  feeMinor: exactSum,
+  taxMinor: exactSum,
+  includedTaxMinor: exactSum,
+  /** It includes the whole credit of exchanges. */
+  refundedMinor: exactSum,
+  /** The credit that exchanges have spent on their new orders. No money has moved for it. */
+  exchangedMinor: exactSum,
+});
+export type CashTotals = Mutable<Described<typeof cashTotals>>;
+
+export const noCash = (): CashTotals => ({
+  discountMinor: 0,
+  shippingMinor: 0,
+  feeMinor: 0,
+  taxMinor: 0,
+  includedTaxMinor: 0,
+  refundedMinor: 0,
+  exchangedMinor: 0,
+});
+
+export function addCash(to: CashTotals, more: CashTotals): void {
+  for (const name of Object.keys(to) as (keyof CashTotals)[]) to[name] = plus(to[name], more[name]);
+}
+
+export function addPayment(to: CashTotals, order: Pick<OrderRow, "lines" | "totalMinor" | "details">): void {
+  const { adjustments = [], exchange } = order.details ?? {};
+  for (const { kind, amountMinor, included } of adjustments) {
+    const name = included ? "includedTaxMinor" : (`${kind}Minor` as const);
+    to[name] = plus(to[name], amountMinor);
+  }
+  if (exchange !== undefined)
+    to.exchangedMinor = plus(to.exchangedMinor, Math.min(exchange.creditMinor, grandTotal(order)));
+}

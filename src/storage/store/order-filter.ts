@@ -1,0 +1,38 @@
+/** Turns a query for orders into the store's filter. The store knows items only by their ids. */
+import { orderNumber } from "../../lib/units.ts";
+import { lookUpByCleanName, lookUpItem, variantsOf } from "../../market/items/item-table.ts";
+import type { Market } from "../../market/state/market.ts";
+import type { Query } from "../../protocol/reads/read-request.ts";
+import type { OrderFilter } from "./port.ts";
+
+/** Returns `undefined` if no order can match because the item does not exist. */
+export function orderFilter(
+  market: Market,
+  { item, customer, reference, after, before, time, search, limit }: Extract<Query, { kind: "orders" }>,
+): OrderFilter | undefined {
+  const found = item === undefined ? undefined : lookUpByCleanName(market, { kind: "name", name: item });
+  if (item !== undefined && found === undefined) return undefined;
+  const { q, fulfillment } = search ?? {};
+  return {
+    ...(found !== undefined && { item: found.id }),
+    ...(customer !== undefined && { customer }),
+    ...(reference !== undefined && { reference }),
+    ...(q !== undefined && { search: { text: q.toLowerCase(), items: itemsCalled(market, q) } }),
+    ...(fulfillment && { fulfillment }),
+    ...(after !== undefined && { after: orderNumber(after) }),
+    before: orderNumber(Math.min(before ?? market.nextOrder, market.nextOrder)),
+    ...time,
+    asOf: market.position,
+    limit,
+  };
+}
+
+/** The items whose current name, sku or product is this text. */
+function itemsCalled(market: Market, text: string): ReadonlySet<number> {
+  const items = [
+    lookUpByCleanName(market, { kind: "name", name: text }),
+    ...[text, text.toUpperCase()].map((sku) => lookUpItem(market, { kind: "sku", sku })),
+    ...variantsOf(market, text),
+  ];
+  return new Set(items.flatMap((item) => item?.id ?? []));
+}
