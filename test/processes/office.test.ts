@@ -36,7 +36,8 @@ test("a shopkeeper's day", { skip: withoutChromium || skipWithoutOpenssl }, asyn
   // A zone in which it is about noon, so that the day does not end during the test.
   const offset = new Date().getUTCHours() - 12;
   const timezoneId = `Etc/GMT${offset < 0 ? "" : "+"}${offset}`;
-  const page = await browser.newPage({ ignoreHTTPSErrors: true, timezoneId, locale: "en-GB" });
+  const context = await browser.newContext({ ignoreHTTPSErrors: true, timezoneId, locale: "en-GB" });
+  const page = await context.newPage();
   page.setDefaultTimeout(25_000);
   const wrong: string[] = [];
   watchPage(page, market.url, wrong, { expectsRefusals: true });
@@ -117,8 +118,10 @@ test("a shopkeeper's day", { skip: withoutChromium || skipWithoutOpenssl }, asyn
     await click("Save", dialog);
     await click("Count");
     await dialog.getByLabel("Units counted").fill("10");
+    await dialog.getByText("Expected: 12. Saving removes 2 available units.").waitFor();
     await click("Save", dialog);
     await row(/^default 10 0/).waitFor();
+    await row(/^Counted/).waitFor();
     await click("Transfer");
     await dialog.getByLabel("Units").fill("3");
     await click("Transfer", dialog);
@@ -272,6 +275,8 @@ test("a shopkeeper's day", { skip: withoutChromium || skipWithoutOpenssl }, asyn
     await api("POST", "waiting-list", { name: "Rare", customer: evil });
     await row(/Last error: .* failing/).waitFor();
     await looksRight("webhooks");
+    await show("Overview");
+    await page.getByRole("alert").getByText("Changes are not reaching").waitFor();
     await show("Waiting lists");
     await click("Remove");
     await looksRight("waiting lists");
@@ -356,6 +361,64 @@ test("a shopkeeper's day", { skip: withoutChromium || skipWithoutOpenssl }, asyn
     await click("Remove all", dialog);
     await told("2 places removed");
     assert.deepEqual(await api("GET", "waiting-list"), []);
+  });
+
+  await t.test("create an order, ship it, find it, refund a part, and exchange a size", async () => {
+    for (const name of ["Hoodie M", "Hoodie L"])
+      await api("POST", "shoes", {
+        name,
+        sku: name.replace(" ", "-"),
+        priceMinor: 2500,
+        quantity: 5,
+        requiresShipping: true,
+      });
+    const submit = async (action: string, fields: Record<string, string>, button = action): Promise<void> => {
+      await click(action);
+      for (const [label, text] of Object.entries(fields))
+        await dialog.getByLabel(label, { exact: true }).fill(text);
+      await looksRight(action);
+      await click(button, dialog);
+    };
+    const search = async (text: string): Promise<void> => {
+      await page.getByRole("searchbox").fill(text);
+      await page.keyboard.press("Enter");
+    };
+    await show("Orders");
+    await submit("Create order", {
+      Items: "2 x Hoodie M",
+      "Shipping amount": "4,90",
+      "Discount amount": "10.01",
+      Customer: "erin@example.com",
+      Address: evil,
+    });
+    await told("Collect €44.89");
+    await show("To ship");
+    await row(/^Hoodie M default 2/).waitFor();
+    await click("Select all");
+    await looksRight("to ship");
+    await submit("Mark as fulfilled", {});
+    await main.getByText("There is nothing to ship").waitFor();
+    await search("Hoodie-M");
+    await row(/^Hoodie M/).waitFor();
+    await search("RIN@ex");
+    await row(/erin.*fulfilled €44\.89/)
+      .getByRole("link")
+      .first()
+      .click();
+    await submit("Edit notes", { note: "too small" }, "Save");
+    await row(/^Notes changed/).waitFor();
+    await submit("Refund", { "Refund amount": "4.90" });
+    await told("Refund €4.90");
+    await submit("Exchange", { "Hoodie M": "1", "New items": "Hoodie L" });
+    await told("Nothing is owed");
+    await submit("Mark as fulfilled", { Tracking: "DHL 2" });
+    await submit("Cancel fulfillment", {});
+    await row(/DHL 2.*cancelled/).waitFor();
+    await looksRight("an exchange");
+    const tab = await context.newPage();
+    await tab.goto(page.url());
+    await tab.getByText("too small").waitFor();
+    await tab.close();
   });
 
   await t.test("a key that may only read is offered no change, and the market refuses each", async () => {

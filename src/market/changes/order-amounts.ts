@@ -42,7 +42,12 @@ function spread(amount: number, weights: readonly number[]): readonly number[] {
 }
 
 /** What each line has cost after discounts and taxes. Shipping and fees belong to no line's share. */
-export function lineShares({ lines, details }: PricedOrder): readonly number[] {
+export function lineShares({
+  lines,
+  details,
+}: Pick<OrderRow, "details"> & {
+  readonly lines: readonly { readonly priceMinor: number; readonly quantity: number }[];
+}): readonly number[] {
   const amountOf = (kind: Adjustment["kind"], line?: number): number =>
     charged(details?.adjustments?.filter((each) => each.kind === kind && each.line === line));
   const weights = (values: readonly number[]): readonly number[] =>

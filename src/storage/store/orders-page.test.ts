@@ -22,7 +22,7 @@ test("a page from which an order is left out says where to continue", () => {
   const page = builder.complete();
   const cancellation = { order: orderNumber(7), position: position(20), at: 1 };
   const changesOf = (isErased: boolean) => (number: number) =>
-    number === 7 ? { cancellation, isErased } : undefined;
+    number === 7 ? { cancellation, isErased, erasedChanges: new Set<never>() } : undefined;
   const filled = withBufferedChanges(page, changesOf(false), { ...filter, status: "filled" });
   assert.deepEqual([filled.numbers, filled.next], [[8, 6], 6]);
   const ofAnn = withBufferedChanges(page, changesOf(true), { ...filter, customer: "Ann" });

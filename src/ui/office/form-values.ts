@@ -1,4 +1,5 @@
 /** Reads what was typed into a form. */
+import { minorOf } from "../shared/format.ts";
 
 /** The fields' texts, keyed by name, without spaces at the ends. A checkbox has `on` or nothing. */
 export type Values = Readonly<Record<string, string>>;
@@ -18,3 +19,17 @@ export const noteOf = ({ note }: Values): { readonly note?: string } => (note ? 
 
 export const restockOf = ({ writeOff }: Values): { readonly restock?: false } =>
   writeOff ? { restock: false } : {};
+
+/** Reads a line such as “4 x Seat”. */
+export function unitsOfLine(line: string): { readonly name: string; readonly units: number } {
+  const [, units = "1", name = line] = /^(\d+)\s*[x×]\s+(.+)$/.exec(line) ?? [];
+  return { name, units: Number(units) };
+}
+
+/** An amount in the currency's smallest unit. Throws a message for people. */
+export function amountOf(what: string, text: string, decimals: number): number {
+  const minor = minorOf(text, decimals);
+  if (minor === undefined)
+    throw new Error(`Write the ${what} as a number, such as ${(12).toFixed(decimals)}.`);
+  return minor;
+}

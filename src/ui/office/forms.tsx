@@ -91,6 +91,8 @@ interface DialogProps {
   readonly kind?: "danger" | "primary";
   /** Resolves to what was done. `edited` has only the fields that were changed. */
   run(values: Values, edited: Values): Promise<string>;
+  /** Says what the typed values would do. */
+  preview?(values: Values): string;
   readonly children?: ComponentChildren;
 }
 
@@ -115,12 +117,13 @@ export function DialogButton(props: DialogProps): JSX.Element {
 }
 
 function Dialog(props: DialogProps & { closed(): void }): JSX.Element {
-  const { label, title = label, submit = label, kind, run, children, closed } = props;
+  const { label, title = label, submit = label, kind, run, preview, children, closed } = props;
   const { done, beginAttempt } = useOffice();
   const dialog = useRef<HTMLDialogElement>(null);
   const before = useRef<Values>({});
   const [isBusy, setBusy] = useState(false);
   const [failure, setFailure] = useState("");
+  const [effect, setEffect] = useState("");
   useLayoutEffect(() => {
     const form = dialog.current?.querySelector("form");
     if (form) before.current = valuesOf(form);
@@ -152,9 +155,13 @@ function Dialog(props: DialogProps & { closed(): void }): JSX.Element {
   };
   return (
     <dialog ref={dialog} aria-label={title} onClose={onClose} onCancel={onCancel}>
-      <form onSubmit={(event) => void onSubmit(event)}>
+      <form
+        onSubmit={(event) => void onSubmit(event)}
+        onInput={preview && ((event) => setEffect(preview(valuesOf(event.currentTarget))))}
+      >
         <h2>{title}</h2>
         <div class="fields">{children}</div>
+        {preview && <p aria-live="polite">{effect}</p>}
         {failure && (
           <p class="failure" role="alert">
             {failure}

@@ -64,7 +64,7 @@ export function ItemFields({ item }: { readonly item: Partial<Api["Item"]> }): J
       <Field label="Title" name="title" value={item.title} required={item.title !== undefined} />
       <Field label="SKU or barcode" name="sku" value={item.sku} required={item.sku !== undefined} />
       <Field label="Topic" name="topic" value={item.topic} required={item.topic !== undefined} />
-      <Field label="One unit is" name="unit" value={item.unit} hint="Such as g or pair" />
+      <Field label="Unit" name="unit" value={item.unit} hint="Such as g or pair" />
       <Field label="Variant of the product" name="product" value={item.product} />
       <Field
         label="Options"
@@ -81,9 +81,18 @@ export function ItemFields({ item }: { readonly item: Partial<Api["Item"]> }): J
         hint="For bundles and shared quotas. One on each line, such as “4 x Seat”"
       />
       {item.productTerms && (
-        <p>The terms below include those of {item.product}. To lift those, edit the product's terms.</p>
+        <p>
+          The terms below include those of {item.product}, and the stricter one applies. To lift those, edit
+          the product's terms.
+        </p>
       )}
       <TermFields terms={item} />
+      <Field
+        label="Requires shipping: sold units stay on hand until they are fulfilled"
+        name="requiresShipping"
+        type="checkbox"
+        value={item.requiresShipping ? "on" : ""}
+      />
     </>
   );
 }

@@ -7,7 +7,7 @@ import type { Values } from "./form-values.ts";
 import { DialogButton, Field, Filters } from "./forms.tsx";
 import { changeOf } from "./item-change.ts";
 import { ItemFields, TermFields } from "./item-form.tsx";
-import { type Api, useList, useOffice, useRead, withQuery } from "./office.ts";
+import { type Api, useCurrent, useList, useOffice, useRead, withQuery } from "./office.ts";
 import {
   Await,
   Badge,
@@ -90,9 +90,16 @@ export function ItemList(): JSX.Element {
     pageRows,
     refreshMs,
   );
+  const { data: defaults } = useCurrent("defaults", async () =>
+    may("stock") ? (await request<Partial<Item>>("GET", "item-defaults")).data : {},
+  );
   const add = async (values: Values): Promise<string> => {
     const given = Object.fromEntries(Object.entries(values).filter(([, text]) => text !== ""));
-    const body = { ...(given.uses === undefined && { quantity: 0 }), ...changeOf(given, caller.decimals) };
+    const body = {
+      ...(given.uses === undefined && { quantity: 0 }),
+      ...(defaults?.requiresShipping && { requiresShipping: false }),
+      ...changeOf(given, caller.decimals),
+    };
     const { data } = await request<Item>("POST", "items", body);
     go(`/items/${data.id}`);
     return `${data.name} is added.`;
@@ -107,7 +114,7 @@ export function ItemList(): JSX.Element {
             kind="primary"
             run={add}
           >
-            <ItemFields item={product ? { product } : {}} />
+            <ItemFields item={{ ...defaults, ...(product && { product }) }} />
           </DialogButton>
         )}
         {product ? (

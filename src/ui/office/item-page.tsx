@@ -18,10 +18,13 @@ type Stock = Api["LocationStock"];
 const refreshMs = 5_000;
 
 /** Empty if the item has only what it uses. */
-function ownStocks({ locations, uses, ownQuantity, quantity, held }: Item): readonly Stock[] {
+function ownStocks({ locations, uses, ownQuantity, quantity, held, committed = 0 }: Item): readonly Stock[] {
   const own = uses === undefined ? quantity : ownQuantity;
-  return locations ?? (own === undefined ? [] : [{ name: "default", quantity: own, held }]);
+  return locations ?? (own === undefined ? [] : [{ name: "default", quantity: own, held, committed }]);
 }
+
+const onHandOf = ({ quantity = 0, held = 0, committed = 0 }: Partial<Stock> = {}): number =>
+  quantity + held + committed;
 
 function StockActions({ item }: { readonly item: Item }): JSX.Element {
   const { request } = useOffice();
@@ -45,10 +48,14 @@ function StockActions({ item }: { readonly item: Item }): JSX.Element {
     });
     return `${item.name} has ${plural(data.quantity, "available unit")} now.`;
   };
-  const count = (values: Values): Promise<string> => {
-    const { quantity = 0, held = 0 } =
-      stocks.find(({ name }) => name === (values.location ?? "default")) ?? {};
-    return change(values, { onHand: Number(values.units), expected: quantity + held });
+  const expected = ({ location = "default" }: Values): number =>
+    onHandOf(stocks.find(({ name }) => name === location));
+  const count = (values: Values): Promise<string> =>
+    change(values, { onHand: Number(values.units), expected: expected(values) });
+  const difference = (values: Values): string => {
+    const more = Number(values.units) - expected(values);
+    if (values.units === "") return "";
+    return `Expected: ${formatInteger(expected(values))}. ${more === 0 ? "The count matches." : `Saving ${more > 0 ? "adds" : "removes"} ${plural(Math.abs(more), "available unit")}.`}`;
   };
   const transfer = async ({ from, to, units, ...values }: Values): Promise<string> => {
     await request("POST", "transfers", {
@@ -71,8 +78,13 @@ function StockActions({ item }: { readonly item: Item }): JSX.Element {
         {choice("Location", "location")}
         <NoteField />
       </DialogButton>
-      <DialogButton label="Count" title="Enter a count" submit="Save" run={count}>
-        <Field {...units} label="Units counted" min={0} hint="Held ones included" />
+      <DialogButton label="Count" title="Enter a count" submit="Save" run={count} preview={difference}>
+        <p>
+          {item.committed === undefined
+            ? "Count held units too. Leave out sold units that are still on the shelf, or they are sold again."
+            : "Count all units on the shelf, including held and committed ones."}
+        </p>
+        <Field {...units} label="Units counted" min={0} />
         {choice("Location", "location")}
         <NoteField />
       </DialogButton>
@@ -111,8 +123,8 @@ function Details({ item }: { readonly item: Item }): JSX.Element {
             ["Title", item.title],
             ["SKU", item.sku],
             ["Topic", item.topic],
-            ["One unit is", item.unit],
-            ["Variant of", productLink(item.product)],
+            ["Unit", item.unit],
+            ["Product", productLink(item.product)],
             [
               "Options",
               Object.entries(options)
@@ -125,7 +137,13 @@ function Details({ item }: { readonly item: Item }): JSX.Element {
             ],
             ...termPairs(item),
             [
-              "See its",
+              "Product limit",
+              (item.productTerms?.maxPerOrder ?? item.productTerms?.maxPerCustomer) &&
+                `${item.product} limits all its variants together. A higher limit on this variant has no effect.`,
+            ],
+            ["Shipping", item.requiresShipping && "Sold units stay committed until they are fulfilled"],
+            [
+              "Related",
               may("read") &&
                 Object.entries(lists).map(([text, path], i) => (
                   <>
@@ -148,8 +166,14 @@ function Details({ item }: { readonly item: Item }): JSX.Element {
           }
           columns={[
             ["Location", (stock) => (stock.sells === false ? `${stock.name} (not for sale)` : stock.name)],
-            ["Free", ({ quantity }) => formatInteger(quantity), "number"],
+            ["Available", ({ quantity }) => formatInteger(quantity), "number"],
             ["Held", ({ held }) => formatInteger(held), "number"],
+            item.committed !== undefined && [
+              "Committed",
+              ({ committed = 0 }) => formatInteger(committed),
+              "number",
+            ],
+            item.committed !== undefined && ["On hand", (stock) => formatInteger(onHandOf(stock)), "number"],
           ]}
         />
       </Section>

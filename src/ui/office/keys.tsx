@@ -165,7 +165,7 @@ export function Keys(): JSX.Element {
                     </>
                   ),
                 ],
-                ["May", (key) => key.scopes.map((scope) => <div key={scope}>{scope}</div>), "plain"],
+                ["Permissions", (key) => key.scopes.map((scope) => <div key={scope}>{scope}</div>), "plain"],
                 ["Status", ({ status }) => <Badge status={status} />, "plain"],
                 ["Added", ({ addedAt }) => when(addedAt), "extra"],
                 ["Actions", actions, "actions"],

@@ -18,6 +18,10 @@ const base = location.pathname.replace(/(\/api)?(\/-)?\/office\/?$/, "/api/-/");
 const manual = base.replace("/api/-/", "/docs/back-office.md");
 const storedAs = `bazaar key for ${base}`;
 
+/** A new tab asks the open ones for the key, so that the key is neither in an address nor kept when all tabs are closed. */
+const tabs = new BroadcastChannel(storedAs);
+type TabMessage = "ask" | { readonly secret: string | null };
+
 const addresses: Addresses = {
   href: (place) => `#${place}`,
   go(place) {
@@ -87,7 +91,14 @@ function SignedIn({ secret, signOut }: { readonly secret: string; signOut(why: s
   // A private market serves no manual.
   const help = useLoaded("help", () => fetch(manual, { method: "HEAD", headers: { accept: "text/html" } }));
   const leave = (
-    <button type="button" class="sign-out" onClick={() => signOut("")}>
+    <button
+      type="button"
+      class="sign-out"
+      onClick={() => {
+        tabs.postMessage({ secret: null });
+        signOut("");
+      }}
+    >
       Sign out
     </button>
   );
@@ -138,6 +149,16 @@ function BackOffice(): JSX.Element {
     if (why === "") addresses.go("/");
     setSession({ secret: null, failure: why });
   };
+  useEffect(() => {
+    tabs.onmessage = ({ data }: MessageEvent<TabMessage>): void => {
+      const own = sessionStorage.getItem(storedAs);
+      if (data === "ask") {
+        if (own !== null) tabs.postMessage({ secret: own });
+      } else if (data.secret === null) signOut("");
+      else if (own === null) signIn(data.secret);
+    };
+    if (secret === null) tabs.postMessage("ask");
+  }, []);
   return secret === null ? (
     <SignIn failure={failure} signIn={signIn} />
   ) : (

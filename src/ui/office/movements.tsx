@@ -13,7 +13,8 @@ const reasons: Readonly<Record<string, string>> = {
   "units-returned": "Returned",
   "units-written-off": "Written off",
   "item-added": "Added",
-  "item-changed": "Stock or details changed",
+  "order-fulfilled": "Fulfilled",
+  "fulfillment-cancelled": "Fulfillment cancelled",
   "item-restocked": "Refilled by the market",
   "hold-made": "Held",
   "hold-changed": "Hold changed",
@@ -22,12 +23,19 @@ const reasons: Readonly<Record<string, string>> = {
   "hold-offered": "Offered to the waiting list",
 };
 
-function reasonOf({ kind, order, hold, returned, transfer, note }: FeedChange): ComponentChildren {
-  const number = (order ?? returned)?.number;
+function editName({ counted, stock }: FeedChange): string {
+  if (counted) return "Counted";
+  return stock.some(({ quantity, aside }) => quantity || aside) ? "Stock adjusted" : "Details changed";
+}
+
+function reasonOf(change: FeedChange): ComponentChildren {
+  const { kind, order, hold, returned, fulfillment, transfer, note } = change;
+  const number = (order ?? returned ?? fulfillment)?.number;
+  const name = kind === "item-changed" ? editName(change) : (reasons[kind] ?? kind);
   const moved = transfer && `Moved from ${transfer.from} to ${transfer.to}`;
   return (
     <>
-      {moved ?? (kind === "hold-ended" ? `Hold ${hold?.status}` : (reasons[kind] ?? kind))}
+      {moved ?? (kind === "hold-ended" ? `Hold ${hold?.status}` : name)}
       {number !== undefined && (
         <>
           {" "}
@@ -39,7 +47,7 @@ function reasonOf({ kind, order, hold, returned, transfer, note }: FeedChange): 
   );
 }
 
-export function Movements({ item: { id, name } }: { readonly item: Api["Item"] }): JSX.Element {
+export function Movements({ item: { id, name, committed } }: { readonly item: Api["Item"] }): JSX.Element {
   const { request } = useOffice();
   const changes = useCurrent(name, async () =>
     latestChanges(request, name, (await request("GET", `items/${id}`)).position),
@@ -57,11 +65,16 @@ export function Movements({ item: { id, name } }: { readonly item: Api["Item"] }
               rows={rows}
               empty={isAll ? "Nothing has moved since the market was created." : "Nothing has moved lately."}
               columns={[
-                ["What", reasonOf],
-                ["When", ({ at }) => when(at)],
-                ["Who", ({ by }) => actorText(by), "wraps extra"],
+                ["Activity", reasonOf],
+                ["Date", ({ at }) => when(at)],
+                ["By", ({ by }) => actorText(by), "wraps extra"],
                 ["Available", (change) => movedUnits(change, id, "quantity"), "number"],
                 ["Held", (change) => movedUnits(change, id, "held"), "number extra"],
+                committed !== undefined && [
+                  "Committed",
+                  (change) => movedUnits(change, id, "committed"),
+                  "number extra",
+                ],
               ]}
             />
             {!isAll && <p class="muted">Older movements are in the export.</p>}

@@ -3,6 +3,7 @@ import type { JSX } from "preact";
 import { formatInteger } from "../shared/format.ts";
 import { periodOf, shortDay, when } from "./days.ts";
 import { Filters } from "./forms.tsx";
+import { NewOrder } from "./new-order.tsx";
 import { type Api, useList, useOffice, withQuery } from "./office.ts";
 import { Await, Badge, customerLink, ExportButton, Heading, Link, List, Pager } from "./pieces.tsx";
 
@@ -32,9 +33,52 @@ export function linesText({ lines }: Pick<Order, "lines">): string {
   return named.join(", ") + (lines.length > linesNamed ? ` and ${lines.length - linesNamed} more` : "");
 }
 
+/** What was paid and not refunded. */
+export const netPayment = ({ totalMinor, grandTotalMinor = totalMinor, refundedMinor = 0 }: Order): number =>
+  grandTotalMinor - refundedMinor;
+
+export const fulfillmentBadge = ({ fulfillment }: Order): JSX.Element | undefined =>
+  fulfillment && <Badge status={fulfillment === "partial" ? "partially fulfilled" : fulfillment} />;
+
+export function OrderTable({
+  rows,
+  empty,
+}: {
+  readonly rows: readonly Order[];
+  readonly empty: string;
+}): JSX.Element {
+  const { money } = useOffice();
+  return (
+    <List<Order>
+      label="Orders"
+      rows={rows}
+      empty={empty}
+      columns={[
+        [
+          "Order",
+          (order) => (
+            <>
+              <Link to={`/orders/${order.number}`}>#{order.number}</Link>
+              <small class="on-phone">{shortDay(order.at)}</small>
+            </>
+          ),
+          "plain",
+        ],
+        ["Placed", ({ at }) => when(at), "extra"],
+        ["Customer", (order) => customerLink(order.customer)],
+        ["Items", linesText, "wraps extra"],
+        ["Status", (order) => <Badge status={statusOf(order)} />, "plain"],
+        rows.some(({ fulfillment }) => fulfillment) && ["Fulfillment", fulfillmentBadge, "plain extra"],
+        ["Total", ({ totalMinor, grandTotalMinor = totalMinor }) => money(grandTotalMinor), "number"],
+      ]}
+    />
+  );
+}
+
 export function OrderList(): JSX.Element {
-  const { query, money, may } = useOffice();
+  const { query, may } = useOffice();
   const {
+    q,
     customer,
     reference,
     item: name,
@@ -48,21 +92,22 @@ export function OrderList(): JSX.Element {
   const single = number
     ? { before: Number(number) + 1, after: number === "0" ? "" : Number(number) - 1 }
     : {};
-  const filters = { customer, reference, name, status, ...period, limit: pageRows };
+  const filters = { q, customer, reference, name, status, ...period, ...single };
   const list = useList<Order>(
-    (next = before) => withQuery("orders", { ...filters, ...single, ...(next && { before: next }) }),
+    (next = before) => withQuery("orders", { ...filters, limit: pageRows, ...(next && { before: next }) }),
     pageRows,
     refreshMs,
   );
-  const label = Object.keys(period).length === 0 ? "Export all orders" : "Export all of these days";
+  const label = query.size === 0 ? "Export all orders" : "Export these orders";
   return (
     <div class="stack">
-      <Heading title="Orders">
+      <Heading title={q ? `Orders that match “${q}”` : "Orders"}>
+        {may("checkout") && <NewOrder />}
         {may("read") && (
           <ExportButton
             label={label}
             file="orders.csv"
-            path={withQuery("orders", { format: "csv", revenue: "true", ...period })}
+            path={withQuery("orders", { format: "csv", revenue: "true", ...filters })}
           />
         )}
       </Heading>
@@ -90,8 +135,7 @@ export function OrderList(): JSX.Element {
         <Await loaded={list}>
           {({ rows, next }) => (
             <>
-              <List<Order>
-                label="Orders"
+              <OrderTable
                 rows={rows}
                 empty={
                   next !== undefined
@@ -100,23 +144,6 @@ export function OrderList(): JSX.Element {
                       ? "There are no orders yet."
                       : "No order matches. Customers, references and items must be written in full."
                 }
-                columns={[
-                  [
-                    "Order",
-                    (order) => (
-                      <>
-                        <Link to={`/orders/${order.number}`}>#{order.number}</Link>
-                        <small class="on-phone">{shortDay(order.at)}</small>
-                      </>
-                    ),
-                    "plain",
-                  ],
-                  ["Placed", ({ at }) => when(at), "extra"],
-                  ["Customer", (order) => customerLink(order.customer)],
-                  ["Items", linesText, "wraps extra"],
-                  ["Status", (order) => <Badge status={statusOf(order)} />, "plain"],
-                  ["Total", ({ totalMinor }) => money(totalMinor), "number"],
-                ]}
               />
               <Pager path="/orders" cursor="before" next={next} />
             </>

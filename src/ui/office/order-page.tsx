@@ -7,8 +7,9 @@ import { when } from "./days.ts";
 import { noteOf, restockOf, type Values } from "./form-values.ts";
 import { DialogButton, Field, NoteField, WriteOffField } from "./forms.tsx";
 import type { FeedChange } from "./item-history.ts";
+import { adjustmentNames } from "./new-order.tsx";
 import { type Api, useOffice, useRead } from "./office.ts";
-import { returnedOf, statusOf } from "./order-list.tsx";
+import { fulfillmentBadge, netPayment, returnedOf, statusOf } from "./order-list.tsx";
 import {
   Await,
   actorText,
@@ -17,8 +18,11 @@ import {
   DescriptionList,
   Heading,
   itemLink,
+  Link,
   List,
 } from "./pieces.tsx";
+import { Exchange, Refund, ReturnUnits, toRefund } from "./returns.tsx";
+import { Fulfillments } from "./shipping.tsx";
 
 type Order = Api["Order"];
 type Line = Api["OrderLine"] & { readonly line: number; readonly returned: number };
@@ -28,17 +32,16 @@ const refreshMs = 5_000;
 const linesOf = (order: Order): readonly Line[] =>
   order.lines.map((each, line) => ({ ...each, line, returned: returnedOf(order, line) }));
 
-const unreturnedMinor = (order: Order): number =>
-  linesOf(order).reduce((sum, line) => sum + (line.quantity - line.returned) * line.priceMinor, 0);
-
-const keptMinor = (order: Order): number => (order.status === "cancelled" ? 0 : unreturnedMinor(order));
-
 /** What the customer gets back for this change. */
-function refundMinor(order: Order, { kind, returned }: FeedChange): number | undefined {
-  if (kind === "order-cancelled") return unreturnedMinor(order);
-  return returned?.lines.reduce(
-    (sum, { line, quantity }) => sum + quantity * (order.lines[line]?.priceMinor ?? 0),
-    0,
+function refundMinor(order: Order, { kind, returned, refund }: FeedChange): number | undefined {
+  if (kind === "order-cancelled") return order.refundMinor;
+  if (returned?.exchangedFor !== undefined) return undefined;
+  return (
+    (refund ?? returned)?.refundMinor ??
+    returned?.lines.reduce(
+      (sum, { line, quantity }) => sum + quantity * (order.lines[line]?.priceMinor ?? 0),
+      0,
+    )
   );
 }
 
@@ -50,46 +53,77 @@ function sourcesOf({ from, uses }: Line): string {
   return [...(from !== undefined || uses === undefined ? [places(from)] : []), ...used].join("; ");
 }
 
-function ReturnUnits({ order }: { readonly order: Order }): JSX.Element {
-  const { request, money } = useOffice();
-  const { data: locations = [] } = useRead<readonly Api["Location"][]>("locations");
-  const open = linesOf(order).filter(({ quantity, returned }) => returned < quantity);
-  const run = async (values: Values): Promise<string> => {
-    const chosen = open
-      .map((each) => ({ ...each, quantity: Number(values[`line-${each.line}`]) }))
-      .filter(({ quantity }) => quantity > 0);
-    if (chosen.length === 0) throw new Error("Say how many units come back.");
-    const { place = "" } = values;
-    const where = place === "none" ? { restock: false } : place && { location: place.slice("at ".length) };
-    const lines = chosen.map(({ line, quantity }) => ({ line, quantity }));
-    await request("POST", `orders/${order.number}/return`, { lines, ...where, ...noteOf(values) });
-    const units = chosen.reduce((sum, { quantity }) => sum + quantity, 0);
-    const worth = chosen.reduce((sum, { quantity, priceMinor }) => sum + quantity * priceMinor, 0);
-    return `${plural(units, "unit")} returned. Refund ${money(worth)} with your payment provider.`;
-  };
-  const others =
-    locations.length > 1 ? locations.map(({ name }) => [`at ${name}`, `to ${name}`] as const) : [];
+function orderLinks(numbers: readonly (number | undefined)[] = []): JSX.Element | false {
+  const known = numbers.filter((number) => number !== undefined);
   return (
-    <DialogButton label="Return units" submit="Return them" run={run}>
-      <p>Bazaar moves no money: you are told what to refund.</p>
-      {open.map(({ line, name, quantity, returned, priceMinor }) => (
-        <Field
-          key={line}
-          label={name}
-          name={`line-${line}`}
-          type="number"
-          min={0}
-          max={quantity - returned}
-          hint={`Up to ${formatInteger(quantity - returned)}, at ${money(priceMinor)} each`}
-        />
+    known.length > 0 && (
+      <span class="row">
+        {known.map((number) => (
+          <Link key={number} to={`/orders/${number}`}>
+            #{number}
+          </Link>
+        ))}
+      </span>
+    )
+  );
+}
+
+function Notes({ order: { number, metadata = {} } }: { readonly order: Order }): JSX.Element {
+  const { request, may } = useOffice();
+  const entries = Object.entries({ note: "", ...metadata });
+  const run = async (_: Values, edited: Values): Promise<string> => {
+    const changes = entries.flatMap(([key], i) =>
+      `key-${i}` in edited ? [[key, edited[`key-${i}`] || null]] : [],
+    );
+    if (changes.length === 0) throw new Error("Nothing was edited.");
+    await request("PATCH", `orders/${number}`, { metadata: Object.fromEntries(changes) });
+    return "The notes are saved.";
+  };
+  const edit = may("checkout") && (
+    <DialogButton label="Edit notes" submit="Save" run={run}>
+      <p>The customer can see these texts.</p>
+      {entries.map(([key, text], i) => (
+        <Field key={key} label={key} name={`key-${i}`} type="lines" value={text} />
       ))}
-      <Field
-        label="The units go"
-        name="place"
-        options={[["", "back to where they came from"], ...others, ["none", "nowhere: write them off"]]}
-      />
-      <NoteField />
     </DialogButton>
+  );
+  return (
+    <Section title="Notes and metadata" aside={edit}>
+      <DescriptionList kind="facts" pairs={entries} />
+    </Section>
+  );
+}
+
+function Payment({ order }: { readonly order: Order }): JSX.Element {
+  const { money } = useOffice();
+  const { totalMinor, adjustments = [], exchange } = order;
+  const rows: (readonly [string, number])[] = [
+    ["Subtotal", totalMinor],
+    ...adjustments.map(
+      ({ kind, label, included, amountMinor }) =>
+        [
+          [adjustmentNames[kind], label, included && "included"].filter(Boolean).join(", "),
+          amountMinor,
+        ] as const,
+    ),
+  ];
+  if (exchange)
+    rows.push(
+      [`Credit from order #${exchange.of}`, -exchange.creditMinor],
+      ["Difference", exchange.differenceMinor],
+    );
+  return (
+    <Section title="Payment">
+      <List
+        label="Amounts"
+        rows={rows}
+        empty=""
+        columns={[
+          ["Description", ([name]) => name],
+          ["Amount", ([, minor]) => money(minor), "number"],
+        ]}
+      />
+    </Section>
   );
 }
 
@@ -102,7 +136,7 @@ function Actions({ order }: { readonly order: Order }): JSX.Element {
       ...noteOf(values),
       ...restockOf(values),
     });
-    return `Order #${number} is cancelled. ${order.type === "buy" ? "Refund" : "Reclaim"} ${money(unreturnedMinor(data))} with your payment provider.`;
+    return `Order #${number} is cancelled. ${order.type === "buy" ? toRefund(money(data.refundMinor ?? 0)) : `Reclaim ${money(data.totalMinor)}.`}`;
   };
   const erase = async (): Promise<string> => {
     let [orders, after]: [number, string | undefined] = [0, undefined];
@@ -120,7 +154,9 @@ function Actions({ order }: { readonly order: Order }): JSX.Element {
   return (
     <Heading title={`Order #${number}`}>
       {isOpen && order.type === "buy" && <ReturnUnits order={order} />}
-      {isOpen && (
+      {isOpen && order.type === "buy" && <Exchange order={order} />}
+      {may("checkout") && order.type === "buy" && netPayment(order) > 0 && <Refund order={order} />}
+      {isOpen && !order.lines.some(({ fulfilled }) => fulfilled) && (
         <DialogButton label="Cancel the order" kind="danger" run={cancel}>
           <p>Its units go back to where they were. Bazaar moves no money: you are told what to refund.</p>
           {order.type === "buy" && <WriteOffField />}
@@ -131,8 +167,8 @@ function Actions({ order }: { readonly order: Order }): JSX.Element {
       {may("admin") && customer !== undefined && (
         <DialogButton label="Erase the customer" submit="Erase for good" kind="danger" run={erase}>
           <p>
-            “{customer}” and their references are removed from this and every other order of theirs, and from
-            their holds. The orders and their sums stay. This cannot be undone.
+            “{customer}” and their references and metadata are removed from this and every other order of
+            theirs, and from their holds. The orders and their sums stay. This cannot be undone.
           </p>
         </DialogButton>
       )}
@@ -140,14 +176,22 @@ function Actions({ order }: { readonly order: Order }): JSX.Element {
   );
 }
 
+const eventNames: Readonly<Record<string, string>> = {
+  "order-cancelled": "Cancelled",
+  "units-written-off": "Its units were written off",
+  "order-fulfilled": "Fulfilled",
+  "fulfillment-cancelled": "Fulfillment cancelled",
+  "order-refunded": "Refund without goods",
+  "order-changed": "Notes changed",
+};
+
 function eventText(order: Order, { kind, returned, order: placed }: FeedChange): string {
   if (kind === "order-placed") return placed?.hold === undefined ? "Placed" : "Placed, from a hold";
-  if (kind === "units-written-off") return "Its units were written off";
-  if (returned === undefined) return kind === "order-cancelled" ? "Cancelled" : kind;
+  if (returned === undefined) return eventNames[kind] ?? kind;
   const units = returned.lines.map(
     ({ line, quantity }) => `${formatInteger(quantity)} × ${order.lines[line]?.name}`,
   );
-  return `Returned ${units.join(", ")}${returned.restocked ? "" : ", written off"}`;
+  return `${returned.exchangedFor === undefined ? "Returned" : "Exchanged"} ${units.join(", ")}${returned.restocked ? "" : ", written off"}`;
 }
 
 export function OrderPage({ id }: { readonly id: string }): JSX.Element {
@@ -168,9 +212,10 @@ export function OrderPage({ id }: { readonly id: string }): JSX.Element {
               <DescriptionList
                 kind="figures"
                 pairs={[
-                  ["Total", money(order.totalMinor)],
-                  ["Left after refunds", keptMinor(order) !== order.totalMinor && money(keptMinor(order))],
+                  ["Total", money(order.grandTotalMinor ?? order.totalMinor)],
+                  ["Net payment", Boolean(order.refundedMinor) && money(netPayment(order))],
                   ["Status", <Badge status={statusOf(order)} />],
+                  ["Fulfillment", fulfillmentBadge(order)],
                 ]}
               />
               <DescriptionList
@@ -178,6 +223,9 @@ export function OrderPage({ id }: { readonly id: string }): JSX.Element {
                 pairs={[
                   ["Customer", customerLink(order.customer)],
                   ["Reference", order.reference],
+                  ["Hold reference", order.holdReference],
+                  ["Exchanged from", orderLinks([order.exchange?.of])],
+                  ["Exchanged for", orderLinks(order.returns?.map(({ exchangedFor }) => exchangedFor))],
                   ["Placed", when(order.at)],
                   ["Cluster", trace && <a href={trace(order.number)}>Its way through the cluster</a>],
                 ]}
@@ -209,6 +257,9 @@ export function OrderPage({ id }: { readonly id: string }): JSX.Element {
                 ]}
               />
             </Section>
+            {(order.adjustments ?? order.exchange) && <Payment order={order} />}
+            {(order.fulfillment ?? order.fulfillments) && <Fulfillments order={order} />}
+            <Notes order={order} />
             <Section title="History">
               <Await loaded={history}>
                 {(rows) => (
@@ -217,9 +268,9 @@ export function OrderPage({ id }: { readonly id: string }): JSX.Element {
                     rows={rows}
                     empty="Nothing is recorded."
                     columns={[
-                      ["What", (change) => [eventText(order, change), refundOf(order, change)]],
-                      ["When", ({ at }) => when(at)],
-                      ["Who", ({ by }) => actorText(by)],
+                      ["Activity", (change) => [eventText(order, change), refundOf(order, change)]],
+                      ["Date", ({ at }) => when(at)],
+                      ["By", ({ by }) => actorText(by)],
                       rows.some(({ note }) => note) && ["Note", ({ note }) => note],
                     ]}
                   />

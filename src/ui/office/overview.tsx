@@ -7,7 +7,8 @@ import { addDays, isDay, periodOf, timeZone, today } from "./days.ts";
 import { Filters } from "./forms.tsx";
 import { lowStock, unitsOf } from "./item-list.tsx";
 import { type Api, useOffice, useRead, withQuery } from "./office.ts";
-import { Await, ExportButton, Heading, itemLink, Link, List } from "./pieces.tsx";
+import { Await, DescriptionList, ExportButton, Heading, itemLink, Link, List } from "./pieces.tsx";
+import { WebhookWarning } from "./webhooks.tsx";
 
 interface Sums {
   readonly revenueMinor: number;
@@ -16,10 +17,20 @@ interface Sums {
 }
 type Period = Sums & { readonly since: string };
 interface Report {
-  readonly total: Sums & { readonly returnedMinor: number };
+  readonly total: Sums & { readonly returnedMinor: number } & Partial<Record<keyof typeof cashNames, number>>;
   readonly periods: readonly Period[];
   readonly bestSellers: readonly (Omit<Sums, "orders"> & { readonly id: number; readonly name: string })[];
 }
+
+const cashNames = {
+  discountMinor: "Discounts",
+  shippingMinor: "Shipping",
+  feeMinor: "Fees",
+  taxMinor: "Taxes",
+  paidMinor: "Gross payments",
+  refundedMinor: "Refunds",
+  netMinor: "Net payments",
+} as const;
 
 const refreshMs = 15_000;
 const lowShown = 10;
@@ -76,7 +87,7 @@ function Bars(props: {
 }
 
 export function Overview(): JSX.Element {
-  const { query, money } = useOffice();
+  const { query, money, may } = useOffice();
   const [from = "", to = ""] = ["from", "to"]
     .map((name) => {
       const given = query.get(name) ?? query.get("from");
@@ -103,6 +114,7 @@ export function Overview(): JSX.Element {
       <Heading title="Overview">
         <ExportButton label="Export these orders" file={`orders-${from}-${to}.csv`} path={table} />
       </Heading>
+      {may("admin") && <WebhookWarning />}
       <div class="period">
         <div class="tabs">
           {Object.keys(presets).map((days) => (
@@ -133,6 +145,17 @@ export function Overview(): JSX.Element {
               so far, are taken off, also in the export's column “revenue”.{" "}
               <Link to={withQuery("/orders", { from, to })}>List these orders</Link>
             </p>
+            {data.total.netMinor !== undefined && (
+              <Section title="Payments and refunds on these days">
+                <DescriptionList
+                  kind="figures"
+                  pairs={Object.entries(cashNames).map(([field, name]) => [
+                    name,
+                    money(data.total[field as keyof typeof cashNames] ?? 0),
+                  ])}
+                />
+              </Section>
+            )}
           </>
         )}
       </Await>

@@ -145,6 +145,7 @@ export function DescriptionList({
 const tones: Readonly<Record<string, string>> = {
   ...{ placed: "good", active: "good", open: "good", added: "good" },
   ...{ paused: "odd", suspended: "odd", failing: "odd", returned: "odd", "partly returned": "odd" },
+  ...{ fulfilled: "good", unfulfilled: "odd", "partially fulfilled": "odd" },
   ...{ failed: "bad", "sold out": "bad" },
 };
 

@@ -168,7 +168,7 @@ function SalePage({ name }: { readonly name: string }): JSX.Element {
                 pairs={[
                   ["Buyers waiting", known(sale.waiting)],
                   ["Admitted so far", known(sale.admitted)],
-                  ["Have bought or hold", known(sale.buyers)],
+                  ["Buyers", known(sale.buyers)],
                   ["Presale admissions", known(sale.issued)],
                   ["Units held", known(sale.held)],
                   ["Units available", known(sale.available)],
@@ -227,7 +227,7 @@ function SaleList(): JSX.Element {
                 ],
                 ["Status", ({ status }) => <Badge status={status} />, "plain"],
                 ["Opening", ({ opensAt }) => when(opensAt), "extra"],
-                ["Of", ({ items, products }) => [...products, ...items].join(", "), "wraps extra"],
+                ["Items", ({ items, products }) => [...products, ...items].join(", "), "wraps extra"],
                 ["Buyers", ({ buyers = 0 }) => formatInteger(buyers), "number"],
               ]}
             />

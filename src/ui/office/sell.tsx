@@ -21,6 +21,8 @@ import { OrderPage } from "./order-page.tsx";
 import { Overview } from "./overview.tsx";
 import { Heading } from "./pieces.tsx";
 import { Sales } from "./sales.tsx";
+import { Search, SearchBox } from "./search.tsx";
+import { ToShip } from "./shipping.tsx";
 import { WaitingLists } from "./waiting-lists.tsx";
 import { Webhooks } from "./webhooks.tsx";
 
@@ -38,6 +40,7 @@ const anyScope = ["read", "checkout", "stock"] as const;
 const screens: readonly SellScreen[] = [
   { path: "/", title: "Overview", scopes: ["read"], Page: Overview },
   { path: "/orders", title: "Orders", scopes: ["read", "checkout"], Page: OrderList, DetailPage: OrderPage },
+  { path: "/ship", title: "To ship", scopes: ["read"], Page: ToShip },
   { path: "/items", title: "Items", scopes: anyScope, Page: ItemList, DetailPage: ItemPage },
   { path: "/holds", title: "Holds", scopes: ["read", "checkout"], Page: Holds },
   { path: "/sales", title: "Sales", scopes: anyScope, Page: Sales },
@@ -47,6 +50,9 @@ const screens: readonly SellScreen[] = [
   { path: "/keys", title: "Keys", scopes: ["admin"], Page: Keys },
   { path: "/webhooks", title: "Webhooks", scopes: ["admin"], Page: Webhooks },
 ];
+
+/** Only the search box leads to it. */
+const results: SellScreen = { path: "/search", title: "Search", scopes: anyScope, Page: Search };
 
 const messageMs = { here: 10_000, elsewhere: 3_000 } as const;
 
@@ -62,7 +68,7 @@ export function sellScreenAt(
   scopes: readonly Scope[],
 ): { screen: SellScreen | undefined; id: string | undefined } {
   const [, path, id] = /^(\/[a-z]*)(?:\/(\d+))?(?:\?|$)/.exec(place) ?? [];
-  const allowed = sellScreens(scopes);
+  const allowed = [...sellScreens(scopes), results];
   return {
     screen: allowed.find((each) => each.path === path) ?? (path === "/" ? allowed[0] : undefined),
     id,
@@ -106,6 +112,7 @@ export function Sell(props: {
   );
   return (
     <OfficeContext.Provider value={office}>
+      <SearchBox />
       {id !== undefined && found?.DetailPage ? (
         <found.DetailPage id={id} key={id} />
       ) : found ? (

@@ -5,7 +5,7 @@ import { ActionButton } from "../shared/parts.tsx";
 import { when } from "./days.ts";
 import { DialogButton, Field } from "./forms.tsx";
 import { type Api, useOffice, useRead } from "./office.ts";
-import { Await, Badge, Heading, List, Secret } from "./pieces.tsx";
+import { Await, Badge, Heading, Link, List, Secret } from "./pieces.tsx";
 
 type Webhook = Api["Webhook"];
 type WithSecret = Webhook & { readonly secret: string };
@@ -17,6 +17,18 @@ const networkErrors: Readonly<Record<string, string>> = {
   ECONNRESET: "the receiver has cut the connection",
   ENOTFOUND: "the address's name is unknown",
 };
+
+export function WebhookWarning(): JSX.Element | null {
+  const stuck =
+    useRead<readonly Webhook[]>("webhooks", refreshMs).data?.filter(({ status }) => status !== "active") ??
+    [];
+  return stuck.length === 0 ? null : (
+    <p class="card failure" role="alert">
+      Changes are not reaching {stuck.map(({ url }) => url).join(", ")}.{" "}
+      <Link to="/webhooks">View webhooks</Link>
+    </p>
+  );
+}
 
 export function Webhooks(): JSX.Element {
   const { request, done } = useOffice();

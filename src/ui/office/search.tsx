@@ -1,0 +1,99 @@
+/** One search for orders and items. */
+import type { JSX, TargetedEvent } from "preact";
+import { Section } from "../shared/parts.tsx";
+import { valuesOf } from "./form-values.ts";
+import { productLink, unitsOf } from "./item-list.tsx";
+import { type Api, Refused, useCurrent, useOffice, withQuery } from "./office.ts";
+import { OrderTable } from "./order-list.tsx";
+import { Await, Heading, Link, List, markedItemLink } from "./pieces.tsx";
+
+const shownRows = 20;
+
+export function SearchBox(): JSX.Element {
+  const { go, query } = useOffice();
+  const onSubmit = (event: TargetedEvent<HTMLFormElement>): void => {
+    event.preventDefault();
+    go(withQuery("/search", valuesOf(event.currentTarget)));
+  };
+  return (
+    <form class="search" key={query.get("for")} onSubmit={onSubmit}>
+      <input
+        type="search"
+        name="for"
+        required
+        defaultValue={query.get("for") ?? ""}
+        aria-label="Search everything"
+        placeholder="Search by order number, SKU, product, customer or reference"
+      />
+    </form>
+  );
+}
+
+/** The rows that any of the requests finds, each once. A text that cannot be a SKU, for example, finds none. */
+function useFound<Row>(paths: readonly string[], keyOf: (row: Row) => number) {
+  const { request } = useOffice();
+  const find = (path: string): Promise<readonly Row[]> =>
+    request<Row | Row[]>("GET", path).then(
+      ({ data }) => (Array.isArray(data) ? data : [data]),
+      (error: unknown) => {
+        if (error instanceof Refused && /not-found$|^malformed$/.test(error.facts.reason ?? "")) return [];
+        throw error;
+      },
+    );
+  return useCurrent(paths.join(), async () => {
+    const rows = (await Promise.all(paths.map(find))).flat();
+    return [...new Map(rows.map((row) => [keyOf(row), row])).values()];
+  });
+}
+
+export function Search(): JSX.Element {
+  const { query, may } = useOffice();
+  const text = query.get("for") ?? "";
+  const by = (list: string, filters: readonly string[]): readonly string[] =>
+    filters.map((filter) =>
+      withQuery(list, { [filter]: text, ...(filter !== "sku" && { limit: shownRows }) }),
+    );
+  const numbered = /^#?\d+$/.test(text) ? [`orders/${text.replace("#", "")}`] : [];
+  const orderPaths = [
+    ...numbered,
+    ...by("orders", may("read") ? ["customer", "reference", "q"] : ["customer", "reference"]),
+  ];
+  const orders = useFound<Api["Order"]>(may("read", "checkout") ? orderPaths : [], ({ number }) => number);
+  const items = useFound<Api["Item"]>(by("items", ["sku", "product", "q"]), ({ id }) => id);
+  return (
+    <div class="stack">
+      <Heading title={`Results for “${text}”`} />
+      {may("read", "checkout") && (
+        <Section
+          title="Orders"
+          aside={may("read") && <Link to={withQuery("/orders", { q: text })}>Search older orders too</Link>}
+        >
+          <Await loaded={orders}>
+            {(rows) => <OrderTable rows={rows} empty="No recent order matches." />}
+          </Await>
+        </Section>
+      )}
+      <Section title="Items">
+        <Await loaded={items}>
+          {(rows) => (
+            <List<Api["Item"]>
+              label="Items"
+              rows={rows}
+              empty="No item matches."
+              columns={[
+                ["Item", markedItemLink],
+                ["Product", ({ product }) => productLink(product), "wraps extra"],
+                ["SKU", ({ sku }) => sku, "wraps extra"],
+                may("read") && [
+                  "Orders",
+                  ({ name }) => <Link to={withQuery("/orders", { item: name })}>View orders</Link>,
+                ],
+                ["Available", unitsOf, "number"],
+              ]}
+            />
+          )}
+        </Await>
+      </Section>
+    </div>
+  );
+}
