@@ -12,7 +12,10 @@ export interface FeedChange {
   readonly note?: string;
   readonly order?: Api["Order"];
   readonly hold?: Api["Hold"];
-  readonly returned?: Pick<Api["OrderReturn"], "lines" | "restocked"> & { readonly number: number };
+  readonly returned?: Omit<Api["OrderReturn"], "at"> & { readonly number: number };
+  readonly fulfillment?: { readonly number: number };
+  readonly refund?: { readonly refundMinor: number };
+  readonly counted?: boolean;
   readonly transfer?: Api["Transfer"];
 }
 
@@ -69,7 +72,7 @@ export async function latestChanges(
 export function movedUnits(
   { stock }: Pick<FeedChange, "stock">,
   item: number,
-  field: "quantity" | "held",
+  field: "quantity" | "held" | "committed",
 ): string {
   const units = stock.reduce((sum, each) => sum + (each.id === item ? (each[field] ?? 0) : 0), 0);
   return units === 0 ? "" : `${units > 0 ? "+" : ""}${formatInteger(units)}`;
