@@ -125,6 +125,14 @@ test("an order's history and the report of its day are read", async (t) => {
     units: 1,
     returnedMinor: 1_799,
     returnedUnits: 1,
+    discountMinor: 0,
+    shippingMinor: 0,
+    feeMinor: 0,
+    taxMinor: 0,
+    includedTaxMinor: 0,
+    paidMinor: 3_598,
+    refundedMinor: 1_799,
+    netMinor: 1_799,
   });
   assert.equal(periods.length, 24);
   assert.deepEqual(bestSellers, [{ id: 1, name: "FishCo", units: 1, revenueMinor: 1_799 }]);

@@ -123,6 +123,9 @@ export class TableReads {
     const { time: period = {} } = conditions;
     const { rowsPerPage } = exportLimits;
     const end = ((await this.#newestOrder(period, before))?.number ?? -1) + 1;
+    // These conditions have no index, and a range must not take more than seconds.
+    const isScan = (conditions.search?.q ?? conditions.time?.status) !== undefined;
+    const spanMax = isScan ? 128 * rowsPerPage : Number.POSITIVE_INFINITY;
     let span: number = rowsPerPage;
     for (let from = Math.max(after + 1, await this.#firstOrder(period, end)); from < end; ) {
       const to = Math.min(end, from + span);
@@ -133,7 +136,7 @@ export class TableReads {
       }
       yield orders;
       from = to;
-      if (orders.length < rowsPerPage / 4) span *= 2;
+      if (orders.length < rowsPerPage / 4 && span < spanMax) span *= 2;
     }
   }
 

@@ -85,7 +85,9 @@ async function sendParts(
   const { request, response, metrics, route, startedMs } = exchange;
   for await (const part of parts) {
     if (!response.headersSent) response.writeHead(200, headers);
-    if (part.length > 0 && !response.write(part)) await whenDrained(response, request.socket);
+    // A filter may find nothing for long, although the connection is in use.
+    if (part.length === 0) request.socket.setTimeout(httpLimits.connectionTimeoutMs);
+    else if (!response.write(part)) await whenDrained(response, request.socket);
   }
   if (isDisconnected(exchange)) return;
   if (!response.headersSent) response.writeHead(200, headers);

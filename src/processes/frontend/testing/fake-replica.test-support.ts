@@ -281,7 +281,8 @@ export class FakeMarket {
     for (const order of this.#orders.toReversed())
       if (page.count < filter.limit && matchesFilter(order, filter))
         page.add(order, present(this.#known.order(order.number), "an order"));
-    return page.complete().numbers.map((number) => present(this.#orders[number], "an order"));
+    const found = new Set(page.complete().numbers);
+    return this.#orders.filter(({ number }) => found.has(number)).reverse();
   }
 }
 

@@ -1,0 +1,80 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { shopFor } from "../../../processes/frontend/testing/shop.test-support.ts";
+
+async function exportedNumbers(url: string, query: string): Promise<readonly number[]> {
+  const text = await (await fetch(`${url}/orders?format=csv&${query}`)).text();
+  return text
+    .split("\r\n")
+    .slice(1, -1)
+    .map((row) => Number.parseInt(row, 10));
+}
+
+test("a list and an export select the same orders", async (t) => {
+  const { world, add, ok, refused } = await shopFor(t);
+  await add("Blue M", {
+    quantity: 9,
+    sku: "HD-M",
+    product: "Hoodie",
+    options: { size: "M" },
+    requiresShipping: true,
+  });
+  await add("Ticket", { quantity: 9 });
+  for (const customer of ["Ann@example.com", "bob", "joanna1"])
+    await ok("POST /orders", { name: "Blue M", quantity: 2, customer });
+  const hold = await ok("POST /holds", { name: "Ticket", quantity: 1, reference: "cart-x" });
+  await ok(`POST /holds/${hold.id}/confirm`, { reference: "pay-x" });
+  await ok("POST /orders/3/cancel");
+  await ok("POST /orders/0/fulfillments", {});
+  await ok("POST /orders/1/fulfillments", { lines: [{ line: 0, quantity: 1 }] });
+  for (const [query, numbers] of Object.entries({
+    "fulfillment=unfulfilled,partial": [1, 2],
+    "fulfillment=fulfilled&q=ann": [0],
+    "q=ANN": [0, 2],
+    "q=1": [1, 2],
+    "q=%231": [1],
+    "q=%230": [0],
+    "q=%232&before=1": [],
+    "q=hd-m": [0, 1, 2],
+    "q=hoodie": [0, 1, 2],
+    "q=tick": [3],
+    "q=cart": [3],
+    "q=%25": [],
+    "reference=cart-x": [3],
+    "reference=pay-x": [3],
+    "status=cancelled": [3],
+    "customer=bob": [1],
+    "name=Nothing": [],
+    "after=0&before=3": [1, 2],
+  })) {
+    const listed: readonly { number: number }[] = await ok(`GET /orders?${query}`);
+    assert.deepEqual(listed.map(({ number }) => number).reverse(), numbers, query);
+    assert.deepEqual(await exportedNumbers(world.url, query), numbers, query);
+  }
+  for (const query of ["fulfillment=partial,shipped", "format=jsonl&payments=true"])
+    await refused("malformed", `GET /orders?${query}`);
+});
+
+test("an export has every match where many follow a long stretch without any", async (t) => {
+  const { world, add, ok } = await shopFor(t);
+  await add("Ticket", { quantity: 9 });
+  for (const customer of ["bob", "bob", "ann", "ann", "ann"])
+    await ok("POST /orders/batch", {
+      orders: Array.from({ length: 500 }, (_, i) => ({
+        name: "Ticket",
+        quantity: 1,
+        customer,
+        type: i % 2 === 0 ? "buy" : "sell",
+      })),
+    });
+  assert.deepEqual(
+    await exportedNumbers(world.url, "customer=ann"),
+    Array.from({ length: 1_500 }, (_, i) => 1_000 + i),
+  );
+});
+
+test("a market with earlier rules refuses the new filters", async (t) => {
+  const { refused } = await shopFor(t, { rules: 8 });
+  for (const query of ["q=ann", "format=csv&fulfillment=partial"])
+    await refused("unavailable", `GET /orders?${query}`);
+});

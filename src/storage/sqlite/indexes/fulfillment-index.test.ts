@@ -1,0 +1,123 @@
+import assert from "node:assert/strict";
+import { afterEach, beforeEach, test } from "node:test";
+import Database from "better-sqlite3";
+import { at, goods, named, order, Shop, underKey } from "../../../app/fixture.test-support.ts";
+import type { Command } from "../../../app/schema.ts";
+import { present } from "../../../lib/assert.ts";
+import { integerBetween, seededRandom } from "../../../lib/random.ts";
+import { logIndex, orderNumber, position, term } from "../../../lib/units.ts";
+import { quarterMs } from "../../../market/revenue/revenue-sums.ts";
+import { integritySince } from "../../../market/versions.ts";
+import { findOrders } from "../../store/all-pages.test-support.ts";
+import { copyAll, copyRange } from "../../store/copying.test-support.ts";
+import { openMemoryStore } from "../../store/memory-store.ts";
+import type { Store } from "../../store/port.ts";
+import { orderQueries } from "../order-queries.ts";
+import { Scratch } from "../scratch.test-support.ts";
+import { allTables } from "../tables/sql-schema.ts";
+
+const scratch = new Scratch();
+beforeEach(() => scratch.begin());
+afterEach(() => scratch.end());
+
+const shop = new Shop();
+const random = seededRandom(1);
+
+function randomCommand(key: number): Command {
+  const id = underKey(key);
+  const target = { id, order: orderNumber(integerBetween(random, 0, shop.market.nextOrder)) };
+  const lines = [{ line: 0, quantity: 1 }];
+  const commands: readonly Command[] = [
+    order(id, "buy", named("Lamp", 2)),
+    { ...order(id, "buy", named("Lamp", 3)), adjustments: [{ kind: "discount", amountMinor: -100 }] },
+    { kind: "fulfill", ...target },
+    { kind: "fulfill", ...target, lines },
+    { kind: "cancel-fulfillment", ...target, fulfillment: 1 },
+    { kind: "return-units", ...target, lines, restock: true },
+    { kind: "refund", ...target, refundMinor: 7 },
+    { kind: "cancel", ...target },
+  ];
+  return present(commands[integerBetween(random, 0, commands.length - 1)], "a command");
+}
+
+const items = [{ name: "Lamp", priceMinor: 500, quantity: 1_000, terms: { requiresShipping: true } }];
+const entries = [
+  shop.run([{ kind: "found", rules: integritySince, definition: { ...goods, items } }]).rows,
+  ...Array.from({ length: 599 }, (_, i) => shop.run([randomCommand(i + 1)]).rows),
+];
+
+function append(store: Store, from: number, to: number): Store {
+  for (const [i, rows] of entries.slice(from, to).entries())
+    store.append(logIndex(from + i + 1), term(1), rows);
+  return store;
+}
+
+/** The memory store looks at every order. */
+async function assertLikeModel(store: Store, entryCount: number): Promise<void> {
+  const model = append(openMemoryStore(), 0, entryCount);
+  for (const fulfillment of [["unfulfilled"], ["fulfilled"], ["unfulfilled", "partial"]] as const) {
+    for (const more of [{}, { asOf: position(200) }, { item: 1, after: orderNumber(9) }]) {
+      const filter = { fulfillment, limit: 1_000, ...more };
+      const expected = await findOrders(model, filter);
+      assert.notEqual(expected.length, 0);
+      assert.deepEqual(await findOrders(store, filter), expected);
+    }
+  }
+  const bounds = [0, Math.ceil(at / quarterMs) + 1];
+  assert.deepEqual(await store.revenue(bounds), await model.revenue(bounds));
+}
+
+test("lists by fulfilment and reports follow every change, also one that is not written yet", async () => {
+  const store = await scratch.open();
+  await assertLikeModel(append(store, 0, 300), 300);
+  await assertLikeModel(append(store, 300, 600), 600);
+});
+
+test("they are right after a copy that began with a newer state than it ends with", async () => {
+  const store = await scratch.open();
+  const snapshotAt = (count: number) => append(openMemoryStore(), 0, count).openSnapshot();
+  const [newer, copy] = [await snapshotAt(600), await store.beginCopy()];
+  while (await copyRange(newer, copy));
+  await copyAll(await snapshotAt(300), copy);
+  await assertLikeModel(store, 300);
+  await assertLikeModel(append(store, 300, 600), 600);
+});
+
+test("a list by fulfilment searches its indexes instead of the orders", (t) => {
+  const statements: string[] = [];
+  const database = new Database(":memory:", { verbose: (sql) => statements.push(String(sql)) }).exec(
+    allTables,
+  );
+  t.after(() => database.close());
+  const { byFilter } = orderQueries(database);
+  statements.length = 0;
+  byFilter({ fulfillment: ["partial"], asOf: position(5), limit: 50 });
+  const plans = statements
+    .filter((sql) => sql.startsWith("SELECT"))
+    .map((sql) =>
+      database
+        .prepare<[], { detail: string }>(`EXPLAIN QUERY PLAN ${sql}`)
+        .all()
+        .map(({ detail }) => detail),
+    );
+  assert.deepEqual(plans, [
+    [
+      "SEARCH order_fulfillment USING COVERING INDEX order_fulfillment_by_state (state=? AND rowid>? AND rowid<?)",
+    ],
+    [
+      "SEARCH order_fulfillment USING COVERING INDEX order_fulfillment_by_change (changed>?)",
+      "USE TEMP B-TREE FOR ORDER BY",
+    ],
+  ]);
+});
+
+test("the file finds an order by the reference of its hold", async () => {
+  const first = entries.findIndex(({ orders }) => orders.length > 0);
+  const store = append(await scratch.open(), 0, first);
+  const rows = present(entries[first], "an entry");
+  const orders = rows.orders.map((row) => ({ ...row, details: { holdReference: "cart-7" } }));
+  store.append(logIndex(first + 1), term(1), { ...rows, orders });
+  await store.flush();
+  for (const filter of [{ reference: "cart-7" }, { search: { text: "art", items: new Set<number>() } }])
+    assert.deepEqual((await store.orders({ ...filter, limit: 5 })).numbers, [0]);
+});
