@@ -1,5 +1,6 @@
 /** Runs histories with a mutant until one breaks a promise or the seeds run out. */
 import { readFileSync } from "node:fs";
+import { ships } from "../features/fulfillments/simulation.ts";
 import { sells } from "../features/waiting-room/simulation.ts";
 import { overtakesOrders } from "./market/overtaken-orders.ts";
 import { editsOf, type Mutant, mutated } from "./mutant.ts";
@@ -29,10 +30,11 @@ const historyLimitMs = 300_000;
 
 /** Bugs of the log on an external engine occur only in histories with one. */
 function* tasksOf({ from, seeds, seconds }: HuntOptions, mutant: string | undefined): Generator<Task> {
-  const { needsEngine, needsScarceGoods, needsOvertakenOrders }: Partial<Mutant> =
+  const { needsEngine, needsScarceGoods, needsOvertakenOrders, needsShipping }: Partial<Mutant> =
     mutant === undefined ? {} : mutantNamed(mutant);
   const log = needsEngine ? ({ log: "engine" } as const) : {};
   for (let seed = from; seed < from + seeds; seed++) {
+    if (needsShipping && !ships(seed)) continue;
     if ((!needsScarceGoods || sells(seed)) && (!needsOvertakenOrders || overtakesOrders(seed)))
       yield { seed, ms: seconds * 1_000, faults: true, traced: false, ...log };
   }

@@ -21,6 +21,8 @@ export interface Mutant extends Edit {
   readonly needsScarceGoods?: true;
   /** The same for histories with market/overtaken-orders.ts. */
   readonly needsOvertakenOrders?: true;
+  /** The same for histories with a mail-order shop. */
+  readonly needsShipping?: true;
 }
 
 /** By name. */

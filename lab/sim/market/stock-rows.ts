@@ -68,10 +68,10 @@ interface Traded {
   readonly returned: readonly { readonly units: Units; readonly to: string | undefined }[];
 }
 
-/** The state of one unit of a line. A number is the id of the fulfilment that has shipped it. */
+/** The state of one unit of a line. A number is the id of the fulfillment that has shipped it. */
 type UnitState = "unshipped" | "returned" | number;
 
-/** A fulfilment ships a line's first unshipped units. A return gives back its last shipped or unshipped ones. */
+/** A fulfillment ships a line's first unshipped units. A return gives back its last shipped or unshipped ones. */
 export function tradedUnits({ orders, cancellations, journal }: ReplicaRows): Traded {
   /** Only of orders that the journal names, for each line. */
   const states = new Map<number, UnitState[][]>();

@@ -1,0 +1,139 @@
+/** Random actions of the mail-order shop. Most are possible; some ask for a unit or a cent too much. */
+import type { Schedule } from "../../sim/machines/schedule.ts";
+import {
+  type Action,
+  type Adjustment,
+  type Basket,
+  goodNames,
+  type LineUnits,
+  type OrderAction,
+  type Return,
+} from "./model-actions.ts";
+import type { Order, Unit } from "./model-order.ts";
+import type { Shop } from "./model-shop.ts";
+
+const locations = ["default", "annex"] as const;
+const atTheDesk = ["refund", "cancel", "edit"] as const;
+const atTheShelf = [
+  "ship",
+  "ship",
+  "ship",
+  "undo",
+  "undo",
+  "return",
+  "return",
+  "return",
+  "exchange",
+  "exchange",
+] as const;
+/** Only the latest orders are changed, so that changes of one order race and follow each other. */
+const changedOrders = 4;
+
+/** Actions to send at once. While the shelf is counted, buyers go on, but nobody carries counted goods in or out. */
+export function drawRound(schedule: Schedule, shop: Shop): readonly Action[] {
+  const isCounting = schedule.chance(0.3);
+  const actions: Action[] = isCounting ? drawCounts(schedule, shop) : [];
+  actions.push({ kind: schedule.pick(["order", "hold"] as const), basket: drawBasket(schedule) });
+  for (const [hold, { basket }] of shop.holds)
+    if (schedule.chance(0.6)) actions.push({ kind: "pay", hold, basket });
+  const open = [...shop.orders].filter(([, order]) => order.kept().length > 0).slice(-changedOrders);
+  const kinds = isCounting ? atTheDesk : [...atTheDesk, ...atTheShelf];
+  for (let i = isCounting ? 1 : schedule.between(3, 7); i > 0 && open.length > 0; i--)
+    actions.push(drawChange(schedule, schedule.pick(kinds), ...schedule.pick(open)));
+  return actions;
+}
+
+/** A count finds what lies on the shelf, or a piece less, or a delivery too. */
+function drawCounts(schedule: Schedule, { shelf }: Shop): Action[] {
+  return (["Hoodie-M", "Hoodie-L"] as const).flatMap((name) =>
+    locations.map((location): Action => {
+      const delivered = shelf.find(name, location, "free").length < 4 ? schedule.between(2, 9) : 0;
+      const expected = shelf.find(name, location).length;
+      const found = expected + schedule.pick([0, -1, delivered, delivered]);
+      return { kind: "count", name, location, onHand: Math.max(0, found), expected };
+    }),
+  );
+}
+
+function drawBasket(schedule: Schedule): Basket {
+  const lines = Array.from({ length: schedule.between(1, 3) }, () => ({
+    name: schedule.pick(goodNames),
+    quantity: schedule.between(1, 3),
+  }));
+  const amount = (): number => schedule.between(1, 490);
+  const line = (): number => schedule.between(0, lines.length - 1);
+  const possible: readonly Adjustment[] = [
+    { kind: "shipping", amountMinor: amount() },
+    { kind: "fee", amountMinor: amount() },
+    { kind: "discount", amountMinor: -amount() },
+    { kind: "discount", amountMinor: -amount(), line: line() },
+    { kind: "tax", amountMinor: amount() },
+    { kind: "tax", amountMinor: amount(), line: line() },
+    { kind: "tax", amountMinor: amount(), included: true },
+  ];
+  const adjustments = schedule.chance(0.2) ? [] : possible.filter(() => schedule.chance(0.5));
+  return {
+    lines,
+    ...(adjustments.length > 0 && { adjustments }),
+    ...(schedule.chance(0.5) && { metadata: { address: `${amount()} High St` } }),
+  };
+}
+
+function drawChange(
+  schedule: Schedule,
+  kind: OrderAction["kind"],
+  number: number,
+  order: Order,
+): OrderAction {
+  switch (kind) {
+    case "ship": {
+      const open = order.toShip();
+      return {
+        kind,
+        number,
+        ...(open.length > 0 && schedule.chance(0.7) && { lines: drawUnits(schedule, open) }),
+      };
+    }
+    case "undo":
+      if (order.parcels === 0) return drawChange(schedule, "ship", number, order);
+      return { kind, number, id: schedule.between(1, order.parcels) };
+    case "return":
+      return { kind, number, back: drawReturn(schedule, order) };
+    case "exchange":
+      return { kind, number, back: drawReturn(schedule, order), basket: drawBasket(schedule) };
+    case "refund":
+      return { kind, number, refundMinor: drawRefund(schedule, order) };
+    case "cancel":
+      return { kind, number };
+    case "edit": {
+      const value = schedule.chance(0.3) ? null : `text ${schedule.between(1, 99)}`;
+      return { kind, number, metadata: { [schedule.pick(["address", "note"])]: value } };
+    }
+  }
+}
+
+/** One or two of the units, perhaps the same one twice. */
+function drawUnits(schedule: Schedule, units: readonly Unit[]): readonly LineUnits[] {
+  const drawn = Array.from({ length: schedule.between(1, 2) }, () => schedule.pick(units));
+  return [...Map.groupBy(drawn, ({ line }) => line)].map(([line, { length }]) => ({
+    line,
+    quantity: length,
+  }));
+}
+
+const drawRefund = (schedule: Schedule, { balanceMinor }: Order): number =>
+  Math.max(1, schedule.pick([schedule.between(1, 900), balanceMinor - 300, balanceMinor, balanceMinor + 1]));
+
+function drawReturn(schedule: Schedule, order: Order): Return {
+  const lines = drawUnits(schedule, order.kept()).map((units) => ({
+    ...units,
+    ...(schedule.chance(0.7) && { fulfilled: schedule.pick(order.kept(units.line)).parcel !== undefined }),
+  }));
+  const restock = schedule.chance(0.8);
+  return {
+    lines,
+    restock,
+    ...(restock && schedule.chance(0.25) && { location: schedule.pick(locations) }),
+    ...(schedule.chance(0.2) && { refundMinor: drawRefund(schedule, order) }),
+  };
+}

@@ -1,0 +1,98 @@
+/** What the simulated mail-order shop sells, what it asks of the market, and what it reads in the replies. */
+
+interface Good {
+  readonly priceMinor: number;
+  /** The initial units, by location. */
+  readonly stock?: Readonly<Record<string, number>>;
+  /** A bundle has no stock of its own. */
+  readonly uses?: { readonly name: GoodName; readonly units: number };
+  /** It leaves the shelf when it is sold, and is never shipped. */
+  readonly isHandedOver?: true;
+}
+
+export const goodNames = ["Hoodie-M", "Hoodie-L", "Twin-pack", "Voucher"] as const;
+export type GoodName = (typeof goodNames)[number];
+
+export const goods: Readonly<Record<GoodName, Good>> = {
+  "Hoodie-M": { priceMinor: 2_499, stock: { default: 7, annex: 12 } },
+  "Hoodie-L": { priceMinor: 2_701, stock: { default: 2, annex: 8 } },
+  "Twin-pack": { priceMinor: 4_333, uses: { name: "Hoodie-M", units: 2 } },
+  Voucher: { priceMinor: 1_000, stock: { default: 40 }, isHandedOver: true },
+};
+
+export interface Line {
+  readonly name: GoodName;
+  readonly quantity: number;
+}
+
+export interface Adjustment {
+  readonly kind: "shipping" | "fee" | "tax" | "discount";
+  readonly amountMinor: number;
+  readonly line?: number;
+  readonly included?: true;
+}
+
+export interface Basket {
+  readonly lines: readonly Line[];
+  readonly adjustments?: readonly Adjustment[];
+  readonly metadata?: Readonly<Record<string, string>>;
+}
+
+export interface LineUnits {
+  readonly line: number;
+  readonly quantity: number;
+  readonly fulfilled?: boolean;
+}
+
+export interface Return {
+  readonly lines: readonly LineUnits[];
+  readonly restock: boolean;
+  readonly location?: string;
+  readonly refundMinor?: number;
+}
+
+export type OrderAction = { readonly number: number } & Readonly<
+  | { kind: "ship"; lines?: readonly LineUnits[] }
+  | { kind: "undo"; id: number }
+  | { kind: "return"; back: Return }
+  | { kind: "exchange"; back: Return; basket: Basket }
+  | { kind: "refund"; refundMinor: number }
+  | { kind: "cancel" }
+  | { kind: "edit"; metadata: Readonly<Record<string, string | null>> }
+>;
+
+export type Action =
+  | OrderAction
+  | Readonly<
+      | { kind: "order"; basket: Basket }
+      | { kind: "hold"; basket: Basket }
+      | { kind: "pay"; hold: string; basket: Basket }
+      | { kind: "count"; name: GoodName; location: string; onHand: number; expected: number }
+    >;
+
+interface Sources {
+  readonly from?: readonly { readonly location: string; readonly quantity: number }[];
+}
+
+export interface ShownLine extends Line, Sources {
+  readonly uses?: readonly Sources[];
+  readonly unfulfilled?: number;
+  readonly fulfilled?: number;
+}
+
+/** An order has a `number`, and a hold an `id`. */
+export interface Shown {
+  readonly number: number;
+  readonly id: string;
+  readonly lines: readonly ShownLine[];
+  readonly totalMinor: number;
+  readonly grandTotalMinor?: number;
+  readonly refundMinor?: number;
+  readonly refundedMinor?: number;
+  readonly returns?: readonly { readonly refundMinor: number }[];
+  readonly exchange?: { readonly differenceMinor: number };
+  readonly fulfillment?: string;
+  readonly metadata?: object;
+}
+
+export const sum = (values: readonly number[]): number => values.reduce((all, value) => all + value, 0);

@@ -1,0 +1,77 @@
+/** The shop's own record of an order: where each unit is, and how much of the payment the shop still has. */
+import { present } from "../../../src/lib/assert.ts";
+import { type Basket, goods, type LineUnits, type Return, sum } from "./model-actions.ts";
+import { chargeFor, paidFor, priceOf } from "./model-cash.ts";
+import type { Piece } from "./model-shelf.ts";
+
+export interface Unit {
+  readonly line: number;
+  readonly pieces: readonly Piece[];
+  /** The id of the fulfillment that has shipped it. */
+  parcel?: number | undefined;
+  isReturned?: true;
+}
+
+export class Order {
+  readonly basket: Basket;
+  readonly units: readonly Unit[];
+  balanceMinor: number;
+  metadata: object;
+  parcels = 0;
+  isCancelled = false;
+
+  constructor(basket: Basket, units: readonly Unit[]) {
+    this.basket = basket;
+    this.units = units;
+    this.balanceMinor = chargeFor(basket);
+    this.metadata = basket.metadata ?? {};
+  }
+
+  ships(line: number): boolean {
+    return !goods[present(this.basket.lines[line], "a line").name].isHandedOver;
+  }
+
+  /** The units that were not given back: all, or only the shipped or unshipped ones. */
+  kept(line?: number, isShipped?: boolean): readonly Unit[] {
+    return this.units.filter(
+      (unit) =>
+        !unit.isReturned && unit.line === (line ?? unit.line) && isShipped !== (unit.parcel === undefined),
+    );
+  }
+
+  /** The first unshipped units, by default all. Empty if the order does not have them. */
+  toShip(lines?: readonly LineUnits[]): readonly Unit[] {
+    const open = (line?: number) => this.kept(line, false).filter((unit) => this.ships(unit.line));
+    if (lines === undefined) return open();
+    if (lines.some(({ line, quantity }) => quantity > open(line).length)) return [];
+    return lines.flatMap(({ line, quantity }) => open(line).slice(0, quantity));
+  }
+
+  /** The last units of the named states, and their refund. Undefined if the return is impossible or ambiguous. */
+  toReturn(back: Return): { readonly units: readonly Unit[]; readonly refundMinor: number } | undefined {
+    const units: Unit[] = [];
+    let share = 0;
+    for (const { line, quantity, fulfilled } of back.lines) {
+      const meant = this.kept(line, fulfilled);
+      const states = new Set(meant.map(({ parcel }) => parcel === undefined));
+      if (meant.length < quantity || states.size > 1) return undefined;
+      units.push(...meant.slice(-quantity));
+      const before = this.units.filter((unit) => unit.line === line && unit.isReturned).length;
+      share += paidFor(this.basket, line, before + quantity) - paidFor(this.basket, line, before);
+    }
+    const { refundMinor = Math.min(share, this.balanceMinor) } = back;
+    return refundMinor > this.balanceMinor ? undefined : { units, refundMinor };
+  }
+
+  get fulfillment(): string | undefined {
+    if (this.isCancelled) return undefined;
+    const isOpen = this.toShip().length > 0;
+    if (this.units.some(({ parcel }) => parcel !== undefined)) return isOpen ? "partial" : "fulfilled";
+    return isOpen ? "unfulfilled" : undefined;
+  }
+
+  /** The list price of the units that the buyer keeps. */
+  get revenueMinor(): number {
+    return sum(this.basket.lines.map(({ name }, i) => priceOf({ name, quantity: this.kept(i).length })));
+  }
+}

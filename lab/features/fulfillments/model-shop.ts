@@ -1,0 +1,235 @@
+/**
+ * A mail-order shop with a physical shelf and a cash balance. It follows the market's answers in the order of the log.
+ * The market must accept exactly what is possible in the shop, and show what the shop has. Violations are thrown.
+ */
+import { isDeepStrictEqual } from "node:util";
+import { assert, present } from "../../../src/lib/assert.ts";
+import {
+  type Action,
+  type Basket,
+  type GoodName,
+  goods,
+  type OrderAction,
+  type Return,
+  type Shown,
+  sum,
+} from "./model-actions.ts";
+import { chargeFor } from "./model-cash.ts";
+import { Order, type Unit } from "./model-order.ts";
+import { type Piece, Shelf } from "./model-shelf.ts";
+
+/** What an action does once the market has accepted it. Undefined: the market must refuse it. */
+type Effect = ((shown: Shown) => void) | undefined;
+
+export interface ShownStock {
+  readonly name: string;
+  readonly quantity: number;
+  readonly held?: number;
+  readonly committed?: number;
+  readonly onHand?: number;
+  readonly locations?: readonly ShownStock[];
+}
+
+export interface ReportTotal {
+  readonly netMinor: number;
+  readonly revenueMinor: number;
+}
+
+function compare(what: string, shown: unknown, actual: unknown): void {
+  assert(
+    isDeepStrictEqual(shown, actual),
+    () => `${what}: the market shows ${JSON.stringify(shown)}, the shop has ${JSON.stringify(actual)}`,
+  );
+}
+
+const piecesOf = (units: readonly Unit[]): readonly Piece[] => units.flatMap(({ pieces }) => pieces);
+
+export class Shop {
+  readonly shelf = new Shelf();
+  readonly orders = new Map<number, Order>();
+  /** The orders that unpaid holds will become, keyed by the holds' ids. */
+  readonly holds = new Map<string, Order>();
+
+  /** `answer`: the reply's data, or the reason of a refusal. */
+  follow(action: Action, answer: Shown | string): void {
+    const effect = "number" in action ? this.#change(action) : this.#effect(action);
+    if (typeof answer === "string") {
+      // The market's maximums differ between histories, and other checkers judge them.
+      const isRight = effect === undefined || answer === "max-quantity-exceeded";
+      assert(isRight, () => `refused as ${answer}, though possible: ${JSON.stringify(action)}`);
+      return;
+    }
+    assert(effect !== undefined, () => `accepted, though impossible: ${JSON.stringify(action)}`);
+    effect(answer);
+    if (action.kind !== "hold" && action.kind !== "count") this.checkOrder(answer);
+  }
+
+  checkOrder({ number, totalMinor, grandTotalMinor = totalMinor, refundedMinor = 0, ...shown }: Shown): void {
+    const order = present(this.orders.get(number), `order ${number} in the shop`);
+    compare(`the payment of order ${number}`, grandTotalMinor, chargeFor(order.basket));
+    compare(`the cash of order ${number}`, grandTotalMinor - refundedMinor, order.balanceMinor);
+    compare(`the metadata of order ${number}`, shown.metadata ?? {}, order.metadata);
+    compare(`the fulfillment of order ${number}`, shown.fulfillment, order.fulfillment);
+    compare(
+      `the unshipped and shipped units of order ${number}`,
+      shown.lines.map(({ name, unfulfilled, fulfilled }) => [name, unfulfilled, fulfilled]),
+      order.basket.lines.map(({ name }, i) => [
+        name,
+        ...[false, true].map((isShipped) => (order.ships(i) ? order.kept(i, isShipped).length : undefined)),
+      ]),
+    );
+  }
+
+  checkStock(name: GoodName, shown: ShownStock, location?: string): void {
+    const { quantity, held = 0, committed = 0, onHand } = shown;
+    const count = (state?: Piece["state"]): number => this.shelf.find(name, location, state).length;
+    compare(
+      `the shelf of ${name} at ${location ?? "all locations"}`,
+      { quantity, held, committed, onHand },
+      {
+        quantity: count("free"),
+        held: count("held"),
+        committed: count("committed"),
+        onHand: goods[name].isHandedOver ? undefined : count(),
+      },
+    );
+    for (const place of shown.locations ?? []) this.checkStock(name, place, place.name);
+  }
+
+  checkList(fulfillment: string, shown: readonly Shown[]): void {
+    compare(
+      `the ${fulfillment} orders`,
+      shown.map(({ number }) => number).sort((a, b) => a - b),
+      [...this.orders].filter(([, order]) => order.fulfillment === fulfillment).map(([number]) => number),
+    );
+  }
+
+  /** The report of all days includes the other shoppers. They pay and get back list prices, so their cash is their revenue. */
+  checkReport({ netMinor, revenueMinor }: ReportTotal): void {
+    const orders = [...this.orders.values()];
+    const ofOthers = revenueMinor - sum(orders.map((order) => order.revenueMinor));
+    compare("the cash balance", netMinor - ofOthers, sum(orders.map(({ balanceMinor }) => balanceMinor)));
+  }
+
+  #effect(action: Exclude<Action, OrderAction>): Effect {
+    const { shelf, holds } = this;
+    if (action.kind === "count") {
+      const { name, location, onHand } = action;
+      const reserved = shelf.find(name, location).filter(({ state }) => state !== "free");
+      return onHand < reserved.length ? undefined : () => shelf.fill(name, location, onHand);
+    }
+    if (action.kind === "pay")
+      return ({ number }) => {
+        this.#sell(number, present(holds.get(action.hold), "a paid hold"));
+        holds.delete(action.hold);
+      };
+    if (!shelf.covers(action.basket.lines)) return undefined;
+    if (action.kind === "hold") return (shown) => holds.set(shown.id, this.#pick(action.basket, shown));
+    return (shown) => this.#sell(shown.number, this.#pick(action.basket, shown));
+  }
+
+  #change(action: OrderAction): Effect {
+    const order = present(this.orders.get(action.number), "a changed order");
+    if (order.isCancelled && action.kind !== "edit") return undefined;
+    switch (action.kind) {
+      case "ship":
+        return this.#ship(order, order.toShip(action.lines));
+      case "undo":
+        return this.#undo(order.units.filter(({ parcel }) => parcel === action.id));
+      case "return":
+        return this.#return(order, action.back);
+      case "exchange":
+        return this.#exchange(order, action.back, action.basket);
+      case "cancel":
+        return this.#cancel(order);
+      case "refund":
+        if (action.refundMinor > order.balanceMinor) return undefined;
+        return () => {
+          order.balanceMinor -= action.refundMinor;
+        };
+      case "edit":
+        return () => {
+          const entries = Object.entries({ ...order.metadata, ...action.metadata });
+          order.metadata = Object.fromEntries(entries.filter(([, value]) => value !== null));
+        };
+    }
+  }
+
+  #pick(basket: Basket, { lines }: Shown): Order {
+    const units = lines.flatMap((each, line) => this.shelf.pick(each).map((pieces) => ({ line, pieces })));
+    return new Order(basket, units);
+  }
+
+  #sell(number: number, order: Order): void {
+    this.orders.set(number, order);
+    for (const piece of piecesOf(order.units)) piece.state = "committed";
+    this.shelf.remove(piecesOf(order.units.filter(({ line }) => !order.ships(line))));
+  }
+
+  #ship(order: Order, units: readonly Unit[]): Effect {
+    if (units.length === 0) return undefined;
+    return () => {
+      order.parcels++;
+      for (const unit of units) unit.parcel = order.parcels;
+      this.shelf.remove(piecesOf(units));
+    };
+  }
+
+  #undo(units: readonly Unit[]): Effect {
+    if (units.length === 0 || units.some(({ isReturned }) => isReturned)) return undefined;
+    return () => {
+      for (const unit of units) unit.parcel = undefined;
+      this.shelf.put(piecesOf(units));
+    };
+  }
+
+  #return(order: Order, back: Return): Effect {
+    const plan = order.toReturn(back);
+    if (plan === undefined) return undefined;
+    return ({ number, returns }) => {
+      compare(`the refund for a return of order ${number}`, returns?.at(-1)?.refundMinor, plan.refundMinor);
+      order.balanceMinor -= plan.refundMinor;
+      this.#takeBack(plan.units, back);
+    };
+  }
+
+  #exchange(order: Order, back: Return, basket: Basket): Effect {
+    const plan = order.toReturn(back);
+    if (plan === undefined) return undefined;
+    // The new order can take the pieces of a returned line only if they all go back to where they came from.
+    const reusable = [...Map.groupBy(plan.units, ({ line }) => line).values()]
+      .map(piecesOf)
+      .filter(
+        (pieces) => back.restock && pieces.every(({ location }) => location === (back.location ?? location)),
+      );
+    if (!this.shelf.covers(basket.lines, reusable.flat())) return undefined;
+    return (shown) => {
+      const difference = chargeFor(basket) - plan.refundMinor;
+      compare(`the difference to pay for order ${shown.number}`, shown.exchange?.differenceMinor, difference);
+      order.balanceMinor -= plan.refundMinor;
+      this.#takeBack(plan.units, back);
+      const metadata = { ...order.metadata, ...basket.metadata };
+      this.#sell(shown.number, this.#pick({ ...basket, metadata }, shown));
+    };
+  }
+
+  #cancel(order: Order): Effect {
+    if (order.kept(undefined, true).length > 0) return undefined;
+    return ({ number, refundMinor }) => {
+      compare(`the refund for cancelling order ${number}`, refundMinor, order.balanceMinor);
+      order.balanceMinor = 0;
+      order.isCancelled = true;
+      this.#takeBack(order.kept(), { restock: true });
+    };
+  }
+
+  #takeBack(units: readonly Unit[], { restock, location }: Omit<Return, "lines">): void {
+    const pieces = piecesOf(units);
+    for (const unit of units) unit.isReturned = true;
+    this.shelf.remove(pieces);
+    if (restock)
+      this.shelf.put(
+        pieces.map((piece) => ({ ...piece, location: location ?? piece.location, state: "free" })),
+      );
+  }
+}

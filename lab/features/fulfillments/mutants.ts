@@ -1,0 +1,117 @@
+/** Bugs that make the stock differ from the shelf, or the amounts from the cash balance. */
+import type { MutantTable } from "../../sim/mutant.ts";
+
+const ofShelf: MutantTable = {
+  "count-frees-sold-units": {
+    rule: "a count of the shelf includes the committed units",
+    file: "features/items/feature.ts",
+    from: "count.onHand - onHand",
+    to: "count.onHand - quantity - held",
+  },
+  "shipped-units-stay-on-hand": {
+    rule: "shipped units leave the shelf",
+    file: "features/orders/fulfillments.ts",
+    from: "commitUnits(transaction, moved, -1);",
+    to: "",
+  },
+  "undone-parcel-not-on-hand": {
+    rule: "the units of an undone fulfillment are on the shelf again",
+    file: "features/orders/fulfillments.ts",
+    from: "commitUnits(transaction, shipped.moved, 1);",
+    to: "",
+  },
+  "returned-parcel-undone": {
+    rule: "shipped units come back once",
+    file: "features/orders/fulfillments.ts",
+    from: "countUnits(kept) < unitsIn(shipped.lines)",
+    to: "false",
+  },
+  "shipped-order-cancelled": {
+    rule: "a cancellation does not restock shipped units",
+    file: "features/orders/cancel-order.ts",
+    from: "shipped !== -1",
+    to: "false",
+  },
+  "bundle-commits-nothing": {
+    rule: "a bundle commits the used items that require shipping",
+    file: "features/orders/shipping-lines.ts",
+    from: "shipsWhole || requiresShipping(itemWithId(market, id))",
+    to: "shipsWhole",
+  },
+  "cancelled-units-stay-committed": {
+    rule: "a cancelled order commits no units",
+    file: "features/orders/cancel-order.ts",
+    from: "commitUnits(transaction, stillCommitted(state), -1);",
+    to: "",
+  },
+  "returned-units-stay-committed": {
+    rule: "units that are returned before shipping are on hand once",
+    file: "features/orders/returns.ts",
+    from: "commitUnits(transaction, line.uncommitted ?? [], -1);",
+    to: "",
+  },
+};
+
+const ofCash: MutantTable = {
+  "confirmation-drops-adjustments": {
+    rule: "a hold's order records all that was paid",
+    file: "features/holds/confirmation.ts",
+    from: "const details = {\n    adjustments,",
+    to: "const details = {",
+  },
+  "refund-a-cent-too-large": {
+    rule: "a refund without goods never exceeds the payment",
+    file: "features/orders/amendments.ts",
+    from: "refundMinor > available",
+    to: "refundMinor > available + 1",
+  },
+  "exchange-credits-list-price": {
+    rule: "an exchange credits what was paid",
+    file: "features/orders/exchanges.ts",
+    from: "of: request.order, creditMinor",
+    to: "of: request.order, creditMinor: totalOf(returned)",
+  },
+  "report-adds-discounts": {
+    rule: "the report equals the cash balance",
+    file: "market/revenue/cash-totals.ts",
+    from: "plus(to[name], amountMinor)",
+    to: "plus(to[name], Math.abs(amountMinor))",
+  },
+  "included-tax-charged": {
+    rule: "a tax that is included in the price adds nothing",
+    file: "market/changes/order-amounts.ts",
+    from: "included ? 0 : amountMinor",
+    to: "amountMinor",
+  },
+  "discount-refunded": {
+    rule: "a return refunds what was paid after discounts",
+    file: "market/changes/order-amounts.ts",
+    from: "value - (discounts[i] ?? 0)",
+    to: "value",
+  },
+  "cents-lost-in-spreading": {
+    rule: "the lines' shares add up to the cent",
+    file: "market/changes/order-amounts.ts",
+    from: "each.share++",
+    to: "each.share",
+  },
+  "refund-paid-again": {
+    rule: "a refund without goods lowers what is left to refund",
+    file: "market/changes/order-amounts.ts",
+    from: " - sum(refunds);",
+    to: ";",
+  },
+  "return-refunds-too-much": {
+    rule: "refunds never exceed the payment",
+    file: "features/orders/returns.ts",
+    from: "refundMinor > available",
+    to: "false",
+  },
+};
+
+export const mutants: MutantTable = Object.fromEntries(
+  Object.entries({ ...ofShelf, ...ofCash }).map(([name, mutant]) => [
+    name,
+    { ...mutant, needsShipping: true },
+  ]),
+);

@@ -1,0 +1,49 @@
+/** The HTTP request of each action of the mail-order shop. */
+import type { Clients } from "../../sim/market/clients.ts";
+import { sent } from "../../sim/market/writes.ts";
+import type { Request } from "../../sim/modules/http.ts";
+import type { Action } from "./model-actions.ts";
+import { chargeFor } from "./model-cash.ts";
+
+/** Far longer than a buyer takes to pay. */
+const expiresIn = 1_800;
+
+export function requestOf(clients: Clients, action: Action): Request {
+  switch (action.kind) {
+    case "order":
+      return sent("POST", "/orders", action.basket);
+    case "hold":
+      return sent("POST", "/holds", { ...action.basket, adjustments: undefined, expiresIn });
+    case "pay":
+      return sent("POST", `/holds/${action.hold}/confirm`, {
+        adjustments: action.basket.adjustments,
+        grandTotalMinor: chargeFor(action.basket),
+        ...(clients.schedule.chance(0.5) && { ifExpired: "retake", reference: `payment-${action.hold}` }),
+      });
+    case "count":
+      return sent("PATCH", clients.pathOf(action.name), {
+        location: action.location,
+        onHand: action.onHand,
+        expected: action.expected,
+      });
+    case "ship":
+      return sent("POST", `/orders/${action.number}/fulfillments`, {
+        lines: action.lines,
+        tracking: "DHL 1",
+      });
+    case "undo":
+      return sent("POST", `/orders/${action.number}/fulfillments/cancel`, { id: action.id });
+    case "return":
+      return sent("POST", `/orders/${action.number}/return`, action.back);
+    case "exchange": {
+      const { number, back, basket } = action;
+      return sent("POST", `/orders/${number}/exchange`, { ...back, return: back.lines, ...basket });
+    }
+    case "refund":
+      return sent("POST", `/orders/${action.number}/refunds`, { refundMinor: action.refundMinor });
+    case "cancel":
+      return sent("POST", `/orders/${action.number}/cancel`, {});
+    case "edit":
+      return sent("PATCH", `/orders/${action.number}`, { metadata: action.metadata });
+  }
+}

@@ -1,0 +1,181 @@
+/**
+ * Some histories have a mail-order shop, whose clients pay, ship, count, return, refund and exchange. They work in rounds.
+ * The requests of a round race, and are repeated until they are answered. Then the model (model-shop.ts) follows the
+ * answers in the order of the log, so that the next round knows what lies on the shelf.
+ */
+import { assert } from "../../../src/lib/assert.ts";
+import { seededRandom } from "../../../src/lib/random.ts";
+import { definedStocks, type ItemDefinition } from "../../../src/market/definition/definition.ts";
+import type { Sender } from "../../sim/market/clients.ts";
+import { positionOf } from "../../sim/market/retried-write.ts";
+import type { Participant, Scene, Simulation } from "../../sim/market/simulated-feature.ts";
+import { epochMs } from "../../sim/modules/clock.ts";
+import type { Request } from "../../sim/modules/http.ts";
+import type { Reply } from "../../sim/world/http-client.ts";
+import { hasKeys } from "../access/simulation.ts";
+import { isLinked } from "../items/locations/simulation.ts";
+import { hasDates } from "../items/simulation.ts";
+import { sells } from "../waiting-room/simulation.ts";
+import { asOperator, operatorToken } from "../waiting-room/storefront.ts";
+import { drawRound } from "./draw-actions.ts";
+import { type Action, goodNames, goods, type Shown } from "./model-actions.ts";
+import { type ReportTotal, Shop } from "./model-shop.ts";
+import { requestOf } from "./requests.ts";
+
+/** Keyed by the kind of an accepted action, or by the reason of a refusal. */
+const situations: Readonly<Record<string, string>> = {
+  pay: "a hold was paid with its grand total",
+  count: "a shelf was counted",
+  ship: "units were shipped",
+  undo: "a fulfillment was undone",
+  return: "a return was refunded",
+  exchange: "units were exchanged",
+  refund: "money was refunded without goods",
+  cancel: "a cancellation refunded the rest",
+  edit: "an order's metadata was changed",
+  "order-fulfilled": "a shipped order could not be cancelled",
+  "fulfillment-returned": "a returned parcel could not be undone",
+  "refund-too-large": "a refund would have exceeded the payment",
+};
+
+/** Of the histories without other special goods or keys. With sale dates, clocks may be wrong by more than a report covers. */
+const shippingShare = 0.35;
+const shippingSalt = 0x73_686987;
+
+export const ships = (seed: number): boolean =>
+  ![isLinked, hasKeys, hasDates, sells].some((has) => has(seed)) &&
+  seededRandom(seed ^ shippingSalt)() < shippingShare;
+
+const items = goodNames.map((name): ItemDefinition => {
+  const { priceMinor, stock = {}, uses, isHandedOver } = goods[name];
+  const stocks = Object.entries(stock).map(([location, quantity]) => ({ name: location, quantity }));
+  const item = { name, priceMinor, ...definedStocks(stocks) };
+  if (uses === undefined) return isHandedOver ? item : { ...item, terms: { requiresShipping: true } };
+  return {
+    ...item,
+    hasNoStock: true,
+    uses: [{ item: { kind: "name", name: uses.name }, units: uses.units }],
+  };
+});
+
+export const simulation: Simulation = {
+  situations: Object.values(situations),
+  items: (seed) => (ships(seed) ? items : []),
+  locations: (seed) => (ships(seed) ? [{ name: "annex", sells: true }] : []),
+  frontendSettings: (seed) => (ships(seed) ? { localToken: operatorToken } : {}),
+  join: (scene) => (ships(scene.seed) ? new MailOrder(scene) : {}),
+};
+
+const client = 6_000_000;
+const pauseMs = 600;
+const retryMs = 300;
+/** A round waits for its slowest request, so the first attempts are given up early. */
+const timeoutStepMs = 500;
+const repeatChance = 0.1;
+const yearMs = 365 * 86_400_000;
+
+class MailOrder implements Participant {
+  readonly ownItems = goodNames;
+  readonly slowsShoppers = 3;
+  readonly #scene: Scene<string>;
+  readonly #shop = new Shop();
+  #isOpen = true;
+
+  constructor(scene: Scene<string>) {
+    this.#scene = scene;
+  }
+
+  start(): void {
+    void this.#work();
+  }
+
+  unfinished(): string | undefined {
+    return this.#isOpen ? "the mail-order shop waits for an answer" : undefined;
+  }
+
+  async readEverything(): Promise<void> {
+    const shop = this.#shop;
+    const day = (offsetMs: number): string => new Date(epochMs + offsetMs).toISOString().slice(0, 10);
+    const report = `/reports/sales?from=${day(-yearMs)}&to=${day(yearMs)}`;
+    shop.checkReport((await this.#read<{ total: ReportTotal }>(report)).total);
+    await Promise.all([
+      this.#checkShelf(),
+      ...["unfulfilled", "partial", "fulfilled"].map(async (state) =>
+        shop.checkList(state, await this.#read(`/orders?fulfillment=${state}&limit=1000`)),
+      ),
+      ...[...shop.orders.keys()].map(async (number) =>
+        shop.checkOrder(await this.#read(`/orders/${number}`)),
+      ),
+    ]);
+  }
+
+  async #work(): Promise<void> {
+    const { clients, reached } = this.#scene;
+    const { schedule, http } = clients;
+    while (!clients.isStopped) {
+      const calls = await Promise.all(drawRound(schedule, this.#shop).map((action) => this.#act(action)));
+      for (const { action, answer } of calls.sort((a, b) => a.position - b.position)) {
+        this.#shop.follow(action, answer);
+        const situation = situations[typeof answer === "string" ? answer : action.kind];
+        if (situation !== undefined) reached(situation);
+      }
+      await this.#checkShelf();
+      await http.wait(schedule.random() * pauseMs);
+    }
+    this.#isOpen = false;
+  }
+
+  async #act(action: Action): Promise<{ action: Action; answer: Shown | string; position: number }> {
+    const { clients } = this.#scene;
+    const [request, key, start] = [requestOf(clients, action), clients.newKey(), clients.http.nowNs];
+    // As if the first answer were lost.
+    if (clients.schedule.chance(repeatChance)) await this.#ask(request, key);
+    const reply = await this.#ask(request, key);
+    const { status, body } = reply;
+    assert(
+      [200, 404, 409].includes(status),
+      () => `${JSON.stringify(action)} was answered ${status} ${body}`,
+    );
+    const position = positionOf(reply);
+    if (status !== 200) return { action, answer: JSON.parse(body).error.reason, position };
+    const answer: Shown = JSON.parse(body).data;
+    // The usual checkers must find no order number and no cancellation unexplained.
+    if (["order", "pay", "exchange", "cancel"].includes(action.kind)) {
+      const lines = answer.lines.map(({ name: item, quantity }) => ({ item, quantity }));
+      const asked = {
+        client,
+        op: action.kind === "cancel" ? "cancel" : "order",
+        side: "buy",
+        lines,
+      } as const;
+      clients.record({ ...asked, start, end: clients.http.nowNs, status, position, number: answer.number });
+    }
+    return { action, answer, position };
+  }
+
+  async #checkShelf(): Promise<void> {
+    const { clients } = this.#scene;
+    const stocked = goodNames.filter((name) => goods[name].stock !== undefined);
+    await Promise.all(
+      stocked.map(async (name) => this.#shop.checkStock(name, await this.#read(clients.pathOf(name)))),
+    );
+  }
+
+  async #read<Data>(url: string): Promise<Data> {
+    const { status, body } = await this.#ask({ method: "GET", url });
+    assert(status === 200, () => `GET ${url}: ${status} ${body}`);
+    return JSON.parse(body).data;
+  }
+
+  async #ask(request: Request, key?: string): Promise<Reply> {
+    const { clients } = this.#scene;
+    const { schedule, ports, http } = clients;
+    for (let attempt = 1; ; attempt++) {
+      const sender: Sender = (port, keyed, timeoutMs) =>
+        http.request(port, asOperator(keyed), Math.min(timeoutMs, attempt * timeoutStepMs));
+      const outcome = await clients.send(schedule.pick(ports), { ...request, sender }, key);
+      if (outcome.kind === "reply" && ![429, 503, 504].includes(outcome.status)) return outcome;
+      await clients.waitToRetry(schedule.random() * retryMs);
+    }
+  }
+}
