@@ -23,10 +23,10 @@ export const mutants: MutantTable = {
   "confirmed-at-the-current-price": {
     rule: "a confirmed hold becomes an order at the price of the hold",
     file: "features/holds/rules.ts",
-    from: 'const placed = addOrder(transaction, "buy", texts, hold.lines, hold.totalMinor);',
+    from: "const placed = addHeldOrder(transaction, hold, request, hold.lines);",
     to: `const lines = hold.lines.map((line) => ({ ...line, priceMinor: transaction.market.items[line.id - 1].priceMinor }));
   const totalMinor = lines.reduce((sum, line) => sum + line.quantity * line.priceMinor, 0);
-  const placed = addOrder(transaction, "buy", texts, lines, totalMinor);`,
+  const placed = addHeldOrder(transaction, { ...hold, totalMinor }, request, lines);`,
   },
   "held-units-for-sale": {
     rule: "held units cannot be bought",
@@ -69,13 +69,13 @@ export const mutants: MutantTable = {
   },
   "confirmed-whatever-the-version": {
     rule: "a hold is confirmed only in the version that its client knows",
-    file: "features/holds/rules.ts",
+    file: "features/holds/confirmation.ts",
     from: "version === versionOf(hold) && ",
     to: "",
   },
   "confirmed-whatever-the-total": {
     rule: "a hold is confirmed only at the total that was paid",
-    file: "features/holds/rules.ts",
+    file: "features/holds/confirmation.ts",
     from: " && totalMinor === hold.totalMinor",
     to: "",
   },
