@@ -26,9 +26,9 @@ import { emptyPage, encodeRow, encodeRows, type Page } from "../../protocol/read
 import type { Query } from "../../protocol/reads/read-request.ts";
 import { isItemQuery } from "../../protocol/reads/read-request.ts";
 import { orderTimes } from "../../protocol/request-deadlines.ts";
-import { orderFilter } from "../../storage/store/order-filter.ts";
 import type { OrdersPage, Store } from "../../storage/store/port.ts";
 import type { AppliedProgress } from "./applied-progress.ts";
+import { orderFilter } from "./order-filter.ts";
 
 export interface ReplicaReadHost {
   readonly market: Market;

@@ -60,8 +60,8 @@ import {
   type SubmissionOutcome,
   serviceFrames,
 } from "../../../protocol/service.ts";
-import { orderFilter } from "../../../storage/store/order-filter.ts";
 import { matchesFilter, OrdersPageBuilder } from "../../../storage/store/orders-page.ts";
+import { orderFilter } from "../../replica/order-filter.ts";
 import { type Committed, FakeLeases } from "./fake-leases.test-support.ts";
 
 /** The one market, with what a store would hold. */

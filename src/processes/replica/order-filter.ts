@@ -3,7 +3,7 @@ import { orderNumber } from "../../lib/units.ts";
 import { lookUpByCleanName, lookUpItem, variantsOf } from "../../market/items/item-table.ts";
 import type { Market } from "../../market/state/market.ts";
 import type { Query } from "../../protocol/reads/read-request.ts";
-import type { OrderFilter } from "./port.ts";
+import type { OrderFilter } from "../../storage/store/port.ts";
 
 /** Returns `undefined` if no order can match because the item does not exist. */
 export function orderFilter(
