@@ -2,6 +2,7 @@
 import {
   type Fields,
   fields,
+  flag,
   integer,
   list,
   optionalFields,
@@ -67,7 +68,7 @@ function parseChange(value: unknown): Change {
       };
     case "item-added":
     case "item-changed":
-      return { ...common, kind, item: parseItem(change.item) };
+      return { ...common, kind, item: parseItem(change.item), ...optionalFields(change, { counted: flag }) };
     case "item-restocked":
     case "units-written-off":
       return { ...common, kind };

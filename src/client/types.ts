@@ -496,8 +496,8 @@ export type Change = {
       readonly kind: "units-returned";
       readonly returned: Omit<OrderReturn, "at"> & { readonly number: number };
     }
-  /** `item` shows the state after the change. */
-  | { readonly kind: "item-added" | "item-changed"; readonly item: Item }
+  /** `item` shows the state after the change. `counted`: the change was a count of the shelf. */
+  | { readonly kind: "item-added" | "item-changed"; readonly item: Item; readonly counted?: boolean }
   | { readonly kind: "item-restocked" | "units-written-off" }
   | { readonly kind: "product-changed"; readonly product: Product }
   | { readonly kind: "location-added"; readonly location: StockLocation }

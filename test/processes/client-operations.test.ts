@@ -5,7 +5,7 @@ import { BazaarClient } from "../../src/client/client.ts";
 import { choosePort } from "../../src/lib/net/choose-port.test-support.ts";
 import { cleanUp, startMarket } from "./market.test-support.ts";
 
-test("the typed client manages webhooks and imports items", async (t) => {
+test("the typed client manages webhooks, ships orders and imports items", async (t) => {
   const market = await startMarket(t, { orders: 1, catalogs: 0, words: ["--allow-private-webhooks"] });
   const client = new BazaarClient({ url: market.url });
   cleanUp(t, () => client.close());
@@ -25,6 +25,41 @@ test("the typed client manages webhooks and imports items", async (t) => {
     const missing = await client[call](7);
     assert.ok(missing.kind === "refused" && missing.reason === "webhook-not-found");
   }
+
+  await client.changeItemDefaults({ requiresShipping: true });
+  assert.deepEqual(await client.itemDefaults(), { requiresShipping: true });
+  await client.addItem({ name: "Hoodie", priceMinor: 2_500, quantity: 5 });
+  const basket = await client.hold({ name: "Hoodie", quantity: 2 });
+  assert.ok(basket.kind === "held");
+  const metadata = { cart: "7" };
+  assert.partialDeepStrictEqual(await client.changeHold(basket.hold.id, { metadata }), {
+    hold: { metadata },
+  });
+  await client.confirmHold(basket.hold.id);
+  const after = client.position;
+  const parcel = { lines: [{ line: 0, quantity: 1 }], tracking: "DHL 1" };
+  assert.partialDeepStrictEqual(await client.fulfillOrder(0, parcel), {
+    order: {
+      metadata,
+      fulfillment: "partial",
+      fulfillments: [parcel],
+      lines: [{ fulfilled: 1, unfulfilled: 1 }],
+    },
+  });
+  assert.partialDeepStrictEqual(await client.returnUnits(0, { lines: parcel.lines }), {
+    reason: "return-ambiguous",
+    line: 0,
+    fulfilled: 1,
+    unfulfilled: 1,
+  });
+  await client.cancelFulfillment(0, { id: 1 });
+  await client.changeItem("Hoodie", { onHand: 4, expected: 5 });
+  assert.partialDeepStrictEqual((await client.changes({ after })).changes, [
+    { kind: "order-fulfilled", fulfillment: { number: 0, ...parcel }, stock: [{ committed: -1 }] },
+    { kind: "fulfillment-cancelled", fulfillment: { number: 0, id: 1 } },
+    { kind: "item-changed", counted: true, item: { committed: 2, onHand: 4 } },
+  ]);
+
   const file = "name;price;quantity\nKäse;3,50;12\n";
   assert.partialDeepStrictEqual(await client.importItems(file, { dryRun: true }), {
     kind: "imported",

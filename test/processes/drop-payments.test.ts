@@ -3,8 +3,9 @@ import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
 import { test } from "node:test";
 import Stripe from "stripe";
-import type { Session } from "../../examples/drop/demo/stand-in-session.ts";
+import { balanceOf, type Session } from "../../examples/drop/demo/stand-in-session.ts";
 import { StripeStandIn } from "../../examples/drop/demo/stripe-stand-in.ts";
+import { money, stripeCurrency } from "../../examples/drop/shop/currency.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { BazaarClient } from "../../src/client/client.ts";
 import { present } from "../../src/lib/assert.ts";
@@ -14,6 +15,15 @@ import { cleanUp, startMarket, succeed } from "./market.test-support.ts";
 
 const withinMs = 60_000;
 const dayMs = 86_400_000;
+
+test("the example shop charges only currencies that Stripe counts as Bazaar does", () => {
+  for (const currency of ["ISK", "UGX", "MGA", "KWD"])
+    assert.throws(() => stripeCurrency(currency), /another unit/);
+  assert.deepEqual(
+    ["EUR", "JPY"].map((code) => money(14_950, stripeCurrency(code))),
+    ["€149.50", "¥14,950"],
+  );
+});
 
 test("the example shop turns every payment into one order or one refund", async (t) => {
   const token = "the-token-of-the-operator";
@@ -52,12 +62,12 @@ test("the example shop turns every payment into one order or one refund", async 
 
   let buyers = 0;
   /** A new buyer, who holds the only unit of a new item. */
-  const newBuyer = async () => {
+  const newBuyer = async (priceMinor = 14_900) => {
     const name = `Shoe ${++buyers}`;
     const headers = { cookie: `visitor=buyer-${buyers}` };
     const post = (path: string) => fetch(`${url}${path}`, { method: "POST", headers });
     const { customer } = (await (await fetch(`${url}/session`, { headers })).json()) as { customer: string };
-    await operator.addItem({ name, priceMinor: 14_900, quantity: 1 });
+    await operator.addItem({ name, priceMinor, quantity: 1 });
     const basket = await operator.hold({ name, quantity: 1, customer });
     assert.ok(basket.kind === "held");
     const { id } = basket.hold;
@@ -65,6 +75,10 @@ test("the example shop turns every payment into one order or one refund", async 
       name,
       id,
       post,
+      async openDifference(order: number): Promise<Session> {
+        const { url: page } = await fetch(`${url}/difference?order=${order}`, { headers });
+        return present(standIn.sessions.get(page.split("/").at(-1) ?? ""), page);
+      },
       async checkOut(): Promise<Session> {
         const page = await (await post(`/checkout?hold=${id}`)).text();
         return present(standIn.sessions.get(page.split("/").at(-1) ?? ""), page);
@@ -88,6 +102,47 @@ test("the example shop turns every payment into one order or one refund", async 
     await press(`/pay/${session.id}`, `method=${method}`);
     await delivered(session);
   };
+  /** The shop learns of the payment only after `meanwhile`. */
+  const payLate = async (session: Session, meanwhile: () => Promise<unknown>) => {
+    const done = Promise.withResolvers<void>();
+    standIn.delay = done.promise;
+    await press(`/pay/${session.id}`, "method=card");
+    standIn.delay = Promise.resolve();
+    await meanwhile().finally(done.resolve);
+    await delivered(session);
+  };
+  const buy = async (method = "card", priceMinor?: number) => {
+    const buyer = await newBuyer(priceMinor);
+    const session = await buyer.checkOut();
+    await pay(session, method);
+    const order = present((await buyer.orders())[0], "the order");
+    return { buyer, session, order, number: order.number };
+  };
+  let marks = 0;
+  /** Waits until the shop has handled all changes so far. */
+  const caughtUp = async () => {
+    const customer = `mark-${++marks}`;
+    await operator.order({ name: "FishCo", quantity: 1, customer });
+    await shop.says(new RegExp(`^mail to ${customer}:`, "m"));
+  };
+  const refunded = async ({ refunds }: Session) => {
+    await caughtUp();
+    return refunds.map(({ amount }) => amount);
+  };
+  const refundInDashboard = ({ payment }: Session, amount: number) =>
+    fetch(`${standIn.url}/v1/refunds`, {
+      method: "POST",
+      headers: { authorization: `Bearer ${standIn.secretKey}` },
+      body: `payment_intent=${payment}&amount=${amount}`,
+    });
+  const lines = [{ line: 0, quantity: 1 }];
+  const exchange = async (number: number, priceMinor: number) => {
+    const name = `Instead of ${number}`;
+    await operator.addItem({ name, priceMinor, quantity: 1 });
+    const result = await operator.exchange(number, { return: lines, lines: [{ name, quantity: 1 }] });
+    assert.ok(result.kind === "placed", JSON.stringify(result));
+    return result.order.number;
+  };
   const act = async (session: Session, action: string) => {
     await press(`/payments/${session.id}`, `action=${action}`);
     await delivered(session);
@@ -109,8 +164,7 @@ test("the example shop turns every payment into one order or one refund", async 
   await t.test("of two payments for one basket, the second is refunded", async () => {
     const buyer = await newBuyer();
     const [first, second] = [await buyer.checkOut(), await buyer.checkOut()];
-    await pay(first);
-    await pay(second);
+    await payLate(second, () => pay(first));
     await assertEnds(buyer, first, "paid", [first]);
     await assertEnds(buyer, second, "refunded", [first]);
   });
@@ -118,17 +172,17 @@ test("the example shop turns every payment into one order or one refund", async 
   await t.test("a payment after the end of its hold buys the pair if that is free", async () => {
     const buyer = await newBuyer();
     const session = await buyer.checkOut();
-    await operator.releaseHold(buyer.id);
-    await pay(session);
+    await payLate(session, () => operator.releaseHold(buyer.id));
     await assertEnds(buyer, session, "paid", [session]);
   });
 
   await t.test("it is refunded if the pair is gone, and buys none that comes back later", async () => {
     const buyer = await newBuyer();
     const session = await buyer.checkOut();
-    await operator.releaseHold(buyer.id);
-    await operator.hold({ name: buyer.name, quantity: 1 });
-    await pay(session);
+    await payLate(session, async () => {
+      await operator.releaseHold(buyer.id);
+      await operator.hold({ name: buyer.name, quantity: 1 });
+    });
     await operator.changeItem(buyer.name, { delta: 1 });
     await assertEnds(buyer, session, "refunded", []);
   });
@@ -140,6 +194,86 @@ test("the example shop turns every payment into one order or one refund", async 
     await operator.changeHold(buyer.id, { lines: [{ name: "Same price", quantity: 1 }] });
     await pay(session);
     await assertEnds(buyer, session, "refunded", []);
+  });
+
+  await t.test("a payment page expires with its hold", async () => {
+    const [buyer, other] = [await newBuyer(), await newBuyer()];
+    const sessions = [await buyer.checkOut(), await other.checkOut()];
+    await operator.releaseHold(buyer.id);
+    await caughtUp();
+    assert.deepEqual(
+      sessions.map(({ state }) => state),
+      ["expired", "open"],
+    );
+  });
+
+  await t.test(
+    "an order has shipping, discount and address, and each of its refunds is paid once",
+    async () => {
+      const { session, order, number } = await buy("card&code=TEN&name=Ada&line1=1+High+St");
+      assert.partialDeepStrictEqual(order, {
+        totalMinor: 14_900,
+        adjustments: [
+          { kind: "shipping", amountMinor: 490 },
+          { kind: "discount", amountMinor: -1_490 },
+        ],
+        grandTotalMinor: 13_900,
+        metadata: { address: "Ada, 1 High St, DE" },
+      });
+      await operator.refundOrder(number, { refundMinor: 100 });
+      assert.deepEqual(await refunded(session), [100]);
+      await operator.refundOrder(number, { refundMinor: 100 });
+      assert.deepEqual(await refunded(session), [100, 100]);
+      await refundInDashboard(session, 50);
+      await operator.refundOrder(number, { refundMinor: 50 });
+      await operator.returnUnits(number, { lines });
+      await act(session, "repeat");
+      assert.deepEqual(await refunded(session), [100, 100, 50, 13_410]);
+    },
+  );
+
+  await t.test("an order that costs nothing needs no payment", async () => {
+    const { session, order, number } = await buy("card&code=FREE", 20_000);
+    assert.deepEqual([order.grandTotalMinor, order.reference], [0, session.id]);
+    await operator.cancelOrder(number);
+    assert.deepEqual(await refunded(session), []);
+  });
+
+  await t.test("a payment that was refunded before its callback buys nothing", async () => {
+    const buyer = await newBuyer();
+    const session = await buyer.checkOut();
+    await payLate(session, () => refundInDashboard(session, 15_390));
+    await assertEnds(buyer, session, "refunded", []);
+  });
+
+  await t.test(
+    "an exchange refunds only its difference, and an unpaid one is deducted from a return",
+    async () => {
+      const { session, number } = await buy();
+      const cheaper = await exchange(number, 12_000);
+      assert.deepEqual(await refunded(session), [2_900]);
+      await operator.returnUnits(await exchange(cheaper, 13_000), { lines });
+      assert.deepEqual(await refunded(session), [2_900, 12_000]);
+    },
+  );
+
+  await t.test("a dearer exchange is paid once, and its return is refunded from both payments", async () => {
+    const { buyer, session, number } = await buy();
+    const dearer = await exchange(number, 16_900);
+    await shop.says(new RegExp(`please pay \\$20 at \\S+order=${dearer}$`, "m"));
+    const tabs = [await buyer.openDifference(dearer), await buyer.openDifference(dearer)];
+    for (const tab of tabs) await pay(tab);
+    await caughtUp();
+    assert.equal(balanceOf([session, ...tabs]), 17_390);
+    await operator.returnUnits(dearer, { lines });
+    await caughtUp();
+    assert.equal(balanceOf([session, ...tabs]), 490);
+  });
+
+  await t.test("metadata that names the payment of another order refunds nothing", async () => {
+    const [own, other] = [await buy(), await buy()];
+    const changed = await operator.changeOrder(own.number, { metadata: { [other.session.payment]: "mine" } });
+    assert.deepEqual([changed.kind, await refunded(own.session), other.session.refunds], ["changed", [], []]);
   });
 
   await t.test("a bank debit keeps its pair for days, and buys it when the money arrives", async () => {
@@ -226,12 +360,41 @@ test("the example shop turns every payment into one order or one refund", async 
 
       // Without its position, the shop sees the cancellation again before the last order.
       await shop.stop("SIGKILL");
+      standIn.replies.clear();
       rmSync(market.file("position.txt"), { force: true });
       const last = await operator.order({ name: "FishCo", quantity: 1, customer: "last" });
       assert.equal(last.kind, "placed");
       shop = await startShop();
       await shop.says(/^mail to last/m);
       assert.doesNotMatch(shop.output.stdout + shop.output.stderr, /refund/);
+    },
+  );
+
+  await t.test(
+    "a pending, failed or refused refund is not called done, and holds up no other change",
+    async () => {
+      const cancelled = async (nextRefund: Session["nextRefund"]) => {
+        const { session, number } = await buy();
+        session.nextRefund = nextRefund;
+        await operator.cancelOrder(number);
+        return session;
+      };
+      const [slow, failing, refused] = [
+        await cancelled("pending"),
+        await cancelled("pending"),
+        await cancelled("refused"),
+      ];
+      await caughtUp();
+      assert.doesNotMatch(shop.output.stdout, /^refunded/m);
+      standIn.endRefunds(failing, "failed");
+      standIn.endRefunds(slow, "succeeded");
+      await shop.says(new RegExp(`^refunded ${slow.payment}`, "m"));
+      for (const { payment } of [failing, refused])
+        await eventually(
+          "the alert",
+          () => shop.output.stderr.includes(`refund ${payment} by hand`),
+          withinMs,
+        );
     },
   );
 

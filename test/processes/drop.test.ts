@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { test } from "node:test";
+import { type TestContext, test } from "node:test";
 import type { BrowserContext, Page } from "playwright-core";
 import { usage } from "../../examples/drop/demo/options.ts";
 import { bazaar } from "../../lab/harness/processes.ts";
@@ -33,6 +33,16 @@ async function sees(page: Page, name: string): Promise<void> {
   met.add(name);
 }
 
+const expires = (page: Page): Promise<unknown> =>
+  eventually(
+    "the end of the payment page",
+    async () => {
+      await page.reload();
+      return await page.getByText("This checkout is over").isVisible();
+    },
+    withinMs,
+  );
+
 const choose = (page: Page, size: number): Promise<void> =>
   page.getByRole("radio", { name: new RegExp(`^${size} `) }).check();
 
@@ -59,12 +69,18 @@ test("the example keeps a directory that exists, and names a flag that is wrong"
   }
 });
 
-test("two buyers fight for the last pair, and every payment ends as one order or one refund", {
-  skip: withoutChromium,
-}, async (t) => {
+/** Starts `npm run drop` and a browser. */
+async function startDrop(t: TestContext, opensIn: number) {
   const data = join(temporaryDirectory(t), "data");
   const port = await choosePort();
-  const drop = startProgram("demo/start.ts", ["--data", data, "--port", `${port}`, "--opens-in", "3000"]);
+  const drop = startProgram("demo/start.ts", [
+    "--data",
+    data,
+    "--port",
+    `${port}`,
+    "--opens-in",
+    `${opensIn}`,
+  ]);
   cleanUp(t, () => drop.stop("SIGTERM"));
   const browser = await launchChromium();
   cleanUp(t, () => browser.close());
@@ -72,10 +88,8 @@ test("two buyers fight for the last pair, and every payment ends as one order or
     /^market +(\S+).*\npayments +(\S+)\nshop +(\S+) /m,
   );
   const added = await bazaar("key", "add", "test", "--scope", "admin", "--data", data);
-  const operator = new BazaarClient({
-    url: marketUrl,
-    token: present(/bzk_\S+/.exec(added.stdout)?.[0], "the key"),
-  });
+  const token = present(/bzk_\S+/.exec(added.stdout)?.[0], "the key");
+  const operator = new BazaarClient({ url: marketUrl, token });
   cleanUp(t, () => operator.close());
 
   const wrong: string[] = [];
@@ -94,6 +108,13 @@ test("two buyers fight for the last pair, and every payment ends as one order or
         reducedMotion: "reduce",
       }),
     );
+  return { drop, data, browser, marketUrl, standInUrl, token, operator, wrong, openTab, newBuyer };
+}
+
+test("two buyers fight for the last pair, and every payment ends as one order or one refund", {
+  skip: withoutChromium,
+}, async (t) => {
+  const { drop, data, standInUrl, operator, wrong, openTab, newBuyer } = await startDrop(t, 3_000);
   const [ada, ben, cleo] = [await newBuyer("light"), await newBuyer("dark"), await newBuyer("light")];
 
   await sees(ada, "Opens in");
@@ -145,27 +166,33 @@ test("two buyers fight for the last pair, and every payment ends as one order or
   const secondTab = await openTab(winner.context());
   for (const page of [winner, secondTab]) {
     await press(page, "Pay now");
-    await sees(page, "€149.00");
+    await sees(page, "€153.90");
   }
   await assertAccessible(winner, "the stand-in");
+  await winner.getByLabel("Promotion code").fill("TEN");
+  await press(winner, "Apply");
+  await sees(winner, "€139");
   await press(winner, "Pay by card");
   await sees(winner, "They are yours");
-  await press(secondTab, "Pay by card");
-  await secondTab.getByText("we have refunded it").waitFor();
+  await expires(secondTab);
 
-  // Cleo's payment page stays open while her basket ends and the rest of the stock goes.
+  // Cleo's payment page expires with her basket, and the rest of the stock goes.
   await choose(cleo, 43);
   await press(cleo, "Put in the basket");
   await press(cleo, "Pay now");
-  await sees(cleo, "€149.00");
+  await sees(cleo, "€153.90");
   await operator.releaseHolds({ name: "Tern 01 / 43" });
   for (const { name, quantity } of await operator.allItems())
     if (quantity > 0) await operator.changeItem(name, { delta: -quantity });
-  await press(cleo, "Pay by card");
-  await cleo.getByText("we have refunded it").waitFor();
+  await expires(cleo);
+  await cleo.getByRole("link", { name: "Back to the shop" }).click();
   await sees(cleo, "Sold out");
 
   assert.equal((await bazaar("kill", "leader", "--data", data)).code, 0);
+  winner.once("dialog", (question) => void question.dismiss());
+  await press(winner, "Cancel the order");
+  assert.equal((await operator.orders({ status: "filled" })).orders.length, 1);
+  winner.once("dialog", (question) => void question.accept());
   await press(winner, "Cancel the order");
   await sees(loser, "A pair came back");
   await drop.says(/^mail to guest-\w+: Tern 01 \/ 44 is reserved for you/m);
@@ -178,7 +205,7 @@ test("two buyers fight for the last pair, and every payment ends as one order or
   await sees(loser, "They are yours");
 
   const repeat = "Repeat the callbacks";
-  for (let i = 0; i < 4; i++) await list.getByRole("button", { name: repeat }).nth(i).click();
+  for (let i = 0; i < 2; i++) await list.getByRole("button", { name: repeat }).nth(i).click();
   met.add(repeat);
   const rows = await eventually(
     "all callbacks",
@@ -194,7 +221,10 @@ test("two buyers fight for the last pair, and every payment ends as one order or
     const [, state, payment] = /(\w+): .*\s(pi_\w+)/.exec(row) ?? [];
     return [state, ...orders.filter(({ reference }) => reference === payment).map(({ status }) => status)];
   });
-  assert.deepEqual(ledger, [["refunded", "cancelled"], ["refunded"], ["refunded"], ["paid", "filled"]]);
+  assert.deepEqual(ledger, [
+    ["refunded", "cancelled"],
+    ["paid", "filled"],
+  ]);
   assert.equal(orders.length, 2);
   assert.deepEqual(wrong, []);
   assert.doesNotMatch(drop.output.stderr, /by hand/);
@@ -206,4 +236,88 @@ test("two buyers fight for the last pair, and every payment ends as one order or
   );
   await drop.stop("SIGTERM");
   assert.deepEqual([drop.child.exitCode, existsSync(data)], [0, false]);
+});
+
+test("from payment to parcel, exchange and return, the stock equals the shelf and the report the balance", {
+  skip: withoutChromium,
+}, async (t) => {
+  const { drop, data, browser, marketUrl, standInUrl, token, operator, wrong, openTab, newBuyer } =
+    await startDrop(t, 0);
+  const today = (): string => new Date().toISOString().slice(0, 10);
+  const from = today();
+  const [small, large] = ["Tern 01 / 41", "Tern 01 / 42"] as const;
+  /** Each size has the pairs that lie on the shelf, and those of them that are not sold. */
+  const assertStock = async (...expected: (readonly [shelf: number, unsold: number])[]): Promise<void> => {
+    const items = (await operator.allItems()).filter(({ name }) => name === small || name === large);
+    assert.deepEqual(
+      items.map(({ onHand, quantity }) => [onHand, quantity]),
+      expected,
+    );
+  };
+  const ada = await newBuyer("light");
+  const payments = await openTab(ada.context(), standInUrl);
+  const assertBalance = async (cents: number): Promise<void> => {
+    await payments.reload();
+    const shown = await payments.getByText(/^Balance/).textContent();
+    const { total } = await operator.salesReport({ from, to: today() });
+    assert.deepEqual([Math.round(100 * Number(shown?.split("€")[1])), total.netMinor], [cents, cents]);
+  };
+
+  await press(ada, "Join the queue");
+  await choose(ada, 41);
+  await press(ada, "Put in the basket");
+  await press(ada, "Pay now");
+  await ada.getByLabel("Promotion code").fill("TEN");
+  await press(ada, "Apply");
+  await sees(ada, "€139");
+  await ada.getByLabel("Street").fill("Lindenweg 3");
+  await press(ada, "Pay by card");
+  await sees(ada, "They are yours");
+  await assertBalance(14_900 + 490 - 1_490);
+
+  const office = await openTab(await browser.newContext({ locale: "en-GB" }), `${marketUrl}/office`);
+  const dialog = office.getByRole("dialog");
+  const follow = async (...names: string[]): Promise<void> => {
+    for (const name of names) await office.getByRole("link", { name, exact: true }).first().click();
+  };
+  const submit = async (): Promise<void> => {
+    await dialog.locator("[type=submit]").click();
+    await dialog.waitFor({ state: "hidden" });
+  };
+  await office.getByLabel("Your key").fill(token);
+  await office.keyboard.press("Enter");
+
+  // Of nine pairs one is missing. Ada's is still on the shelf, and is counted.
+  await follow("Items", small);
+  await press(office, "Count");
+  await dialog.getByLabel("Units counted").fill("8");
+  await submit();
+  await assertStock([8, 7], [12, 12]);
+
+  await operator.fulfillOrder(0);
+  assert.equal((await bazaar("kill", "leader", "--data", data)).code, 0);
+  await assertStock([7, 7], [12, 12]);
+  await ada.reload();
+  await sees(ada, "On their way");
+
+  await operator.exchange(0, {
+    return: [{ line: 0, quantity: 1 }],
+    lines: [{ name: large, quantity: 1 }],
+    adjustments: [{ kind: "discount", amountMinor: -1_490 }],
+  });
+  await drop.says(/thank you for order 1/);
+  await assertStock([8, 8], [12, 11]);
+  await assertBalance(13_900);
+  await operator.fulfillOrder(1);
+  await assertStock([8, 8], [11, 11]);
+
+  await follow("Orders", "#1");
+  await press(office, "Return units");
+  await dialog.getByLabel(/^Tern 01/).fill("1");
+  await submit();
+  await drop.says(/^refunded pi_\w+: order 1 has a return/m);
+  await assertStock([8, 8], [12, 12]);
+  await assertBalance(490);
+  assert.deepEqual(wrong, []);
+  assert.doesNotMatch(drop.output.stderr, /by hand/);
 });

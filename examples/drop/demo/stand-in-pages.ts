@@ -1,10 +1,11 @@
 /** The pages of the stand-in: one where a buyer pays, and one that lists the payments. */
-import type { Session } from "./stand-in-session.ts";
+import { money } from "../shop/currency.ts";
+import { balanceOf, isComplete, type Session, totalOf } from "./stand-in-session.ts";
 
 const escaped = (text: string): string => text.replace(/[&<>"]/g, (one) => `&#${one.charCodeAt(0)};`);
 
-const money = ({ amount, currency }: Session): string =>
-  new Intl.NumberFormat("en", { style: "currency", currency }).format(amount / 100);
+const input = (name: string, label: string, value = ""): string =>
+  `<label>${label} <input name="${name}" value="${value}"></label>`;
 
 const button = (name: string, value: string, label: string): string =>
   `<button name="${name}" value="${value}">${label}</button>`;
@@ -22,6 +23,8 @@ const page = (title: string, content: string): string => `<!doctype html>
   form { display: grid; gap: 0.6rem; margin: 1rem 0 }
   button { padding: 0.9rem; border: 1px solid #888; border-radius: 0.6rem; background: none; font: inherit; cursor: pointer }
   button[value="card"] { border: 0; background: #1d4ed8; color: #fff; font-weight: 600 }
+  label { display: grid }
+  input { padding: 0.6rem; font: inherit }
   ul { padding: 0; list-style: none }
   li { border-top: 1px solid #888 }
   .note { padding: 0.6rem 0.9rem; border-radius: 0.6rem; background: #fef3c7; color: #5c3a00 }
@@ -30,14 +33,24 @@ const page = (title: string, content: string): string => `<!doctype html>
 </html>`;
 
 export function checkoutPage(session: Session): string {
+  const { shipping, discount, currency } = session;
+  const code = session.takesCode
+    ? `<form method="post">${input("code", "Promotion code (TEN or FREE)")}<button>Apply</button></form>`
+    : "";
+  const address = session.takesAddress
+    ? input("name", "Name", "Erika Muster") +
+      input("line1", "Street", "Heidestr. 17") +
+      input("city", "City", "Berlin")
+    : "";
   const choice =
     session.state === "open" && session.expiresAtMs > Date.now()
-      ? `<form method="post">${button("method", "card", "Pay by card")}${button("method", "debit", "Pay by bank debit")}</form>
+      ? `${code}<form method="post">${address}${button("method", "card", "Pay by card")}${button("method", "debit", "Pay by bank debit")}</form>
         <p>A bank debit waits until you decide it in the <a href="/">list of payments</a>.</p>`
       : "<p>This checkout is over.</p>";
   return page(
     "Pay",
-    `<p>${escaped(session.title)}</p><h1>${money(session)}</h1>${choice}
+    `<p>${escaped(session.title)}</p><h1>${money(totalOf(session), currency)}</h1>
+    <p>Shipping ${money(shipping, currency)}, discount ${money(discount, currency)}</p>${choice}
     <p><a href="${escaped(session.cancelUrl)}">Back to the shop</a></p>`,
   );
 }
@@ -47,16 +60,20 @@ function paymentRow(session: Session): string {
     session.callbacks.reduce((sum, one) => sum + one[which], 0);
   const bank =
     button("action", "succeeded", "The money arrives") + button("action", "failed", "The debit fails");
-  return `<li><p><b>${money(session)} ${session.state}</b>: ${escaped(session.title)}<br>
-    ${session.payment}<br>${count("accepted")} of ${count("sent")} callbacks accepted</p>
+  const refunds = session.refunds.map(
+    (one) => `<br>Refund of ${money(one.amount, one.currency)} ${one.status}`,
+  );
+  return `<li><p><b>${money(totalOf(session), session.currency)} ${session.state}</b>: ${escaped(session.title)}<br>
+    ${session.payment}<br>${count("accepted")} of ${count("sent")} callbacks accepted${refunds.join("")}</p>
     <form method="post" action="/payments/${session.id}">
     ${session.state === "processing" ? bank : ""}${button("action", "repeat", "Repeat the callbacks")}</form></li>`;
 }
 
 export function paymentsPage(sessions: readonly Session[]): string {
-  const rows = sessions.filter(({ state }) => state !== "open").map(paymentRow);
+  const rows = sessions.filter(isComplete).map(paymentRow);
   return page(
     "Payments",
-    `<h1>Payments</h1><ul>${rows.reverse().join("") || "<li><p>None yet.</p></li>"}</ul>`,
+    `<h1>Payments</h1><p>Balance: ${money(balanceOf(sessions), sessions[0]?.currency ?? "eur")}</p>
+    <ul>${rows.reverse().join("") || "<li><p>None yet.</p></li>"}</ul>`,
   );
 }

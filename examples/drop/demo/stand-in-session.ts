@@ -8,19 +8,52 @@ export interface Callback {
   accepted: number;
 }
 
+export interface Refund {
+  readonly id: string;
+  readonly payment_intent: string;
+  readonly amount: number;
+  readonly currency: string;
+  status: "pending" | "succeeded" | "failed";
+}
+
 export interface Session {
   readonly id: string;
   /** The id of its PaymentIntent. */
   readonly payment: string;
   readonly title: string;
-  readonly amount: number;
+  readonly subtotal: number;
+  readonly shipping: number;
+  readonly takesCode: boolean;
+  readonly takesAddress: boolean;
   readonly currency: string;
+  readonly paymentMetadata: Readonly<Record<string, string>>;
   readonly metadata: Readonly<Record<string, string>>;
   readonly successUrl: string;
   readonly cancelUrl: string;
   readonly expiresAtMs: number;
   readonly callbacks: Callback[];
-  state: "open" | "processing" | "failed" | "paid" | "refunded";
+  readonly refunds: Refund[];
+  /** How the next refund begins. */
+  nextRefund: Refund["status"] | "refused";
+  discount: number;
+  recipient?: object;
+  state: "open" | "expired" | "processing" | "failed" | "paid" | "refunded";
+}
+
+export const totalOf = ({ subtotal, shipping, discount }: Session): number => subtotal + shipping - discount;
+
+export const isComplete = ({ state }: Session): boolean => state !== "open" && state !== "expired";
+
+const receivedOf = (session: Session): number =>
+  session.state === "paid" || session.state === "refunded" ? totalOf(session) : 0;
+
+/** What was received, less the refunds that have not failed. The stand-in takes no fees. */
+export function balanceOf(sessions: readonly Session[]): number {
+  const refunds = sessions.flatMap((one) => one.refunds).filter(({ status }) => status !== "failed");
+  return (
+    sessions.reduce((sum, one) => sum + receivedOf(one), 0) -
+    refunds.reduce((sum, one) => sum + one.amount, 0)
+  );
 }
 
 /** Reads the parameters of `POST /v1/checkout/sessions`. Throws if one is missing or out of range. */
@@ -42,20 +75,30 @@ export function sessionOf(form: URLSearchParams, id: string, payment: string): S
     names.push(field(`${price}[product_data][name]`));
     amount += Number(field(`${price}[unit_amount]`)) * Number(field(`line_items[${i}][quantity]`));
   }
-  const metadata = [...form].filter(([name]) => name.startsWith("metadata["));
+  const map = (prefix: string): Record<string, string> =>
+    Object.fromEntries(
+      [...form]
+        .filter(([name]) => name.startsWith(`${prefix}[`))
+        .map(([name, value]) => [name.slice(prefix.length + 1, -1), value]),
+    );
   return {
     id,
     payment,
     title: names.join(", "),
-    amount,
+    subtotal: amount,
+    shipping: Number(form.get("shipping_options[0][shipping_rate_data][fixed_amount][amount]")),
+    takesCode: form.get("allow_promotion_codes") === "true",
+    takesAddress: form.has("shipping_address_collection[allowed_countries][0]"),
     currency: field("line_items[0][price_data][currency]"),
-    metadata: Object.fromEntries(
-      metadata.map(([name, value]) => [name.slice("metadata[".length, -1), value]),
-    ),
+    metadata: map("metadata"),
+    paymentMetadata: map("payment_intent_data[metadata]"),
     successUrl: field("success_url"),
     cancelUrl: field("cancel_url"),
     expiresAtMs,
     callbacks: [],
+    refunds: [],
+    nextRefund: "succeeded",
+    discount: 0,
     state: "open",
   };
 }
@@ -68,20 +111,36 @@ const intentStatus = {
   refunded: "succeeded",
 } as const;
 
+/** `null` until the buyer pays, and if there is nothing to pay. */
+export function intentObject(
+  session: Session,
+): { readonly id: string; readonly [field: string]: unknown } | null {
+  const { payment: id, state, paymentMetadata: metadata } = session;
+  if (state === "open" || state === "expired" || totalOf(session) === 0) return null;
+  return {
+    id,
+    object: "payment_intent",
+    status: intentStatus[state],
+    amount_received: receivedOf(session),
+    metadata,
+  };
+}
+
 /** `expands`: with the PaymentIntent itself instead of its id. */
-export function sessionObject(
-  { id, payment, amount, currency, metadata, state }: Session,
-  expands = false,
-): object {
-  const intent =
-    state === "open" ? null : { id: payment, object: "payment_intent", status: intentStatus[state] };
+export function sessionObject(session: Session, expands = false): object {
+  const { id, subtotal, shipping, discount, currency, metadata, recipient = null, state } = session;
+  const intent = intentObject(session);
+  const paid = intent?.status === "succeeded" ? "paid" : "unpaid";
   return {
     id,
     object: "checkout.session",
-    status: intent === null ? "open" : "complete",
-    payment_status: intent?.status === "succeeded" ? "paid" : "unpaid",
+    status: isComplete(session) ? "complete" : state,
+    payment_status: totalOf(session) === 0 ? "no_payment_required" : paid,
     payment_intent: expands ? intent : (intent?.id ?? null),
-    amount_total: amount,
+    amount_subtotal: subtotal,
+    amount_total: totalOf(session),
+    total_details: { amount_discount: discount, amount_shipping: shipping, amount_tax: 0 },
+    collected_information: { shipping_details: recipient },
     currency,
     metadata,
   };

@@ -1,5 +1,5 @@
 /**
- * Stands in for Stripe on this machine: the three calls that the shop makes, a payment page, and signed callbacks. It
+ * Stands in for Stripe on this machine: the calls that the shop makes, a payment page, and signed callbacks. It
  * does what Stripe may do on a bad day: it sends every callback twice at once, and on request again in reverse order.
  */
 import { randomBytes } from "node:crypto";
@@ -10,7 +10,16 @@ import { text } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import Stripe from "stripe";
 import { checkoutPage, paymentsPage } from "./stand-in-pages.ts";
-import { type Callback, type Session, sessionObject, sessionOf } from "./stand-in-session.ts";
+import {
+  balanceOf,
+  type Callback,
+  intentObject,
+  type Refund,
+  type Session,
+  sessionObject,
+  sessionOf,
+  totalOf,
+} from "./stand-in-session.ts";
 
 interface Reply {
   readonly status: number;
@@ -21,7 +30,13 @@ interface Reply {
 const repeatAfterMs = 1_000;
 const answerWithinMs = 10_000;
 
-const newId = (prefix: string): string => `${prefix}_${randomBytes(12).toString("hex")}`;
+/** The percentages that promotion codes take off the goods. */
+const promotions = new Map([
+  ["TEN", 10],
+  ["FREE", 100],
+]);
+
+const newId = (prefix: string, bytes = 12): string => `${prefix}_${randomBytes(bytes).toString("hex")}`;
 const json = (content: object, status = 200): Reply => ({
   status,
   headers: { "content-type": "application/json" },
@@ -29,6 +44,9 @@ const json = (content: object, status = 200): Reply => ({
 });
 const refusal = (status: number, code: string, message: string): Reply =>
   json({ error: { type: "invalid_request_error", code, message } }, status);
+const list = (data: readonly object[]): Reply => json({ object: "list", data, has_more: false });
+const found = (content: object | null | undefined): Reply =>
+  content ? json(content) : refusal(404, "resource_missing", "There is no such object.");
 const html = (body: string): Reply => ({ status: 200, headers: { "content-type": "text/html" }, body });
 const redirect = (location: string): Reply => ({ status: 303, headers: { location } });
 
@@ -36,6 +54,10 @@ export class StripeStandIn {
   readonly secretKey = newId("sk_test");
   readonly webhookSecret = newId("whsec");
   readonly sessions = new Map<string, Session>();
+  /** Callbacks wait for this promise. */
+  delay: Promise<unknown> = Promise.resolve();
+  /** The first replies to refunds, by idempotency key. Stripe may forget them after a day. */
+  readonly replies = new Map<unknown, Reply>();
   readonly #callbackUrl: string;
   readonly #server: Server;
 
@@ -66,42 +88,92 @@ export class StripeStandIn {
   async #answer(request: IncomingMessage): Promise<Reply> {
     const { pathname, searchParams } = new URL(request.url ?? "", this.url);
     const form = request.method === "POST" ? new URLSearchParams(await text(request)) : searchParams;
-    const [id = ""] = /cs_test_\w+$/.exec(pathname) ?? [];
-    const session = this.sessions.get(id);
-    const route = `${request.method} ${pathname.slice(0, pathname.length - id.length)}`;
+    const [id = ""] = /\b(cs|pi|re)_\w+/.exec(pathname) ?? [];
+    const route = `${request.method} ${pathname.replace(id, "")}`;
+    const all = [...this.sessions.values()];
 
     if (pathname.startsWith("/v1/") && request.headers.authorization !== `Bearer ${this.secretKey}`)
       return refusal(401, "secret_key_required", "This is not the stand-in's key.");
-    if (route === "POST /v1/checkout/sessions") return this.#open(form);
-    if (route === "POST /v1/refunds") return this.#refund(form.get("payment_intent"));
-    if (route === "GET /") return html(paymentsPage([...this.sessions.values()]));
+    switch (route) {
+      case "GET /":
+        return html(paymentsPage(all));
+      case "POST /v1/checkout/sessions":
+        return this.#open(form);
+      case "GET /v1/checkout/sessions":
+        return list(all.filter(({ state }) => state === form.get("status")).map((one) => sessionObject(one)));
+      case "GET /v1/refunds/":
+        return found(all.flatMap(({ refunds }) => refunds).find((one) => one.id === id));
+      default:
+    }
+    const session =
+      this.sessions.get(id) ?? all.find(({ payment }) => payment === (id || form.get("payment_intent")));
     if (session === undefined) return refusal(404, "resource_missing", `There is no ${pathname}.`);
-    if (route === "GET /v1/checkout/sessions/")
-      return json(sessionObject(session, form.get("expand[0]") === "payment_intent"));
-    if (route === "GET /pay/") return html(checkoutPage(session));
-    if (route === "POST /pay/") return this.#pay(session, form.get("method"));
-    if (route === "POST /payments/") return this.#act(session, form.get("action"));
-    return refusal(404, "resource_missing", `The stand-in does not know ${route}.`);
+    return this.#answerAbout(session, route, form, request.headers["idempotency-key"] ?? newId("key"));
+  }
+
+  #answerAbout(session: Session, route: string, form: URLSearchParams, key: unknown): Reply {
+    switch (route) {
+      case "GET /v1/checkout/sessions/":
+        return json(sessionObject(session, form.get("expand[0]") === "payment_intent"));
+      case "POST /v1/checkout/sessions//expire":
+        if (session.state !== "open") throw new Error("Only an open session can expire.");
+        session.state = "expired";
+        return json(sessionObject(session));
+      case "GET /v1/payment_intents/":
+        return found(intentObject(session));
+      case "GET /v1/refunds":
+        return list(session.refunds.toReversed());
+      case "POST /v1/refunds": {
+        const reply = this.replies.get(key) ?? this.#refund(session, Number(form.get("amount")));
+        this.replies.set(key, reply);
+        return reply;
+      }
+      case "GET /pay/":
+        return html(checkoutPage(session));
+      case "POST /pay/":
+        return this.#pay(session, form);
+      case "POST /payments/":
+        return this.#act(session, form.get("action"));
+      default:
+        return refusal(404, "resource_missing", `The stand-in does not know ${route}.`);
+    }
   }
 
   #open(form: URLSearchParams): Reply {
-    const session = sessionOf(form, newId("cs_test"), newId("pi"));
+    const session = sessionOf(form, newId("cs_test", 29), newId("pi"));
     this.sessions.set(session.id, session);
     return json({ ...sessionObject(session), url: `${this.url}/pay/${session.id}` });
   }
 
-  #refund(payment: string | null): Reply {
-    const session = [...this.sessions.values()].find((one) => one.payment === payment);
-    if (session?.state === "refunded")
-      return refusal(400, "charge_already_refunded", `${payment} was refunded before.`);
-    if (session?.state !== "paid") return refusal(400, "resource_missing", `${payment} is no payment.`);
-    session.state = "refunded";
-    return json({ id: newId("re"), object: "refund", payment_intent: payment, status: "succeeded" });
+  #refund(session: Session, amount: number): Reply {
+    const { payment, currency, nextRefund: status } = session;
+    if (status === "refused") return refusal(400, "charge_disputed", `${payment} is disputed.`);
+    const left = balanceOf([session]);
+    if (!(amount > 0 && amount <= left))
+      return refusal(400, "amount_too_large", `${left} is left of ${payment}.`);
+    const refund = { id: newId("re"), object: "refund", payment_intent: payment, amount, currency, status };
+    session.refunds.push(refund);
+    if (amount === left && status === "succeeded") session.state = "refunded";
+    return json(refund);
   }
 
-  #pay(session: Session, method: string | null): Reply {
-    if (session.state !== "open" || session.expiresAtMs < Date.now()) return redirect(`/pay/${session.id}`);
-    session.state = method === "debit" ? "processing" : "paid";
+  /** Ends the pending refunds of a payment, as the buyer's bank would. */
+  endRefunds(session: Session, status: Refund["status"]): void {
+    for (const refund of session.refunds.filter((one) => one.status === "pending")) {
+      refund.status = status;
+      this.#announce(session, status === "failed" ? "refund.failed" : "refund.updated", refund);
+    }
+  }
+
+  #pay(session: Session, form: URLSearchParams): Reply {
+    const again = redirect(`/pay/${session.id}`);
+    if (session.state !== "open" || session.expiresAtMs < Date.now()) return again;
+    const { code, method, name, line1, city } = Object.fromEntries(form);
+    if (session.takesCode && code !== undefined)
+      session.discount = Math.round((session.subtotal * (promotions.get(code.toUpperCase()) ?? 0)) / 100);
+    if (method === undefined) return again;
+    if (session.takesAddress) session.recipient = { name, address: { line1, city, country: "DE" } };
+    session.state = method === "debit" && totalOf(session) > 0 ? "processing" : "paid";
     this.#announce(session, "checkout.session.completed");
     return redirect(session.successUrl.replace("{CHECKOUT_SESSION_ID}", session.id));
   }
@@ -117,8 +189,8 @@ export class StripeStandIn {
     return redirect("/");
   }
 
-  #announce(session: Session, type: Stripe.Event.Type): void {
-    const event = { id: newId("evt"), object: "event", type, data: { object: sessionObject(session) } };
+  #announce(session: Session, type: Stripe.Event.Type, object = sessionObject(session)): void {
+    const event = { id: newId("evt"), object: "event", type, data: { object } };
     const callback = { payload: JSON.stringify(event), sent: 0, accepted: 0 };
     session.callbacks.push(callback);
     void this.#deliver(callback);
@@ -129,6 +201,7 @@ export class StripeStandIn {
   async #deliver(callback: Callback): Promise<void> {
     const { payload } = callback;
     callback.sent++;
+    await this.delay;
     while (this.#server.listening) {
       const signature = Stripe.webhooks.generateTestHeaderString({ payload, secret: this.webhookSecret });
       const reply = await fetch(this.#callbackUrl, {

@@ -108,7 +108,10 @@ export async function connect(show: (change: Partial<State>) => void) {
     const number = ++refreshes;
     const [entry] = (await market.waitingList()).entries;
     const [hold] = (await market.holds()).holds;
-    const [order] = (await market.orders({ status: "filled" })).orders;
+    // An order has one pair, so nothing is left of it after a return.
+    const order = (await market.orders({ status: "filled" })).orders.find(
+      ({ returns }) => returns.length === 0,
+    );
     if (number !== refreshes) return;
     isExpecting = entry !== undefined || hold !== undefined;
     if (isExpecting || order !== undefined) leaveQueue();

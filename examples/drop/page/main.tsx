@@ -1,11 +1,18 @@
 /** Draws the page: the product, its sizes with their live stock, and the buyer's next step. */
 import { render } from "preact";
+import { money } from "../shop/currency.ts";
 import { connect, type State } from "./buyer.ts";
 import { type Action, stepOf } from "./step.ts";
 
 /** By the outcome with which the shop's server sends a buyer back from the payment. */
 const outcomeTexts = new Map([
   ["#refunded", "This payment could not buy a pair, so we have refunded it."],
+  ["#refund-pending", "This payment could not buy a pair. Your refund has begun, and can take some days."],
+  [
+    "#refund-failed",
+    "This payment could not buy a pair, and we could not refund it yet. We will contact you.",
+  ],
+  ["#gone", "This basket has ended. Nothing was charged."],
   ["#cancelled", "This order was cancelled. You get your money back."],
   ["#failed", "The payment has failed. Nothing was charged."],
   ["#unknown", "We are still checking your payment. You will get the pair or your money."],
@@ -30,7 +37,8 @@ const buyer = await connect((change) => {
 // A debit that began in time has kept its basket, or is an order by now.
 if (outcome === "#pending" && (state.hold ?? state.order) !== undefined) notice = undefined;
 
-async function perform({ label, run, done }: Action): Promise<void> {
+async function perform({ label, question, run, done }: Action): Promise<void> {
+  if (question !== undefined && !confirm(question)) return;
   [running, notice] = [label, undefined];
   draw();
   notice = await run().then(
@@ -84,11 +92,6 @@ function Page() {
   const { title, text, figure, hint, primary, secondary } = stepOf(buyer, state, chosen);
   const { priceMinor = 0, currency = "EUR" } =
     buyer.sizes.find(({ name }) => name === chosen) ?? buyer.sizes[0] ?? {};
-  const price = new Intl.NumberFormat("en", {
-    style: "currency",
-    currency,
-    trailingZeroDisplay: "stripIfInteger",
-  });
   const sum = (field: "available" | "held"): number =>
     state.stock.reduce((total, one) => total + one[field], 0);
   return (
@@ -105,7 +108,7 @@ function Page() {
       </div>
       <div class="product">
         <h1>{buyer.product}</h1>
-        <span class="price">{price.format(priceMinor / 100)}</span>
+        <span class="price">{money(priceMinor, currency)}</span>
         <p>Made once. One pair for each customer.</p>
         <Sizes />
       </div>

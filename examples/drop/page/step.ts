@@ -1,8 +1,11 @@
 /** Decides what the page says to the buyer now, and which buttons it offers. */
+import type { Order } from "bazaar";
 import type { Buyer, State } from "./buyer.ts";
 
 export interface Action {
   readonly label: string;
+  /** What the buyer must confirm first. */
+  readonly question?: string;
   readonly run: () => Promise<void>;
   /** What to say when it has succeeded. */
   readonly done?: string;
@@ -32,13 +35,25 @@ function clock(ms: number): string {
     .replace(/^(00:)?0?/, "");
 }
 
+function orderStep(buyer: Buyer, order: Order): Step {
+  const { number, exchange, fulfillment = "unfulfilled" } = order;
+  if (fulfillment !== "unfulfilled")
+    return { title: "On their way", text: `We have shipped order ${number}.` };
+  return {
+    title: "They are yours",
+    text: `Order ${number} ${exchange === undefined ? "is paid" : `replaces order ${exchange.of}`}. Thank you!`,
+    secondary: {
+      label: "Cancel the order",
+      question: `Cancel order ${number}? Your pair goes to the next buyer.`,
+      run: () => buyer.cancel(order),
+      done: "Your order is cancelled. You get your money back.",
+    },
+  };
+}
+
 /** The step of a buyer who has an order, a basket or a place on the waiting list. */
 function ownStep(buyer: Buyer, { order, hold, entry }: State): Step | undefined {
-  if (order !== undefined) {
-    const done = "Your order is cancelled. The money is on its way back.";
-    const secondary = { label: "Cancel the order", run: () => buyer.cancel(order), done };
-    return { title: "They are yours", text: `Order ${order.number} is paid. Thank you!`, secondary };
-  }
+  if (order !== undefined) return orderStep(buyer, order);
   if (hold !== undefined) {
     const leftMs = Date.parse(hold.expiresAt) - buyer.now();
     if (leftMs > basketMsMax)

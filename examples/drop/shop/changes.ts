@@ -1,11 +1,13 @@
 /**
- * Mails and the refunds of cancelled orders follow from the market's changes. So they happen whoever caused the change,
+ * Mails, refunds and the end of payment pages follow from the market's changes. So they happen whoever caused the change,
  * and also if the shop was down then. After a crash the last changes are handled again.
  */
 import { readFile, rename, writeFile } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type BazaarClient, type Change, ClientFailure } from "bazaar";
-import { refund } from "./payments.ts";
+import { expireSessions } from "./checkout.ts";
+import { money } from "./currency.ts";
+import { purchaseOf, refundExcess } from "./purchase.ts";
 import { settings } from "./settings.ts";
 
 const repeatAfterMs = 2_000;
@@ -14,17 +16,53 @@ const repeatAfterMs = 2_000;
 const mail = (customer: string | undefined, text: string): void =>
   console.log(`mail to ${customer}: ${text}`);
 
-async function handle(change: Change): Promise<void> {
-  if (change.kind === "hold-offered") {
-    const { customer, lines, expiresAt } = change.hold;
-    mail(customer, `${lines[0]?.name} is reserved for you until ${expiresAt} at ${settings.shopUrl}`);
-  } else if (change.kind === "order-placed") {
-    mail(change.order.customer, `thank you for order ${change.order.number}`);
-  } else if (change.kind === "order-cancelled") {
-    const { number, reference } = change.order;
-    if (reference?.startsWith("pi_")) await refund(reference, `order ${number} is cancelled`);
-    else console.error(`refund order ${number} by hand: it names no payment`);
+/** Refunds what is due to the buyer, and returns what is due from them. */
+async function reconcile(market: BazaarClient, number: number, event: string): Promise<number> {
+  const purchase = await purchaseOf(market, number);
+  if (purchase === undefined)
+    console.error(`settle order ${number} by hand: it ${event}, and its payment is unknown`);
+  else await refundExcess(purchase, `order ${number} ${event}`);
+  return Math.max(0, -(purchase?.excessMinor ?? 0));
+}
+
+async function handle(market: BazaarClient, change: Change): Promise<void> {
+  switch (change.kind) {
+    case "hold-offered": {
+      const { customer, lines, expiresAt } = change.hold;
+      mail(customer, `${lines[0]?.name} is reserved for you until ${expiresAt} at ${settings.shopUrl}`);
+      break;
+    }
+    case "order-placed": {
+      const { number, customer, currency, exchange } = change.order;
+      const due = exchange?.differenceMinor ? await reconcile(market, number, "is an exchange") : 0;
+      const link = `${settings.shopUrl}/difference?order=${number}`;
+      mail(
+        customer,
+        due > 0 ? `please pay ${money(due, currency)} at ${link}` : `thank you for order ${number}`,
+      );
+      break;
+    }
+    case "order-cancelled":
+      await reconcile(market, change.order.number, "is cancelled");
+      break;
+    case "units-returned":
+      if (change.returned.exchangedFor === undefined)
+        await reconcile(market, change.returned.number, "has a return");
+      break;
+    case "order-refunded":
+      await reconcile(market, change.refund.number, "has a refund");
+      break;
+    case "order-changed":
+      if (Object.keys(change.changed.metadata).some((key) => key.startsWith("pi_")))
+        await reconcile(market, change.changed.number, "has a further payment");
+      break;
+    default:
   }
+}
+
+function endedHold(change: Change): string | undefined {
+  if (change.kind === "hold-ended") return change.hold.id;
+  return change.kind === "order-placed" ? change.order.hold : undefined;
 }
 
 export async function followChanges(market: BazaarClient): Promise<never> {
@@ -33,7 +71,8 @@ export async function followChanges(market: BazaarClient): Promise<never> {
   for (;;) {
     try {
       const { changes, next } = await market.changes({ after, wait: 30 });
-      for (const change of changes) await handle(change);
+      await expireSessions(changes.flatMap((change) => endedHold(change) ?? []));
+      for (const change of changes) await handle(market, change);
       await writeFile(`${file}.new`, next, { flush: true });
       await rename(`${file}.new`, file);
       after = next;

@@ -2,44 +2,19 @@
  * Payments through Stripe Checkout. Each ends as one order or one refund. Nothing is stored here: the session names its
  * hold, and the order names its payment. So every function may run again, in any order, in any process.
  */
-import type { BazaarClient, Hold } from "bazaar";
-import Stripe from "stripe";
+import type { Adjustment, BazaarClient, Order, Payment } from "bazaar";
+import type Stripe from "stripe";
+import { outcomeOf, type RefundOutcome, refund, refundsOf, report, sumOf } from "./refunds.ts";
 import { settings } from "./settings.ts";
+import { stripe } from "./stripe.ts";
 
-/** `cancelled`: its order was cancelled since, and changes.ts refunds it. */
-export type Outcome = "unpaid" | "pending" | "failed" | "ordered" | "cancelled" | "refunded";
+/** `cancelled`: its order was cancelled since, and changes.ts refunds it. `gone`: no order, and nothing was paid. */
+export type Outcome = "unpaid" | "pending" | "failed" | "ordered" | "cancelled" | "gone" | RefundOutcome;
 
-/** Stripe's shortest session has 30 minutes, so it outlasts the hold. One more allows for a clock that is behind. */
-const sessionSeconds = 31 * 60;
+type Session = Stripe.Checkout.Session;
 
 /** A bank debit takes days. The market must allow such a hold, with `--longest-hold`. */
 const debitSeconds = 13 * 86_400;
-
-const { protocol, hostname, port } = settings.stripeUrl;
-const stripe = new Stripe(settings.stripeKey, {
-  protocol: protocol === "http:" ? "http" : "https",
-  host: hostname,
-  ...(port !== "" && { port }),
-  telemetry: false,
-});
-
-/** Returns the address of the page on which the buyer pays for this hold. */
-export async function startCheckout(hold: Hold): Promise<string | null> {
-  const session = await stripe.checkout.sessions.create({
-    mode: "payment",
-    line_items: hold.lines.map(({ name, quantity, priceMinor }) => ({
-      quantity,
-      price_data: { currency: hold.currency.toLowerCase(), unit_amount: priceMinor, product_data: { name } },
-    })),
-    // The amount that is paid must be the hold's total, in the market's currency.
-    adaptive_pricing: { enabled: false },
-    metadata: { hold: hold.id, version: hold.version ?? 1 },
-    expires_at: Math.floor(Date.now() / 1_000) + sessionSeconds,
-    success_url: `${settings.shopUrl}/return?session={CHECKOUT_SESSION_ID}`,
-    cancel_url: settings.shopUrl,
-  });
-  return session.url;
-}
 
 /** Handles a callback. Returns `false` if it is not signed by Stripe, and throws if Stripe must repeat it. */
 export async function receiveCallback(
@@ -59,10 +34,9 @@ export async function receiveCallback(
     case "checkout.session.async_payment_failed":
       await settle(market, event.data.object.id);
       break;
+    case "refund.updated":
     case "refund.failed":
-      console.error(
-        `refund ${event.data.object.payment_intent} by hand: ${event.data.object.failure_reason}`,
-      );
+      report(await stripe.refunds.retrieve(event.data.object.id), event.data.object.id);
       break;
     default:
   }
@@ -73,17 +47,17 @@ export async function receiveCallback(
 export async function settle(market: BazaarClient, sessionId: string): Promise<Outcome> {
   const session = await stripe.checkout.sessions.retrieve(sessionId, { expand: ["payment_intent"] });
   const payment = session.payment_intent as Stripe.PaymentIntent | null;
-  const { hold, version } = session.metadata ?? {};
-  // A session without a hold belongs to another program that uses the same Stripe account.
-  if (hold === undefined || payment === null || session.status !== "complete") return "unpaid";
+  const { hold, differenceOf } = session.metadata ?? {};
+  if (session.status !== "complete") return "unpaid";
+  if (differenceOf !== undefined && payment?.status === "succeeded")
+    return await recordDifference(market, differenceOf, payment);
+  // The session may belong to another program that uses the same Stripe account.
+  if (hold === undefined) return "unpaid";
 
-  if (session.payment_status === "paid") {
-    const paid = { reference: payment.id, totalMinor: session.amount_total ?? 0, version: Number(version) };
-    const settled = await market.settlePayment(hold, paid);
-    if (settled.outcome === "ordered") return settled.order.status === "cancelled" ? "cancelled" : "ordered";
-    await refund(payment.id, settled.cause);
-    return "refunded";
-  }
+  // An order that costs nothing has no PaymentIntent.
+  if (session.payment_status === "paid" || session.payment_status === "no_payment_required")
+    return await orderOrRefund(market, hold, paymentOf(session, payment?.id ?? session.id));
+  if (payment === null) return "unpaid";
   if (payment.status === "requires_payment_method" || payment.status === "canceled") {
     await market.releaseHold(hold);
     return "failed";
@@ -93,18 +67,72 @@ export async function settle(market: BazaarClient, sessionId: string): Promise<O
   return "pending";
 }
 
-/**
- * Refunds a whole payment, which Stripe does only once. An idempotency key would protect less: Stripe may forget it
- * after a day, and until then repeats its first answer, even an error.
- */
-export async function refund(payment: string, cause: string): Promise<void> {
-  try {
-    await stripe.refunds.create({ payment_intent: payment });
-    console.log(`refunded ${payment}: ${cause}`);
-  } catch (error) {
-    if (!(error instanceof Stripe.errors.StripeInvalidRequestError)) throw error;
-    // Repeating would not help, as with a payment that is disputed.
-    if (error.code !== "charge_already_refunded")
-      console.error(`refund ${payment} by hand: ${error.message}`);
+function paymentOf(session: Session, reference: string): Required<Payment> {
+  const totalMinor = session.amount_subtotal ?? 0;
+  const grandTotalMinor = session.amount_total ?? 0;
+  const shipping = session.total_details?.amount_shipping ?? 0;
+  const discount = session.total_details?.amount_discount ?? 0;
+  const addedTax = grandTotalMinor - (totalMinor + shipping - discount);
+  const adjustments: Adjustment[] = [
+    { kind: "shipping", amountMinor: shipping },
+    { kind: "discount", amountMinor: -discount },
+    { kind: "tax", amountMinor: addedTax },
+    { kind: "tax", amountMinor: (session.total_details?.amount_tax ?? 0) - addedTax, included: true },
+  ];
+  return {
+    reference,
+    version: Number(session.metadata?.version),
+    totalMinor,
+    adjustments: adjustments.filter(({ amountMinor }) => amountMinor !== 0),
+    grandTotalMinor,
+    metadata: { address: addressOf(session) },
+  };
+}
+
+/** One line, within the market's limit for a value of metadata. */
+function addressOf(session: Session): string {
+  const { name, address: to } = session.collected_information?.shipping_details ?? {};
+  const parts = [name, to?.line1, to?.line2, to?.postal_code, to?.city, to?.state, to?.country];
+  return (
+    parts
+      .filter(Boolean)
+      .join(", ")
+      .replace(/\p{Cc}/gu, " ")
+      .slice(0, 500)
+      .toWellFormed() || "unknown"
+  );
+}
+
+/** The order that a payment has bought. The filter also finds the references of holds, which buyers choose. */
+async function orderOf(market: BazaarClient, reference: string): Promise<Order | undefined> {
+  const { orders } = await market.orders({ reference });
+  return orders.find((order) => order.reference === reference && order.exchange === undefined);
+}
+
+async function orderOrRefund(market: BazaarClient, hold: string, paid: Required<Payment>): Promise<Outcome> {
+  const { reference, grandTotalMinor } = paid;
+  // A session stays `paid` after a refund, which may come from Stripe's dashboard, or from before a restore.
+  const earlier = grandTotalMinor === 0 ? [] : await refundsOf(reference);
+  if (earlier[0] !== undefined && (await orderOf(market, reference)) === undefined) {
+    if (sumOf(earlier) >= grandTotalMinor) return outcomeOf(earlier[0]);
+    console.error(`settle ${reference} by hand: it is partly refunded, and no order names it`);
+    return "refund-failed";
   }
+  const settled = await market.settlePayment(hold, paid);
+  if (settled.outcome === "ordered") return settled.order.status === "cancelled" ? "cancelled" : "ordered";
+  return grandTotalMinor === 0 ? "gone" : await refund(reference, grandTotalMinor, 0, settled.cause);
+}
+
+/** Notes the payment of an exchange in the first order. If it was not due, changes.ts then refunds it. */
+async function recordDifference(
+  market: BazaarClient,
+  reference: string,
+  { id }: Stripe.PaymentIntent,
+): Promise<Outcome> {
+  const first = await orderOf(market, reference);
+  if (first?.metadata?.[id] !== undefined) return "ordered";
+  const noted =
+    first && (await market.changeOrder(first.number, { metadata: { [id]: "paid for an exchange" } }));
+  if (noted?.kind === "changed") return "ordered";
+  throw new Error(`settle ${id} by hand: ${noted?.message ?? `no order has the reference ${reference}`}`);
 }

@@ -7,10 +7,12 @@ import { readFile } from "node:fs/promises";
 import { createServer, type IncomingMessage } from "node:http";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
-import { BazaarClient, signBuyerToken } from "bazaar";
+import { BazaarClient, type Order, signBuyerToken } from "bazaar";
 import { build } from "esbuild";
 import { followChanges } from "./changes.ts";
-import { receiveCallback, settle, startCheckout } from "./payments.ts";
+import { startCheckout, startDifference } from "./checkout.ts";
+import { receiveCallback, settle } from "./payments.ts";
+import { purchaseOf } from "./purchase.ts";
 import { settings } from "./settings.ts";
 
 type Reply = readonly [status: number, body: string | Uint8Array, headers?: Record<string, string>];
@@ -40,6 +42,12 @@ function customerOf(request: IncomingMessage): string | undefined {
   return secret && `guest-${hash("sha256", secret).slice(0, 20)}`;
 }
 
+async function ownOrder(number: string | null, customer: string | undefined): Promise<Order | undefined> {
+  if (customer === undefined || !/^\d{1,12}$/.test(number ?? "")) return undefined;
+  const found = await market.orderByNumber(Number(number));
+  return found.kind === "found" && found.order.customer === customer ? found.order : undefined;
+}
+
 async function answer(request: IncomingMessage): Promise<Reply> {
   const { pathname, searchParams } = new URL(request.url ?? "", settings.shopUrl);
   const route = `${request.method} ${pathname}`;
@@ -65,14 +73,21 @@ async function answer(request: IncomingMessage): Promise<Reply> {
       if (found?.kind !== "found" || customer === undefined || found.hold.customer !== customer)
         return [404, "This is not your basket."];
       if (found.hold.status !== "active") return [409, `This basket is ${found.hold.status}.`];
-      return [200, (await startCheckout(found.hold)) ?? settings.shopUrl];
+      return [200, await startCheckout(found.hold)];
+    }
+    case "GET /difference": {
+      const order = await ownOrder(searchParams.get("order"), customer);
+      if (order === undefined) return [404, "This is not your order."];
+      const purchase = await purchaseOf(market, order.number);
+      if (purchase === undefined || purchase.excessMinor >= 0) return [409, "There is nothing to pay."];
+      return [303, "", { location: await startDifference(purchase.first, -purchase.excessMinor) }];
     }
     case "POST /cancel": {
-      const number = searchParams.get("order") ?? "";
-      const found = /^\d{1,12}$/.test(number) ? await market.orderByNumber(Number(number)) : undefined;
-      if (found?.kind !== "found" || customer === undefined || found.order.customer !== customer)
-        return [404, "This is not your order."];
-      const cancelled = await market.cancelOrder(found.order.number);
+      const order = await ownOrder(searchParams.get("order"), customer);
+      if (order === undefined) return [404, "This is not your order."];
+      // The market refuses while units are shipped. After their return, a cancellation would refund the shipping.
+      if (order.returns.length > 0) return [409, "This order has a return. Please write to us."];
+      const cancelled = await market.cancelOrder(order.number);
       return cancelled.kind === "refused" ? [409, cancelled.message] : [200, ""];
     }
     // The buyer may be back before the callback. If this fails, the callback does the same work.

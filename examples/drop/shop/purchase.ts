@@ -1,0 +1,74 @@
+/**
+ * The money of a purchase: an order, and the orders for which it was exchanged. The market says what the shop may keep, and
+ * Stripe what it has. Refunding the excess pays each refund once, however often a change is handled.
+ */
+import type { BazaarClient, Order } from "bazaar";
+import { refund, refundsOf, sumOf } from "./refunds.ts";
+import { isFinal, stripe } from "./stripe.ts";
+
+interface Payment {
+  readonly id: string;
+  readonly leftMinor: number;
+  readonly refunds: number;
+}
+
+export interface Purchase {
+  readonly first: Order;
+  readonly payments: readonly Payment[];
+  /** Negative if the buyer has yet to pay for an exchange. */
+  readonly excessMinor: number;
+}
+
+async function readOrder(market: BazaarClient, number: number): Promise<Order> {
+  const found = await market.orderByNumber(number);
+  if (found.kind === "missing") throw new Error(`The market has no order ${number}.`);
+  return found.order;
+}
+
+/** The credit of an exchange counts as refunded in the old order, and as paid in the new one. */
+async function keptMinor(market: BazaarClient, order: Order): Promise<number> {
+  let kept = order.grandTotalMinor - order.refundedMinor;
+  for (const { exchangedFor } of order.returns)
+    if (exchangedFor !== undefined) kept += await keptMinor(market, await readOrder(market, exchangedFor));
+  return kept;
+}
+
+/** The order's reference names the first payment, and keys of its metadata name those of exchanges. */
+async function paymentsOf({ reference = "", metadata = {} }: Order): Promise<Payment[]> {
+  const payments: Payment[] = [];
+  for (const id of new Set([...Object.keys(metadata), reference])) {
+    if (!id.startsWith("pi_")) continue;
+    const intent = await stripe.paymentIntents.retrieve(id);
+    // Buyers can write the metadata of their holds, so the payment itself must say that it belongs here.
+    if (id !== reference && intent.metadata.differenceOf !== reference) continue;
+    const refunds = await refundsOf(id);
+    payments.push({ id, leftMinor: intent.amount_received - sumOf(refunds), refunds: refunds.length });
+  }
+  return payments;
+}
+
+/** `undefined`: its payments are unknown, as after a manual order or the erasure of its customer. */
+export async function purchaseOf(market: BazaarClient, number: number): Promise<Purchase | undefined> {
+  let first = await readOrder(market, number);
+  while (first.exchange !== undefined) first = await readOrder(market, first.exchange.of);
+  if (!/^(pi|cs)_/.test(first.reference ?? "")) return undefined;
+  try {
+    const payments = await paymentsOf(first);
+    const paidMinor = payments.reduce((sum, { leftMinor }) => sum + leftMinor, 0);
+    return { first, payments, excessMinor: paidMinor - (await keptMinor(market, first)) };
+  } catch (error) {
+    if (!isFinal(error)) throw error;
+    return undefined;
+  }
+}
+
+/** Must not run twice at once for one purchase, so only the follower of the changes calls it. */
+export async function refundExcess({ payments, excessMinor }: Purchase, cause: string): Promise<void> {
+  let due = excessMinor;
+  for (const { id, leftMinor, refunds } of payments) {
+    const amount = Math.min(due, leftMinor);
+    if (amount <= 0) continue;
+    await refund(id, amount, refunds, cause);
+    due -= amount;
+  }
+}

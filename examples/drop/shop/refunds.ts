@@ -1,0 +1,52 @@
+/** Refunds at Stripe. One that is refused or fails is reported to a person, and holds up nothing else. */
+import type Stripe from "stripe";
+import { money } from "./currency.ts";
+import { isFinal, stripe } from "./stripe.ts";
+
+export type RefundOutcome = "refunded" | "refund-pending" | "refund-failed";
+
+/** The newest first. */
+export const refundsOf = (payment: string): Promise<Stripe.Refund[]> =>
+  stripe.refunds.list({ payment_intent: payment, limit: 100 }).autoPagingToArray({ limit: 10_000 });
+
+/** Failed refunds count, because a person pays those in another way. */
+export const sumOf = (refunds: readonly Stripe.Refund[]): number =>
+  refunds.reduce((sum, { amount }) => sum + amount, 0);
+
+export function outcomeOf({ status }: Stripe.Refund): RefundOutcome {
+  if (status === "succeeded") return "refunded";
+  return status === "failed" || status === "canceled" ? "refund-failed" : "refund-pending";
+}
+
+/** Stands for your books and your alerts. */
+export function report(made: Stripe.Refund, cause: string): RefundOutcome {
+  const outcome = outcomeOf(made);
+  const what = `${cause} (${money(made.amount, made.currency)})`;
+  if (outcome === "refund-failed")
+    console.error(`refund ${made.payment_intent} by hand: ${what}: ${made.failure_reason ?? made.status}`);
+  else console.log(`${outcome} ${made.payment_intent}: ${what}`);
+  return outcome;
+}
+
+/**
+ * `earlier` is the number of the payment's refunds from which the caller has computed the amount. The idempotency key only
+ * guards against a request that is still on its way: Stripe may forget it after a day.
+ */
+export async function refund(
+  payment: string,
+  amount: number,
+  earlier: number,
+  cause: string,
+): Promise<RefundOutcome> {
+  const idempotencyKey = `refund-${payment}-${earlier}-${amount}`;
+  try {
+    return report(
+      await stripe.refunds.create({ payment_intent: payment, amount }, { idempotencyKey }),
+      cause,
+    );
+  } catch (error) {
+    if (!isFinal(error)) throw error;
+    console.error(`refund ${payment} by hand: ${cause} (${amount} minor units): ${error.message}`);
+    return "refund-failed";
+  }
+}

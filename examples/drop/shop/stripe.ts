@@ -1,0 +1,21 @@
+/** The shop's client of Stripe. */
+import Stripe from "stripe";
+import { settings } from "./settings.ts";
+
+const { protocol, hostname, port } = settings.stripeUrl;
+
+export const stripe = new Stripe(settings.stripeKey, {
+  protocol: protocol === "http:" ? "http" : "https",
+  host: hostname,
+  ...(port !== "" && { port }),
+  telemetry: false,
+});
+
+/** Whether a repetition would fail too. Stripe replays the first answer to an idempotency key, even a 500. */
+export function isFinal(error: unknown): error is InstanceType<typeof Stripe.errors.StripeError> {
+  const { StripeError, StripeInvalidRequestError, StripeCardError, StripePermissionError } = Stripe.errors;
+  if (error instanceof StripeError && error.headers?.["idempotent-replayed"] === "true") return true;
+  return [StripeInvalidRequestError, StripeCardError, StripePermissionError].some(
+    (kind) => error instanceof kind,
+  );
+}
