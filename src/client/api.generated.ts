@@ -129,6 +129,8 @@ export interface components {
             readonly availableUntil?: string | null;
             /** @description `true`: it does not exist for buyers, nor for strangers unless the market is open. `null` removes it. */
             readonly hidden?: boolean | null;
+            /** @description `true`: units that are sold from now on count as `committed` until they are shipped. `null` removes it. */
+            readonly requiresShipping?: boolean | null;
             /** @description What one unit is, such as `g`. Quantities are whole numbers: sell 300 g, not 0.3 kg. `null` removes it. */
             readonly unit?: string | null;
             /** @description Why the stock changes. The feed shows it. */
@@ -152,9 +154,9 @@ export interface components {
             readonly sku?: string;
             /** @description Unique, and not all digits. Orders keep the name that they were placed under. */
             readonly name?: string;
-            /** @description Of a stocktake: the units that were counted, held ones included. */
+            /** @description Of a stocktake: the units that were counted, with held and committed ones. Leave out sold units that are not committed. */
             readonly onHand?: number;
-            /** @description Of a stocktake: what the market had at the location when you began: `quantity` + `held`, or with `uses`, `ownQuantity` + `held`. If that has changed since, the count is refused. */
+            /** @description Of a stocktake: what the market had at the location when you began: `quantity` + `held` + `committed`, with `ownQuantity` if it has `uses`. If that has changed since, the count is refused. */
             readonly expected?: number;
             /** @description Of `delta` or of a stocktake. By default `default`. */
             readonly location?: string;
@@ -195,6 +197,8 @@ export interface components {
             readonly availableUntil?: string | null;
             /** @description `true`: it does not exist for buyers, nor for strangers unless the market is open. `null` removes it. */
             readonly hidden?: boolean | null;
+            /** @description `true`: units that are sold from now on count as `committed` until they are shipped. `null` removes it. */
+            readonly requiresShipping?: boolean | null;
             /** @description What one unit is, such as `g`. Quantities are whole numbers: sell 300 g, not 0.3 kg. `null` removes it. */
             readonly unit?: string | null;
             /** @description Why the stock changes. The feed shows it. */
@@ -273,6 +277,21 @@ export interface components {
             readonly reference?: string;
             /** @description Who orders, for lists, limits and erasure (docs/api.md#customers). */
             readonly customer?: string;
+            /** @description The shop's own texts, of at most 2048 bytes with their keys. */
+            readonly metadata?: {
+                readonly [key: string]: string | null;
+            };
+            readonly adjustments?: readonly {
+                /** @enum {string} */
+                readonly kind: "shipping" | "fee" | "tax" | "discount";
+                /** @description Negative for a discount, and for nothing else. */
+                readonly amountMinor: number;
+                readonly label?: string;
+                /** @description The line to which it applies, from 0. */
+                readonly line?: number;
+                /** @description Whether the prices already contain this tax. */
+                readonly included?: boolean;
+            }[];
         } | {
             readonly sku: string;
             readonly quantity: number;
@@ -290,6 +309,21 @@ export interface components {
             readonly reference?: string;
             /** @description Who orders, for lists, limits and erasure (docs/api.md#customers). */
             readonly customer?: string;
+            /** @description The shop's own texts, of at most 2048 bytes with their keys. */
+            readonly metadata?: {
+                readonly [key: string]: string | null;
+            };
+            readonly adjustments?: readonly {
+                /** @enum {string} */
+                readonly kind: "shipping" | "fee" | "tax" | "discount";
+                /** @description Negative for a discount, and for nothing else. */
+                readonly amountMinor: number;
+                readonly label?: string;
+                /** @description The line to which it applies, from 0. */
+                readonly line?: number;
+                /** @description Whether the prices already contain this tax. */
+                readonly included?: boolean;
+            }[];
         } | {
             /** @description Several items, each with its own limit of the price. */
             readonly lines: readonly components["schemas"]["LineToBuy"][];
@@ -305,6 +339,21 @@ export interface components {
             readonly reference?: string;
             /** @description Who orders, for lists, limits and erasure (docs/api.md#customers). */
             readonly customer?: string;
+            /** @description The shop's own texts, of at most 2048 bytes with their keys. */
+            readonly metadata?: {
+                readonly [key: string]: string | null;
+            };
+            readonly adjustments?: readonly {
+                /** @enum {string} */
+                readonly kind: "shipping" | "fee" | "tax" | "discount";
+                /** @description Negative for a discount, and for nothing else. */
+                readonly amountMinor: number;
+                readonly label?: string;
+                /** @description The line to which it applies, from 0. */
+                readonly line?: number;
+                /** @description Whether the prices already contain this tax. */
+                readonly included?: boolean;
+            }[];
         } | {
             readonly name: string;
             readonly quantity: number;
@@ -319,6 +368,10 @@ export interface components {
             readonly reference?: string;
             /** @description Who orders, for lists, limits and erasure (docs/api.md#customers). */
             readonly customer?: string;
+            /** @description The shop's own texts, of at most 2048 bytes with their keys. */
+            readonly metadata?: {
+                readonly [key: string]: string | null;
+            };
         } | {
             readonly sku: string;
             readonly quantity: number;
@@ -333,6 +386,10 @@ export interface components {
             readonly reference?: string;
             /** @description Who orders, for lists, limits and erasure (docs/api.md#customers). */
             readonly customer?: string;
+            /** @description The shop's own texts, of at most 2048 bytes with their keys. */
+            readonly metadata?: {
+                readonly [key: string]: string | null;
+            };
         } | {
             /** @description Several items, each with its own limit of the price. */
             readonly lines: readonly components["schemas"]["LineToSell"][];
@@ -345,6 +402,10 @@ export interface components {
             readonly reference?: string;
             /** @description Who orders, for lists, limits and erasure (docs/api.md#customers). */
             readonly customer?: string;
+            /** @description The shop's own texts, of at most 2048 bytes with their keys. */
+            readonly metadata?: {
+                readonly [key: string]: string | null;
+            };
         };
         /**
          * @example {
@@ -361,11 +422,15 @@ export interface components {
                 /** @description Its place in the order, from 0. */
                 readonly line: number;
                 readonly quantity: number;
+                /** @description Whether the units were shipped. Required if the line has both kinds. */
+                readonly fulfilled?: boolean;
             }[];
             /** @description `false`: the units are written off, instead of being sold again. */
             readonly restock?: boolean;
-            /** @description Where the units go. By default to where they came from. */
+            /** @description Where the returned units go. By default to where they came from. */
             readonly location?: string;
+            /** @description By default the returned units' price, with their share of discounts and tax. */
+            readonly refundMinor?: number;
             /** @description Why the stock changes. The feed shows it. */
             readonly note?: string;
         };
@@ -395,6 +460,9 @@ export interface components {
             readonly price?: number;
             readonly reference?: string;
             readonly customer?: string;
+            readonly metadata?: {
+                readonly [key: string]: string;
+            };
             /** Format: date-time */
             readonly endedAt?: string;
             /** @description The market has made it for an entry of the waiting list. */
@@ -423,6 +491,10 @@ export interface components {
             readonly reference?: string;
             /** @description Who orders, for lists, limits and erasure (docs/api.md#customers). */
             readonly customer?: string;
+            /** @description The shop's own texts, of at most 2048 bytes with their keys. */
+            readonly metadata?: {
+                readonly [key: string]: string | null;
+            };
             /** @description For how many seconds the units are held. */
             readonly expiresIn?: number;
         } | {
@@ -442,6 +514,10 @@ export interface components {
             readonly reference?: string;
             /** @description Who orders, for lists, limits and erasure (docs/api.md#customers). */
             readonly customer?: string;
+            /** @description The shop's own texts, of at most 2048 bytes with their keys. */
+            readonly metadata?: {
+                readonly [key: string]: string | null;
+            };
             /** @description For how many seconds the units are held. */
             readonly expiresIn?: number;
         } | {
@@ -459,6 +535,10 @@ export interface components {
             readonly reference?: string;
             /** @description Who orders, for lists, limits and erasure (docs/api.md#customers). */
             readonly customer?: string;
+            /** @description The shop's own texts, of at most 2048 bytes with their keys. */
+            readonly metadata?: {
+                readonly [key: string]: string | null;
+            };
             /** @description For how many seconds the units are held. */
             readonly expiresIn?: number;
         };
@@ -466,8 +546,25 @@ export interface components {
             readonly reference?: string;
             /** @description The hold's `version` as you know it. If it has another, nothing happens. */
             readonly version?: number;
-            /** @description What was paid. If the hold has another total, nothing happens. */
+            /** @description The total of the goods. If the hold has another, nothing happens. */
             readonly totalMinor?: number;
+            readonly adjustments?: readonly {
+                /** @enum {string} */
+                readonly kind: "shipping" | "fee" | "tax" | "discount";
+                /** @description Negative for a discount, and for nothing else. */
+                readonly amountMinor: number;
+                readonly label?: string;
+                /** @description The line to which it applies, from 0. */
+                readonly line?: number;
+                /** @description Whether the prices already contain this tax. */
+                readonly included?: boolean;
+            }[];
+            /** @description What was paid. If goods and adjustments have another sum, nothing happens. */
+            readonly grandTotalMinor?: number;
+            /** @description The shop's own texts, of at most 2048 bytes with their keys. */
+            readonly metadata?: {
+                readonly [key: string]: string | null;
+            };
             /**
              * @description `retake`: an expired or released hold takes free units again, or else a refund is due. A confirmed one returns its order.
              * @enum {string}
@@ -842,6 +939,22 @@ export interface components {
                 readonly units: number;
                 readonly returnedMinor: number;
                 readonly returnedUnits: number;
+                /** @description Discounts, as a negative amount. */
+                readonly discountMinor?: number;
+                /** @description Charges for shipping. */
+                readonly shippingMinor?: number;
+                /** @description Fees. */
+                readonly feeMinor?: number;
+                /** @description Tax on top of the prices. */
+                readonly taxMinor?: number;
+                /** @description Tax that the prices contain. */
+                readonly includedTaxMinor?: number;
+                /** @description What was paid for the orders of this time. An exchange counts with its difference. */
+                readonly paidMinor?: number;
+                /** @description What was refunded in this time, for orders of any time. */
+                readonly refundedMinor?: number;
+                /** @description Paid less refunded. */
+                readonly netMinor?: number;
             };
             readonly periods: readonly {
                 /** Format: date-time */
@@ -849,6 +962,22 @@ export interface components {
                 readonly revenueMinor: number;
                 readonly orders: number;
                 readonly units: number;
+                /** @description Discounts, as a negative amount. */
+                readonly discountMinor?: number;
+                /** @description Charges for shipping. */
+                readonly shippingMinor?: number;
+                /** @description Fees. */
+                readonly feeMinor?: number;
+                /** @description Tax on top of the prices. */
+                readonly taxMinor?: number;
+                /** @description Tax that the prices contain. */
+                readonly includedTaxMinor?: number;
+                /** @description What was paid for the orders of this time. An exchange counts with its difference. */
+                readonly paidMinor?: number;
+                /** @description What was refunded in this time, for orders of any time. */
+                readonly refundedMinor?: number;
+                /** @description Paid less refunded. */
+                readonly netMinor?: number;
             }[];
             readonly bestSellers: readonly {
                 readonly id: number;
@@ -890,6 +1019,113 @@ export interface components {
             readonly ticket: string;
             /** @description Seconds for which the admission lasts, from when it was issued. */
             readonly expiresIn: number;
+        };
+        /**
+         * @example {
+         *       "tracking": "DHL 0034"
+         *     }
+         */
+        readonly NewFulfillment: {
+            /** @description By default all units that are still to ship. */
+            readonly lines?: readonly {
+                /** @description Its place in the order, from 0. */
+                readonly line: number;
+                readonly quantity: number;
+            }[];
+            /** @description For example the carrier and the parcel's number. */
+            readonly tracking?: string;
+            /** @description Why the stock changes. The feed shows it. */
+            readonly note?: string;
+        };
+        /**
+         * @example {
+         *       "refundMinor": 1
+         *     }
+         */
+        readonly NewRefund: {
+            readonly refundMinor: number;
+            readonly reference?: string;
+            /** @description Why the stock changes. The feed shows it. */
+            readonly note?: string;
+        };
+        /**
+         * @example {
+         *       "return": [
+         *         {
+         *           "line": 0,
+         *           "quantity": 1
+         *         }
+         *       ],
+         *       "lines": [
+         *         {
+         *           "id": 1,
+         *           "quantity": 1
+         *         }
+         *       ]
+         *     }
+         */
+        readonly NewExchange: {
+            readonly return: readonly {
+                /** @description Its place in the order, from 0. */
+                readonly line: number;
+                readonly quantity: number;
+                /** @description Whether the units were shipped. Required if the line has both kinds. */
+                readonly fulfilled?: boolean;
+            }[];
+            /** @description `false`: the units are written off, instead of being sold again. */
+            readonly restock?: boolean;
+            /** @description Where the returned units go. By default to where they came from. */
+            readonly location?: string;
+            /** @description By default the returned units' price, with their share of discounts and tax. */
+            readonly refundMinor?: number;
+            readonly lines: readonly components["schemas"]["LineToBuy"][];
+            /** @description Your own label, by which orders can be listed. */
+            readonly reference?: string;
+            /** @description Who orders, for lists, limits and erasure (docs/api.md#customers). */
+            readonly customer?: string;
+            /** @description The shop's own texts, of at most 2048 bytes with their keys. */
+            readonly metadata?: {
+                readonly [key: string]: string | null;
+            };
+            /** @description From the queue of a sale. */
+            readonly ticket?: string;
+            /** @description The units come from the first of these locations that has everything, otherwise from one after another. By default all that sell. */
+            readonly from?: readonly string[];
+            /** @description `false`: all units must come from one location. */
+            readonly split?: boolean;
+            readonly adjustments?: readonly {
+                /** @enum {string} */
+                readonly kind: "shipping" | "fee" | "tax" | "discount";
+                /** @description Negative for a discount, and for nothing else. */
+                readonly amountMinor: number;
+                readonly label?: string;
+                /** @description The line to which it applies, from 0. */
+                readonly line?: number;
+                /** @description Whether the prices already contain this tax. */
+                readonly included?: boolean;
+            }[];
+            /** @description What the buyer is to pay, or to get if negative. If it is another amount, nothing happens. */
+            readonly differenceMinor?: number;
+            /** @description Why the stock changes. The feed shows it. */
+            readonly note?: string;
+        };
+        /**
+         * @example {
+         *       "metadata": {
+         *         "note": "Wrap it as a gift."
+         *       }
+         *     }
+         */
+        readonly OrderChange: {
+            /** @description The shop's own texts, of at most 2048 bytes with their keys. */
+            readonly metadata: {
+                readonly [key: string]: string | null;
+            };
+            /** @description Why the stock changes. The feed shows it. */
+            readonly note?: string;
+        };
+        readonly ItemDefaults: {
+            readonly requiresShipping: boolean;
         };
         readonly LocationStock: {
             readonly name: string;

@@ -1,6 +1,6 @@
 /** The types of what follows a purchase: amounts, metadata, shipping, refunds and exchanges. See also types.ts. */
 import type { components } from "./api.generated.ts";
-import type { Concluded, LineWish, Order, Refused, ReturnWish } from "./types.ts";
+import type { Concluded, LineWish, Order, Refused } from "./types.ts";
 
 type Api = components["schemas"];
 
@@ -11,42 +11,27 @@ export type Adjustment = Api["Adjustment"];
 export type Metadata = Readonly<Record<string, string>>;
 
 /** Keys that are left out stay unchanged, and `null` removes one. */
-export interface MetadataChange {
-  readonly metadata: Readonly<Record<string, string | null>>;
-}
+export type OrderChange = Api["OrderChange"];
 
-export interface OrderChange extends MetadataChange, Noted {}
-
-interface Noted {
-  /** Why the change is made. The feed shows it. */
-  readonly note?: string;
-}
+export type MetadataChange = Pick<OrderChange, "metadata">;
 
 /** Units that were shipped together. */
 export type Fulfillment = Api["Fulfillment"];
 
 /** Units to be shipped. Without `lines`: all that are left. */
-export interface FulfillmentWish extends Partial<Pick<Fulfillment, "lines" | "tracking">>, Noted {}
+export type FulfillmentWish = Api["NewFulfillment"];
 
-export interface FulfillmentCancellation extends Pick<Fulfillment, "id">, Noted {}
+export type FulfillmentCancellation = Pick<Fulfillment, "id"> & Pick<FulfillmentWish, "note">;
 
 /** A refund without goods. */
 export type OrderRefund = Api["OrderRefund"];
 
-export interface RefundWish extends Omit<OrderRefund, "at">, Noted {}
+export type RefundWish = Api["NewRefund"];
 
 /** Units to `return`, and the `lines` of the order that replaces them. */
-export interface ExchangeWish extends Omit<ReturnWish, "lines"> {
-  readonly return: ReturnWish["lines"];
+export interface ExchangeWish extends Omit<Api["NewExchange"], "lines" | "ticket"> {
   readonly lines: readonly Omit<LineWish, "minPriceMinor">[];
-  /** Hands the new order on to another customer. */
-  readonly customer?: string;
-  readonly reference?: string;
-  readonly adjustments?: readonly Adjustment[];
-  readonly metadata?: Metadata;
   readonly ticket?: string | undefined;
-  /** What you expect the buyer to pay, or to get back if negative. Otherwise the refusal is `difference-changed`. */
-  readonly differenceMinor?: number;
 }
 
 /** `order` shows the state after the change. */
@@ -57,9 +42,7 @@ export type RefundResult = Changed<"refunded">;
 export type OrderChangeResult = Changed<"changed">;
 
 /** What a new item has unless it says otherwise. */
-export interface ItemDefaults {
-  readonly requiresShipping: boolean;
-}
+export type ItemDefaults = Api["ItemDefaults"];
 
 export type ItemDefaultsResult = ({ readonly kind: "changed"; readonly defaults: ItemDefaults } | Refused) &
   Concluded;

@@ -4,7 +4,7 @@
  */
 
 import type { components } from "./api.generated.ts";
-import type { Metadata, OrderEvent } from "./order-types.ts";
+import type { OrderEvent } from "./order-types.ts";
 
 type Api = components["schemas"];
 
@@ -97,10 +97,9 @@ export interface Order
 /** Units that are reserved for a buyer. `version` is absent if the service cannot change the lines of a hold. */
 export interface Hold
   extends Omit<
-    Read<Api["Hold"], "version" | "offer" | "settled" | "refundDue">,
-    Repeated | "status" | "lines" | "metadata"
+    Read<Api["Hold"], "version" | "offer" | "settled" | "refundDue" | "metadata">,
+    Repeated | "status" | "lines"
   > {
-  readonly metadata?: Metadata;
   /** `active`, `confirmed`, `released` or `expired`. */
   readonly status: string;
   readonly lines: readonly OrderLine[];
