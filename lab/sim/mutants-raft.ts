@@ -60,8 +60,8 @@ export const raftMutants: MutantTable = {
   "no-check-quorum": {
     rule: "a leader without answers from a majority steps down",
     file: "replication/raft/step.ts",
-    from: "raft.now - leaderState.confirmedAt >= raftTimes.electionTimeoutMinMs",
-    to: "raft.now - leaderState.confirmedAt >= Number.MAX_VALUE",
+    from: "raft.now - silentSince(leaderState) >= raftTimes.electionTimeoutMinMs",
+    to: "raft.now - silentSince(leaderState) >= Number.MAX_VALUE",
   },
   "hung-leader-leads-on": {
     rule: "a leader whose disk hangs transfers leadership to a replica whose disk works",

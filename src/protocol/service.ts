@@ -129,7 +129,7 @@ const knownLeader: Codec<ReplicaId | undefined> = {
 };
 
 /** The protocol version that introduced each capability. Programs that send no version use version 1. */
-export const protocolSince = { readDeadlines: 2, claims: 3, reports: 4, parts: 5 } as const;
+export const protocolSince = { readDeadlines: 2, claims: 3, reports: 4, parts: 5, wake: 5 } as const;
 
 export const latestProtocol = protocolSince.parts;
 
@@ -182,4 +182,6 @@ export const serviceFrames = {
   change,
   /** Front-end → replica, only if the replica has sent a version of the rules itself. */
   knownRules: { kind: 30, ...knownRules },
+  /** Front-end → replica: requests wait, and the leader is silent. */
+  wake: frame(90, record("a message", {})),
 } as const;

@@ -38,7 +38,7 @@ export interface FeedClientOptions {
 }
 
 /** How often to check for silence within `silenceMs`. */
-const checksPerSilence = 8;
+const checksPerSilence = 4;
 
 export class FeedClient {
   /** Which front-ends the catalog may serve. */

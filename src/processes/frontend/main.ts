@@ -112,7 +112,7 @@ export async function startFrontend(config: FrontendConfig, host: ProcessHost): 
       const isStartingOrStopping = sessionKeeper.session === undefined || stopping;
       // Batches and lists that make way for recent changes continue at a tick.
       const isPacing = changeMonitor.isContended(nowMs) || !batchWindow.idle;
-      return isStartingOrStopping || isPacing ? 0 : Math.min(clockTimes.restMs, leased.restMs(nowMs));
+      return isStartingOrStopping || isPacing ? 0 : leased.restMs(nowMs);
     },
   });
   host.onReplicas?.((orders) => replicas.replicasChanged(orders));
@@ -126,13 +126,14 @@ export async function startFrontend(config: FrontendConfig, host: ProcessHost): 
     entries: config.cache,
     resource,
     sessionEnded: (session) => {
-      // A lease that this process gives up while it stops does not count as lapsed.
-      if (stopping) return;
+      // A lease that this process gives up does not count as lapsed.
+      if (stopping || !leased.isWanted) return;
       metrics.cache.lapses++;
       host.emit({ kind: "lease-lapsed", session });
     },
   });
   const { leased } = items;
+  leased.use(now());
   const pages = new PageRenderer(renderer);
   const context: ChangeContext = {
     ...{
@@ -246,6 +247,7 @@ export async function startFrontend(config: FrontendConfig, host: ProcessHost): 
       for (const { part } of started) part?.stop?.();
       batchWindow.hurry();
       http.drain();
+      replicas.requestFlush();
       const stopMs = now() + clockTimes.stopMs;
       const idle = (): boolean =>
         replicas.pendingOrders === 0 && replicas.pendingReads === 0 && batchWindow.idle;

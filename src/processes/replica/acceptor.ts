@@ -71,6 +71,8 @@ function frontendFrame(replica: Replica, link: FrontendLink, kind: number, body:
       return replica.leases.claim(link, serviceFrames.claim.read(body));
     case serviceFrames.leaseEnd.kind:
       return replica.leases.end(link, serviceFrames.leaseEnd.read(body));
+    case serviceFrames.wake.kind:
+      return replica.wake();
     case serviceFrames.knownRules.kind:
       link.knownRules = serviceFrames.knownRules.read(body);
       return;

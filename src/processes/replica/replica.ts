@@ -24,6 +24,7 @@ import type { LogIndex, Term } from "../../lib/units.ts";
 import type { CommandKind } from "../../market/core/command.ts";
 import { counters, isBootstrapped, type Market } from "../../market/state/market.ts";
 import { hasParts } from "../../market/stock/locations.ts";
+import { integritySince } from "../../market/versions.ts";
 import type { ProcessEvent } from "../../protocol/process.ts";
 import { answerReads, refuseReads } from "../../protocol/reads/answer-reads.ts";
 import { ListQueue } from "../../protocol/reads/list-queue.ts";
@@ -103,6 +104,9 @@ interface Announcement {
 /** A leader counts as stalled once it has proposed this many ticks without applying anything. */
 const stalledAfterTicks = 3;
 
+/** An idle leader records its position only once in this many ticks, because each record is a write to the disk. */
+const idleTicksPerRecord = 10;
+
 /** The token of entries without submitters. */
 const noToken = 0;
 
@@ -136,6 +140,8 @@ export class Replica {
   #announced: Announcement;
   /** Ticks that this replica has proposed since it last applied an entry. */
   #unappliedTicks = 0;
+  /** How many entries in a row were ticks that changed no item. */
+  #idleTicks = 0;
   #isLogLost = false;
 
   constructor(options: ReplicaOptions) {
@@ -275,6 +281,10 @@ export class Replica {
     else refuseReads(link.requester, requests);
   }
 
+  wake(): void {
+    this.#log.wake?.();
+  }
+
   /** For the status: the current state hash, and the published ones. */
   hashes(): { readonly stateHash: string; readonly hashes: { position: number; hash: string }[] } {
     return {
@@ -408,6 +418,13 @@ export class Replica {
     });
   }
 
+  /** Under these rules no replica is left that is too old to quiesce. */
+  get #isIdle(): boolean {
+    return (
+      this.#idleTicks > 2 && this.#log.quiesce !== undefined && this.#market.rules.version >= integritySince
+    );
+  }
+
   #tick(): void {
     const { leading, term } = this.#log.leadership;
     if (!leading) return;
@@ -416,7 +433,8 @@ export class Replica {
       return;
     }
     const { highestPosition } = this.#options;
-    highestPosition?.raise(this.#market.position);
+    if (!this.#isIdle || this.#idleTicks % idleTicksPerRecord === 0)
+      highestPosition?.raise(this.#market.position);
     // Another host may have reported a higher position since the term began. Without a barrier, the next tick tries again.
     if ((highestPosition?.get() ?? 0) > this.#market.position) this.#checkLog().catch(ignoreOperatingFailure);
     // A predecessor may have appended the last tick only now. A hold must not end early.
@@ -470,6 +488,8 @@ export class Replica {
       if (first?.from === "leader") this.#proposeDue(first);
     }
     this.#unappliedTicks = 0;
+    this.#idleTicks = items.length > 0 || commands.some(isNoTick) ? 0 : this.#idleTicks + 1;
+    if (proposed !== undefined && this.#isIdle) this.#log.quiesce?.();
     this.feed.publish(index, items);
     this.#bootstrapper?.proceed();
     this.#announceIfChanged();

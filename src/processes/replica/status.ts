@@ -94,7 +94,7 @@ export function orderSamples(
     { name: "bazaar_engine_failing", value: status.engineProblem === undefined ? 0 : 1 },
     { name: "bazaar_commit_duration_seconds", value: proposals.durations.counts() },
     { name: "bazaar_proposals_waiting", value: proposals.waiting },
-    { name: "bazaar_store_behind_entries", value: Math.max(0, appliedIndex - store.flushed) },
+    { name: "bazaar_store_behind_entries", value: store.behind },
     { name: "bazaar_disk_full", value: log.hasRoom ? 0 : 1 },
     { name: "bazaar_leases", value: leases.holders },
     { name: "bazaar_invalidations_total", value: leases.invalidations },

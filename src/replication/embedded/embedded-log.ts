@@ -46,6 +46,8 @@ export class EmbeddedLog implements ReplicatedLog {
   });
   #knownReplicas: readonly ReplicaAddress[];
   readonly #ticker: RestingTimer;
+  /** When the ticker ends its rest. */
+  #tickDueAt = 0;
   readonly #clockOffset = performance.now();
 
   readonly #storage: RaftStorage;
@@ -112,7 +114,11 @@ export class EmbeddedLog implements ReplicatedLog {
     });
     this.#ticker = new RestingTimer(raftTimes.tickMs, {
       tick: () => this.#tick(),
-      restMs: () => tickRestMs(this.#raft),
+      restMs: () => {
+        const restMs = tickRestMs(this.#raft);
+        this.#tickDueAt = this.#raft.now + restMs;
+        return restMs;
+      },
     });
     if (recovered.cut !== undefined) options.onEvent({ kind: "tail-cut", bytes: recovered.cut.bytes });
   }
@@ -266,6 +272,14 @@ export class EmbeddedLog implements ReplicatedLog {
     return leaderState !== undefined && leaderState.transfer === undefined;
   }
 
+  quiesce(): void {
+    this.#step({ kind: "quiesce" });
+  }
+
+  wake(): void {
+    this.#step({ kind: "wake" });
+  }
+
   get behind(): LogIndex | undefined {
     return this.#reader.behind;
   }
@@ -392,7 +406,11 @@ export class EmbeddedLog implements ReplicatedLog {
       if (effect.kind === "leadership") leadershipChanged = true;
       else this.#perform(effect);
     }
-    if (this.#ticker.isResting && tickRestMs(this.#raft) === 0) this.#ticker.wake();
+    if (
+      this.#ticker.isResting &&
+      this.#raft.now + tickRestMs(this.#raft) + raftTimes.tickMs < this.#tickDueAt
+    )
+      this.#ticker.wake();
     if (leadershipChanged) this.#announceLeadership();
   }
 

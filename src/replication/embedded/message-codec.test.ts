@@ -86,6 +86,8 @@ const messages = {
     hintIndex: anIndex,
     hintTerm: aTerm,
   }),
+  quiesce: fc.record({ kind: fc.constant("quiesce"), ...common, commit: index }),
+  wake: fc.record({ kind: fc.constant("wake"), ...common }),
   "timeout-now": fc.record({ kind: fc.constant("timeout-now"), ...common }),
   "recover-request": fc.record({ kind: fc.constant("recover-request"), ...common }),
   "recover-grant": fc.record({

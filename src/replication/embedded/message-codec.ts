@@ -79,6 +79,8 @@ const formats: {
   "recover-request": [39, {}],
   "recover-grant": [40, { requestIncarnation: number, index }],
   "stale-incarnation": [41, { newestKnown: number }],
+  quiesce: [42, { commit: index }],
+  wake: [43, {}],
 };
 
 const byFrame = new Map(

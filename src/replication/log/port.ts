@@ -118,5 +118,11 @@ export interface ReplicatedLog {
    */
   compact(through: LogIndex): void;
 
+  /** No entry is expected for a second, so a leader may suspend its heartbeats. All members must be of version 0.4 or later. */
+  quiesce?(): void;
+
+  /** A client waits for the leader. If that is hung, the group must replace it in the usual time. */
+  wake?(): void;
+
   close(): Promise<void>;
 }

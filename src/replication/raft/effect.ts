@@ -22,6 +22,10 @@ export type Input =
    * to act on the present leader.
    */
   | { readonly kind: "postpone-transfer"; readonly forMs: number }
+  /** A leader may quiesce once, as soon as the group is idle, unless another entry is proposed first. */
+  | { readonly kind: "quiesce" }
+  /** A client waits for the leader, whose silence must count from now. */
+  | { readonly kind: "wake" }
   /** All writes up to and including this ticket are durable. Tickets complete in order. */
   | { readonly kind: "persisted"; readonly ticket: number }
   /** The result of `fetch`: entries from `from` on, read from disk. */

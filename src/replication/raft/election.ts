@@ -13,7 +13,7 @@ import type { Ballot, VoteReply, VoteRequest } from "./message.ts";
 import { isHardStateDurable, sendAfterHardState } from "./persistence.ts";
 import { markUnreachable, newProgress } from "./progress.ts";
 import { tally } from "./quorum.ts";
-import { canServe, envelope, mayCampaign, peers, type Raft, send, votersAbove } from "./raft.ts";
+import { canServe, envelope, mayCampaign, peers, type Raft, send, silentSince, votersAbove } from "./raft.ts";
 import { raftTimes } from "./raft-times.ts";
 import { refuseReads } from "./read-index.ts";
 import { clearDoubt } from "./replication.ts";
@@ -185,6 +185,8 @@ function becomeLeader(raft: Raft): void {
     confirmedAt: raft.now,
     grace: { round: undefined, until: raft.now },
     nextHeartbeatAt: raft.now,
+    mayQuiesce: false,
+    quiescedUntil: Number.NEGATIVE_INFINITY,
     readsInRound: undefined,
     readsWaiting: [],
     termStartIndex,
@@ -216,7 +218,7 @@ function isRequestedByLeader({ leaderState }: Raft, { transfer, from }: VoteRequ
 
 /** Whether this replica has recently heard from a leader. If so it ignores other candidates (thesis 6.2). */
 function hearsLeader(raft: Raft): boolean {
-  const since = raft.leaderState === undefined ? raft.leaderContactAt : raft.leaderState.confirmedAt;
+  const since = raft.leaderState === undefined ? raft.leaderContactAt : silentSince(raft.leaderState);
   return since !== undefined && raft.now - since < raftTimes.electionTimeoutMinMs;
 }
 

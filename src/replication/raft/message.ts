@@ -170,7 +170,20 @@ export interface StaleIncarnation extends Envelope {
   readonly newestKnown: number;
 }
 
+/** The leader has committed all its entries, and suspends its heartbeats (quiescence.ts). */
+export interface Quiesce extends Envelope {
+  readonly kind: "quiesce";
+  readonly commit: LogIndex;
+}
+
+/** A follower expects heartbeats again. */
+interface Wake extends Envelope {
+  readonly kind: "wake";
+}
+
 export type Message =
+  | Quiesce
+  | Wake
   | VoteRequest
   | VoteReply
   | Append

@@ -60,6 +60,8 @@ const defaults = {
     hintTerm: term(0),
   },
   "timeout-now": {},
+  quiesce: { commit: logIndex(0) },
+  wake: {},
   "recover-request": {},
   "recover-grant": { requestIncarnation: 1, index: logIndex(0) },
   "stale-incarnation": { newestKnown: 1 },

@@ -3,6 +3,8 @@ export const raftTimes = {
   /** How often the core gets a tick while it is busy (tick-rest.ts). Its timeouts are multiples of this. */
   tickMs: 10,
   heartbeatMs: 50,
+  /** An idle group is silent for this long at most (quiescence.ts). The market's tick, once a second, comes sooner. */
+  quiesceMs: 1_100,
   electionTimeoutMinMs: 300,
   /** A follower waits for min + a bias by rank + random(0…this) before it starts an election. */
   electionTimeoutSpreadMs: 150,

@@ -76,6 +76,9 @@ export interface LeaderState {
    */
   grace: { readonly round: number | undefined; readonly until: number };
   nextHeartbeatAt: number;
+  /** Whether the driver has allowed it to quiesce, and when its last quiescence ends or ended. */
+  mayQuiesce: boolean;
+  quiescedUntil: number;
   /** Reads that wait for the current round, and reads that wait for the next one. */
   readsInRound: { readonly ids: number[]; readonly index: LogIndex; readonly round: number } | undefined;
   readsWaiting: number[];
@@ -265,6 +268,10 @@ export function mayAppend({ leaderState }: Raft): boolean {
     (leaderState.transfer === undefined || leaderState.transfer.stage === "draining")
   );
 }
+
+/** The time from which a leader counts the silence of its followers. */
+export const silentSince = ({ confirmedAt, quiescedUntil }: LeaderState): number =>
+  Math.max(confirmedAt, quiescedUntil);
 
 /** Whether this replica could serve as leader: its state machine is complete, and there is disk space. */
 export function canServe({ stateMachineReady, diskSpace }: Raft): boolean {

@@ -25,6 +25,7 @@ import { voterCount } from "./membership.ts";
 import { changeMembership, promoteLearner } from "./membership-changes.ts";
 import type { Message } from "./message.ts";
 import { isHardStateDurable, persisted, restoreLog, writeChanges } from "./persistence.ts";
+import { handleQuiesce, quiesceIfIdle, wake } from "./quiescence.ts";
 import {
   envelope,
   type LeaderState,
@@ -33,6 +34,7 @@ import {
   mayCampaign,
   type Raft,
   send,
+  silentSince,
 } from "./raft.ts";
 import { raftTimes } from "./raft-times.ts";
 import { confirmRounds, read } from "./read-index.ts";
@@ -51,11 +53,13 @@ export function step(raft: Raft, now: number, input: Input): readonly Effect[] {
   assert(now >= raft.now, () => `the clock went back from ${raft.now} to ${now}`);
   raft.now = now;
   raft.effects = [];
+  if (raft.leaderState !== undefined && input.kind !== "tick") wake(raft);
   dispatch(raft, input);
   checkRecovered(raft);
   reportMembership(raft);
   writeChanges(raft);
   deliver(raft);
+  quiesceIfIdle(raft);
   raft.log.trim(raft.durable);
   return raft.effects;
 }
@@ -72,6 +76,11 @@ function dispatch(raft: Raft, input: Input): void {
       return changeMembership(raft, input.change);
     case "postpone-transfer":
       return postponeTransfer(raft, input.forMs);
+    case "quiesce":
+      if (raft.leaderState !== undefined) raft.leaderState.mayQuiesce = true;
+      return;
+    case "wake":
+      return wake(raft);
     case "persisted": {
       const wasDurable = isHardStateDurable(raft);
       persisted(raft, input.ticket);
@@ -147,7 +156,7 @@ function reportMembership(raft: Raft): void {
  */
 function lead(raft: Raft, leaderState: LeaderState, isLate: boolean): void {
   const alone = voterCount(present(raft.log.members, "a leader knows the members")) === 1;
-  const isSilent = raft.now - leaderState.confirmedAt >= raftTimes.electionTimeoutMinMs;
+  const isSilent = raft.now - silentSince(leaderState) >= raftTimes.electionTimeoutMinMs;
   // After a pause the followers may still follow this leader, so they get one heartbeat interval to answer.
   // If an election timeout has already passed, this extra time is given only once for each confirmed round. A
   // short pause before that must not use it up.
@@ -167,6 +176,7 @@ function lead(raft: Raft, leaderState: LeaderState, isLate: boolean): void {
     confirmRounds(raft);
   }
   updateTransfer(raft, leaderState);
+  if (leaderState.transfer !== undefined) wake(raft);
   promoteLearner(raft, leaderState);
   // A lease that held up a commit may have expired.
   advanceCommit(raft);
@@ -176,7 +186,13 @@ function propose(raft: Raft, payload: Uint8Array): void {
   if (!mayAppend(raft) || raft.diskSpace !== "available" || !majorityHasDiskSpace(raft)) return;
   assert(payload.length > 0, "a command must have a payload");
   raft.log.append({ index: logIndex(raft.log.lastIndex + 1), term: raft.term, kind: "command", payload });
-  replicateToAll(raft);
+  const leaderState = present(raft.leaderState, "a leader's state");
+  leaderState.mayQuiesce = false;
+  if (leaderState.nextHeartbeatAt === leaderState.quiescedUntil) {
+    // The first entry after a quiescence serves as the heartbeat.
+    broadcastRound(raft);
+    confirmRounds(raft);
+  } else replicateToAll(raft);
 }
 
 function receive(raft: Raft, message: Message): void {
@@ -187,7 +203,12 @@ function receive(raft: Raft, message: Message): void {
   if (!recordIncarnation(raft, message.from, message.incarnation))
     return reportStaleIncarnation(raft, message);
   switch (message.kind) {
+    case "quiesce":
+      return handleQuiesce(raft, message);
+    case "wake":
+      return wake(raft);
     case "vote-request":
+      wake(raft);
       return handleVoteRequest(raft, message);
     case "vote-reply":
       return handleVoteReply(raft, message);

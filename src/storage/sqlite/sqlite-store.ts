@@ -62,6 +62,12 @@ const pauseMs = 400;
  */
 const underLoad = { orderBytes: 32 * 1024, pauseMs: 2_000 } as const;
 
+/** Entries that change only the counters, such as most ticks, are written once this many wait. The log has them meanwhile. */
+const emptyEntriesMax = 30;
+
+const isEmpty = ({ counters: _, ...rows }: RowChanges): boolean =>
+  Object.values(rows).every((each) => Array.isArray(each) && each.length === 0);
+
 /** The rest after a search of a large buffer, as a multiple of its duration. */
 const searchRest = 2;
 
@@ -113,6 +119,8 @@ export class SqliteStore implements Store {
   #writing = false;
   #appended: LogIndex;
   #flushed: LogIndex;
+  /** The last entry that needs a transaction. */
+  #due = 0;
   #size: StateSize;
   #copying: boolean;
   #full = false;
@@ -144,6 +152,11 @@ export class SqliteStore implements Store {
     return this.#flushed;
   }
 
+  /** The number of entries that wait for a transaction. */
+  get behind(): number {
+    return Math.max(0, this.#due - this.#flushed);
+  }
+
   /** The disk is full. Appended rows wait in the buffer. */
   get full(): boolean {
     return this.#full;
@@ -169,6 +182,7 @@ export class SqliteStore implements Store {
         this.#size.otherRows,
       ),
     };
+    if (index - this.#flushed >= emptyEntriesMax || !isEmpty(rows)) this.#due = index;
     this.#buffer.add(index, term, rows);
     for (const { id } of rows.answers) if (id.kind === "key") this.#keys.add(id.key);
     this.#startNextTransaction();
@@ -179,7 +193,7 @@ export class SqliteStore implements Store {
     if (this.#writing || this.#failure !== undefined || this.#buffer.empty) return;
     if (this.#closing && this.#full) return;
     const urgent = this.#buffer.isGroupFull || this.#flushWaiters.length > 0;
-    if (!urgent && this.#pauseTimer !== undefined) return;
+    if (!urgent && (this.#pauseTimer !== undefined || this.behind === 0)) return;
     const pauseMsLeft = urgent ? 0 : this.#pausedUntil - performance.now();
     if (pauseMsLeft > 0) {
       this.#pauseTimer = setTimeout(() => {

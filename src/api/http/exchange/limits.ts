@@ -132,6 +132,8 @@ export const exportLimits = {
 export const cacheLimits = {
   /** The memory for cached replies, unless `--cache` gives their number. */
   defaultBytes: 64 * 1024 * 1024,
+  /** After this long without a read, the lease is released and the cache emptied. */
+  unusedMs: 30_000,
   /** Lease requests whose grants are still accepted. Grants for older requests have expired. */
   requestsRemembered: 8,
   /**
@@ -227,6 +229,10 @@ export const clockTimes = {
   tickMs: 10,
   /** The same while no request is in progress. */
   restMs: 50,
+  /** The same after nothing was sent to a replica for twice this time. */
+  idleMs: 1_000,
+  /** While requests wait and the leader is silent, the replicas are woken at this interval. */
+  wakeMs: 50,
   /** How long a stopping process waits for orders in flight. */
   stopMs: 3_000,
   /** How long it then waits for its last acknowledgement. */

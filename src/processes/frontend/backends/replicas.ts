@@ -109,6 +109,10 @@ export class Replicas implements ReplicaClient {
   /** When a leader was last known. */
   #lastLeaderMs: number;
   #flushScheduled = false;
+  /** When a request last had something to send. */
+  #usedMs: number;
+  /** When the leader last sent a frame, or the replicas were last woken. */
+  #awakeMs = 0;
   /** The items that were named by submissions since the last flush. */
   #toClaim: ItemReference[] = [];
   #resendsReported = 0;
@@ -126,6 +130,7 @@ export class Replicas implements ReplicaClient {
   ) {
     this.#host = host;
     this.#lastLeaderMs = host.now();
+    this.#usedMs = this.#lastLeaderMs;
     this.#outbox = new Outbox(this.#lastLeaderMs);
     const { cluster, name } = config;
     const hello: Hello = { cluster, role: "frontend", name, id: latestRules, incarnation };
@@ -161,7 +166,10 @@ export class Replicas implements ReplicaClient {
     });
     this.#timer = new RestingTimer(clockTimes.tickMs, {
       tick: () => this.#tick(),
-      restMs: () => (this.#isBusy ? 0 : host.restMs(host.now())),
+      restMs: () =>
+        this.#isBusy
+          ? 0
+          : Math.min(this.#isIdle ? clockTimes.idleMs : clockTimes.restMs, host.restMs(host.now())),
     });
   }
 
@@ -302,6 +310,7 @@ export class Replicas implements ReplicaClient {
     const nowMs = this.#host.now();
     const { leaseHolder } = this.#host;
     this.#silence.heard(replica.link);
+    if (replica.link === this.#leader?.link) this.#awakeMs = nowMs;
     switch (kind) {
       case serviceFrames.outcomes.kind:
         for (const result of serviceFrames.outcomes.read(body)) {
@@ -402,8 +411,22 @@ export class Replicas implements ReplicaClient {
     return this.#leader === undefined || this.#outbox.size + this.#reads.size > 0;
   }
 
+  /** Links to other machines are watched all the time (silence.ts). */
+  get #isIdle(): boolean {
+    const isUnused = this.#host.now() - this.#usedMs > 2 * clockTimes.idleMs;
+    return isUnused && !this.#hasWork && this.#links.peers.every(({ address }) => address.key === undefined);
+  }
+
+  /** The followers of a leader that hung while the market was idle would otherwise wait a second longer. */
+  #wakeReplicas(nowMs: number): void {
+    this.#awakeMs = nowMs;
+    for (const { link, notice } of this.#links.peers)
+      if ((notice?.protocol ?? 1) >= protocolSince.wake) this.#links.send(link, serviceFrames.wake, {});
+  }
+
   #tick(): void {
     const nowMs = this.#host.now();
+    if (this.#isBusy && nowMs - this.#awakeMs >= clockTimes.wakeMs) this.#wakeReplicas(nowMs);
     this.#host.leaseHolder.tick(nowMs);
     this.#silence.tick(nowMs, this.#links.peers);
     this.#notifyAwaitingRules();
@@ -421,6 +444,7 @@ export class Replicas implements ReplicaClient {
   #scheduleFlush(): void {
     if (this.#flushScheduled) return;
     this.#flushScheduled = true;
+    this.#usedMs = this.#host.now();
     this.#timer.wake();
     setImmediate(() => {
       this.#flushScheduled = false;

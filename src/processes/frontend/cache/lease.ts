@@ -157,6 +157,12 @@ export class Lease {
   /** Ends the lease for good. */
   stop(): readonly LeaseChange[] {
     this.#stopped = true;
+    return this.release();
+  }
+
+  /** Ends the session, and ignores the grants that are on their way. */
+  release(): readonly LeaseChange[] {
+    this.#lastGranted = this.#lastRequest;
     return this.#held === undefined ? none : this.#end(true);
   }
 

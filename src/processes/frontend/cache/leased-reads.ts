@@ -95,6 +95,9 @@ function unknownItem(cacheable: CacheableRead): CacheKey {
 export class LeasedReads<Reply, Reader> implements HeldLease {
   readonly #host: LeasedReadsHost<Reader>;
   readonly #enabled: boolean;
+  /** When a reader last asked for the lease, and whether that was too long before the last tick. */
+  #usedMs = Number.POSITIVE_INFINITY;
+  #isUnused = false;
   readonly #lease = new Lease();
   /** The cached replies. A slot may answer a read only if `holds` is true and `isClaimed` is false. */
   readonly cache: ReplyCache<Reply>;
@@ -118,6 +121,16 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
   /** Whether a read that began before this clock reading may be answered under the lease. */
   holds(nowMs: number): boolean {
     return this.#lease.holds(nowMs);
+  }
+
+  /** Like `holds`, for a reader. The lease is renewed only while there are readers. */
+  use(nowMs: number): boolean {
+    this.#usedMs = nowMs;
+    return this.holds(nowMs);
+  }
+
+  get isWanted(): boolean {
+    return this.#enabled && !this.#isUnused;
   }
 
   /** Whether an open claim includes an item of this filled slot. */
@@ -185,7 +198,7 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
 
   whenCurrent(nowMs: number, current: (at: Position) => void, leaseLost: () => void): void {
     const resume = (): void => current(this.cache.acknowledged);
-    if (this.holds(nowMs)) this.#afterClaim(nowMs, this.#claims.newest, { resume, leaseLost });
+    if (this.use(nowMs)) this.#afterClaim(nowMs, this.#claims.newest, { resume, leaseLost });
     else leaseLost();
   }
 
@@ -293,15 +306,16 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
   tick(nowMs: number): void {
     this.#applyChanges(this.#lease.expire(nowMs));
     for (const request of this.#waiting.overdue(nowMs)) this.#ask(request);
-    if (!this.#enabled) return;
-    const due = this.#lease.request(nowMs);
+    this.#isUnused = nowMs - this.#usedMs > cacheLimits.unusedMs;
+    if (this.#isUnused) this.#applyChanges(this.#lease.release());
+    const due = this.isWanted ? this.#lease.request(nowMs) : undefined;
     if (due !== undefined) this.#host.sendRequest(due.link, due.request);
   }
 
   /** For how long `tick` has nothing to do. */
   restMs(nowMs: number): number {
     if (this.waiting > 0) return 0;
-    return this.#enabled ? Math.max(0, this.#lease.nextRequestMs - nowMs) : Number.POSITIVE_INFINITY;
+    return this.isWanted ? Math.max(0, this.#lease.nextRequestMs - nowMs) : Number.POSITIVE_INFINITY;
   }
 
   /** Gives up the lease for good. */

@@ -134,7 +134,7 @@ export function createReplyFinder({ leased, renderer, metrics, gate, now }: Cach
     const visible = publicSlot(url, full);
     if (full === undefined && visible === undefined) return undefined;
     const startedMs = now();
-    if (!leased.holds(startedMs)) return undefined;
+    if (!leased.use(startedMs)) return undefined;
     // The gate counts whom it limits, so such a caller may pass only if their reply is here.
     const caller = gate.pass(request, peer, isUsable(visible) || gate.isOpen ? visitors : staff);
     if (caller === undefined) return undefined;

@@ -93,7 +93,7 @@ export class ItemReads implements ItemReader, LeasedReadsHost<ItemRead> {
     if (stale)
       return this.#ask(read, freshnessAt(atLeast), atLeast === undefined ? "catalog" : "replica", {});
     if (cacheable === undefined || atLeast !== undefined) return this.#readPastCache(read);
-    if (!this.leased.holds(exchange.startedMs)) return this.leaseLost(read);
+    if (!this.leased.use(exchange.startedMs)) return this.leaseLost(read);
     const slot = this.leased.read(cacheable, read, readDeadlineMs(exchange), exchange.startedMs);
     if (slot?.content === undefined) return undefined;
     if (isRenamed(read, slot.content)) return this.leaseLost(read);

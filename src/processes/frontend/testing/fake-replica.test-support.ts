@@ -338,7 +338,11 @@ export class FakeReplica {
             this.#submitted(connection, serviceFrames.submissions.read(body));
           } else if (kind === readRequests.kind) {
             this.#asked(connection, readRequests.read(body));
-          } else if (kind !== serviceFrames.knownRules.kind && !this.silent) {
+          } else if (
+            kind !== serviceFrames.knownRules.kind &&
+            kind !== serviceFrames.wake.kind &&
+            !this.silent
+          ) {
             this.leases.frame(connection, kind, body);
           }
         },

@@ -1,0 +1,84 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { logIndex } from "../../lib/units.ts";
+import { acknowledge, entry, Replica } from "./one-replica.test-support.ts";
+
+function run(replica: Replica, ms: number): void {
+  for (let left = ms; left > 0; left -= 10) replica.tick(10);
+}
+
+/** Its followers have all its entries, and the leases of former leaders have expired. */
+function leader(): Replica {
+  const replica = new Replica({ leaseMs: 250 });
+  replica.becomeLeader();
+  for (let i = 0; i < 6; i++) {
+    run(replica, 50);
+    for (const from of [2, 3]) acknowledge(replica, from);
+  }
+  replica.takeEffects();
+  return replica;
+}
+
+function follower(commit = 1): Replica {
+  const replica = new Replica();
+  replica.receive("append", 2, 1, { entries: [entry(1, 1)] });
+  replica.receive("quiesce", 2, 1, { commit: logIndex(commit) });
+  replica.takeEffects();
+  return replica;
+}
+
+test("a leader quiesces when every follower has everything, and steps down if they are gone afterwards", () => {
+  const replica = leader();
+  replica.propose();
+  acknowledge(replica, 2);
+  replica.input({ kind: "quiesce" });
+  assert.equal(replica.takeSent("quiesce").length, 0);
+  acknowledge(replica, 3);
+  assert.equal(replica.takeSent("quiesce").length, 2);
+  run(replica, 1_000);
+  assert.deepEqual(replica.takeEffects(), []);
+  replica.propose();
+  run(replica, 310);
+  assert.equal(replica.raft.role, "follower");
+});
+
+test("a live lease prevents quiescence, and no lease is granted on the strength of it", () => {
+  const replica = leader();
+  replica.input({ kind: "lease", holder: 1, fresh: true });
+  replica.input({ kind: "quiesce" });
+  assert.equal(replica.takeSent("quiesce").length, 0);
+  replica.input({ kind: "lease-ended", holder: 1 });
+  assert.equal(replica.takeSent("quiesce").length, 2);
+  run(replica, 500);
+  replica.input({ kind: "lease", holder: 2, fresh: true });
+  assert.deepEqual(replica.takeEffects(), [{ kind: "lease-refused", holder: 2 }]);
+});
+
+test("a restarted follower's campaign wakes a quiesced group, and wins no vote", () => {
+  const [leading, following] = [leader(), follower()];
+  leading.input({ kind: "quiesce" });
+  leading.takeEffects();
+  const sent = [leading, following].map((replica) => {
+    run(replica, 800);
+    replica.receive("vote-request", 3, 9, { pre: true });
+    run(replica, 10);
+    return replica.takeEffects().map((effect) => effect.kind === "send" && effect.message.kind);
+  });
+  assert.deepEqual(sent, [["append", "append"], ["wake"]]);
+});
+
+test("a quiesced follower campaigns an election timeout after it is first woken, or after the quiescence", () => {
+  const [woken, alone] = [follower(), follower()];
+  for (let i = 0; i < 10; i++) {
+    woken.input({ kind: "wake" });
+    run(woken, 50);
+  }
+  run(alone, 1_400);
+  assert.deepEqual([woken.raft.role, alone.raft.role], ["pre-candidate", "follower"]);
+  run(alone, 200);
+  assert.equal(alone.raft.role, "pre-candidate");
+});
+
+test("a follower takes the commit index of a quiescence only if its log matches", () => {
+  assert.deepEqual([follower(1).raft.commit, follower(2).raft.commit], [1, 0]);
+});

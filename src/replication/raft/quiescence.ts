@@ -1,0 +1,73 @@
+/**
+ * An idle group needs no heartbeats (compare CockroachDB's quiescence). A leader whose followers have all its entries tells
+ * them to count its silence only from `quiesceMs` later. Any work, and any doubt about the leader, wakes the group sooner.
+ *
+ * This moves only timeouts, on which safety does not depend. Leases still count from the last confirmed round.
+ */
+
+import { commitTo } from "./commit.ts";
+import { recordLeaderContact } from "./election.ts";
+import { allLeasesExpired } from "./leases.ts";
+import type { Quiesce } from "./message.ts";
+import { isResponsive } from "./progress.ts";
+import { canServe, envelope, type LeaderState, type Raft, send } from "./raft.ts";
+import { raftTimes } from "./raft-times.ts";
+
+function isIdle(raft: Raft, leaderState: LeaderState): boolean {
+  const {
+    now,
+    log: { lastIndex },
+  } = raft;
+  if (raft.commit < lastIndex || raft.durable < lastIndex || !canServe(raft)) return false;
+  if (leaderState.transfer !== undefined || !allLeasesExpired(raft, leaderState)) return false;
+  if (now - leaderState.confirmedAt >= raftTimes.electionTimeoutMinMs / 2) return false;
+  return leaderState.progress
+    .values()
+    .every(
+      (progress) =>
+        progress.voter &&
+        progress.readiness === "ready" &&
+        progress.match === lastIndex &&
+        progress.round === leaderState.round &&
+        isResponsive(progress, now),
+    );
+}
+
+/** Called at the end of every step. */
+export function quiesceIfIdle(raft: Raft): void {
+  const { leaderState } = raft;
+  if (!leaderState?.mayQuiesce || !isIdle(raft, leaderState)) return;
+  leaderState.mayQuiesce = false;
+  setSilence(leaderState, raft.now + raftTimes.quiesceMs);
+  for (const to of leaderState.progress.keys())
+    send(raft, { ...envelope(raft, to), kind: "quiesce", commit: raft.commit });
+}
+
+function setSilence(leaderState: LeaderState, until: number): void {
+  leaderState.quiescedUntil = until;
+  leaderState.nextHeartbeatAt = until;
+  for (const progress of leaderState.progress.values()) progress.lastContactAt = until;
+}
+
+/** A follower is quiesced while its last contact with the leader lies in the future. So the next append wakes it. */
+export function handleQuiesce(raft: Raft, { from, term, commit }: Quiesce): void {
+  const { lastIndex, lastTerm } = raft.log;
+  if (term !== raft.term || from !== raft.leader || lastIndex !== commit || lastTerm !== term) return;
+  commitTo(raft, commit);
+  recordLeaderContact(raft, from);
+  raft.leaderContactAt = raft.now + raftTimes.quiesceMs;
+  raft.electionAt += raftTimes.quiesceMs;
+}
+
+/** Timeouts count from now. A replica that is awake ignores this, so repeated calls cannot postpone an election. */
+export function wake(raft: Raft): void {
+  const { now, leaderState, leader, leaderContactAt = now } = raft;
+  if (leaderState !== undefined) {
+    if (now < leaderState.quiescedUntil) setSilence(leaderState, now);
+  } else if (now < leaderContactAt && leader !== undefined) {
+    raft.leaderContactAt = now;
+    raft.electionAt -= leaderContactAt - now;
+    // A healthy leader must resume its heartbeats before this follower times out.
+    send(raft, { ...envelope(raft, leader), kind: "wake" });
+  }
+}
