@@ -35,7 +35,7 @@ export const readMutants: MutantTable = {
   "clock-not-read-again": {
     rule: "a cache hit checks the lease after the request was parsed",
     file: "processes/frontend/reads/cached-replies.ts",
-    from: "if (!leased.holds(startedMs)) return undefined;",
+    from: "if (!leased.use(startedMs)) return undefined;",
     to: "",
   },
   "cache-kept-across-sessions": {

@@ -38,7 +38,7 @@ import { commitEvents, diskSpaceEvents, storeRecovery } from "./events.ts";
 import { openLog } from "./open-log.ts";
 import { Replica } from "./replica.ts";
 import { crashAdvice, rescueAdvice } from "./rescue-advice.ts";
-import { divergedAt } from "./state-comparison.ts";
+import { divergedAt, isConfirmed } from "./state-comparison.ts";
 import { orderSamples, orderStatus } from "./status.ts";
 
 const divergenceCheckMs = 5_000;
@@ -203,7 +203,7 @@ export async function startOrder(config: OrderConfig, host: ProcessHost): Promis
     orders = replicas;
     opened.setReplicas(replicas);
   });
-  const endWatch = watchDivergence(name, directory, host);
+  const endWatch = watchDivergence(name, directory, host, () => replica.market.hashes.at(-1)?.position ?? 0);
   const status = (): ProcessStatus => ({
     ...orderStatus(log, replica, refilled?.underWay === true),
     ...(archiver && { archive: archiver.status }),
@@ -297,10 +297,19 @@ function readable(digest: Digest): StateDigest {
  * aside for inspection, and rebuilds it from the log and the other replicas. Checks until the returned function is
  * called.
  */
-function watchDivergence(name: string, directory: string, host: ProcessHost): () => void {
+function watchDivergence(
+  name: string,
+  directory: string,
+  host: ProcessHost,
+  lastPublished: () => number,
+): () => void {
+  let confirmed = 0;
   const check = async (): Promise<void> => {
+    const published = lastPublished();
+    if (published === confirmed) return;
     // If the supervisor does not respond, this process is about to end.
     const cluster = await host.cluster().catch(() => undefined);
+    if (cluster !== undefined && isConfirmed(published, cluster)) confirmed = published;
     const position = cluster === undefined ? undefined : divergedAt(name, cluster);
     if (position === undefined) return;
     const message = `the state at position ${position} differs from that of the majority`;

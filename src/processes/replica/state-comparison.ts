@@ -97,3 +97,9 @@ export function divergedAt(name: string, { processes }: ClusterStatus): number |
   );
   return contradicted?.[0];
 }
+
+/** Whether every replica has published its hash at this position, so that another comparison could find nothing new. */
+export const isConfirmed = (at: number, { processes }: ClusterStatus): boolean =>
+  processes.every(
+    ({ role, hashes = [] }) => role !== "order" || hashes.some(({ position }) => position === at),
+  );

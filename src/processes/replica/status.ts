@@ -7,7 +7,6 @@ import type { ProcessStatus, ReplicaState } from "../../protocol/process.ts";
 import type { GroupMember } from "../../protocol/process-events.ts";
 import type { OperatedLog } from "../../replication/log/operated-log.ts";
 import { raftTimes } from "../../replication/raft/raft-times.ts";
-import type { Store } from "../../storage/store/port.ts";
 import type { Replica } from "./replica.ts";
 
 function stateOf(role: OperatedLog["role"]): ReplicaState {
@@ -67,7 +66,7 @@ export function orderSamples(
   status: ProcessStatus,
   log: OperatedLog,
   { appliedIndex, market, proposals, leases, lists }: Replica,
-  store: Pick<Store, "flushed">,
+  store: { readonly behind: number },
 ): readonly Sample[] {
   const files = log.stats;
   return [
