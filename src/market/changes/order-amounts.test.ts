@@ -3,7 +3,8 @@ import { test } from "node:test";
 import { itemId, orderNumber, position } from "../../lib/units.ts";
 import type { Adjustment } from "../tables/order-details.ts";
 import type { OrderRow, ReturnRow } from "../tables/rows.ts";
-import { adjustmentsProblem, defaultRefund, grandTotal, lineShares, refundable } from "./order-amounts.ts";
+import { lineShares } from "./line-shares.ts";
+import { adjustmentsProblem, defaultRefund, grandTotal, refundable } from "./order-amounts.ts";
 
 const id = itemId(1);
 const when = { position: position(3), at: 0 };

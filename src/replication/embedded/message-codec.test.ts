@@ -86,7 +86,7 @@ const messages = {
     hintIndex: anIndex,
     hintTerm: aTerm,
   }),
-  quiesce: fc.record({ kind: fc.constant("quiesce"), ...common, commit: index }),
+  quiesce: fc.record({ kind: fc.constant("quiesce"), ...common, commit: anIndex }),
   wake: fc.record({ kind: fc.constant("wake"), ...common }),
   "timeout-now": fc.record({ kind: fc.constant("timeout-now"), ...common }),
   "recover-request": fc.record({ kind: fc.constant("recover-request"), ...common }),

@@ -21,16 +21,14 @@ function isIdle(raft: Raft, leaderState: LeaderState): boolean {
   if (raft.commit < lastIndex || raft.durable < lastIndex || !canServe(raft)) return false;
   if (leaderState.transfer !== undefined || !allLeasesExpired(raft, leaderState)) return false;
   if (now - leaderState.confirmedAt >= raftTimes.electionTimeoutMinMs / 2) return false;
-  return leaderState.progress
-    .values()
-    .every(
-      (progress) =>
-        progress.voter &&
-        progress.readiness === "ready" &&
-        progress.match === lastIndex &&
-        progress.round === leaderState.round &&
-        isResponsive(progress, now),
-    );
+  return [...leaderState.progress.values()].every(
+    (progress) =>
+      progress.voter &&
+      progress.readiness === "ready" &&
+      progress.match === lastIndex &&
+      progress.round === leaderState.round &&
+      isResponsive(progress, now),
+  );
 }
 
 /** Called at the end of every step. */

@@ -113,6 +113,11 @@ export function Overview(): JSX.Element {
     <div class="stack">
       <Heading title="Overview">
         <ExportButton label="Export these orders" file={`orders-${from}-${to}.csv`} path={table} />
+        <ExportButton
+          label="Export payments and refunds"
+          file={`payments-${from}-${to}.csv`}
+          path={withQuery("orders", { format: "csv", payments: "true", ...periodOf(from, to) })}
+        />
       </Heading>
       {may("admin") && <WebhookWarning />}
       <div class="period">

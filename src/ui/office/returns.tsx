@@ -1,6 +1,6 @@
 /** The dialogs that give units or money back: return, exchange and refund. */
 import type { JSX } from "preact";
-import { lineShares } from "../../market/changes/order-amounts.ts";
+import { lineShares } from "../../market/changes/line-shares.ts";
 import { formatInteger, plural } from "../shared/format.ts";
 import { amountOf, noteOf, type Values } from "./form-values.ts";
 import { DialogButton, Field, NoteField } from "./forms.tsx";

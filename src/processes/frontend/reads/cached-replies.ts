@@ -70,7 +70,7 @@ export function cachedUrls(resource: string): UrlsOf {
 }
 
 export interface CacheContext {
-  readonly leased: Pick<LeasedReads<PreparedReply, unknown>, "holds" | "isClaimed" | "cache">;
+  readonly leased: Pick<LeasedReads<PreparedReply, unknown>, "use" | "isClaimed" | "cache">;
   readonly renderer: Renderer;
   readonly metrics: Metrics;
   readonly gate: Gate;

@@ -1,0 +1,43 @@
+/**
+ * Spreads discounts and taxes over an order's lines in integers. Products of two amounts exceed 2^53, and are computed as
+ * BigInt. The back office uses this file too, so it must import no codec: those compile code, which the page's policy forbids.
+ */
+import type { Adjustment } from "../tables/order-details.ts";
+import type { OrderRow } from "../tables/rows.ts";
+
+export const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
+
+export const charged = (adjustments: readonly Adjustment[] = []): number =>
+  sum(adjustments.map(({ amountMinor, included }) => (included ? 0 : amountMinor)));
+
+/** The largest remainder method. Ties go to the lower index. Some weight must be positive. */
+function spread(amount: number, weights: readonly number[]): readonly number[] {
+  const total = BigInt(sum(weights));
+  const shares = weights.map((weight) => {
+    const product = BigInt(amount) * BigInt(weight);
+    return { share: Number(product / total), remainder: Number(product % total) };
+  });
+  const left = amount - sum(shares.map(({ share }) => share));
+  for (const each of shares.toSorted((a, b) => b.remainder - a.remainder).slice(0, left)) each.share++;
+  return shares.map(({ share }) => share);
+}
+
+/** What each line has cost after discounts and taxes. Shipping and fees belong to no line's share. */
+export function lineShares({
+  lines,
+  details,
+}: Pick<OrderRow, "details"> & {
+  readonly lines: readonly { readonly priceMinor: number; readonly quantity: number }[];
+}): readonly number[] {
+  const amountOf = (kind: Adjustment["kind"], line?: number): number =>
+    charged(details?.adjustments?.filter((each) => each.kind === kind && each.line === line));
+  const weights = (values: readonly number[]): readonly number[] =>
+    sum(values) > 0 ? values : lines.map(({ quantity }) => quantity);
+  const values = lines.map(({ priceMinor, quantity }, i) =>
+    Math.max(0, priceMinor * quantity + amountOf("discount", i)),
+  );
+  const discounts = spread(-amountOf("discount"), weights(values));
+  const discounted = values.map((value, i) => Math.max(0, value - (discounts[i] ?? 0)));
+  const taxes = spread(amountOf("tax"), weights(discounted));
+  return discounted.map((value, i) => value + (taxes[i] ?? 0) + amountOf("tax", i));
+}
