@@ -79,19 +79,19 @@ const ofCash: MutantTable = {
   },
   "included-tax-charged": {
     rule: "a tax that is included in the price adds nothing",
-    file: "market/changes/order-amounts.ts",
+    file: "market/changes/line-shares.ts",
     from: "included ? 0 : amountMinor",
     to: "amountMinor",
   },
   "discount-refunded": {
     rule: "a return refunds what was paid after discounts",
-    file: "market/changes/order-amounts.ts",
+    file: "market/changes/line-shares.ts",
     from: "value - (discounts[i] ?? 0)",
     to: "value",
   },
   "cents-lost-in-spreading": {
     rule: "the lines' shares add up to the cent",
-    file: "market/changes/order-amounts.ts",
+    file: "market/changes/line-shares.ts",
     from: "each.share++",
     to: "each.share",
   },
