@@ -280,8 +280,10 @@ test("from payment to parcel, exchange and return, the stock equals the shelf an
   const follow = async (...names: string[]): Promise<void> => {
     for (const name of names) await office.getByRole("link", { name, exact: true }).first().click();
   };
-  const submit = async (): Promise<void> => {
-    await dialog.locator("[type=submit]").click();
+  const submit = async (action: string, fields: Record<string, string>, button = action): Promise<void> => {
+    await press(office, action);
+    for (const [label, value] of Object.entries(fields)) await dialog.getByLabel(label).first().fill(value);
+    await dialog.getByRole("button", { name: button, exact: true }).click();
     await dialog.waitFor({ state: "hidden" });
   };
   await office.getByLabel("Your key").fill(token);
@@ -289,32 +291,27 @@ test("from payment to parcel, exchange and return, the stock equals the shelf an
 
   // Of nine pairs one is missing. Ada's is still on the shelf, and is counted.
   await follow("Items", small);
-  await press(office, "Count");
-  await dialog.getByLabel("Units counted").fill("8");
-  await submit();
+  await submit("Count", { "Units counted": "8" }, "Save");
   await assertStock([8, 7], [12, 12]);
 
-  await operator.fulfillOrder(0);
+  await follow("To ship", "#0");
+  await office.getByRole("heading", { name: /^Order #?0/ }).waitFor();
+  await office.getByText("Erika Muster, Lindenweg 3, Berlin, DE").waitFor();
+  await submit("Mark as fulfilled", { Tracking: "DHL 1" });
   assert.equal((await bazaar("kill", "leader", "--data", data)).code, 0);
   await assertStock([7, 7], [12, 12]);
   await ada.reload();
   await sees(ada, "On their way");
 
-  await operator.exchange(0, {
-    return: [{ line: 0, quantity: 1 }],
-    lines: [{ name: large, quantity: 1 }],
-    adjustments: [{ kind: "discount", amountMinor: -1_490 }],
-  });
+  await submit("Exchange", { [small]: "1", "New items": large });
   await drop.says(/thank you for order 1/);
   await assertStock([8, 8], [12, 11]);
   await assertBalance(13_900);
-  await operator.fulfillOrder(1);
+  await submit("Mark as fulfilled", { Tracking: "DHL 2" });
   await assertStock([8, 8], [11, 11]);
 
   await follow("Orders", "#1");
-  await press(office, "Return units");
-  await dialog.getByLabel(/^Tern 01/).fill("1");
-  await submit();
+  await submit("Return units", { [large]: "1" }, "Return them");
   await drop.says(/^refunded pi_\w+: order 1 has a return/m);
   await assertStock([8, 8], [12, 12]);
   await assertBalance(490);
