@@ -5,11 +5,19 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { longTest } from "../src/lib/depth.test-support.ts";
-import { clientTypes, clientTypesFile, description, typesOf } from "./api-types.ts";
+import {
+  clientParsers,
+  clientParsersFile,
+  clientTypes,
+  clientTypesFile,
+  description,
+  typesOf,
+} from "./api-types.ts";
 import { environment, root } from "./check.ts";
 
-test("the client's types are those of the routes; `npm run api-types` renews them", async () => {
+test("the client's types and parsers are those of the routes; `npm run api-types` renews them", async () => {
   assert.equal(readFileSync(clientTypesFile, "utf8"), await clientTypes());
+  assert.equal(readFileSync(clientParsersFile, "utf8"), clientParsers());
 });
 
 const program = `

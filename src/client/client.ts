@@ -255,7 +255,11 @@ export class BazaarClient {
    * The call for a payment's callback. It confirms the hold, also after it has ended, and says whether the payment became
    * an order or must be refunded. Every repetition has the same outcome, with any key. If it throws, do not refund.
    */
-  async settlePayment(holdId: string, payment: S.Payment, key = this.#api.newKey()): Promise<S.Settlement> {
+  async settlePayment(
+    holdId: string,
+    payment: S.PaymentOfHold,
+    key = this.#api.newKey(),
+  ): Promise<S.Settlement> {
     return await settlePayment(this.#api, holdPath(holdId), payment, key);
   }
 

@@ -7,6 +7,10 @@ export class MalformedReply extends Error {
 
 export type Fields = { readonly [name: string]: unknown };
 
+export type Parser<T> = (value: unknown) => T;
+
+export type FieldParser<T> = (from: Fields, name: string) => T;
+
 /** `what` describes the value in the error message, such as "an item". */
 export function fields(value: unknown, what: string): Fields {
   if (typeof value !== "object" || value === null || Array.isArray(value)) {
@@ -36,6 +40,31 @@ export function text(from: Fields, name: string): string {
   const value = from[name];
   if (typeof value !== "string") throw new MalformedReply(`"${name}" is not a string`);
   return value;
+}
+
+/** A word of an enumeration. Words that only a newer service knows are passed on. */
+export function word<Word extends string>(from: Fields, name: string): Word {
+  return text(from, name) as Word;
+}
+
+export function side(from: Fields, name: string): "buy" | "sell" {
+  const value = from[name];
+  if (value !== "buy" && value !== "sell") throw new MalformedReply(`"${name}" is neither buy nor sell`);
+  return value;
+}
+
+export function nested<T>(parse: Parser<T>): FieldParser<T> {
+  return (from, name) => parse(from[name]);
+}
+
+/** The parser of a list whose members are each what `parse` accepts as a field. */
+export function each<T>(parse: FieldParser<T>): FieldParser<T[]> {
+  return (from, name) => list(from[name], `"${name}"`).map((member) => parse({ [name]: member }, name));
+}
+
+/** The entry of a table for a word of a reply, which may be any text. */
+export function entryOf<T>(table: Readonly<Record<string, T>>, key: string): T | undefined {
+  return Object.hasOwn(table, key) ? table[key] : undefined;
 }
 
 export function textMap(from: Fields, name: string): Record<string, string> {

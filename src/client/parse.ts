@@ -1,23 +1,22 @@
 /**
  * Parses the bodies of replies to typed values. Throws `MalformedReply` if a body does not conform to the public API;
- * ignores unknown fields.
+ * ignores unknown fields. Whatever a schema of the API describes is parsed by generated code (scripts/api-parsers.ts).
  */
 import {
+  entryOf,
+  type FieldParser,
   type Fields,
   fields,
-  flag,
   integer,
   list,
-  listOf,
   MalformedReply,
   optionalFields,
   optionalInteger,
   optionalText,
+  type Parser,
   text,
-  textMap,
 } from "./fields.ts";
-import { orderDetailFields } from "./parse-order-details.ts";
-import { itemStockFields, lineStockFields, parseLocation } from "./parse-stock.ts";
+import * as generated from "./parsers.generated.ts";
 import type {
   Cluster,
   ClusterProcess,
@@ -26,7 +25,7 @@ import type {
   Item,
   Leader,
   Order,
-  OrderLine,
+  OrderReturn,
   Placed,
   Refused,
   Webhook,
@@ -53,111 +52,26 @@ export function reasonIn(body: string): string | undefined {
   }
 }
 
-export function parseItem(value: unknown): Item {
-  const item = fields(value, "an item");
-  return {
-    id: integer(item, "id"),
-    name: text(item, "name"),
-    title: optionalText(item, "title"),
-    topic: optionalText(item, "topic"),
-    sku: optionalText(item, "sku"),
-    priceMinor: integer(item, "priceMinor"),
-    currency: text(item, "currency"),
-    quantity: integer(item, "quantity"),
-    // Older services have no holds.
-    held: optionalInteger(item, "held") ?? 0,
-    volume: optionalInteger(item, "volume") ?? 0,
-    retired: item.retired === true,
-    maxPerOrder: optionalInteger(item, "maxPerOrder"),
-    maxPerCustomer: optionalInteger(item, "maxPerCustomer"),
-    availableFrom: optionalText(item, "availableFrom"),
-    availableUntil: optionalText(item, "availableUntil"),
-    unit: optionalText(item, "unit"),
-    ...optionalFields(item, itemStockFields),
-  };
-}
+export const parseItem: Parser<Item> = generated.parseItem;
 
 export function parseItems(value: unknown): Item[] {
   return list(value, "the list of items").map(parseItem);
 }
 
-function parseLine(value: unknown): OrderLine {
-  const line = fields(value, "a line");
-  return {
-    id: integer(line, "id"),
-    name: text(line, "name"),
-    quantity: integer(line, "quantity"),
-    priceMinor: integer(line, "priceMinor"),
-    ...optionalFields(line, lineStockFields),
-  };
+export function parseReturned(returned: Fields): Omit<OrderReturn, "at"> {
+  const { at: _, ...undated } = generated.parseOrderReturn({ ...returned, at: "" });
+  return undated;
 }
 
-/** An order has its number as `order_number` when it is placed, and as `number` when it is read. */
-export function parseOrder(value: unknown): Order {
-  const order = fields(value, "an order");
-  const side = order.type;
-  if (side !== "buy" && side !== "sell") throw new MalformedReply(`"type" is neither buy nor sell`);
-  return {
-    number: "number" in order ? integer(order, "number") : integer(order, "order_number"),
-    side,
-    status: text(order, "status"),
-    lines: list(order.lines, `"lines"`).map(parseLine),
-    totalMinor: integer(order, "totalMinor"),
-    currency: text(order, "currency"),
-    reference: optionalText(order, "reference"),
-    customer: optionalText(order, "customer"),
-    at: String(order.at),
-    cancelledAt: optionalText(order, "cancelledAt"),
-    secret: optionalText(order, "secret"),
-    returns: [],
-    grandTotalMinor: integer(order, "totalMinor"),
-    refundedMinor: 0,
-    ...optionalFields(order, orderDetailFields),
-  };
-}
+export const parseOrder: Parser<Order> = generated.parseOrder;
 
-export function parseWebhook(value: unknown): Webhook {
-  const webhook = fields(value, "a webhook");
-  const overlapEndsAt = optionalText(webhook, "overlapEndsAt");
-  return {
-    id: integer(webhook, "id"),
-    url: text(webhook, "url"),
-    status: text(webhook, "status"),
-    delivered: integer(webhook, "delivered"),
-    error: optionalText(webhook, "error"),
-    secret: optionalText(webhook, "secret"),
-    ...(overlapEndsAt !== undefined && { overlapEndsAt }),
-  };
-}
+export const parseWebhook: Parser<Webhook> = generated.parseWebhook;
 
 export function parseWebhooks(value: unknown): Webhook[] {
   return list(value, "the list of webhooks").map(parseWebhook);
 }
 
-export function parseImport(value: unknown): Imported {
-  const imported = fields(value, "an import");
-  return {
-    added: integer(imported, "added"),
-    changed: integer(imported, "changed"),
-    unchanged: integer(imported, "unchanged"),
-    problems: list(imported.problems, `"problems"`).map((problem) => {
-      const row = fields(problem, "a problem");
-      return { line: optionalInteger(row, "line"), problem: text(row, "problem") };
-    }),
-    // An older service sends none.
-    warnings: list(imported.warnings ?? [], `"warnings"`).map((warning) => {
-      const row = fields(warning, "a warning");
-      return { line: optionalInteger(row, "line"), warning: text(row, "warning") };
-    }),
-    ignoredColumns: list(imported.ignoredColumns, `"ignoredColumns"`).map(String),
-    ...optionalFields(imported, {
-      format: text,
-      sheet: text,
-      skipped: integer,
-      addedLocations: listOf(parseLocation),
-    }),
-  };
-}
+export const parseImport: Parser<Imported> = generated.parseImported;
 
 export function parseForgotten(value: unknown): {
   readonly orders: number;
@@ -171,39 +85,16 @@ export function parseOrders(value: unknown): Order[] {
   return list(value, "the list of orders").map(parseOrder);
 }
 
-export function parseHold(value: unknown): Hold {
-  const hold = fields(value, "a hold");
-  return {
-    id: text(hold, "id"),
-    status: text(hold, "status"),
-    lines: list(hold.lines, `"lines"`).map(parseLine),
-    totalMinor: integer(hold, "totalMinor"),
-    currency: text(hold, "currency"),
-    reference: optionalText(hold, "reference"),
-    customer: optionalText(hold, "customer"),
-    at: text(hold, "at"),
-    expiresAt: text(hold, "expiresAt"),
-    endedAt: optionalText(hold, "endedAt"),
-    order: optionalInteger(hold, "order"),
-    ...optionalFields(hold, {
-      version: integer,
-      offer: flag,
-      settled: flag,
-      refundDue: flag,
-      metadata: textMap,
-    }),
-  };
-}
+export const parseHold: Parser<Hold> = generated.parseHold;
 
 export function parseHolds(value: unknown): Hold[] {
   return list(value, "the list of holds").map(parseHold);
 }
 
-export function parseReleased(value: unknown): { readonly released: number; readonly remaining: number } {
-  const counts = fields(value, "the reply");
-  return { released: integer(counts, "released"), remaining: integer(counts, "remaining") };
-}
+export const parseReleased: Parser<{ readonly released: number; readonly remaining: number }> =
+  generated.parseReleasedHolds;
 
+/** Read whatever the reason is, so that they also explain the refusals of a newer service. */
 const refusalFacts = {
   name: text,
   product: text,
@@ -212,24 +103,21 @@ const refusalFacts = {
   location: text,
   version: integer,
   totalMinor: integer,
-  grandTotalMinor: integer,
-  differenceMinor: integer,
   sale: text,
   why: text,
   cause: text,
 };
 
-const lineReasons: ReadonlySet<unknown> = new Set([
-  "fulfillment-too-large",
-  "order-fulfilled",
-  "return-ambiguous",
-]);
-
 export function parseRefusal(value: unknown, status: number): Refused {
   const error = fields(value, `"error"`);
+  const reason = text(error, "reason");
+  const details = entryOf<{ parsers: Record<string, FieldParser<unknown>> }>(
+    generated.refusalDetails,
+    reason,
+  );
   return {
     kind: "refused",
-    reason: text(error, "reason"),
+    reason,
     message: optionalText(error, "message") ?? "",
     status: optionalInteger(error, "code") ?? status,
     available: optionalInteger(error, "available"),
@@ -237,9 +125,7 @@ export function parseRefusal(value: unknown, status: number): Refused {
     order: optionalInteger(error, "order"),
     secondsLeft: optionalInteger(error, "secondsLeft"),
     ...optionalFields(error, refusalFacts),
-    ...(lineReasons.has(error.reason) &&
-      optionalFields(error, { line: integer, fulfilled: integer, unfulfilled: integer })),
-    ...(error.reason === "buyer-limit" && { limit: text(error, "limit") }),
+    ...(details && optionalFields(error, details.parsers)),
   };
 }
 

@@ -113,6 +113,13 @@ export interface Payment {
 }
 
 /**
+ * A payment with `version: hold.version`, or made as `{ ...hold, reference }`, which also sends the hold's `metadata`. Every
+ * service that settles payments gives its holds a version.
+ */
+export type PaymentOfHold = Omit<Payment, "version"> &
+  ({ readonly version: Hold["version"] } | Pick<Hold, "id" | "version">);
+
+/**
  * What a payment has become. `cause` is `paid-twice` if another payment has bought the hold, `hold-changed` if it was for
  * other lines or another amount, and otherwise why the units of an ended hold could not be taken again.
  * `order` is as it is now: look at its `status` and `returns` before you deliver.

@@ -20,6 +20,19 @@ test("a payment is sent with its amount and version, again after a transient rep
   assert.partialDeepStrictEqual(requests, Array(2).fill({ path: "/api/holds/h/confirm", key: "k" }));
 });
 
+test("a hold's version, or the hold itself, makes a payment without a cast", async (t) => {
+  const held = ok({ ...order, id: "h", status: "active", version: 2, at: "", expiresAt: "" });
+  const { client, bodies } = await scripted(t, [held, ok({ ...order, reference: "pay-1" })]);
+  const result = await client.hold({ name: "Tea", quantity: 1 });
+  assert(result.kind === "held");
+  const { hold } = result;
+  await client.settlePayment(hold.id, { ...hold, reference: "pay-1" });
+  await client.settlePayment(hold.id, { reference: "pay-1", totalMinor: 900, version: hold.version });
+  assert.deepEqual(bodies.slice(1), Array(2).fill({ ifExpired: "retake", ...payment }));
+  // @ts-expect-error: the version was forgotten
+  await assert.rejects(client.settlePayment(hold.id, { reference: "pay-1", totalMinor: 900 }), TypeError);
+});
+
 test("a reference that the service has normalised is still this payment's", async (t) => {
   const { client } = await scripted(t, [ok({ ...order, reference: "caf\u00e9" })]);
   assert.equal((await client.settlePayment("h", { ...payment, reference: "cafe\u0301" })).outcome, "ordered");

@@ -5,7 +5,7 @@
 import { ClientFailure } from "./failure.ts";
 import * as reply from "./replies.ts";
 import type { Requester } from "./requester.ts";
-import type { Payment, Settlement } from "./sale-types.ts";
+import type { PaymentOfHold, Settlement } from "./sale-types.ts";
 
 /** Throws if a field is missing. The service would skip its check, and a repetition could have another outcome. */
 function confirmationOf({
@@ -15,7 +15,7 @@ function confirmationOf({
   adjustments,
   grandTotalMinor,
   metadata,
-}: Payment): object {
+}: PaymentOfHold): object {
   const wrong = (name: string, form: string, value: unknown): TypeError =>
     new TypeError(
       `settlePayment needs "${name}", ${form}; got ${typeof value === "string" ? JSON.stringify(value) : value}`,
@@ -32,7 +32,7 @@ function confirmationOf({
 export async function settlePayment(
   api: Requester,
   holdPath: string,
-  payment: Payment,
+  payment: PaymentOfHold,
   key: string,
 ): Promise<Settlement> {
   const result = await api.change("POST", `${holdPath}/confirm`, confirmationOf(payment), key, reply.placed);

@@ -1,0 +1,168 @@
+/**
+ * Generates the client's parsers from the API's schemas. A parser checks the fields that it knows and ignores others. It
+ * passes on unknown words of an enumeration, because the service may be newer than the client.
+ */
+import { present } from "../src/lib/assert.ts";
+
+export interface Schema {
+  readonly $ref?: string;
+  readonly type?: string;
+  readonly const?: string;
+  readonly enum?: readonly string[];
+  readonly oneOf?: readonly Schema[];
+  readonly items?: Schema;
+  readonly properties?: Readonly<Record<string, Schema>>;
+  readonly required?: readonly string[];
+  readonly additionalProperties?: Schema;
+}
+
+/** How the client's value differs from the reply. */
+interface Differences {
+  readonly omitted?: readonly string[];
+  /** Fields that the schema requires, but older services lack. */
+  readonly optional?: readonly string[];
+  /** Optional texts and integers that are `undefined` instead of absent. */
+  readonly alwaysPresent?: readonly string[];
+  readonly defaults?: Readonly<Record<string, 0 | false | readonly []>>;
+  /** Expressions that read the reply, which is called `from`. */
+  readonly computed?: Readonly<Record<string, string>>;
+  /** Its integers may exceed the safe ones. */
+  readonly hasSums?: boolean;
+}
+
+/** Decimals are not exact, and the others repeat an order's only line. */
+const repeated = ["price", "total", "name", "quantity"];
+const secret = `f.optionalText(from, "secret")`;
+
+/** The schemas that get a parser, besides the changes of the feed and the schemas that any of them refers to. */
+const replies: Readonly<Record<string, Differences>> = {
+  Item: {
+    omitted: ["price"],
+    alwaysPresent: [
+      ...["title", "topic", "sku", "unit"],
+      ...["maxPerOrder", "maxPerCustomer", "availableFrom", "availableUntil"],
+    ],
+    defaults: { held: 0, volume: 0, retired: false },
+  },
+  OrderLine: { omitted: ["price"] },
+  Order: {
+    omitted: [...repeated, "order_number", "type"],
+    alwaysPresent: ["reference", "customer", "cancelledAt"],
+    defaults: { returns: [], refundedMinor: 0 },
+    computed: {
+      number: `f.integer(from, "number" in from ? "number" : "order_number")`,
+      side: `f.side(from, "type")`,
+      at: "String(from.at)",
+      grandTotalMinor: `f.integer(from, "grandTotalMinor" in from ? "grandTotalMinor" : "totalMinor")`,
+      secret,
+    },
+  },
+  Hold: {
+    omitted: repeated,
+    optional: ["version"],
+    alwaysPresent: ["reference", "customer", "endedAt", "order"],
+  },
+  Webhook: { omitted: ["addedAt", "failingSince"], alwaysPresent: ["error"], computed: { secret } },
+  Imported: {
+    omitted: [
+      "dryRun",
+      "keptStocks",
+      "problemCount",
+      "warningCount",
+      "changes",
+      "encoding",
+      "columns",
+      "example",
+    ],
+    optional: ["format", "skipped", "addedLocations"],
+    defaults: { warnings: [] },
+  },
+  FileProblem: { omitted: ["headings"], alwaysPresent: ["line"] },
+  FileWarning: { alwaysPresent: ["line"] },
+  Actor: { alwaysPresent: ["keyId", "buyer"] },
+  StockMovement: { defaults: { held: 0 } },
+  Sale: { omitted: ["available", "held", "waiting"], defaults: { admitted: 0, buyers: 0 } },
+  SalesReport: { hasSums: true },
+  Place: {},
+  Admission: {},
+  ItemDefaults: {},
+  ReleasedHolds: {},
+  RemovedEntries: {},
+};
+
+const nameOf = ({ $ref }: Schema): string => present($ref?.split("/").at(-1), "a reference to a schema");
+const wordsOf = (schema?: Schema): readonly string[] => schema?.enum ?? (schema?.const ? [schema.const] : []);
+const capitalised = (word: string): string => word.replace(/^./, (first) => first.toUpperCase());
+const block = (lines: readonly string[], indent = ""): string =>
+  `{\n${lines.map((line) => `${indent}  ${line},\n`).join("")}${indent}}`;
+
+export function generateParsers(schemas: Readonly<Record<string, Schema>>): string {
+  /** By name. Each follows those that it uses. */
+  const declarations = new Map<string, string>();
+  const named = (name: string): Schema => present(schemas[name], `the schema ${name}`);
+
+  /** An expression for a function like those of src/client/fields.ts. An object without a name gets `name`. */
+  function fieldParser(schema: Schema, name: string, hasSums = false): string {
+    const words = wordsOf(schema);
+    if (words.length > 0) return `f.word<${words.map((word) => `"${word}"`).join(" | ")}>`;
+    if (schema.$ref) return `f.nested(${objectParser(nameOf(schema))})`;
+    if (schema.properties) return `f.nested(${objectParser(name, schema, { hasSums })})`;
+    if (schema.items) return `f.each(${fieldParser(schema.items, name, hasSums)})`;
+    if (schema.additionalProperties?.type === "string") return "f.textMap";
+    if (schema.type === "string") return "f.text";
+    if (schema.type === "boolean") return "f.flag";
+    if (schema.type === "integer" && !hasSums) return "f.integer";
+    if (schema.type === "integer" || schema.type === "number") return "f.number";
+    throw new Error(`The client cannot parse ${name}: ${JSON.stringify(schema)}. Extend fieldParser.`);
+  }
+
+  /** Declares the parser of an object, and returns its name. */
+  function objectParser(name: string, schema = named(name), differences = replies[name] ?? {}): string {
+    const { omitted, optional, alwaysPresent, defaults = {}, computed = {}, hasSums } = differences;
+    const members = Object.entries(computed).map(([field, expression]) => `${field}: ${expression}`);
+    const optionalMembers: string[] = [];
+    for (const [field, inner] of Object.entries(present(schema.properties, `the fields of ${name}`))) {
+      if (omitted?.includes(field) || field in computed) continue;
+      const parser = fieldParser(inner, `${name}_${field}`, hasSums);
+      const read = `${parser}(from, "${field}")`;
+      if (alwaysPresent?.includes(field))
+        members.push(`${field}: f.optional${capitalised(read.slice("f.".length))}`);
+      else if (field in defaults)
+        members.push(`${field}: from.${field} === undefined ? ${JSON.stringify(defaults[field])} : ${read}`);
+      else if (schema.required?.includes(field) && !optional?.includes(field))
+        members.push(`${field}: ${read}`);
+      else optionalMembers.push(`${field}: ${parser}`);
+    }
+    if (optionalMembers.length > 0) {
+      declarations.set(`optionalOf${name}`, `export const optionalOf${name} = ${block(optionalMembers)};`);
+      members.push(`...f.optionalFields(from, optionalOf${name})`);
+    }
+    const body = `  const from = f.fields(value, "${name.replaceAll("_", ".")}");\n  return ${block(members, "  ")};`;
+    declarations.set(name, `export function parse${name}(value: unknown) {\n${body}\n}`);
+    return `parse${name}`;
+  }
+
+  for (const name of Object.keys(replies)) objectParser(name);
+
+  const common = { omitted: ["id", "position", "at", "stock", "by", "note"] };
+  const changes = present(named("Change").oneOf, "the kinds of changes")
+    .map(nameOf)
+    .map((name) => `"${wordsOf(named(name).properties?.kind)}": ${objectParser(name, named(name), common)}`);
+
+  const errors = present(named("Error").properties?.error?.oneOf, "the kinds of errors").map(nameOf);
+  const refusals = errors.map((name) => {
+    const { code: _code, message: _message, reason, ...facts } = named(name).properties ?? {};
+    const parsers = Object.entries(facts).map(
+      ([field, inner]) => `${field}: ${fieldParser(inner, `${name}_${field}`, true)}`,
+    );
+    const required = Object.keys(facts).filter((field) => named(name).required?.includes(field));
+    return `"${wordsOf(reason)}": { parsers: {${parsers.join(", ")}}, required: ${JSON.stringify(required)} }`;
+  });
+
+  return [
+    '/** Generated by `npm run api-types` from the descriptions of the routes. */\nimport * as f from "./fields.ts";',
+    ...declarations.values(),
+    `/** By kind: parses what a change has besides the fields of all changes. */\nexport const changeParsers = ${block(changes)};`,
+    `/** By reason: the fields that explain a refusal. */\nexport const refusalDetails = ${block(refusals)} as const;\n`,
+  ].join("\n\n");
+}

@@ -1,0 +1,38 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { isRefused } from "./refusals.ts";
+import { refusal, scripted } from "./scripted.test-support.ts";
+import type { OrderResult, Refused } from "./types.ts";
+
+const wish = { name: "Tea", quantity: 5 };
+
+function excess(result: OrderResult): number | undefined {
+  if (!isRefused(result, "insufficient-stock", "price-changed")) return undefined;
+  if (result.reason === "price-changed") return result.priceMinor - result.limitMinor;
+  // @ts-expect-error: only the other reason has it
+  assert.equal(result.limitMinor, undefined);
+  return result.requested - result.available;
+}
+
+test("a refusal narrows to the fields of its reason", async (t) => {
+  const { client } = await scripted(t, [
+    refusal(409, "insufficient-stock", { name: "Tea", requested: 5, available: 2 }),
+    refusal(409, "price-changed", { name: "Tea", priceMinor: 900, limitMinor: 800 }),
+    refusal(409, "item-retired", { name: "Tea" }),
+  ]);
+  for (const expected of [3, 100, undefined]) assert.equal(excess(await client.order(wish)), expected);
+});
+
+test("a program can still name an unknown reason, extend a refusal, and make a result of it", async (t) => {
+  interface Logged extends Refused {
+    readonly shop: string;
+  }
+  const { client } = await scripted(t, [refusal(409, "embargo", { name: "Tea" })]);
+  const result = await client.order(wish);
+  assert(!isRefused(result, "item-retired") && result.kind === "refused" && result.reason === "embargo");
+  assert.equal(result.name, "Tea");
+  const logged: Logged = { ...result, shop: "north" };
+  assert.equal(excess({ ...logged, key: result.key, facts: result.facts }), undefined);
+  // @ts-expect-error: a misspelt reason
+  assert(!isRefused(result, "insufficient-stocks"));
+});

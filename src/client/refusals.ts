@@ -1,0 +1,35 @@
+/**
+ * Narrows refusals by their reason. `Refused` itself is no union: its `reason` is any string, because a newer service has
+ * more reasons, and TypeScript cannot exclude such a member by a comparison.
+ */
+import type { refusalDetails } from "./parsers.generated.ts";
+import type { Refused } from "./types.ts";
+
+type Details = typeof refusalDetails;
+
+/** The reasons that this version of the client knows. */
+export type RefusalReason = keyof Details;
+
+type Parsed<Parsers> = {
+  readonly [Name in keyof Parsers]: Parsers[Name] extends (...args: never[]) => infer Value ? Value : never;
+};
+
+type WithRequired<All, Names> = Partial<All> & Pick<All, Names & keyof All>;
+
+/** A refusal with the fields that its reason has. Several reasons give a union that `reason` tells apart. */
+export type RefusedFor<Reason extends RefusalReason> = {
+  [One in Reason]: Refused & { readonly reason: One } & WithRequired<
+      Parsed<Details[One]["parsers"]>,
+      Details[One]["required"][number]
+    >;
+}[Reason];
+
+/** Whether a result is a refusal for one of these reasons. */
+export function isRefused<Result extends { readonly kind: string }, Reason extends RefusalReason>(
+  result: Result,
+  ...reasons: readonly [Reason, ...Reason[]]
+): result is Result & RefusedFor<Reason> {
+  return (
+    result.kind === "refused" && "reason" in result && reasons.some((reason) => reason === result.reason)
+  );
+}
