@@ -20,6 +20,7 @@ trap 'exit 1' HUP INT TERM
 
 tsc -p tsconfig.dist.json --outDir "$new"
 tsc -p tsconfig.client.json --noCheck --outDir "$new"
+node scripts/client-package.ts "$new"
 cp src/ui/manual/reference.html src/ui/manual/manual.css "$new/src/ui/manual/"
 node scripts/pages.ts "$new"
 node scripts/bundle.ts "$new/bundles/market"

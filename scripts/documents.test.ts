@@ -56,6 +56,16 @@ test("every path of the repository that a document names exists", () => {
   assert.deepEqual(missing, []);
 });
 
+test("no command fetches a package by Bazaar's names, which are not its own in npm's registry", () => {
+  const fetching =
+    /\b(?:npx|npm (?:exec|x|install|i|add))(?: (?!--no-install)[\w@=-]+)* bazaar(?:-client)?(?![\w/-])/;
+  const examples = globSync("{examples,deploy}/**/*.{md,ts,mjs,service,yaml}", { cwd: root });
+  assert.deepEqual(
+    [...paths, ...examples].filter((path) => fetching.test(read(path))),
+    [],
+  );
+});
+
 test("each step of an order links to code, and the linked files declare those functions", () => {
   const [, section = ""] = /^## An order in .*\n([\s\S]*?)^## /m.exec(read("ARCHITECTURE.md")) ?? [];
   const steps = section.split(/^\d+\. /m).slice(1);

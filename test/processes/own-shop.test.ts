@@ -29,7 +29,7 @@ const page = readFileSync(new URL("../../docs/own-shop.md", import.meta.url), "u
 
 /** The words that follow this beginning of a command on the page. */
 function wordsAfter(beginning: string): readonly string[] {
-  const [, words] = new RegExp(`^npx bazaar ${beginning} (.*)$`, "m").exec(page) ?? [];
+  const [, words] = new RegExp(`^npx --no-install bazaar ${beginning} (.*)$`, "m").exec(page) ?? [];
   return present(words, beginning).split(" ");
 }
 

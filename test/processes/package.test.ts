@@ -5,7 +5,16 @@
  */
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { cpSync, globSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  cpSync,
+  globSync,
+  mkdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { join, relative } from "node:path";
 import { after, before, test } from "node:test";
 import { isAlive } from "../../lab/harness/processes.ts";
@@ -23,7 +32,10 @@ const esbuild = join(root, "node_modules/.bin/esbuild");
 const terminal = new Terminal("empty");
 after(() => terminal.close());
 before(async () => {
-  await terminal.run(`cd '${root}' && npm pack --silent --pack-destination '${terminal.directory}'`);
+  for (const folder of [".", "./dist/client"])
+    await terminal.run(
+      `cd '${root}' && npm pack ${folder} --silent --pack-destination '${terminal.directory}'`,
+    );
   await terminal.run(`npm install ${quickly} ./bazaar-*.tgz`, installWithinMs);
   symlinkSync(join(root, "node_modules/@types"), join(terminal.directory, "node_modules/@types"));
 });
@@ -53,6 +65,32 @@ test("the package holds documents, licence and notice, and neither tests nor del
   );
 });
 
+test("the client installs alone as its guide says, is small, and needs neither Node's types nor its modules", async (t) => {
+  const shop = new Terminal("empty");
+  t.after(() => shop.close());
+  const project = join(shop.directory, "shop");
+  mkdirSync(project);
+  symlinkSync(root, join(shop.directory, "bazaar"));
+  const [, commands] =
+    /^## Installation.*?^```sh\n(.*?)\n```/ms.exec(readFileSync(join(root, "docs/client.md"), "utf8")) ?? [];
+  await shop.run(`set -e; cd shop; echo {} > package.json; ${commands} ${quickly}`, installWithinMs);
+
+  const cwd = join(project, "node_modules");
+  assert.deepEqual(globSync("*", { cwd }).sort(), ["bazaar-client", "jose"]);
+  const bytes = globSync("**", { cwd }).reduce((sum, path) => sum + statSync(join(cwd, path)).size, 0);
+  t.diagnostic(`${bytes} bytes installed`);
+  assert(bytes < 1_000_000);
+
+  const program = `import { BazaarClient, signBuyerToken } from "bazaar-client";
+    const token = await signBuyerToken({ secret: "bzk_1_secret", customer: "ada" });
+    new BazaarClient({ url: "http://127.0.0.1:8000", token }).close();
+    console.log(token);`;
+  writeFileSync(join(project, "shop.mts"), program);
+  await shop.run(`cd shop && '${tsc}' --ignoreConfig --strict --target es2022 --module nodenext shop.mts`);
+  assert.match(await shop.run("node shop/shop.mjs"), /^[\w-]+\.[\w-]+\.[\w-]+\n$/);
+  await shop.run(`'${esbuild}' shop/shop.mjs --bundle --platform=browser --format=esm --outfile=page.js`);
+});
+
 /** Each example of the client's guide, and those of its other calls, with what it prints. */
 function examples(url: string): readonly { readonly file: string; readonly prints: string }[] {
   const guide = ["docs/client.md", "test/processes/client-examples.md"]
@@ -68,8 +106,8 @@ function examples(url: string): readonly { readonly file: string; readonly print
 }
 
 test("npx starts a market, every example of the client's guide does there what it says, and Ctrl-C stops it", async (t) => {
-  const up = await terminal.start("exec npx bazaar up --port 0 --orders 1 --catalogs 1");
-  assert.match(await terminal.run("npx bazaar status"), /leads in term/);
+  const up = await terminal.start("exec npx --no-install bazaar up --port 0 --orders 1 --catalogs 1");
+  assert.match(await terminal.run("npx --no-install bazaar status"), /leads in term/);
   const headers = { accept: "text/html" };
   for (const page of ["office", "openapi.html", "docs/client.md"]) {
     assert.equal((await fetch(`${up.url}/${page}`, { headers })).status, 200, page);
@@ -80,14 +118,15 @@ test("npx starts a market, every example of the client's guide does there what i
     ["Pen", number("2")],
   ]);
   writeFileSync(join(terminal.directory, "items.xlsx"), workbook({ Items: sheet }));
-  assert.match(await terminal.run("npx bazaar import items.xlsx --dry-run"), /^1 added/m);
+  assert.match(await terminal.run("npx --no-install bazaar import items.xlsx --dry-run"), /^1 added/m);
 
   const strictly = `'${tsc}' --ignoreConfig --strict --target es2024 --types node example-*.mts`;
   const files = examples(up.url);
   assert(files.length > 0);
   await terminal.run(`${strictly} --module esnext --moduleResolution bundler --noEmit`);
   await terminal.run(`${strictly} --module nodenext --moduleResolution nodenext`);
-  const [secret] = /bzk_\S+/.exec(await terminal.run("npx bazaar key add web --scope checkout")) ?? [];
+  const [secret] =
+    /bzk_\S+/.exec(await terminal.run("npx --no-install bazaar key add web --scope checkout")) ?? [];
   for (const { file, prints } of files) {
     assert.equal(
       await terminal.run(`CHECKOUT_KEY=${secret} node ${file.replace(".mts", ".mjs")}`),
@@ -96,7 +135,10 @@ test("npx starts a market, every example of the client's guide does there what i
     );
   }
   await terminal.run(`'${esbuild}' example-0.mjs --bundle --platform=browser --format=esm --outfile=page.js`);
-  assert.match(await terminal.run("npx bazaar export order-1"), /^order_number,.*\r\n0,1,.*,FishCo,3,/);
+  assert.match(
+    await terminal.run("npx --no-install bazaar export order-1"),
+    /^order_number,.*\r\n0,1,.*,FishCo,3,/,
+  );
 
   // What the examples have ordered is one page to them, and several here.
   const client = new BazaarClient({ url: up.url });
@@ -119,7 +161,7 @@ test("a simulated history goes the same way in the package as in a checkout", as
   const last = (text: string): string | undefined => text.trimEnd().split("\n").at(-1);
   const here = last(await terminal.run(`node '${root}/bin/bazaar.mjs' ${words}`));
   assert.match(here ?? "", /^seed 8: ok .*"hash":/);
-  assert.equal(last(await terminal.run(`npx bazaar ${words}`)), here);
+  assert.equal(last(await terminal.run(`npx --no-install bazaar ${words}`)), here);
 });
 
 test("an older Node hands over to the project's own, or tells what is needed, what there is and what to do", async (t) => {
@@ -149,7 +191,7 @@ if (isFullDepth) {
     const words =
       "--market books --buyers 20 --hold-seconds 2 --orders 1 --frontends 1 --catalogs 0 --no-kill";
     assert.match(
-      await terminal.run(`npx bazaar rehearse ${words}`, installWithinMs),
+      await terminal.run(`npx --no-install bazaar rehearse ${words}`, installWithinMs),
       /: 5 sold\n[\s\S]*\nverified: /,
     );
   });
@@ -177,12 +219,12 @@ if (isFullDepth) {
     t.after(() => other.close());
     await other.run(`npm install ${quickly} 'git+file://${repository}'`, installWithinMs);
     assert.equal(installed(other.directory).join("\n"), installed(terminal.directory).join("\n"));
-    assert.match(await other.run("npx bazaar --version"), /^\d+\.\d+\.\d+\n$/);
+    assert.match(await other.run("npx --no-install bazaar --version"), /^\d+\.\d+\.\d+\n$/);
 
     // As it is where npm may not run scripts.
     rmSync(join(other.directory, "node_modules/bazaar/dist"), { recursive: true });
     assert.match(
-      await other.run("npx bazaar up 2>&1 || test $? -eq 2"),
+      await other.run("npx --no-install bazaar up 2>&1 || test $? -eq 2"),
       /^bazaar was installed without being built.*ignore-scripts/,
     );
   });

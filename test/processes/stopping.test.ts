@@ -110,7 +110,7 @@ for (const [i, [name, isTerminal, tell]] of ways.entries()) {
 }
 
 test("SIGTERM to npx alone", async (t) => {
-  const running = await started(t, "exec npx bazaar up --port 0 --orders 1 --catalogs 1");
+  const running = await started(t, "exec npx --no-install bazaar up --port 0 --orders 1 --catalogs 1");
   const all = descendants(running.up.child);
   running.up.child.kill("SIGTERM");
   await eventually("everything to end", () => !all.some(isAlive), stopWithinMs);

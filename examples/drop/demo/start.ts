@@ -85,7 +85,7 @@ async function start({ port, data, opensIn, crowd, usesStripe }: Options): Promi
   const opensAt = new Date(Date.now() + 1_000 * opensIn).toISOString();
   const sale = await operator.addSale({ name: "drop", products: ["Tern 01"], opensAt, admissionSeconds: 60 });
   if (sale.kind === "refused") throw new Error(sale.message);
-  console.log(`market    ${marketUrl} (npx bazaar status --data ${data})`);
+  console.log(`market    ${marketUrl} (npx --no-install bazaar status --data ${data})`);
   console.log(`payments  ${standIn?.url ?? "at Stripe, in test mode"}`);
   console.log(`shop      ${shopUrl} opens in ${opensIn} s. A private window is a second buyer.`);
   for (let i = 0; i < crowd; i++)

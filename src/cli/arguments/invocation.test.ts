@@ -8,9 +8,9 @@ test("messages show commands in the form that the user types", () => {
   const forms = [
     [undefined, "bazaar up --port N", "bazaar status"],
     ["test", "bazaar up --port N", "bazaar status"],
-    ["start", "npm start -- --port N", "npx bazaar status"],
+    ["start", "npm start -- --port N", "npx --no-install bazaar status"],
     ["bazaar", "npm run bazaar -- up --port N", "npm run bazaar -- status"],
-    ["npx", "npx bazaar up --port N", "npx bazaar status"],
+    ["npx", "npx --no-install bazaar up --port N", "npx --no-install bazaar status"],
   ] as const;
   for (const [npm_lifecycle_event, up, status] of forms) {
     const told = asInvoked("Try `bazaar up --port N` or `bazaar status`.", { npm_lifecycle_event });
@@ -24,7 +24,7 @@ test("an installed package does not mention npm scripts of a checkout", () => {
   assert.equal(asInvoked(text, npx, false), text);
   assert.equal(
     asInvoked(text, npx, true),
-    "npx bazaar kill all, then `npx bazaar up --data lessons`, or `npx bazaar up`",
+    "npx --no-install bazaar kill all, then `npx --no-install bazaar up --data lessons`, or `npx --no-install bazaar up`",
   );
   assert.match(asInvoked(text, {}, true), /^bazaar kill all, .*`bazaar up`$/);
 });
@@ -49,7 +49,7 @@ test("flags that npm did not pass on are detected", () => {
 
 test("the warning about npm's lines appears only under npm run, unless it is silent", () => {
   const run = { npm_package_name: "bazaar", npm_lifecycle_event: "bazaar" };
-  assert.match(bannerNote(run) ?? "", /use `npx bazaar`/);
+  assert.match(bannerNote(run) ?? "", /use `npx --no-install bazaar`/);
   for (const other of [
     { ...run, npm_config_loglevel: "silent" },
     { ...run, npm_config_json: "true" },

@@ -1,5 +1,5 @@
 /**
- * How the user runs this program: `npm start`, `npm run bazaar --`, `npx bazaar`, or `bazaar`. Messages show commands
+ * How the user runs this program: `npm start`, `npm run bazaar --`, `npx --no-install bazaar`, or `bazaar`. Messages show commands
  * in the same form. npm passes flags on only after a `--`; it takes flags before it as its own, and only warns.
  */
 import { existsSync } from "node:fs";
@@ -11,7 +11,9 @@ export type Environment = Readonly<NodeJS.ProcessEnv>;
 export function invocationOf(subcommand: string, { npm_lifecycle_event: script }: Environment): string {
   if (script === "start" && subcommand === "up") return "npm start --";
   if (script === "bazaar") return `npm run bazaar -- ${subcommand}`;
-  return script === "start" || script === "npx" ? `npx bazaar ${subcommand}` : `bazaar ${subcommand}`;
+  return script === "start" || script === "npx"
+    ? `npx --no-install bazaar ${subcommand}`
+    : `bazaar ${subcommand}`;
 }
 
 /** Some texts name npm scripts, which exist in a checkout but not in a package that another project has installed. */
@@ -40,5 +42,5 @@ export function bannerNote(environment: Environment): string | undefined {
   const { npm_lifecycle_event, npm_package_name, npm_config_loglevel, npm_config_json } = environment;
   const isOurScript = npm_package_name === "bazaar" && npm_lifecycle_event === "bazaar";
   if (!isOurScript || npm_config_loglevel === "silent" || npm_config_json === "true") return undefined;
-  return "npm run has written its own lines before this output. To write to a file or a program, use `npx bazaar` instead of `npm run bazaar --`.";
+  return "npm run has written its own lines before this output. To write to a file or a program, use `npx --no-install bazaar` instead of `npm run bazaar --`.";
 }

@@ -70,7 +70,8 @@ function SignIn({
         </button>
       </form>
       <p class="muted">
-        The market's operator makes the first key: <code>npx bazaar key add NAME --scope admin</code>
+        The market's operator makes the first key:{" "}
+        <code>npx --no-install bazaar key add NAME --scope admin</code>
       </p>
     </Welcome>
   );
