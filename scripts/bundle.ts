@@ -12,16 +12,20 @@ import { basename, join } from "node:path";
 import { build } from "esbuild";
 import { root } from "./check.ts";
 
+const orderThreads = ["src/storage/sqlite/reader-worker.ts", "src/storage/sqlite/writer-worker.ts"];
+const frontendThreads = [
+  "src/processes/frontend/pages/page-renderer-thread.ts",
+  "src/ui/manual/manual-thread.ts",
+  "src/api/spreadsheets/xlsx/workbook-thread.ts",
+];
+
 /** Each with the modules of its threads. */
 const programs: Readonly<Record<string, readonly string[]>> = {
   "src/cli/main.ts": ["src/cli/startup/market-comparison-thread.ts"],
-  "src/cli/programs/order.ts": ["src/storage/sqlite/reader-worker.ts", "src/storage/sqlite/writer-worker.ts"],
+  "src/cli/programs/order.ts": orderThreads,
   "src/cli/programs/catalog.ts": [],
-  "src/cli/programs/frontend.ts": [
-    "src/processes/frontend/pages/page-renderer-thread.ts",
-    "src/ui/manual/manual-thread.ts",
-    "src/api/spreadsheets/xlsx/workbook-thread.ts",
-  ],
+  "src/cli/programs/frontend.ts": frontendThreads,
+  "src/cli/programs/standalone.ts": [...orderThreads, ...frontendThreads],
 };
 
 /** Files that the programs read from their own folder. */
@@ -85,9 +89,11 @@ function describe(path: string): object {
 }
 
 const [directory = "dist/bundles/market"] = process.argv.slice(2);
+const modules = new Set(Object.entries(programs).flat(2));
+const sourcesOf = new Map(Array.from(modules, (each) => [each, bundle(each, directory)]));
 await Promise.all(
   Object.entries(programs).map(async ([program, threads]) => {
-    const sources = await Promise.all([program, ...threads].map((each) => bundle(each, directory)));
+    const sources = await Promise.all([program, ...threads].flatMap((each) => sourcesOf.get(each) ?? []));
     const inputs = [...new Set([...sources.flat(), ...documents])].map(describe);
     writeFileSync(join(directory, `${nameOf(program)}.inputs.json`), JSON.stringify(inputs));
   }),

@@ -223,6 +223,8 @@ export interface ClusterStatus {
   readonly engine: string;
   readonly leader: string | null;
   readonly term: number;
+  /** Present if all roles run in one process, by `up --standalone`. */
+  readonly standalone?: true;
   /** Links that were cut or slowed on purpose; absent: none. */
   readonly links?: LinkRules;
   /** Other hosts of the market that do not answer; absent: none. */

@@ -41,6 +41,7 @@ export const marketSubcommands = {
       "guard-sells": toggle("orders of type sell need BAZAAR_TOKEN, or a key that also has the scope stock"),
       "no-token": toggle("forget the BAZAAR_TOKEN of an earlier start, which otherwise stays in force"),
       ...Object.fromEntries(featureSettings.map((setting) => [setting.flag, setting])),
+      standalone: toggle("run the market in one process, with one order replica and no failover"),
       orders: choice(
         replicaCounts,
         "number of order replicas (default: as in the data directory; for a new one 3)",

@@ -38,6 +38,7 @@ test("flags are parsed by their kinds, and missing ones have their defaults", as
     "keep-alive": 65,
     "allow-origin": [],
     "guard-sells": false,
+    standalone: false,
     "no-token": false,
     "allow-private-webhooks": false,
     "longest-hold": undefined,

@@ -77,6 +77,11 @@ const gaugesOf = (facts: Facts, name: string) =>
 /** A market that does not work at all is among the status's problems. */
 const redundancy: Check = ({ cluster }) => {
   if (strengthOf(cluster).spare !== 0) return [];
+  if (cluster.standalone) {
+    const meaning =
+      "It has one copy of its data, and no failover. docs/standalone.md shows how to add replicas.";
+    return [{ severity: "notice", title: "The market is standalone", meaning }];
+  }
   const more = keepsLog(cluster)
     ? "add replicas with `bazaar member add`, up to an odd number"
     : "join further hosts";

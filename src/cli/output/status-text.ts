@@ -187,6 +187,9 @@ export function statusText(cluster: ClusterStatus): string {
   const headline = `market ${cluster.market}, ${leadership}${term}`;
   const links = linkNotes(cluster.links ?? noLinkRules);
   const below = [
+    cluster.standalone
+      ? "standalone: both roles share one process and its memory; there is no failover\n"
+      : "",
     ...accessNotes(cluster),
     ...pausedIn(cluster).map(({ title, meaning, advice }) => `${title}. ${meaning} ${advice}\n`),
     ...(cluster.disks ?? []).map(diskNote),

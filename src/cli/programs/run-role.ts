@@ -1,7 +1,7 @@
 /** Runs one process of the market: takes its configuration from the supervisor, and starts its role. */
 import { flushCompileCache } from "node:module";
 import { assert } from "../../lib/assert.ts";
-import { SupervisedHost } from "../../processes/supervisor/children/process-host.ts";
+import { type StartRole, SupervisedHost } from "../../processes/supervisor/children/process-host.ts";
 import type { CourseConfig } from "../../protocol/course.ts";
 import type { ProcessConfig, ProcessHost, RunningProcess } from "../../protocol/process.ts";
 
@@ -14,15 +14,18 @@ const cacheAfterMs = 3_000;
 /** The published protocol for teaching has other programs. */
 type OwnConfig = Exclude<ProcessConfig, CourseConfig>;
 type ConfigOf<Role> = Extract<OwnConfig, { readonly role: Role }>;
+type Start<Role> = (config: ConfigOf<Role>, host: ProcessHost) => Promise<RunningProcess>;
 
-export function runRole<Role extends OwnConfig["role"]>(
-  role: Role,
-  start: (config: ConfigOf<Role>, host: ProcessHost) => Promise<RunningProcess>,
-): void {
-  new SupervisedHost(async (config, host) => {
+export function runRole<Role extends OwnConfig["role"]>(role: Role, start: Start<Role>): void {
+  new SupervisedHost(roleStarter(role, start));
+}
+
+/** Adapts `start` to the configurations that a supervisor sends. */
+export function roleStarter<Role extends OwnConfig["role"]>(role: Role, start: Start<Role>): StartRole {
+  return async (config, host) => {
     assert(config.role === role && !("log" in config), `this program is for processes of the role ${role}`);
     const running = await start(config as ConfigOf<Role>, host);
     setTimeout(flushCompileCache, cacheAfterMs).unref();
     return running;
-  });
+  };
 }

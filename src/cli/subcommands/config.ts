@@ -13,6 +13,7 @@ import { accessStatus } from "../../ui/model/access-status.ts";
 import { specOf } from "../arguments/parse.ts";
 import type { FlagsOf } from "../arguments/subcommand-table.ts";
 import { chooseMarket } from "../startup/market-choice.ts";
+import { withStandalone } from "../startup/standalone-flags.ts";
 import { certificatesOf } from "../startup/up-options.ts";
 import { shapeOf } from "./up.ts";
 
@@ -51,6 +52,7 @@ async function requireUsable(flags: Flags, directory: string): Promise<void> {
   shapeOf(flags);
   (await certificatesOf(flags))?.close();
   readCluster(directory, {
+    isStandalone: flags.standalone,
     engine: (flags.join ?? flags.log).engine,
     ...(flags.orders !== undefined && { orders: Number(flags.orders) }),
     ...(flags.market !== undefined && { market: await chooseMarket(flags.market, directory) }),
@@ -117,10 +119,11 @@ function table(settings: readonly Shown[]): string {
 }
 
 export async function run(
-  flags: Flags,
+  given: Flags,
   _: readonly string[],
-  own: readonly SettingInForce[],
+  givenSettings: readonly SettingInForce[],
 ): Promise<ExitCode> {
+  const { flags, settings: own } = withStandalone(given, givenSettings);
   const directory = resolve(flags.data);
   const triesFlags = own.some(
     ({ name, source }) => source === "flag" && name !== "data" && name !== "config",

@@ -27,8 +27,10 @@ import {
   onShellExit,
   onStopSignals,
 } from "../output/stop-signals.ts";
+import { loadStandalone } from "../programs/load-standalone.ts";
 import { archiveOf } from "../startup/archive-flags.ts";
 import { chooseMarket } from "../startup/market-choice.ts";
+import { withStandalone } from "../startup/standalone-flags.ts";
 import {
   accessText,
   certificatesOf,
@@ -75,6 +77,7 @@ function describe(
     `market      ${market.name}: ${market.sides.join(" and ")}, created with ${items}\n` +
     (flags.dialect === undefined ? "" : `dialect     ${flags.dialect}; Bazaar's own API is under /api\n`) +
     `data        ${directory}\n` +
+    (flags.standalone ? "standalone  one process and one copy of the data: no failover\n" : "") +
     `orders      ${ports(orders)}\n` +
     `catalogs    ${ports(catalogs)}\n` +
     `front-ends  ${ports(frontends)}\n` +
@@ -87,6 +90,7 @@ function describe(
     market: market.name,
     dialect: flags.dialect,
     data: directory,
+    ...(flags.standalone && { standalone: true }),
     ports: Object.fromEntries([...orders, ...catalogs, ...frontends].map(({ name, port }) => [name, port])),
     plainPort: plainAddress?.port,
     connectionsMax,
@@ -242,10 +246,11 @@ async function consultArchive(
 }
 
 export async function run(
-  flags: FlagsOf<"up">,
+  given: FlagsOf<"up">,
   _: readonly string[],
-  settings: readonly SettingInForce[],
+  givenSettings: readonly SettingInForce[],
 ): Promise<ExitCode> {
+  const { flags, settings } = withStandalone(given, givenSettings);
   const output = new UpOutput(flags);
   const { host, port, dialect, orders } = flags;
   const { engine, url: engineUrl } = flags.join ?? flags.log;
@@ -278,7 +283,9 @@ export async function run(
       engine,
       engineUrl,
       shape,
+      startInline: flags.standalone ? (await loadStandalone()).startInline : undefined,
       requested: {
+        isStandalone: flags.standalone,
         ...(orders !== undefined && { orders: Number(orders) }),
         ...(market !== undefined && { market }),
       },

@@ -9,6 +9,7 @@
  * If the name of the peer is known, injected faults apply to the connection (link-faults.ts). Without faults, each
  * read and write costs only the check of one flag.
  */
+import type { EventEmitter } from "node:events";
 import type { Socket } from "node:net";
 import { assert } from "../assert.ts";
 import { ByteReader, ByteWriter, DecodeError } from "../bytes.ts";
@@ -16,6 +17,15 @@ import { FaultQueue } from "./fault-queue.ts";
 import type { Outgoing } from "./frame.ts";
 import { wireLimits } from "./frame-limits.ts";
 import { type FaultyLink, type LinkFault, linkFaults } from "./link-faults.ts";
+
+/** What a connection uses of a socket. One in memory (memory-link.ts) has neither TCP's options nor injected faults. */
+export interface ByteStream
+  extends EventEmitter,
+    Pick<Socket, "destroyed" | "writableLength">,
+    Partial<Pick<Socket, "setNoDelay" | "setKeepAlive" | "pause" | "isPaused" | "resume">> {
+  write(bytes: Uint8Array): void;
+  destroy(): void;
+}
 
 export interface ConnectionEvents {
   /**
@@ -40,7 +50,7 @@ interface FaultQueues extends FaultyLink {
 }
 
 export class Connection {
-  readonly #socket: Socket;
+  readonly #socket: ByteStream;
   readonly #events: ConnectionEvents;
   readonly #out = new ByteWriter(16 * 1024);
   #flushScheduled = false;
@@ -57,14 +67,14 @@ export class Connection {
   #endHidden = false;
 
   /** `peer`: the name of the process at the other end, if already known. */
-  constructor(socket: Socket, events: ConnectionEvents, peer?: string) {
+  constructor(socket: ByteStream, events: ConnectionEvents, peer?: string) {
     this.#socket = socket;
     this.#events = events;
     this.#peer = peer;
-    socket.setNoDelay(true);
+    socket.setNoDelay?.(true);
     // A machine that loses power does not close its connections. Without keep-alive, a side that only reads would
     // wait forever.
-    socket.setKeepAlive(true, wireLimits.keepAliveMs);
+    socket.setKeepAlive?.(true, wireLimits.keepAliveMs);
     socket.on("data", (chunk: Buffer) => {
       const queues = linkFaults.active ? this.#activeQueues() : undefined;
       if (queues === undefined) this.#receive(chunk);
@@ -214,7 +224,7 @@ export class Connection {
     };
     const receive = (bytes: Buffer): void => {
       if (socket.destroyed) return;
-      if (socket.isPaused() && receiving.heldBytes <= heldReceivedBytes) socket.resume();
+      if (socket.isPaused?.() && receiving.heldBytes <= heldReceivedBytes) socket.resume?.();
       this.#receive(bytes);
     };
     const receiving = new FaultQueue(fault.receiving, receive, linkFaults.random);
@@ -239,7 +249,7 @@ export class Connection {
 
   #receiveDelayed({ receiving }: FaultQueues, chunk: Buffer): void {
     receiving.push(chunk);
-    if (receiving.heldBytes > heldReceivedBytes) this.#socket.pause();
+    if (receiving.heldBytes > heldReceivedBytes) this.#socket.pause?.();
   }
 
   /**

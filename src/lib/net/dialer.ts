@@ -10,6 +10,7 @@ import type { Address } from "./address.ts";
 import { Connection } from "./connection.ts";
 import type { Outgoing } from "./frame.ts";
 import { linkFaults } from "./link-faults.ts";
+import { memoryPortAt } from "./memory-link.ts";
 import { connectTo } from "./secure-link.ts";
 
 /** The address of a process. Injected faults (link-faults.ts) apply if its name is given. */
@@ -73,12 +74,13 @@ export class Dialer {
       this.#timer = setTimeout(() => this.#ended(undefined), dialTimeoutMs);
       return;
     }
-    const socket = connectTo(this.#address, () => {
+    const onReady = (): void => {
       clearTimeout(timeout);
       this.#established = true;
       this.#backoffMs = backoffFirstMs;
       this.#events.connected(connection);
-    });
+    };
+    const socket = memoryPortAt(this.#address)?.connect(onReady) ?? connectTo(this.#address, onReady);
     const timeout = setTimeout(() => connection.close(), dialTimeoutMs);
     const frame = (kind: number, body: ByteReader): void => this.#events.frame(kind, body);
     const closed = (error: Error | undefined): void => {

@@ -1,10 +1,11 @@
 /** Accepts framed connections on one TCP port, with TLS if the address has a key. */
 
-import { createServer, type Server, type Socket } from "node:net";
+import { createServer, type Server } from "node:net";
 import type { ByteReader } from "../bytes.ts";
 import type { Address } from "./address.ts";
-import { Connection } from "./connection.ts";
+import { type ByteStream, Connection } from "./connection.ts";
 import { connectionsWithin } from "./connection-limit.ts";
+import { memoryPortAt } from "./memory-link.ts";
 import { secureServer } from "./secure-link.ts";
 import { closeServer, listen, portOf } from "./server-socket.ts";
 
@@ -24,9 +25,11 @@ export interface Acceptor {
 
 export class Listener {
   readonly #server: Server;
+  readonly #address: Address;
   readonly #connections = new Set<Connection>();
 
-  private constructor(server: Server) {
+  private constructor(server: Server, address: Address) {
+    this.#address = address;
     this.#server = server;
   }
 
@@ -40,9 +43,9 @@ export class Listener {
     openFilesMax?: number,
   ): Promise<Listener> {
     const server = address.key === undefined ? createServer() : secureServer(address.key);
-    const listener = new Listener(server);
+    const listener = new Listener(server, address);
     server.maxConnections = connectionsWithin(openFilesMax, reservedFiles, connectionsMax);
-    server.on(address.key === undefined ? "connection" : "secureConnection", (socket: Socket) => {
+    const onSocket = (socket: ByteStream): void => {
       let acceptor: Acceptor | undefined;
       const connection = new Connection(socket, {
         frame: (kind, body) => acceptor?.frame(kind, body),
@@ -53,8 +56,10 @@ export class Listener {
       });
       listener.#connections.add(connection);
       acceptor = accept(connection);
-    });
+    };
+    server.on(address.key === undefined ? "connection" : "secureConnection", onSocket);
     await listen(server, { host: address.host, port: address.port });
+    memoryPortAt(address)?.listen(onSocket);
     return listener;
   }
 
@@ -63,6 +68,7 @@ export class Listener {
   }
 
   async close(): Promise<void> {
+    memoryPortAt(this.#address)?.close();
     const closed = closeServer(this.#server);
     for (const connection of this.#connections) connection.close();
     await closed;

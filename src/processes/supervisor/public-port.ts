@@ -178,8 +178,8 @@ export class PublicPort {
 
   async #send(connection: Waiting, target: Target): Promise<void> {
     const outcome = await target.send(connection.socket);
-    if (outcome === "taken" || this.#isClosed) connection.socket.destroy();
-    else this.#waiting.unshift(connection);
+    if (outcome === "not-taken" && !this.#isClosed) this.#waiting.unshift(connection);
+    else if (outcome !== "moved") connection.socket.destroy();
     this.#dispatch();
   }
 }

@@ -7,25 +7,24 @@
  * serve it. Only one transfer to each front-end is in progress at a time, because a connection that was sent to a
  * paused process (SIGSTOP) cannot be taken back. Node sends handles one at a time anyway.
  */
-import type { ChildProcess } from "node:child_process";
 import type { Socket } from "node:net";
 import { assert } from "../../../lib/assert.ts";
-import type { ToProcess } from "../../../protocol/process.ts";
+import type { Child } from "./child.ts";
 
 /** A front-end that has not responded for this long gets no connections. */
 const respondedWithinMs = 200;
 
-export type SendOutcome = "taken" | "not-taken";
+export type SendOutcome = "taken" | "moved" | "not-taken";
 
 interface Transfer {
-  readonly child: ChildProcess;
+  readonly child: Child;
   readonly sinceMs: number;
   readonly settle: (outcome: SendOutcome) => void;
 }
 
 export class ConnectionTarget {
   readonly #isReady: () => boolean;
-  #child: ChildProcess | undefined;
+  #child: Child | undefined;
   #respondedAt = Number.NEGATIVE_INFINITY;
   #isFull = false;
   /** One ping at a time: more of them would pile up in the channel of a paused process. */
@@ -44,7 +43,7 @@ export class ConnectionTarget {
   }
 
   /** The process was started, again perhaps. */
-  attach(child: ChildProcess): void {
+  attach(child: Child): void {
     this.#child = child;
     this.#respondedAt = Number.NEGATIVE_INFINITY;
     this.#isPinged = false;
@@ -55,7 +54,7 @@ export class ConnectionTarget {
   ping(): void {
     if (this.#isPinged || !this.#isReady() || this.#child?.connected !== true) return;
     this.#isPinged = true;
-    this.#child.send({ kind: "ping" } satisfies ToProcess, () => undefined);
+    this.#child.send({ kind: "ping" }, undefined, {}, () => undefined);
   }
 
   /** The process has sent `pong` or `ready`. */
@@ -68,7 +67,7 @@ export class ConnectionTarget {
 
   /** The process has sent `taken`. */
   acknowledged(): void {
-    this.#settle("taken");
+    this.#settle(this.#child?.pid === process.pid ? "moved" : "taken");
   }
 
   /** When the transfer in progress began; `undefined`: there is none, and the front-end can be sent a connection. */
@@ -91,20 +90,20 @@ export class ConnectionTarget {
   /**
    * Send a connection to the front-end. Call this only while no other transfer is in progress. Never rejects.
    * `taken`: the caller must close its copy of the connection. `not-taken`: nothing was read from it, and another
-   * front-end can serve it.
+   * front-end can serve it. `moved`: the front-end runs in this process, and now owns the socket itself.
    */
   send(socket: Socket): Promise<SendOutcome> {
     const child = this.#child;
     assert(child !== undefined && this.#transfer === undefined, "one connection is transferred at a time");
     const { promise, resolve } = Promise.withResolvers<SendOutcome>();
     this.#transfer = { child, sinceMs: performance.now(), settle: resolve };
-    child.send({ kind: "connection" } satisfies ToProcess, socket, { keepOpen: true }, (error) => {
+    child.send({ kind: "connection" }, socket, { keepOpen: true }, (error) => {
       if (error !== null) this.#failed(child);
     });
     return promise;
   }
 
-  #failed(child: ChildProcess): void {
+  #failed(child: Child): void {
     if (this.#transfer?.child === child) this.#settle("not-taken");
   }
 

@@ -18,6 +18,7 @@ import type { CertificateFiles } from "../data-directory/certificate-files.ts";
 import type { Engine } from "../data-directory/cluster-file.ts";
 import { type OpenedCluster, orderName } from "../data-directory/data-directory.ts";
 import { firstIdOf } from "../data-directory/host-record.ts";
+import type { Child } from "./child.ts";
 import { internalHost, PortBlocks, requirePublicPort } from "./ports.ts";
 import { type HostOutput, ProcessLog } from "./process-log.ts";
 import type { ProcessPlan } from "./supervised-process.ts";
@@ -68,6 +69,9 @@ export interface RunShape {
   readonly archive?: ArchiveConfig | undefined;
 }
 
+/** Starts a role in the supervisor's process. `directory`: the data directory. */
+export type StartInline = (plan: ProcessPlan, directory: string) => Child;
+
 export interface LayoutOptions {
   /** The data directory. */
   readonly directory: string;
@@ -83,6 +87,8 @@ export interface LayoutOptions {
   readonly outside?: OutsideAddress | undefined;
   readonly shape: RunShape;
   readonly output: HostOutput;
+  /** Present: the market is standalone. */
+  readonly startInline?: StartInline | undefined;
 }
 
 export interface OutsideAddress {
@@ -165,7 +171,7 @@ async function outsideAddress(
 }
 
 function planOf(
-  { directory, engine, output }: LayoutOptions,
+  { directory, engine, output, startInline }: LayoutOptions,
   run: string,
   role: ProcessPlan["role"],
   service: ServiceAddress,
@@ -184,7 +190,8 @@ function planOf(
   const kind = ["process", "--role", role, "--log", engine];
   const identity = ["--name", name, "--data", directory, "--run", run];
   const log = new ProcessLog(join(directory, "logs", `${name}.log`), name, output);
-  return { ...service, role, command: [...program, ...kind, ...identity], log };
+  const plan = { ...service, role, command: [...program, ...kind, ...identity], log };
+  return startInline === undefined ? plan : { ...plan, inline: () => startInline(plan, directory) };
 }
 
 /** The opened cluster, with what its processes need besides. */

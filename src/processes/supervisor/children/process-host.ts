@@ -1,8 +1,4 @@
-/**
- * A process's end of the IPC channel to its supervisor: receives the configuration, starts the role, answers
- * requests, and exits when the channel closes. A process must not outlive its supervisor, because nothing would
- * restart or stop it.
- */
+/** A role's end of the channel to its supervisor: receives the configuration, starts the role, and answers requests. */
 import { Socket } from "node:net";
 import { latestRules } from "../../../app/schema.ts";
 import { OperatingFailure } from "../../../lib/failure.ts";
@@ -29,6 +25,7 @@ import { monotonicMs } from "./event-clock.ts";
 import { openFilesMax } from "./open-files.ts";
 import { PendingRequests } from "./pending-requests.ts";
 import { RequestLines } from "./request-lines.ts";
+import { ipcChannel, type SupervisorChannel } from "./supervisor-channel.ts";
 
 /** Starts the role that a configuration describes; resolves once it is ready. */
 export type StartRole = (config: ProcessConfig, host: ProcessHost) => Promise<RunningProcess>;
@@ -65,6 +62,7 @@ function processSamples(): readonly Sample[] {
 export class SupervisedHost implements ProcessHost {
   readonly openFilesMax = openFilesMax();
   readonly #start: StartRole;
+  readonly #channel: SupervisorChannel;
   readonly #clusters = new PendingRequests<ClusterStatus>();
   readonly #metrics = new PendingRequests<readonly ProcessMetrics[]>();
   readonly #requestLines = new RequestLines(
@@ -85,23 +83,18 @@ export class SupervisedHost implements ProcessHost {
   #isDraining = false;
   #onDraining: (isDraining: boolean) => void = () => {};
 
-  constructor(start: StartRole) {
+  constructor(start: StartRole, channel = ipcChannel) {
     this.#start = start;
-    // The supervisor handles Ctrl-C, and signals that a service manager sends to all processes: it stops them in the
-    // right order.
-    process.on("SIGINT", () => undefined);
-    for (const signal of ["SIGTERM", "SIGHUP"] as const) {
-      process.on(signal, () => {
+    this.#channel = channel;
+    process.on("uncaughtException", (error) => this.fatal(error));
+    channel.listen({
+      message: (message, handle) => this.#receive(message, handle),
+      signalled: () => {
         // An older supervisor does not know this message, and expects each process to stop by itself.
         if (this.#heardSignals) this.#send({ kind: "told-to-end" });
         else void this.#stop();
-      });
-    }
-    process.on("uncaughtException", (error) => this.fatal(error));
-    process.on("disconnect", () => process.exit(1));
-    process.on("message", (message, handle) => this.#receive(message as ToProcess, handle));
-    // The channel may have closed before the listener was added.
-    if (!process.connected) process.exit(1);
+      },
+    });
   }
 
   get watched(): boolean {
@@ -153,15 +146,14 @@ export class SupervisedHost implements ProcessHost {
 
   fatal(error: unknown): void {
     const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
-    // Writes to a pipe are synchronous, so the text is written before the process exits.
-    process.stderr.write(`fatal: ${text}\n`);
+    this.#channel.print(`fatal: ${text}`);
     this.#send({ kind: "crashed", crash: crashOf(error) });
-    process.exit(1);
+    this.#channel.exit(1);
   }
 
   fail(message: string, entry?: number): void {
-    process.stderr.write(`${message}\n`);
-    process.send?.({ kind: "failed", message, entry } satisfies FromProcess, () => process.exit(1));
+    this.#channel.print(message);
+    this.#send({ kind: "failed", message, entry }, () => this.#channel.exit(1));
   }
 
   #receive(message: ToProcess, handle: unknown): void {
@@ -196,7 +188,8 @@ export class SupervisedHost implements ProcessHost {
         });
         return;
       case "ask-metrics": {
-        const samples = [...processSamples(), ...(this.#running?.metrics?.() ?? [])];
+        const ofProcess = this.#channel.reportsProcess ? processSamples() : [];
+        const samples = [...ofProcess, ...(this.#running?.metrics?.() ?? [])];
         this.#send({ kind: "metrics", ticket: message.ticket, samples });
         return;
       }
@@ -260,8 +253,7 @@ export class SupervisedHost implements ProcessHost {
 
   /** Acknowledges the connection before reading from it: see `taken` in protocol/process.ts. */
   #take(handle: unknown): void {
-    const taken: FromProcess = { kind: "taken" };
-    process.send?.(taken, undefined, undefined, () => {
+    this.#send({ kind: "taken" }, () => {
       // A connection that was closed during the transfer arrives without its socket.
       if (!(handle instanceof Socket)) return;
       // The default for accepted connections: a client may close its sending side and still read the reply.
@@ -283,7 +275,7 @@ export class SupervisedHost implements ProcessHost {
     const again = this.#stopping;
     this.#stopping = true;
     // Still starting: no request was accepted, and the files are crash-safe at any time.
-    if (this.#running === undefined) process.exit(0);
+    if (this.#running === undefined) return this.#channel.exit(0);
     if (again) return;
     try {
       await this.#running.stop();
@@ -291,11 +283,10 @@ export class SupervisedHost implements ProcessHost {
       this.fatal(error);
     }
     await within(lastLinesWithinMs, this.#requestLines.sent());
-    process.exit(0);
+    this.#channel.exit(0);
   }
 
-  #send(message: FromProcess, sent: () => void = () => undefined): void {
-    // If the channel is closing, "disconnect" ends the process.
-    if (process.connected) process.send?.(message, undefined, undefined, () => sent());
+  #send(message: FromProcess, sent?: () => void): void {
+    this.#channel.send(message, sent);
   }
 }

@@ -5,6 +5,7 @@
  * The last lines of the process's output are kept in memory too, to be shown when the process fails.
  */
 
+import { appendFileSync } from "node:fs";
 import { type LogLevel, logLine } from "../../../protocol/log-record.ts";
 import { levelOf, type TimelineEvent } from "../../../protocol/timeline.ts";
 import { LogFile } from "./log-file.ts";
@@ -47,6 +48,22 @@ export class ProcessLog {
     this.#tail = (this.#tail + text).slice(-tailBytesMax);
     const line = this.#write(Date.now(), "error", "printed", { text: text.trimEnd() });
     this.#output?.printed(line);
+  }
+
+  /** Like `logOutput`, but waits for the disk, because the supervisor's own process is about to exit. */
+  logBeforeExit(text: string): void {
+    const line = logLine({
+      at: Date.now(),
+      level: "error",
+      process: this.#process,
+      event: "printed",
+      fields: { text },
+    });
+    try {
+      appendFileSync(this.path, line, { mode: 0o600 });
+    } catch {
+      // The disk may be the reason for the exit.
+    }
   }
 
   /** Requests are not written to the file: they would push the process's events out of it within seconds. */

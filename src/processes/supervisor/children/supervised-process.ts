@@ -3,7 +3,7 @@
  * restarts it. lifecycle.ts decides when.
  */
 
-import { type ChildProcess, spawn } from "node:child_process";
+import { spawn } from "node:child_process";
 import { assert } from "../../../lib/assert.ts";
 import { readTextFile } from "../../../lib/files/text-file.ts";
 import type { ServiceAddress } from "../../../lib/net/address.ts";
@@ -17,6 +17,7 @@ import type {
   ToProcess,
 } from "../../../protocol/process.ts";
 import type { ObservedEvent, SupervisorEvent } from "../../../protocol/timeline.ts";
+import type { Child } from "./child.ts";
 import { ConnectionTarget } from "./connection-target.ts";
 import { monotonicMs } from "./event-clock.ts";
 import {
@@ -40,6 +41,8 @@ export interface ProcessPlan {
   /** The program and all its arguments. */
   readonly command: readonly string[];
   readonly log: ProcessLog;
+  /** In a standalone market: starts the role in this process, instead of `command`. */
+  readonly inline?: () => Child;
 }
 
 /** Whether a process was stopped by a signal. In proc(5), the state follows the name in parentheses. */
@@ -117,15 +120,15 @@ export class SupervisedProcess {
   readonly #requests = new PendingRequests<FromProcess>();
   /** The last message of each kind. They are sent again after every start. */
   readonly #settings = new Map<Setting["kind"], Setting>();
-  #child: ChildProcess | undefined;
+  #child: Child | undefined;
   #life = neverStarted;
   /** SIGKILL was sent by `kill --stay-down`, and the process has not exited yet. */
   #killed = false;
   #isLogLost = false;
   /** The last crash that was reported, and by which run. */
-  #crash: (Crash & { readonly child: ChildProcess }) | undefined;
+  #crash: (Crash & { readonly child: Child }) | undefined;
   /** The last run that has ended. */
-  #previous: ChildProcess | undefined;
+  #previous: Child | undefined;
   #failedEntry: number | undefined;
   #startedAtMs = 0;
   #lastStatus: ProcessStatus | undefined;
@@ -202,7 +205,9 @@ export class SupervisedProcess {
     this.#startedAtMs = performance.now();
     this.plan.log.clearTail();
     // `detached` gives the process its own session, so that Ctrl-C reaches only the supervisor, which stops all in order.
-    const child = spawn(program, args, { stdio: ["ignore", "pipe", "pipe", "ipc"], detached: true });
+    const child: Child =
+      this.plan.inline?.() ??
+      spawn(program, args, { stdio: ["ignore", "pipe", "pipe", "ipc"], detached: true });
     this.#child = child;
     this.#ended = Promise.withResolvers<void>();
     child.stdout?.on("data", (chunk: Buffer) => this.plan.log.logOutput(chunk));
@@ -328,7 +333,7 @@ export class SupervisedProcess {
   }
 
   /** The process received SIGTERM or SIGHUP. Unless all are being stopped by then, stop it cleanly; it is restarted. */
-  #stopAfterSignal(child: ChildProcess): void {
+  #stopAfterSignal(child: Child): void {
     setTimeout(() => {
       if (child === this.#child && this.#life.desired === "running") this.#send({ kind: "stop" });
     }, ownSignalWithinMs).unref();
@@ -340,10 +345,10 @@ export class SupervisedProcess {
 
   #send(message: ToProcess): void {
     // The callback ignores the error of a closing channel: "exit" reports the end of the process.
-    if (this.#child?.connected) this.#child.send(message, () => undefined);
+    if (this.#child?.connected) this.#child.send(message, undefined, {}, () => undefined);
   }
 
-  #receive(child: ChildProcess, message: FromProcess): void {
+  #receive(child: Child, message: FromProcess): void {
     // Messages of a process that has exited may arrive after its successor was started, and do not describe the successor.
     if (child !== this.#child && !validAfterExit.has(message.kind)) return;
     switch (message.kind) {
@@ -411,7 +416,7 @@ export class SupervisedProcess {
     }
   }
 
-  #exited(child: ChildProcess, code: number | null, signal: string | null): void {
+  #exited(child: Child, code: number | null, signal: string | null): void {
     if (this.#child !== child) return;
     // Read before a restart replaces it.
     const ended = this.#ended;

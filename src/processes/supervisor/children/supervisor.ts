@@ -55,8 +55,10 @@ export interface HostGauges {
 
 export class Supervisor {
   readonly highestPosition: HighestPosition;
+  /** Whether all roles run in this process. */
+  readonly isStandalone: boolean;
   readonly #market: NamedMarket;
-  readonly #watchdog: Watchdog;
+  readonly #watchdog: Watchdog | undefined;
   #processes: readonly SupervisedProcess[];
   readonly #timeline: (event: TimelineEvent) => void;
   readonly #clock = new EventClock();
@@ -84,7 +86,8 @@ export class Supervisor {
     this.#market = market;
     this.#timeline = timeline;
     this.#processes = plans.map((plan) => this.#create(plan));
-    this.#watchdog = new Watchdog(run);
+    this.isStandalone = plans.some(({ inline }) => inline !== undefined);
+    this.#watchdog = this.isStandalone ? undefined : new Watchdog(run);
     for (const process of this.#processes) process.spawn();
   }
 
@@ -277,6 +280,7 @@ export class Supervisor {
       ...clusterStatus(this.#market, processes, responded, this.#links),
       ...(disk && { disks: [disk] }),
       ...this.#drain(),
+      ...(this.isStandalone && { standalone: true }),
     };
   }
 
@@ -298,7 +302,7 @@ export class Supervisor {
       await Promise.all(ofRole.map((process) => this.#stopInTime(process, stopWithinMs[role])));
     }
     await within(killedWithinMs, this.highestPosition.written());
-    await this.#watchdog.close();
+    await this.#watchdog?.close();
     await Promise.all(this.#processes.map(({ plan }) => plan.log.close()));
   }
 
@@ -315,7 +319,7 @@ export class Supervisor {
 
   #changed(): void {
     // The constructor's calls of `spawn` lead here too, after the watchdog was created and before all processes run.
-    this.#watchdog.watch(this.#processes.flatMap(({ pid }) => pid ?? []));
+    this.#watchdog?.watch(this.#processes.flatMap(({ pid }) => pid ?? []));
     if (this.#processes.every(({ life }) => life === "ready" || life === "failed" || life === "paused")) {
       this.#started.resolve();
     }

@@ -36,6 +36,7 @@ import {
   marketHash,
   type ParsedClusterFile,
   parseClusterFile,
+  replicasOf,
 } from "./cluster-file.ts";
 import { firstIdOf } from "./host-record.ts";
 
@@ -57,6 +58,7 @@ export interface OpenedCluster {
 
 /** The cluster that the flags of `up` ask for. An unset field accepts what the existing cluster has. */
 export interface RequestedCluster {
+  readonly isStandalone?: boolean;
   readonly orders?: number;
   readonly market?: MarketDefinition;
   /**
@@ -189,6 +191,13 @@ export function readCluster(directory: string, requested: RequestedCluster): Ope
     throw usageFailure(
       `${path} is invalid:\n${lines.join("\n")}`,
       "Repair the file, or create a new market in another directory with `bazaar up --data DIR`. Nothing was changed.",
+    );
+  }
+  const { length: replicas } = replicasOf(parsed.file);
+  if (requested.isStandalone && replicas > 1) {
+    throw usageFailure(
+      `The market in ${directory} has ${replicas} order replicas, but --standalone runs only one, which may lack the newest orders.`,
+      "Start it without --standalone. To make it standalone, then remove all replicas but one with `bazaar member remove NAME`. Nothing was changed.",
     );
   }
   const differences = clusterDifferences(parsed.file, requested);

@@ -138,10 +138,28 @@ const handlers: { readonly [Verb in HandledVerb]: Handler<Verb> } = {
   },
 };
 
+/** These need roles that can be stopped, started or disconnected one by one. */
+const needsProcesses: ReadonlySet<HandledVerb> = new Set([
+  "kill",
+  "start",
+  "pause",
+  "resume",
+  "slow",
+  "cut",
+  "links",
+  "repair",
+  "member-add",
+  "member-remove",
+]);
+const isOneProcess =
+  "This needs separate processes, but the market runs as one. Stop it, and run `up` without --standalone.";
+
 export function handleControlRequest<Verb extends HandledVerb>(
   market: ControlledMarket,
   request: ControlRequest<Verb>,
 ): Promise<ControlReply> {
+  if (market.supervisor.isStandalone && needsProcesses.has(request.verb))
+    return Promise.resolve(refused(isOneProcess));
   const handle = handlers[request.verb] as Handler<Verb>;
   return handle(market, request);
 }

@@ -1,0 +1,10 @@
+/** The computed URL keeps the roles out of the command line's bundle, all of which every supervisor loads. */
+import { programFolder } from "../../lib/module-url.ts";
+import { runsInstalled } from "../arguments/invocation.ts";
+import type * as standalone from "./standalone.ts";
+import { unbundledUrl } from "./unbundled-url.ts";
+
+export async function loadStandalone(): Promise<typeof standalone> {
+  const { bundleOf } = await import(new URL("bin/bundles.mjs", programFolder).href);
+  return await import(bundleOf("standalone", !runsInstalled) ?? unbundledUrl("src/cli/programs/standalone"));
+}

@@ -1,0 +1,30 @@
+/** What `--standalone` implies for the other flags of `up`. */
+import { usageFailure } from "../../lib/command-line/command-failure.ts";
+import type { SettingInForce } from "../../lib/command-line/setting.ts";
+import type { FlagsOf } from "../arguments/subcommand-table.ts";
+
+const implied = { orders: "1", frontends: 1, catalogs: 0 } as const;
+
+/** Replaces defaults by the implied values. Throws `CommandFailure` if another value was given. */
+export function withStandalone<Flags extends FlagsOf<"up">>(
+  flags: Flags,
+  settings: readonly SettingInForce[],
+): { readonly flags: Flags; readonly settings: readonly SettingInForce[] } {
+  if (!flags.standalone) return { flags, settings };
+  const refuse = (flag: string): never => {
+    throw usageFailure(
+      `--standalone runs one front-end and one order replica on the embedded log, without catalogs, but --${flag} asks for something else.`,
+      "Leave one of the two flags out.",
+    );
+  };
+  if (flags.join !== undefined) refuse("join");
+  if (flags.log.engine !== "embedded") refuse("log");
+  return {
+    flags: { ...flags, ...implied },
+    settings: settings.map((setting) => {
+      const value: SettingInForce["value"] | undefined = Reflect.get(implied, setting.name);
+      if (value === undefined || `${value}` === `${setting.value}`) return setting;
+      return setting.source === "default" ? { ...setting, value } : refuse(setting.name);
+    }),
+  };
+}

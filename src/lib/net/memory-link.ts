@@ -1,0 +1,88 @@
+/** Connections within one process, for a standalone market. They carry the same bytes as TCP, without system calls. */
+import { EventEmitter } from "node:events";
+import type { Address } from "./address.ts";
+
+/** Two ends that answer each other in microtasks would starve all I/O. After so many deliveries, an end waits a turn. */
+const deliveriesPerTurn = 16;
+
+/** One end of a connection. Like a socket it emits "data" and "close", but never during a call of its methods. */
+export class MemorySocket extends EventEmitter {
+  destroyed = false;
+  /** The number of written bytes that the other end has not received yet. */
+  writableLength = 0;
+  readonly peer: MemorySocket;
+  #written: Uint8Array[] = [];
+  #deliveries = 0;
+
+  /** Without `peer` it creates the other end too. */
+  constructor(peer?: MemorySocket) {
+    super();
+    this.peer = peer ?? new MemorySocket(this);
+  }
+
+  /** The caller must not change the bytes afterwards. */
+  write(bytes: Uint8Array): void {
+    if (this.destroyed) return;
+    this.writableLength += bytes.length;
+    if (this.#written.push(bytes) > 1) return;
+    if (this.#deliveries++ === 0) setImmediate(this.#beginTurn);
+    if (this.#deliveries <= deliveriesPerTurn) queueMicrotask(this.#deliver);
+    else setImmediate(this.#deliver);
+  }
+
+  /** The other end receives what was written before, and then closes too. */
+  destroy(): void {
+    if (this.destroyed) return;
+    this.destroyed = true;
+    setImmediate(() => {
+      this.peer.destroy();
+      this.emit("close");
+    });
+  }
+
+  readonly #beginTurn = (): void => {
+    this.#deliveries = 0;
+  };
+
+  readonly #deliver = (): void => {
+    const written = this.#written;
+    this.#written = [];
+    this.writableLength = 0;
+    for (const { buffer, byteOffset, length } of written)
+      if (!this.peer.destroyed) this.peer.emit("data", Buffer.from(buffer, byteOffset, length));
+  };
+}
+
+/** An address within this process. Connections to it wait until it has a listener. */
+class MemoryPort {
+  #listener = Promise.withResolvers<(socket: MemorySocket) => void>();
+
+  listen(accept: (socket: MemorySocket) => void): void {
+    this.#listener.resolve(accept);
+  }
+
+  close(): void {
+    this.#listener = Promise.withResolvers();
+  }
+
+  /** Calls `onReady` when data can be exchanged. */
+  connect(onReady: () => void): MemorySocket {
+    const socket = new MemorySocket();
+    void this.#listener.promise.then((accept) => {
+      if (socket.destroyed) return;
+      accept(socket.peer);
+      onReady();
+    });
+    return socket;
+  }
+}
+
+const ports = new Map<string, MemoryPort>();
+const keyOf = ({ host, port }: Address): string => `${host}:${port}`;
+
+/** This process will listen at the address, and its own dialers connect in memory. Other processes still use TCP. */
+export function linkInMemory(address: Address): void {
+  ports.set(keyOf(address), new MemoryPort());
+}
+
+export const memoryPortAt = (address: Address): MemoryPort | undefined => ports.get(keyOf(address));

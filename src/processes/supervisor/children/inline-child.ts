@@ -1,0 +1,75 @@
+/**
+ * A role of a standalone market. It runs in the supervisor's process, and exchanges the same messages as a child process.
+ * It cannot crash alone, because its timers, threads and locks would remain. So a crash ends the whole process.
+ */
+import { EventEmitter } from "node:events";
+import type { Socket } from "node:net";
+import type { FromProcess, ToProcess } from "../../../protocol/process.ts";
+import { forgetCrash, recordCrash, repeatedCrash } from "../data-directory/crash-file.ts";
+import type { Child } from "./child.ts";
+import { type StartRole, SupervisedHost } from "./process-host.ts";
+import type { ProcessPlan } from "./supervised-process.ts";
+import type { ChannelEvents } from "./supervisor-channel.ts";
+
+/** As over IPC, the two sides share no objects, and undefined fields are absent. */
+const copyOf = <Message>(message: Message): Message => JSON.parse(JSON.stringify(message));
+
+export class InlineChild extends EventEmitter implements Child {
+  readonly pid = process.pid;
+  connected = true;
+  readonly #directory: string;
+  #role: ChannelEvents | undefined;
+
+  /** `directory`: the data directory. */
+  constructor(start: StartRole, { name, role, log }: ProcessPlan, directory: string) {
+    super();
+    this.#directory = directory;
+    new SupervisedHost(start, {
+      reportsProcess: role === "order",
+      listen: (events) => {
+        this.#role = events;
+      },
+      send: (message, sent) => {
+        this.#receive(message);
+        sent?.();
+      },
+      print: (text) => {
+        process.stderr.write(`${name}: ${text}\n`);
+        log.logBeforeExit(text);
+      },
+      exit: (code) => (code === 0 ? this.#end(0, null) : process.exit(code)),
+    });
+    const crash = role === "order" ? repeatedCrash(directory) : undefined;
+    if (crash !== undefined) this.send({ kind: "repeated-crash", crash });
+  }
+
+  send(message: ToProcess, socket?: Socket): void {
+    const copy = copyOf(message);
+    setImmediate(() => {
+      // A socket that arrives over IPC is not paused either.
+      if (this.connected) this.#role?.message(copy, socket?.resume());
+    });
+  }
+
+  /** The supervisor kills a role only while the market stops. The role is abandoned, and ends with the process. */
+  kill(signal?: NodeJS.Signals | number): boolean {
+    if (signal === "SIGKILL") this.#end(null, signal);
+    return true;
+  }
+
+  #receive(message: FromProcess): void {
+    if (message.kind === "crashed") recordCrash(this.#directory, message.crash);
+    // The next start tries the entry again, because it may run a fixed version.
+    if (message.kind === "failed") forgetCrash(this.#directory);
+    this.emit("message", copyOf(message));
+  }
+
+  #end(code: number | null, signal: NodeJS.Signals | null): void {
+    if (!this.connected) return;
+    this.connected = false;
+    setImmediate(() => {
+      this.emit("exit", code, signal);
+      this.emit("close");
+    });
+  }
+}
