@@ -47,6 +47,8 @@ async function exported(market: Market, name: string, position: number | string)
 test("exports are equal, and a backup under load has every order acknowledged before it", async (t) => {
   const market = await startMarket(t, { catalogs: 1 });
   const early = await order(market, "early");
+  // Only ticks lead to this position, and an idle replica does not write them by itself in time.
+  assert.match(await exported(market, "order-1", positionOf(early) + 4), /FishCo/);
   const shopping = market.run("shop", "--iterations", "150", "--clients", "8");
   await placed(market, 200);
   await market.strikeLeader("kill");

@@ -97,5 +97,7 @@ export async function databaseThrough(data: string, name: string, through?: numb
       );
     }
     await sleep(pollMs);
+    // An idle replica writes its last ticks when it is asked for its status.
+    await runningReplica(data, name);
   }
 }

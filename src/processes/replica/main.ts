@@ -228,7 +228,11 @@ export async function startOrder(config: OrderConfig, host: ProcessHost): Promis
     })
     .catch(onFatal);
   return {
-    status,
+    status() {
+      // The caller may wait for the file to reach this position, but the store defers empty ticks. It reports its own failures.
+      if (store.behind === 0) store.flush().catch(() => {});
+      return status();
+    },
     metrics: () => orderSamples(status(), log, replica, store),
     changeMembers: opened.changeMembers,
     leadOn: opened.leadOn,
