@@ -6,14 +6,23 @@ import { csvHeader, csvRows } from "../../api/routes/orders/orders-csv.ts";
 import { commandText } from "../../app/schema.ts";
 import { present } from "../../lib/assert.ts";
 import { isoTime } from "../../lib/iso-time.ts";
+import { position as toPosition } from "../../lib/units.ts";
+import { refundedTotal } from "../../market/changes/order-amounts.ts";
+import { changesAsOf } from "../../market/changes/order-changes.ts";
 import { createRenderer, type Renderer } from "../../market/changes/renderer.ts";
 import type { AnyCommand } from "../../market/core/command.ts";
 import { marketDecimals } from "../../market/definition/currency.ts";
 import type { MarketDefinition } from "../../market/definition/definition.ts";
+import { eventsOfKind } from "../../market/tables/order-events.ts";
 import type { DroppedSink } from "../../storage/archive/restore/rewind.ts";
 import { openReadOnlyView } from "../../storage/sqlite/read-only-view.ts";
 
 const chunkCharacters = 1024 * 1024;
+
+function warning(orders: readonly number[], danger: string, advice: string): string {
+  if (orders.length === 0) return "";
+  return `warning     Earlier orders that ${danger}: ${orders.length}, such as order ${orders[0]}. ${advice}\n`;
+}
 
 class RecordFile {
   readonly #path: string;
@@ -79,7 +88,7 @@ export class DroppedFiles implements DroppedSink {
 
   /** `newest`: the directory of a database with the newest state. `position`: that of the moment. Returns lines to print. */
   finish(newest: string, position: number): string {
-    this.#addOrders(newest, position);
+    const { refunded, shipped } = this.#addOrders(newest, position);
     const { orders, returns, changes, commands } = this.#files;
     const kinds = Array.from(this.#kinds, ([kind, count]) => `${count} × ${kind}`);
     const ifAny = (file: RecordFile, contents: string): string =>
@@ -91,11 +100,24 @@ export class DroppedFiles implements DroppedSink {
         `later shipments, refunds, edits, cancellations and returns of ${returns.count} earlier orders`,
       ) +
       ifAny(changes, `all later changes (${kinds.join(", ")})`) +
-      ifAny(commands, `other requests (${commands.count})`)
+      ifAny(commands, `other requests (${commands.count})`) +
+      warning(
+        refunded,
+        "can be refunded twice",
+        "Record their later refunds, returns and cancellations again, without paying them out.",
+      ) +
+      warning(
+        shipped,
+        "can be shipped twice",
+        "Record their later fulfillments again before anybody packs or counts.",
+      )
     );
   }
 
-  #addOrders(newest: string, position: number): void {
+  /** Returns the earlier orders for which money or parcels have left the shop after the moment. */
+  #addOrders(newest: string, position: number): Record<"refunded" | "shipped", readonly number[]> {
+    const refunded: number[] = [];
+    const shipped: number[] = [];
     const { orders, returns } = this.#files;
     const database = present(openReadOnlyView(newest), "the newest state");
     try {
@@ -106,8 +128,17 @@ export class DroppedFiles implements DroppedSink {
       for (const state of database.orders(database.position)) {
         const last = [state.cancellation, state.returns?.at(-1), state.events?.at(-1)];
         if (state.order.position > position) orders.add(rows(state));
-        else if (last.some((row) => row !== undefined && row.position > position)) returns.add(rows(state));
+        else if (last.some((row) => row !== undefined && row.position > position)) {
+          returns.add(rows(state));
+          const { order } = state;
+          const restored = { order, ...changesAsOf(state, toPosition(position)) };
+          if (order.side === "buy" && refundedTotal(state) > refundedTotal(restored))
+            refunded.push(order.number);
+          if (eventsOfKind(state, "order-fulfilled").some((event) => event.position > position))
+            shipped.push(order.number);
+        }
       }
+      return { refunded, shipped };
     } finally {
       database.close();
     }
