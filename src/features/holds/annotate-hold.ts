@@ -7,7 +7,8 @@ import { mergeMetadata, metadataChange, metadataProblem } from "../../market/val
 import { unknownLinesWork } from "../../market/values/work.ts";
 import { integritySince } from "../../market/versions.ts";
 import { metadataTooLarge } from "../orders/amendments.ts";
-import { describeHold, holdReply, holdRevised, inactiveRefusals } from "./replies.ts";
+import { growthRefusal } from "./change-hold.ts";
+import { describeHold, holdReply, holdRevised, inactiveRefusals, limitRefusals } from "./replies.ts";
 import { findActive } from "./rules.ts";
 import { holdsTable, withMetadata } from "./tables.ts";
 
@@ -21,7 +22,7 @@ export const annotateHold = command({
   affects: noItems,
   work: unknownLinesWork,
   replies: [holdReply],
-  refusals: [...inactiveRefusals, metadataTooLarge],
+  refusals: [...inactiveRefusals, limitRefusals[0], metadataTooLarge],
   changes: [holdRevised],
   decide(transaction, request) {
     const before = findActive(transaction.market, request.hold);
@@ -29,6 +30,8 @@ export const annotateHold = command({
     const metadata = mergeMetadata(before.marks?.metadata, request.metadata);
     if (metadata && metadataProblem(metadata)) return { reason: "metadata-too-large" } as const;
     const hold = withMetadata(before, metadata);
+    const tooLarge = growthRefusal(transaction.market, before, hold);
+    if (tooLarge !== undefined) return tooLarge;
     putRow(transaction, holdsTable, hold);
     recordChange(transaction, holdRevised, { hold, before: hold.lines });
     return { kind: "hold", hold } as const;

@@ -141,7 +141,16 @@ function sizeRefusal(market: Market, hold: HoldRow, lines: readonly OrderLine[])
   if (lines.length > requestLimits.linesPerOrder) return { reason: "out-of-range", what: "lines" };
   if (parts > requestLimits.partsPerOrder) return { reason: "out-of-range", what: "parts" };
   if (totalOf(lines) > orderRules.of(market).totalMinorMax) return { reason: "out-of-range", what: "total" };
-  const growth = sizeOf({ ...hold, lines }) - sizeOf(hold);
+  return growthRefusal(market, hold, { ...hold, lines });
+}
+
+/** Refuses a change that needs more room than the market has left for holds. */
+export function growthRefusal(
+  market: Market,
+  before: HoldRow,
+  after: HoldRow,
+): { readonly reason: "too-many-holds" } | undefined {
+  const growth = sizeOf(after) - sizeOf(before);
   const room = holdRules.of(market).activeHoldLinesMax - indexOf(market, holdsTable).active.lines;
   return growth > Math.max(0, room) ? { reason: "too-many-holds" } : undefined;
 }

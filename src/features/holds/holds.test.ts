@@ -185,6 +185,21 @@ test("many holds expire in several commands, and old ones are forgotten", () => 
   assert.equal(formatHash(counters(shop.market).hash), shop.recomputedHash());
 });
 
+test("metadata that is added later counts towards the market's limit on holds", () => {
+  const shop = openShop(goods);
+  shop.overrideRules({ activeHoldLinesMax: 1 });
+  shop.runOne(hold(0, first, 5, named("Lamp", 1)));
+  const annotate = (request: number, key: string) =>
+    shop.runOne({
+      kind: "annotate-hold",
+      id: underKey(request),
+      hold: first,
+      metadata: [{ key, value: "x".repeat(400) }],
+    });
+  assert.equal(annotate(1, "a").kind, "hold");
+  assert.equal(reasonOf(annotate(2, "b")), "too-many-holds");
+});
+
 test("under older rules there are no holds and no journal", () => {
   const shop = openShop(goods, 3);
   assert.equal(reasonOf(shop.runOne(hold(0, first, 5, named("Lamp", 1)))), "too-many-holds");
