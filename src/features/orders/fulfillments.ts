@@ -10,8 +10,10 @@ import { refusal } from "../../market/state/reply.ts";
 import { recordEvent } from "../../market/state/transaction.ts";
 import { commitUnits } from "../../market/stock/ledger.ts";
 import { ofUnits } from "../../market/stock/stock-refusals.ts";
-import { eventsOfKind, lineQuantities } from "../../market/tables/order-events.ts";
+import { eventsOfKind, lineQuantities, type OrderEvent } from "../../market/tables/order-events.ts";
+import type { OrderState } from "../../market/tables/rows.ts";
 import { lineIndex, text } from "../../market/values/field-codecs.ts";
+import { requestLimits } from "../../market/values/request-limits.ts";
 import { erasedWith, eventCommand, eventLimitRefusal, tooManyEvents } from "./amendments.ts";
 import { reversibleOrder } from "./cancel-order.ts";
 import { reversalRefusals, stateReply } from "./replies.ts";
@@ -19,6 +21,15 @@ import { repeatsLine } from "./returns.ts";
 
 const unitsIn = (lines: readonly { readonly quantity: number }[]): number =>
   lines.reduce((sum, { quantity }) => sum + quantity, 0);
+
+/** Each event lists the parts that it has moved, so a large order takes fewer events. */
+function shippingLimitRefusal(state: OrderState, kind: OrderEvent["kind"]) {
+  const { events = [] } = state;
+  const parts = events.reduce((sum, event) => sum + ("moved" in event ? event.moved.length : 0), 0);
+  return parts < requestLimits.shippedPartsPerOrder
+    ? eventLimitRefusal(state, kind)
+    : ({ reason: "too-many-changes" } as const);
+}
 
 const fulfill = command({
   ...eventCommand,
@@ -54,7 +65,7 @@ const fulfill = command({
         return { reason: "fulfillment-too-large", line, requested, available } as const;
     }
     const kind = "order-fulfilled";
-    const tooMany = unitsIn(lines) < unitsIn(rest) && eventLimitRefusal(state, kind);
+    const tooMany = unitsIn(lines) < unitsIn(rest) && shippingLimitRefusal(state, kind);
     if (tooMany) return tooMany;
     const moved = lines.flatMap(({ line, quantity }) =>
       committedParts(state.order, line, splitUnits(unshipped[line] ?? [], quantity)[0]),
@@ -94,7 +105,7 @@ const cancelFulfillment = command({
       fulfilled.filter(({ fulfillment }) => fulfillment === id),
     );
     if (countUnits(kept) < unitsIn(shipped.lines)) return { reason: "fulfillment-returned" } as const;
-    const tooMany = eventLimitRefusal(state, kind);
+    const tooMany = shippingLimitRefusal(state, kind);
     if (tooMany) return tooMany;
     commitUnits(transaction, shipped.moved, 1);
     return stateReply(recordEvent(transaction, state, { kind, order, id, moved: shipped.moved }));

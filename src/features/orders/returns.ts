@@ -129,11 +129,13 @@ function plannedLine(
   return { line, given, ...(uncommitted.length > 0 && { uncommitted }) };
 }
 
-/** Such a return is never one too many, because only after it can the order be cancelled. */
-function takesAllShipped(state: OrderState, lines: readonly PlannedLine[]): boolean {
+/** Whether it returns all shipped or all committed units of its lines. That is never one return too many: a cancellation cannot replace it. */
+function takesTheRest(state: OrderState, lines: readonly PlannedLine[]): boolean {
   const units = orderUnits(state);
   return lines.every(
-    ({ line, fulfilled, given }) => fulfilled && given.quantity === countUnits(units[line]?.fulfilled ?? []),
+    ({ line, fulfilled, uncommitted, given }) =>
+      (fulfilled ?? uncommitted) !== undefined &&
+      given.quantity === countUnits(units[line]?.[fulfilled ? "fulfilled" : "unfulfilled"] ?? []),
   );
 }
 
@@ -149,8 +151,8 @@ export function planReturn(
   if ("reason" in lines) return lines;
   const parts = returns
     .flatMap((row) => row.lines)
-    .reduce((sum, { moved = [], uncommitted = [] }) => sum + Math.max(moved.length, uncommitted.length), 0);
-  if (parts >= requestLimits.returnedPartsPerOrder && !takesAllShipped(state, lines))
+    .reduce((sum, { moved = [], uncommitted = [] }) => sum + moved.length + uncommitted.length, 0);
+  if (parts >= requestLimits.returnedPartsPerOrder && !takesTheRest(state, lines))
     return { reason: "out-of-range", what: "returns" };
   const target = location === undefined ? undefined : findLocation(market, location);
   if (location !== undefined && target === undefined) return { reason: "location-not-found", location };

@@ -11,6 +11,8 @@ export const requestLimits = {
   partsPerOrder: 1_000,
   /** The same for all of its returns together, so that the order still fits into a reply. */
   returnedPartsPerOrder: 10_000,
+  /** The same for its fulfilments and their cancellations. */
+  shippedPartsPerOrder: 5_000,
   adjustmentsPerOrder: 250,
   usesPerItem: 20,
   optionsPerItem: 10,

@@ -2,10 +2,12 @@
 
 import type { JournalChange } from "../../../app/schema.ts";
 import { schema } from "../../../app/schema.ts";
+import { boolean } from "../../../lib/codec.ts";
 import type { ChangeRow } from "../../../market/changes/change.ts";
 import { personalRow } from "../../../market/changes/erased-rows.ts";
 import { returnedMovements } from "../../../market/changes/order-changes.ts";
 import type { StockMovement } from "../../../market/items/item-stock.ts";
+import { integritySince } from "../../../market/versions.ts";
 import type { ExportTable } from "../../http/exports/export-table.ts";
 import type { Period } from "../../http/exports/table-reads.ts";
 import { attributionOf } from "../../http/pages/render-change-page.ts";
@@ -24,13 +26,19 @@ export async function* exportMovements(
   ...[reads, , { format, ...period }]: Parameters<ExportTable<Period>>
 ): AsyncGenerator<string, void> {
   const hasPlaces = format === "jsonl" || (await reads.hasLocations());
-  const fields = [...movementFields, ...(hasPlaces ? ["location", "aside"] : [])];
+  const ships =
+    format === "jsonl" || (await reads.rows({ kind: "export-columns" }, boolean, integritySince))[1];
+  const fields = [
+    ...movementFields,
+    ...(hasPlaces ? ["location", "aside"] : []),
+    ...(ships ? ["committed"] : []),
+  ];
   if (format === "csv") yield csvLine(fields);
   for await (const rows of reads.changes(period)) {
     const moved = rows.flatMap(movementsOf);
     const items = await reads.itemsWithIds(new Set(moved.map(({ id }) => id)));
     const texts = moved.map(
-      ({ id, position, at, kind, quantity, held, returned, about, by, note, location, aside }) => {
+      ({ id, position, at, kind, quantity, held, returned, about, by, note, location, aside, committed }) => {
         const item = items.get(id);
         const { number, reference, customer } = about;
         const cells = [position, new Date(at).toISOString(), kind, id, item?.name, item?.sku, quantity, held];
@@ -44,8 +52,8 @@ export async function* exportMovements(
           by?.keyId,
           by?.buyer,
           note,
-          location,
-          aside,
+          ...(hasPlaces ? [location, aside] : []),
+          committed,
         ];
         if (format === "csv") return csvLine(all.slice(0, fields.length));
         return `${JSON.stringify(Object.fromEntries(fields.map((field, i) => [field, all[i]])))}\n`;
@@ -94,6 +102,6 @@ interface Subject {
 }
 
 function subjectOf(change: JournalChange): Subject {
-  if (change.kind === "units-returned") return { number: change.order };
+  if ("order" in change && typeof change.order === "number") return { number: change.order };
   return personalRow(schema, change) ?? {};
 }

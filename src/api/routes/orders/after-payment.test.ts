@@ -71,6 +71,36 @@ describe("shipping", { concurrency: true }, () => {
     await ok("PATCH /stocks/M", { location: "north", onHand: 0, expected: 0 });
   });
 
+  test("keeps a large order's history within a reply, and still lets its rest leave or come back", async (t) => {
+    const { ok, refused, add, shelf } = await hoodies(t);
+    const uses = Array.from({ length: 9 }, (_, i) => ({ name: `Part${i}`, units: 1 }));
+    for (const { name } of uses) await add(name, { quantity: 2_000 });
+    await add("Kit", { uses });
+    const each = (quantity: number, more: object = {}) => ({
+      lines: Array.from({ length: 100 }, (_, line) => ({ line, quantity, ...more })),
+    });
+    await ok("POST /orders", { lines: Array(100).fill({ name: "Kit", quantity: 20 }) });
+    for (let i = 0; i < 6; i++) {
+      await ok("POST /orders/0/fulfillments", each(1));
+      await ok("POST /orders/0/return", each(1, { fulfilled: false }));
+    }
+    await refused("too-many-changes", "POST /orders/0/fulfillments", each(1));
+    await refused("too-many-changes", "POST /orders/0/fulfillments/cancel", { id: 1 });
+    await refused("out-of-range", "POST /orders/0/return", each(1, { fulfilled: false }));
+    await ok("POST /orders/0/return", { lines: units(8, { fulfilled: false }) });
+    await ok("POST /orders/0/fulfillments");
+    assert.deepEqual(await shelf("Part0"), [608, 0, 608]);
+  });
+
+  test("shows its units and its order in the export of movements", async (t) => {
+    const { ok, buy, world } = await hoodies(t);
+    await buy({ M: 3 });
+    await ok("POST /orders/0/fulfillments", { lines: units(2) });
+    const exported = await (await fetch(`${world.url}/changes?format=csv`)).text();
+    assert.match(exported, /,note,committed\r\n/);
+    assert.match(exported, /,order-placed,.*,3\r\n.*,order-fulfilled,\d+,M,,0,0,0,.*,-2\r\n$/);
+  });
+
   test("is respected by counts in files, and by exports", async (t) => {
     const { buy, shelf, world } = await hoodies(t);
     const load = async (body: string, query = "") => {

@@ -58,8 +58,8 @@ export const api = featureApi({
     },
     "too-many-changes": {
       status: 409,
-      meaning: `The order has had ${eventsOfKindMax} changes of this kind.`,
-      message: `This order has had ${eventsOfKindMax} changes of this kind, and takes no more. You can still ship, refund or return all the rest at once.`,
+      meaning: `The order has had ${eventsOfKindMax} changes of this kind, or fewer large ones.`,
+      message: `This order has had ${eventsOfKindMax} changes of this kind, or fewer large ones, and takes no more. You can still ship, refund or return all the rest at once.`,
     },
   },
 });
