@@ -163,7 +163,7 @@ function keptOfRelative(restore: ArchiveRestore, moment: Replayed, relative: Rel
   return keptOfNewest({ ...restore, archive: relative }, (end) => {
     const readable = end.problem === undefined ? "" : ` up to ${isoTime(end.atMs)}, where it is damaged,`;
     restore.warn(
-      `${location} descends from the same market. Its numbers are skipped and its refunds${readable} are kept, but its orders and erasures are neither restored nor listed.`,
+      `${location} descends from the same market. Its numbers are skipped and its refused payments${readable} are kept, but its orders and erasures are neither restored nor listed.`,
     );
     return finalCommands(moment, end, shared);
   });
