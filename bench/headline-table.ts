@@ -21,6 +21,8 @@ export interface HeadlineRow {
   readonly work: string;
   readonly system: string;
   readonly peer?: string;
+  /** What the peer does, if that is another work. */
+  readonly peerWork?: string;
   readonly shows: keyof typeof quantities;
 }
 
@@ -37,16 +39,29 @@ const quantities = {
   rate: { of: rateOf, unit: "/s" },
   latency: { of: ({ p50Ms = Number.NaN }: Sample): number => p50Ms, unit: " ms" },
   start: { of: ({ seconds }: Sample): number => seconds, unit: " s" },
+  time: { of: ({ seconds }: Sample): number => seconds, unit: " s" },
+  memory: { of: memoryOf, unit: " MiB" },
   processor: {
     of: (sample: Sample): number => (processorUs(sample) * rateOf(sample)) / 1e4,
     unit: " % of a core",
   },
 } as const;
 
+/** What must be measured for a row: first of the system, then of its peer. */
+export const sidesOf = ({
+  work,
+  system,
+  peer,
+  peerWork = work,
+}: HeadlineRow): readonly Pick<Result, "work" | "system">[] => [
+  { work, system },
+  ...(peer === undefined ? [] : [{ work: peerWork, system: peer }]),
+];
+
 export function compare(rows: readonly HeadlineRow[], results: readonly Result[]): readonly Comparison[] {
   return rows.flatMap((row) => {
-    const [own, peer] = [row.system, row.peer].map((name) =>
-      results.find(({ work, system }) => work === row.work && system === name),
+    const [own, peer] = sidesOf(row).map((side) =>
+      results.find(({ work, system }) => work === side.work && system === side.system),
     );
     if (own === undefined || peer?.system !== row.peer) return [];
     return { row, own, peer, ratios: ratios(own.samples, peer?.samples ?? [], quantities[row.shows].of) };

@@ -52,16 +52,15 @@ test("the plot shows a higher rate as faster, and a longer time as slower by as 
   assert.deepEqual([slower.x + slower.width, slower.width], [faster.x, faster.width]);
 });
 
-test("the headline goes into the page, and its plot and other tables beside it", (t) => {
+test("the headline goes into the page, and its plot beside it", (t) => {
   const directory = mkdtempSync(join(tmpdir(), "bazaar-bench-test-"));
   t.after(() => rmSync(directory, { recursive: true }));
   const read = (name: string): string => readFileSync(join(directory, name), "utf8");
   const page = join(directory, "page.md");
   writeFileSync(page, "# Figures\n");
-  writePages(page, { table, plot: "old" }, [{ ...table, title: "First" }]);
+  writePages(page, { table, plot: "old" });
   const written = read("page.md");
   assert.match(written, /^# Figures\n\n## Results\n\n\| work [^#]*\n!\[.+\]\(plots\/ratios.svg\)\n$/);
-  writePages(page, { table, plot: "new" }, [{ ...table, title: "Second" }]);
+  writePages(page, { table, plot: "new" });
   assert.deepEqual([read("page.md"), read("plots/ratios.svg")], [written, "new"]);
-  assert.deepEqual(read("benchmark-tables.md").match(/^## .*/gm), ["## First", "## Second"]);
 });

@@ -4,6 +4,8 @@ import { shop } from "./scenarios.ts";
 
 const ours = shop.ours.name;
 const sqlite = shop.sqlite.name;
+const untuned = shop.untuned.name;
+const standalone = shop.standalone.name;
 const postgres = shop.postgres.name;
 
 export const headline: readonly HeadlineRow[] = [
@@ -20,14 +22,30 @@ export const headline: readonly HeadlineRow[] = [
     title: "orders, 3 copies",
     work: "shop-orders",
     system: ours,
-    peer: shop.untuned.name,
+    peer: untuned,
+    shows: "rate",
+  },
+  {
+    name: "crowd",
+    title: "3 copies, 512 connections",
+    work: "shop-512",
+    system: ours,
+    peer: untuned,
+    shows: "rate",
+  },
+  {
+    name: "standalone",
+    title: "orders, standalone",
+    work: "shop-orders",
+    system: standalone,
+    peer: untuned,
     shows: "rate",
   },
   {
     name: "one-copy",
-    title: "orders, 1 copy and no catalog",
+    title: "orders, standalone",
     work: "shop-orders",
-    system: shop.oneCopy.name,
+    system: standalone,
     peer: sqlite,
     shows: "rate",
   },
@@ -53,6 +71,23 @@ export const headline: readonly HeadlineRow[] = [
     work: "shop-alone",
     system: ours,
     peer: sqlite,
+    shows: "rate",
+  },
+  {
+    name: "standalone-alone",
+    title: "one at a time, standalone",
+    work: "shop-alone",
+    system: standalone,
+    peer: untuned,
+    shows: "rate",
+  },
+  {
+    name: "cold",
+    title: "the first 2 s, of the warm rate",
+    work: "shop-cold",
+    system: ours,
+    peer: ours,
+    peerWork: "shop-orders",
     shows: "rate",
   },
   {
@@ -93,6 +128,22 @@ export const headline: readonly HeadlineRow[] = [
     work: "million-start",
     system: shop.million.name,
     shows: "start",
+  },
+  {
+    name: "standalone-memory",
+    title: "memory, standalone",
+    work: "started",
+    system: standalone,
+    peer: ours,
+    shows: "memory",
+  },
+  {
+    name: "standalone-start",
+    title: "time to ready, standalone",
+    work: "start",
+    system: standalone,
+    peer: ours,
+    shows: "time",
   },
   { name: "at-rest", title: "at rest", work: "idle", system: ours, shows: "processor" },
 ];

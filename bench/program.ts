@@ -8,8 +8,6 @@ export interface Program {
   readonly pid: number;
   /** The next message from the program. Rejects if it exits instead, with the error that it printed. */
   reply(): Promise<unknown>;
-  /** Send a message, and resolve to the reply. */
-  ask(message: object): Promise<unknown>;
   /** Disconnect, and resolve when the program has exited. */
   close(): Promise<void>;
 }
@@ -36,10 +34,6 @@ export function startProgram(file: string, words: readonly string[] = []): Progr
   return {
     pid: child.pid ?? 0,
     reply,
-    ask: async (message) => {
-      child.send(message);
-      return await reply();
-    },
     close: async () => {
       if (!hasExited(child) && child.connected) child.disconnect();
       await exited;

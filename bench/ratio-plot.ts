@@ -25,6 +25,7 @@ const text = (x: number, y: number, anchor: string, content: string): string =>
 
 export function ratioPlot(comparisons: readonly Comparison[]): string {
   const bars = comparisons.flatMap(({ row, ratios }) => {
+    if (row.shows !== "rate" && row.shows !== "latency") return [];
     // A longer time is a lower speed. A round without any success has no place on the axis.
     const speeds = ratios
       .map((ratio) => (row.shows === "latency" ? 1 / ratio : ratio))

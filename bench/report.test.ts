@@ -13,7 +13,7 @@ const sample = (round: number, operations: number, errors = 0): Sample => {
     errors,
     parts: [
       { part: "node", userUs: 10, systemUs: 5, memoryMiB: 50 },
-      { part: "redis", userUs: 2, systemUs: 1, memoryMiB: 4 },
+      { part: "postgres", userUs: 2, systemUs: 1, memoryMiB: 4 },
     ],
     clientUs: 3,
     othersShare: 0.1,
@@ -67,7 +67,7 @@ test("the processor time of an operation is listed by kind of process", () => {
   const { rows } = processorTable("Time", results, facts);
   assert.deepEqual(rows.slice(0, 3), [
     ["ours", "node", "10.0", "5.00", "50.0"],
-    ["", "redis", "2.00", "1.00", "4.00"],
+    ["", "postgres", "2.00", "1.00", "4.00"],
     ["theirs", "node", "10.0", "5.00", "50.0"],
   ]);
 });

@@ -164,8 +164,6 @@ function sectionOf(page: string, title: string): { readonly from: number; readon
   return { from: heading.index + heading[0].length, to: headings[index + 1]?.index ?? page.length };
 }
 
-export const hasHeading = (page: string, title: string): boolean => sectionOf(page, title) !== undefined;
-
 /**
  * Replace the table and its caption below the heading with the same title, and keep all other text. A table without a
  * heading is added at the end.

@@ -1,11 +1,9 @@
 /**
- * Measures Bazaar, its limits, and what people would use instead, all on this machine and in turn.
+ * Measures Bazaar and what people would use instead, all on this machine and in turn.
  *
  *     npm run bench                                     the headline: the work that shops send
  *     npm run bench -- --list                           the names for --only
  *     npm run bench -- --only vs-sqlite --rounds 1      a row of the headline, a group, or one kind of work
- *     npm run bench -- --all                            everything but the largest sizes
- *     npm run bench -- --large                          everything
  *     npm run bench -- --json FILE --markdown docs/measurements.md      keep the results; update the documents
  *
  * Machines differ and are noisy: only ratios within one run are meaningful.
@@ -22,17 +20,15 @@ import { writePages } from "./pages.ts";
 import { databaseTools } from "./peers/programs.ts";
 import { ratioPlot } from "./ratio-plot.ts";
 import { groupTable, plainText, processorTable, type RunFacts } from "./report.ts";
-import { defaultRounds, run } from "./runner.ts";
-import { groups, orderWork } from "./scenarios.ts";
+import { run } from "./runner.ts";
+import { groups } from "./scenarios.ts";
 import { knownNames, selected } from "./selection.ts";
 
 const { values } = parseArgs({
   options: {
     only: { type: "string", multiple: true },
-    rounds: { type: "string" },
+    rounds: { type: "string", default: "3" },
     seconds: { type: "string", default: "2" },
-    all: { type: "boolean", default: false },
-    large: { type: "boolean", default: false },
     list: { type: "boolean", default: false },
     json: { type: "string" },
     markdown: { type: "string" },
@@ -64,14 +60,13 @@ if (values.list) {
 }
 
 const options = {
-  rounds: values.rounds === undefined ? undefined : positive("rounds"),
+  rounds: positive("rounds"),
   seconds: positive("seconds"),
 };
 const unknown = values.only?.filter((name) => !knownNames(groups, headline).includes(name)) ?? [];
 if (unknown.length > 0) fail(`no benchmark ${unknown.join(", ")}; --list shows their names`);
-const isHeadlineOnly = values.only === undefined && !values.all && !values.large;
-const wanted = isHeadlineOnly ? headline : groups.filter(({ isLarge }) => !isLarge || values.large);
-const chosen = selected(groups, headline, values.only ?? wanted.map(({ name }) => name));
+const isHeadlineOnly = values.only === undefined;
+const chosen = selected(groups, headline, values.only ?? headline.map(({ name }) => name));
 const installed = installMissing(databaseTools);
 if (installed.length > 0) console.error(`installed ${installed.join(", ")}`);
 await requireWrk().catch((error: Error) => fail(error.message));
@@ -93,19 +88,13 @@ const { results, failures } = await run(chosen, {
 
 const facts: RunFacts = {
   ...options,
-  rounds: options.rounds ?? defaultRounds,
   date: new Date().toISOString().slice(0, 10),
   commit,
 };
 const tables = chosen.map((group) => groupTable(group, results, facts));
-const processorTables = [
-  { title: "Where the processor time of an order goes", name: orderWork.name },
-  { title: "Where the processor time of an order with key and customer goes", name: "shop-orders" },
-];
-for (const { title, name } of processorTables) {
-  const orders = results.filter(({ work }) => work === name);
-  if (orders.length > 0) tables.push(processorTable(title, orders, facts));
-}
+const orders = results.filter(({ work }) => work === "shop-orders");
+if (orders.length > 0)
+  tables.push(processorTable("Where the processor time of an order goes", orders, facts));
 const comparisons = compare(headline, results);
 const summary = headlineTable(comparisons, facts);
 const shown = [...(isHeadlineOnly ? [] : tables), ...(comparisons.length > 0 ? [summary] : [])];
@@ -126,9 +115,8 @@ if (values.json !== undefined) {
 }
 if (values.markdown !== undefined) {
   // The headline has one caption, so all its rows are from one run.
-  const isWhole = comparisons.length === headline.length;
-  if (!isWhole && comparisons.length > 0)
-    console.error("The page keeps its headline: this run has only some of the rows.");
-  writePages(values.markdown, isWhole ? { table: summary, plot: ratioPlot(comparisons) } : undefined, tables);
+  if (comparisons.length === headline.length)
+    writePages(values.markdown, { table: summary, plot: ratioPlot(comparisons) });
+  else console.error("The page keeps its headline: this run has only some of the rows.");
 }
 if (failures.length > 0) process.exitCode = 1;

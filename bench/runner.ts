@@ -7,11 +7,8 @@ import type { Group } from "./scenarios.ts";
 import type { Server, System } from "./servers.ts";
 import type { Work } from "./works.ts";
 
-export const defaultRounds = 5;
-
 export interface RunOptions {
-  /** `undefined`: as many as each group asks for. */
-  readonly rounds: number | undefined;
+  readonly rounds: number;
   /** Of most works. Some take a multiple. */
   readonly seconds: number;
   /** Called with each line of progress. */
@@ -67,8 +64,6 @@ export async function run(groups: readonly Group[], options: RunOptions): Promis
   const worksOf = (group: Group, system: System): readonly Work[] =>
     group.works.filter(({ systems }) => systems?.includes(system.name) !== false);
 
-  const roundsOf = (group: Group): number => options.rounds ?? group.rounds ?? defaultRounds;
-
   const runSystem = async (group: Group, system: System, round: number): Promise<void> => {
     const server = await system.start();
     try {
@@ -82,7 +77,7 @@ export async function run(groups: readonly Group[], options: RunOptions): Promis
           : `${figure(measured.operations / measured.seconds)}/s`;
         const errors = measured.errors > 0 ? `, ${measured.errors} errors` : "";
         options.log(
-          `${group.name} ${round}/${roundsOf(group)}  ${system.name}  ${work.title}  ${value}${errors}`,
+          `${group.name} ${round}/${options.rounds}  ${system.name}  ${work.title}  ${value}${errors}`,
         );
       }
     } finally {
@@ -110,7 +105,7 @@ export async function run(groups: readonly Group[], options: RunOptions): Promis
     };
     try {
       for (const system of systems) await attempt(system, () => system.prepare?.());
-      for (let round = 1; round <= roundsOf(group); round++) {
+      for (let round = 1; round <= options.rounds; round++) {
         for (const system of rotated(systems, round)) {
           await attempt(system, () => runSystem(group, system, round));
         }

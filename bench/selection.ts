@@ -1,5 +1,6 @@
 /** Which systems have to do which work for the names that a run was given. */
 import type { HeadlineRow } from "./headline-table.ts";
+import { sidesOf } from "./headline-table.ts";
 import type { Group } from "./scenarios.ts";
 import type { Work } from "./works.ts";
 
@@ -17,13 +18,14 @@ export function selected(
   const narrowed = (work: Work): Work | readonly Work[] => {
     if (work.isWarmUp || names.includes(work.name)) return work;
     const systems = rows
-      .filter((row) => names.includes(row.name) && row.work === work.name)
-      .flatMap(({ system, peer }) => (peer === undefined ? [system] : [system, peer]));
+      .filter((row) => names.includes(row.name))
+      .flatMap(sidesOf)
+      .flatMap((side) => (side.work === work.name ? side.system : []));
     return systems.length === 0 ? [] : { ...work, systems };
   };
   return groups.flatMap((group) => {
     if (names.includes(group.name)) return group;
     const works = group.works.flatMap(narrowed);
-    return works.every(({ isWarmUp }) => isWarmUp) || group.isLarge ? [] : { ...group, works };
+    return works.every(({ isWarmUp }) => isWarmUp) ? [] : { ...group, works };
   });
 }

@@ -1,4 +1,4 @@
-/** What is measured: Bazaar in several forms, the peers, and the limits, each as processes of its own. */
+/** What is measured: Bazaar in several forms, and the peers, each as processes of its own. */
 import { randomUUID } from "node:crypto";
 import { Market, type MarketOptions } from "../lab/harness/market.ts";
 import type { EngineServers } from "../test/proof/engine-log.ts";
@@ -19,8 +19,6 @@ export interface Server {
   readonly items?: number;
   /** Of the key that confirms holds and signs the tokens of buyers. */
   readonly secret?: string;
-  /** Of a limit without a network: send it a message, and resolve to its reply. */
-  readonly ask?: (message: object) => Promise<unknown>;
   close(): Promise<void>;
 }
 
@@ -64,7 +62,6 @@ export async function startForked(file: string, words: readonly string[] = []): 
       const others = Object.entries(pids).map(([part, pid]) => [part, processTree(pid)] as const);
       return new Map([["node", [program.pid]], ...others]);
     },
-    ask: (message) => program.ask(message),
     close: () => program.close(),
   };
 }
@@ -73,7 +70,8 @@ async function marketParts(market: Market): Promise<ReadonlyMap<string, readonly
   const { leader, processes } = await market.status();
   const parts = new Map<string, number[]>([["supervisor", [market.supervisor.pid ?? 0]]]);
   for (const { name, role, pid } of processes) {
-    if (pid === null) continue;
+    // A standalone market has only the supervisor's process.
+    if (pid === null || pid === market.supervisor.pid) continue;
     const replica = name === leader ? "leader" : "followers";
     const part = { frontend: "front-ends", catalog: "catalogs", order: replica }[role];
     parts.set(part, [...(parts.get(part) ?? []), pid]);

@@ -2,13 +2,10 @@
 import { randomUUID } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { eventually, poll } from "../lab/harness/wait.ts";
-import type { Task } from "./alone.ts";
 import { measure, wrkScript } from "./load.ts";
 import type { Measured } from "./measurement.ts";
-import type { OpenLoad, OpenMeasured } from "./open-loop-client.ts";
-import { startProgram } from "./program.ts";
 import type { Server } from "./servers.ts";
-import { batches, itemCount, type Request } from "./workload.ts";
+import { itemCount, type Request } from "./workload.ts";
 
 export interface Work {
   readonly name: string;
@@ -53,34 +50,6 @@ export function scripted(script: string, connections: number, operationsPerReque
   };
 }
 
-/** Requests arrive at this rate, however long the answers take. */
-export function openLoop(load: Omit<OpenLoad, "url" | "seconds">): Work["measure"] {
-  return async ({ url }, seconds) => {
-    const { succeeded, ...measured } = await sendOpenLoop({ ...load, url, seconds });
-    return { operations: succeeded, ...measured };
-  };
-}
-
-async function sendOpenLoop(load: OpenLoad): Promise<OpenMeasured> {
-  const client = startProgram("./open-loop-client.ts");
-  const measured = (await client.ask(load)) as OpenMeasured;
-  await client.close();
-  return measured;
-}
-
-/** `measure`, while orders arrive at this rate. */
-export function whileOrdering(
-  requests: readonly Request[],
-  perSecond: number,
-  measureWork: Work["measure"],
-): Work["measure"] {
-  return async (server, seconds) => {
-    const ordering = sendOpenLoop({ url: server.url, requests, perSecond, connections: 8, seconds });
-    const [measured, ordered] = await Promise.all([measureWork(server, seconds), ordering]);
-    return { ...measured, errors: measured.errors + ordered.errors };
-  };
-}
-
 /** `measure`, while a round trip between a front-end and any other process takes so long. */
 export function overNetwork(roundTripMs: number, measureWork: Work["measure"]): Work["measure"] {
   return async (server, seconds) => {
@@ -95,48 +64,6 @@ export function overNetwork(roundTripMs: number, measureWork: Work["measure"]): 
       await delay(0);
     }
   };
-}
-
-const consoleStartMs = 3_000;
-
-/** `measure`, while somebody looks at the console. */
-export function whileWatched(measureWork: Work["measure"]): Work["measure"] {
-  return async (server, seconds) => {
-    const [, address = "", token = ""] = /^console +(\S+)#(\S+)$/m.exec(server.market?.said ?? "") ?? [];
-    const closing = new AbortController();
-    const headers = { authorization: `Bearer ${token}` };
-    const stream = await fetch(`${address}api/stream`, { headers, signal: closing.signal });
-    if (stream.body === null || !stream.ok) throw new Error(`the console answered with ${stream.status}`);
-    const shown = stream.body.pipeTo(new WritableStream(), { signal: closing.signal }).catch(() => undefined);
-    // The first visit starts the console's process.
-    await sleep(consoleStartMs);
-    try {
-      return await measureWork(server, seconds);
-    } finally {
-      closing.abort();
-      await shown;
-    }
-  };
-}
-
-/** Holds, each of which is then confirmed: two requests for an order. `wrk` knows the ids only from the answers. */
-export function holds(connections = 64): Work["measure"] {
-  const script = `
-local ids, n = {}, 0
-local function post(path, body)
-  return wrk.format("POST", path, {["Content-Type"] = "application/json", Host = wrk.headers["Host"]}, body)
-end
-request = function()
-  local id = table.remove(ids)
-  if id then return post("/holds/" .. id .. "/confirm", "{}") end
-  n = n + 1
-  return post("/holds", string.format('{"lines":[{"id":%d,"quantity":1}],"expiresIn":60}', n * 7919 % ${itemCount} + 1))
-end
-response = function(status, headers, body)
-  local id = string.match(body, '^{"data":{"id":"(%x+)"')
-  if id then ids[#ids + 1] = id end
-end`;
-  return scripted(script, connections, 1);
 }
 
 /** Orders with an `Idempotency-Key` each, as the client library sends them. Every replica looks it up and stores it. */
@@ -186,36 +113,3 @@ export const startTime: Work["measure"] = async ({ startSeconds }) => {
   if (startSeconds === undefined) throw new Error("this system has no start time");
   return { operations: 1, seconds: startSeconds, errors: 0 };
 };
-
-/** A follower misses so many orders. Measures the time from its start until it has them. */
-export function catchUp(orders: number): Work["measure"] {
-  return async ({ market }) => {
-    const [follower] = (await market?.followers()) ?? [];
-    if (market === undefined || follower === undefined) throw new Error("this system has no followers");
-    const ordersPerBatch = 1_000;
-    await market.hold(follower);
-    for (let placed = 0; placed < orders; placed += ordersPerBatch) {
-      const [request] = batches(ordersPerBatch);
-      const headers = { "content-type": "application/json" };
-      const { ok, status } = await fetch(`${market.url}/orders/batch`, {
-        method: "POST",
-        headers,
-        body: request?.body ?? "",
-      });
-      if (!ok) throw new Error(`a batch was answered with ${status}`);
-    }
-    const began = performance.now();
-    await market.start(follower);
-    await market.untilHealthy();
-    return { operations: orders, seconds: (performance.now() - began) / 1_000, errors: 0 };
-  };
-}
-
-/** A limit without a network. */
-export function alone(
-  task:
-    | Omit<Extract<Task, { kind: "append" }>, "seconds">
-    | Omit<Extract<Task, { kind: "apply" }>, "seconds">,
-): Work["measure"] {
-  return async ({ ask }, seconds) => (await ask?.({ ...task, seconds })) as Measured;
-}

@@ -8,11 +8,9 @@ import { isAlive } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { findPostgresPrograms } from "../../src/replication/external/postgres/postgres-programs.test-support.ts";
 import { startForked } from "../servers.ts";
-import { findRedis } from "./programs.ts";
 
 const peers = [
   { name: "sqlite", isInstalled: true },
-  { name: "redis", isInstalled: findRedis() !== undefined },
   { name: "postgres", isInstalled: findPostgresPrograms() !== undefined },
 ];
 

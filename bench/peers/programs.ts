@@ -23,17 +23,11 @@ function find(names: readonly string[]): string | undefined {
   });
 }
 
-/**
- * Debian's package redis-server also starts a service. redis-tools does not, and has the same program under the name
- * of another command; it is a server if it is called `redis-server`.
- */
-export const findRedis = (): string | undefined => find(["redis-server", "redis-check-rdb"]);
-
 export const hasWrk = (): boolean => find(["wrk"]) !== undefined;
 
 export const databaseTools: readonly Tool[] = [
   { debianPackage: "postgresql", isThere: () => findPostgresPrograms() !== undefined },
-  { debianPackage: "redis-tools", isThere: () => findRedis() !== undefined },
+
   { debianPackage: "etcd-server", isThere: () => find(["etcd"]) !== undefined },
   { debianPackage: "wrk", isThere: hasWrk },
 ];
