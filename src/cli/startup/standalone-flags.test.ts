@@ -1,0 +1,27 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { parseCommandLine } from "../arguments/parse.ts";
+import { resolveFlags } from "../arguments/settings.ts";
+import type { FlagsOf } from "../arguments/subcommand-table.ts";
+import { withStandalone } from "./standalone-flags.ts";
+
+async function resolved(...words: readonly string[]) {
+  const parsed = parseCommandLine(["up", ...words]);
+  assert.ok(parsed.kind === "run");
+  const { flags, settings } = await resolveFlags(parsed, { BAZAAR_STANDALONE: "true" });
+  return withStandalone(flags as FlagsOf<"up">, settings);
+}
+
+test("standalone implies one replica, one front-end and no catalog, which may also be given", async () => {
+  for (const words of [[], ["--orders=1", "--frontends=1", "--catalogs=0"]]) {
+    const { flags, settings } = await resolved(...words);
+    assert.partialDeepStrictEqual(flags, { orders: "1", frontends: 1, catalogs: 0 });
+    assert.equal(settings.find(({ name }) => name === "catalogs")?.value, 0);
+  }
+});
+
+test("standalone refuses flags that need other processes", async () => {
+  const flags = { orders: "3", frontends: "2", catalogs: "2", log: "course", join: "etcd://127.0.0.1:2379" };
+  for (const [name, value] of Object.entries(flags))
+    await assert.rejects(resolved(`--${name}`, value), new RegExp(`but --${name} asks`));
+});

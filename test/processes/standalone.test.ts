@@ -1,0 +1,111 @@
+/** `up --standalone`: a market in one process. api.test.ts sends it every request. */
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { call, dataOf, seriesOf } from "../../lab/harness/http.ts";
+import { eventually } from "../../lab/harness/wait.ts";
+import { makeCertificate, skipWithoutOpenssl as skip } from "../../src/lib/certificate.test-support.ts";
+import { callSecurely, shopName } from "./https.test-support.ts";
+import { startMarket, succeed, temporaryDirectory } from "./market.test-support.ts";
+
+const words = ["--standalone"];
+const stock = 1_000_000;
+const definition = { name: "shop", resource: "items", items: [{ name: "Mug", price: 5, quantity: stock }] };
+const mug = { name: "Mug", quantity: 1 };
+
+test("a standalone market keeps its orders through kill -9, grows to three replicas, and shrinks again", async (t) => {
+  const market = await startMarket(t, { definition, words });
+  const order = (key: string) => call(`${market.url}/orders`, { body: { ...mug, reference: key }, key });
+  const sold = async () => stock - Number(dataOf(await call(`${market.url}/items/Mug`)).quantity);
+  assert.deepEqual(market.pidsSeen, [market.supervisor.pid]);
+  assert.equal((await seriesOf(market.url, "process_resident_memory_bytes")).size, 1);
+  for (const text of [market.said, (await market.run("status")).stdout]) assert.match(text, /no failover/);
+  await assert.rejects(market.ask({ verb: "pause", name: "leader" }), /without --standalone/);
+  await assert.rejects(market.ask({ verb: "member-add" }), /without --standalone/);
+
+  const keys: string[] = [];
+  const acknowledged = new Map<string, unknown>();
+  const orderUntilKilled = async (): Promise<void> => {
+    for (;;) {
+      const key = `key-${keys.length}`;
+      keys.push(key);
+      const answer = await order(key).catch(() => undefined);
+      if (answer === undefined) return;
+      if (acknowledged.set(key, dataOf(answer)).size === 200) market.supervisor.kill("SIGKILL");
+    }
+  };
+  await Promise.all(Array.from({ length: 16 }, orderUntilKilled));
+  await market.exited;
+  await market.up();
+  assert.ok((await sold()) >= acknowledged.size);
+  for (const key of keys) {
+    const repeated = dataOf(await order(key));
+    if (acknowledged.has(key)) assert.deepEqual(repeated, acknowledged.get(key));
+  }
+  assert.equal(await sold(), keys.length);
+  await succeed(market, "down");
+  assert.equal(await market.exited, 0);
+
+  await market.up({ catalogs: 0 });
+  for (let i = 0; i < 2; i++) await succeed(market, "member", "add");
+  assert.equal(await market.differences("--deep"), "");
+  await market.hold("order-1");
+  await eventually("an order without the first replica", async () => (await order("grown")).status === 200);
+  await market.stop();
+  await assert.rejects(market.up({ words }), /exited with 2/);
+  await market.exited;
+  assert.match(market.said, /has 3 order replicas.*member remove/s);
+
+  await market.up({ catalogs: 0 });
+  for (const name of ["order-1", "order-2"]) {
+    await market.untilHealthy();
+    await succeed(market, "member", "remove", name);
+  }
+  await market.stop();
+  await market.up({ words });
+  assert.equal(await sold(), keys.length + 1);
+});
+
+test("a standalone market speaks TLS, serves subcommands, and returns from its archive", {
+  skip,
+}, async (t) => {
+  const { cert, key } = makeCertificate(t, shopName);
+  const archived = [...words, "--archive", temporaryDirectory(t)];
+  const market = await startMarket(t, {
+    definition,
+    words: [...archived, "--tls-cert", cert, "--tls-key", key],
+  });
+  await eventually(
+    "a full copy",
+    async () => (await market.process("order-1")).archive?.fullCopyAtMs || undefined,
+    60_000,
+  );
+  const request = { ca: readFileSync(cert), headers: { "content-type": "application/json" } };
+  assert.equal(
+    (await callSecurely(`${market.url}/orders`, { ...request, body: JSON.stringify(mug) })).status,
+    200,
+  );
+  assert.match((await market.run("export", "orders")).stdout, /Mug/);
+  await market.stop();
+
+  const restored = await startMarket(t, { definition, words: [...archived, "--auto-restore"] });
+  assert.equal(dataOf(await call(`${restored.url}/items/Mug`)).quantity, stock - 1);
+});
+
+test("after two crashes at one entry a standalone market gives advice, and a fixed version continues", async (t) => {
+  const bug = { NODE_OPTIONS: `--import ${new URL("throwing-order.test-support.ts", import.meta.url)}` };
+  const market = await startMarket(t, { definition, words, environment: bug });
+  const poison = { body: { ...mug, reference: "poison" }, key: "poison" };
+  dataOf(await call(`${market.url}/orders`, { body: mug }));
+  await assert.rejects(call(`${market.url}/orders`, poison));
+  assert.equal(await market.exited, 1);
+  assert.match(readFileSync(join(market.data, "logs", "order-1.log"), "utf8"), /a planted bug/);
+  for (const expected of [/fatal: .*a planted bug/, /crashed repeatedly.*Install a fixed version/s]) {
+    await assert.rejects(market.up(), /exited with 1/);
+    await market.exited;
+    assert.match(market.said, expected);
+  }
+  await market.up({ words });
+  assert.equal(dataOf(await call(`${market.url}/items/Mug`)).quantity, stock - 2);
+});
