@@ -174,8 +174,13 @@ const markets = [...builtinMarkets].filter(([name]) => isFullDepth || name === "
 // Most of their time they wait for deadlines: together they take as long as one.
 describe("the API", { concurrency: true }, () => {
   for (const [name, definition] of markets) {
-    test(`of the market ${name} answers every call as it is written, and refuses what it must`, async (t) => {
-      const market = await started(t, { words: ["--market", name] });
+    const isStandalone = name === "toys";
+    test(`of the ${isStandalone ? "standalone " : ""}market ${name} answers every call as it is written, and refuses what it must`, async (t) => {
+      const words = ["--market", name];
+      const market = await started(
+        t,
+        isStandalone ? { catalogs: 0, words: [...words, "--standalone"] } : { words },
+      );
       const asker = new Asker(market);
       for (const row of apiTable(definition)) await t.test(`${row.call}: ${row.what}`, () => asker.ask(row));
       await t.test("the metrics are a text of their own", async () => {
@@ -201,7 +206,8 @@ describe("the API", { concurrency: true }, () => {
       });
       await t.test("a read that names a position waits for it", () => waitForPosition(market, definition));
       assert.equal(await market.differences("--deep"), "");
-      if (name !== "stocks" && !isFullDepth) return;
+      // The replica of a standalone market cannot be paused.
+      if (isStandalone || (name !== "stocks" && !isFullDepth)) return;
       await t.test("without a service, and with too much to do, it says what may have happened", async () => {
         for (const reason of await refuseForWantOfService(market, definition)) asker.refusals.add(reason);
       });
