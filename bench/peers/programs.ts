@@ -1,34 +1,17 @@
 /** The database servers: where they are installed, and how they run in a temporary directory. */
 import { type ChildProcess, type SpawnOptions, spawn } from "node:child_process";
 import { once } from "node:events";
-import { accessSync, constants } from "node:fs";
 import { createServer } from "node:net";
-import { delimiter, join } from "node:path";
 import type { Tool } from "../../scripts/debian-tools.ts";
+import { findProgram } from "../../scripts/debian-tools.ts";
 import { findPostgresPrograms } from "../../src/replication/external/postgres/postgres-programs.test-support.ts";
 import type { TemporaryDirectory } from "../temporary-directory.ts";
 
-/** The path of the first of these commands that is in the search path. */
-function find(names: readonly string[]): string | undefined {
-  const files = (process.env.PATH ?? "")
-    .split(delimiter)
-    .flatMap((at) => names.map((name) => join(at, name)));
-  return files.find((file) => {
-    try {
-      accessSync(file, constants.X_OK);
-      return true;
-    } catch {
-      return false;
-    }
-  });
-}
-
-export const hasWrk = (): boolean => find(["wrk"]) !== undefined;
+export const hasWrk = (): boolean => findProgram("wrk") !== undefined;
 
 export const databaseTools: readonly Tool[] = [
   { debianPackage: "postgresql", isThere: () => findPostgresPrograms() !== undefined },
-
-  { debianPackage: "etcd-server", isThere: () => find(["etcd"]) !== undefined },
+  { debianPackage: "etcd-server", isThere: () => findProgram("etcd") !== undefined },
   { debianPackage: "wrk", isThere: hasWrk },
 ];
 

@@ -193,13 +193,15 @@ test("the API's reference lists every operation, and each of its examples succee
       body: { name: "Rare", priceMinor: 1, quantity: 0 },
     }),
   );
+  dataOf(await call(`${market().url}/stocks/FishCo`, { method: "PATCH", body: { requiresShipping: true } }));
   for (const name of names) {
     const form = formOf(page, name);
     if (name.startsWith("POST /orders/{number}")) {
       const placed = await send(formOf(page, "POST /orders"));
-      await form
-        .getByLabel("number", { exact: true })
-        .fill(present(/"number": (\d+)/.exec(placed)?.[1], "a number"));
+      const number = present(/"number": (\d+)/.exec(placed)?.[1], "a number");
+      await form.getByLabel("number", { exact: true }).fill(number);
+      if (name.endsWith("/fulfillments/cancel"))
+        dataOf(await call(`${market().url}/orders/${number}/fulfillments`, { body: {} }));
     }
     if (name.includes("/product-groups/")) {
       dataOf(await call(`${market().url}/stocks/BoarCo`, { method: "PATCH", body: { product: "Boars" } }));

@@ -79,7 +79,7 @@ describe("the API's description", () => {
       item: string,
     ) => unknown;
     let sent = 0;
-    await world.get("/stocks/FishCo", sending("PATCH", local, { product: "FishCo" }));
+    await world.get("/stocks/FishCo", sending("PATCH", local, { product: "FishCo", requiresShipping: true }));
     await world.post("/stocks", { name: "Rare", priceMinor: 1, quantity: 0 }, local);
     for (const [path, calls] of Object.entries(api.paths)) {
       for (const [method, { requestBody }] of Object.entries(calls)) {
@@ -92,6 +92,8 @@ describe("the API's description", () => {
         const body = typeof given === "string" ? given : JSON.stringify(given);
         const hold = path.startsWith("/holds/{") ? (await world.post("/holds", fish)).body.data.id : "";
         const order = path.startsWith("/orders/") ? (await world.post("/orders", fish)).body.data.number : 0;
+        if (path.endsWith("/fulfillments/cancel"))
+          await world.post(`/orders/${order}/fulfillments`, {}, local);
         const id = path.startsWith("/keys/") ? `${(await addKey(world, "read")).id}` : hold;
         const entry = path === "/waiting-list/{id}" && (await world.get("/waiting-list")).body.list[0];
         const url = path

@@ -127,6 +127,7 @@ const samples: readonly Sample[] = [
   sample(service.reportAwaited, {}, 15, ""),
   sample(service.awaited, { position: position(300) }, 31, "ac02"),
   sample(service.knownRules, 2, 30, "02"),
+  sample(service.wake, {}, 90, ""),
   sample(service.claim, { session: 3, number: 4, keys: [itemId(5), "a"] }, 80, "03040005010161"),
   sample(
     service.coveredInvalidation,

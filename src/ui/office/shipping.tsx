@@ -80,18 +80,16 @@ export function Fulfillments({ order }: { readonly order: Order }): JSX.Element 
 
 /** The units to take from the shelves, by location and item. A bundle counts as the items that it uses. */
 function picksOf(orders: readonly Order[]) {
-  const parts = orders
-    .flatMap(unshipped)
-    .flatMap((line) =>
-      [{ ...line, units: 1 }, ...(line.uses ?? [])]
-        .filter(({ from }) => from?.length !== 0)
-        .map(({ id, name, from, units }) => ({
-          id,
-          name,
-          place: from?.map(({ location }) => location).join(" and ") ?? "default",
-          units: units * line.quantity,
-        })),
-    );
+  const parts = orders.flatMap(unshipped).flatMap((line) =>
+    [{ ...line, units: 1 }, ...(line.uses ?? [])]
+      .filter(({ from }) => from?.length !== 0)
+      .map(({ id, name, from, units }) => ({
+        id,
+        name,
+        place: from?.map(({ location }) => location).join(" and ") ?? "default",
+        units: units * line.quantity,
+      })),
+  );
   const picks = new Map<string, (typeof parts)[number]>();
   for (const part of parts) {
     const key = `${part.id} ${part.place}`;
