@@ -9,7 +9,9 @@ import { text, word } from "../../http/schemas/fields.ts";
 import { field, mustBe, type ValuesOf } from "../../http/schemas/reader.ts";
 import { digits, parameter } from "../../http/schemas/url.ts";
 
-const states = field({ type: "string" }, (value) => {
+const anyState = `(${fulfillmentStates.join("|")})`;
+
+const states = field({ type: "string", pattern: `^${anyState}(,${anyState})*$` }, (value) => {
   const given = new Set(String(value).split(","));
   const known = fulfillmentStates.filter((state) => given.has(state));
   return known.length === given.size
