@@ -55,7 +55,7 @@ const refuses = (status: number, reason: string, facts: object = {}): Expected =
 const unauthorized = refuses(401, "unauthorized");
 const malformed = refuses(400, "malformed");
 
-export function apiTable(definition: MarketDefinition): readonly Row[] {
+export function apiTable(definition: MarketDefinition, isStandalone = false): readonly Row[] {
   const { resource, sides, items, maxQuantity } = definition;
   const itemOf = (id: number): ItemDefinition => {
     const item = items[id - 1];
@@ -287,7 +287,25 @@ export function apiTable(definition: MarketDefinition): readonly Row[] {
     rowsOf("POST /keys/{id}/resume")("a missing key", "/keys/1/resume", refuses(404, "key-not-found")),
   ];
 
+  const ofMissingOrder = (method: string, suffix: string, body: object): Row =>
+    rowsOf(`${method} /orders/{number}${suffix}`)(
+      "a missing order",
+      `/orders/99999${suffix}`,
+      refuses(404, "order-not-found"),
+      { body },
+    );
+  const noShipping = { requiresShipping: false };
   const managing: readonly Row[] = [
+    ofMissingOrder("PATCH", "", { metadata: { note: "gift" } }),
+    ofMissingOrder("POST", "/refunds", { refundMinor: 1 }),
+    ofMissingOrder("POST", "/fulfillments", {}),
+    ofMissingOrder("POST", "/fulfillments/cancel", { id: 1 }),
+    ofMissingOrder("POST", "/exchange", {
+      return: [{ line: 0, quantity: 1 }],
+      lines: [{ id: 1, quantity: 1 }],
+    }),
+    rowsOf("PATCH /item-defaults")("no shipping", "/item-defaults", shows(noShipping), { body: noShipping }),
+    rowsOf("GET /item-defaults")("the defaults", "/item-defaults", shows(noShipping)),
     rowsOf("POST /orders/{number}/return")(
       "more than was bought",
       "/orders/0/return",
@@ -489,7 +507,7 @@ export function apiTable(definition: MarketDefinition): readonly Row[] {
 
   const processes = [
     { name: "order-1", role: "order", id: 1, up: true, state: "leader", orders: last + 2 },
-    { name: "catalog-1", role: "catalog", id: 1, up: true },
+    ...(isStandalone ? [] : [{ name: "catalog-1", role: "catalog", id: 1, up: true }]),
     { name: "frontend-1", role: "frontend", id: 1, up: true, address: "127.0.0.1" },
   ];
   const cluster = { market: definition.name, engine: "embedded", leader: "order-1", processes };

@@ -182,7 +182,8 @@ describe("the API", { concurrency: true }, () => {
         isStandalone ? { catalogs: 0, words: [...words, "--standalone"] } : { words },
       );
       const asker = new Asker(market);
-      for (const row of apiTable(definition)) await t.test(`${row.call}: ${row.what}`, () => asker.ask(row));
+      for (const row of apiTable(definition, isStandalone))
+        await t.test(`${row.call}: ${row.what}`, () => asker.ask(row));
       await t.test("the metrics are a text of their own", async () => {
         assert.equal(await metric(market.url, "bazaar_replicas_connected"), 1);
         asker.calls.add("GET /metrics");
