@@ -14,6 +14,7 @@ const ranks: Readonly<Record<string, readonly string[]>> = {
   src: [
     "lib",
     "client",
+    "test-market",
     "market",
     "features",
     "app",
@@ -86,7 +87,7 @@ const restrictions: Readonly<Record<string, readonly [files: RegExp, ...allowed:
     /^src\/(protocol|storage|api\/(http|dialects|openapi)|processes)\//,
     /^(?!src\/features\/)/,
   ],
-  "servers do not use the client": [/^src\/(?!(client|ui|cli)\/)/, /^(?!src\/client\/)/],
+  "servers do not use the client": [/^src\/(?!(client|test-market|ui|cli)\/)/, /^(?!src\/client\/)/],
   "production code uses no test double": [/^src\/(?!.*\/doubles\/)/, /^(?!.*\/doubles\/)/],
   "production code reaches the lab only through load-lab.ts": [/^src\//, /^(?!lab\/)/],
   "src and lab import nothing beside them": [sources, /^(?!(bench|bin|examples|scripts|test)\/)/],

@@ -156,6 +156,20 @@ test("npx starts a market, every example of the client's guide does there what i
   assert.deepEqual(terminal.pidsSeen.filter(isAlive), []);
 });
 
+test("the manual's test of a checkout passes, and bazaar/testing has types", async () => {
+  const guide = readFileSync(join(root, "docs/test-your-shop.md"), "utf8");
+  const [, example = ""] = /^```js\n(.*?)^```/ms.exec(guide) ?? [];
+  writeFileSync(join(terminal.directory, "checkout.test.mjs"), example);
+  assert.match(
+    await terminal.run("env -u NODE_TEST_CONTEXT node --test --test-reporter tap checkout.test.mjs"),
+    /^ok 1 - a payment/m,
+  );
+  const typed = `import { startMarket } from "bazaar/testing";
+    await using market = await startMarket({ items: [{ name: "Mug", priceMinor: 1200, quantity: 5 }] });`;
+  writeFileSync(join(terminal.directory, "typed.mts"), typed);
+  await terminal.run(`'${tsc}' --ignoreConfig --strict --target es2022 --module nodenext --noEmit typed.mts`);
+});
+
 test("a simulated history goes the same way in the package as in a checkout", async () => {
   const words = "sim --seed 8 --seconds 5";
   const last = (text: string): string | undefined => text.trimEnd().split("\n").at(-1);

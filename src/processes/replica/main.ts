@@ -9,6 +9,7 @@ import { latestRules } from "../../app/schema.ts";
 import { present } from "../../lib/assert.ts";
 import { OperatingFailure } from "../../lib/failure.ts";
 import { formatHash } from "../../lib/hash128.ts";
+import { marketNow, testClock } from "../../lib/market-clock.ts";
 import type { Connection } from "../../lib/net/connection.ts";
 import { type Acceptor, Listener } from "../../lib/net/listener.ts";
 import { seededRandom } from "../../lib/random.ts";
@@ -157,7 +158,7 @@ export async function startOrder(config: OrderConfig, host: ProcessHost): Promis
       ),
     bootstrapCommands: await bootstrapCommandsOf(config),
     entryWork: config.entryWork,
-    wallClock: () => Date.now(),
+    wallClock: marketNow,
     highestPosition: { get: () => host.highestPosition ?? 0, raise: (position) => host.reached?.(position) },
     onLostLog: (found) => {
       const failure = lostLog(found);
@@ -177,6 +178,7 @@ export async function startOrder(config: OrderConfig, host: ProcessHost): Promis
     onEvent: (event) => host.emit(event),
   });
   appliedIndex = () => replica.appliedIndex;
+  testClock()?.attach((count) => replica.skipTicks(count));
   // An earlier run may have completed the rebuild and ended before it could record that.
   if (stored.index > 0 && !stored.copying) refilled?.applied(stored.index);
   const copySource = new CopySource({

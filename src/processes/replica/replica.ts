@@ -285,6 +285,19 @@ export class Replica {
     this.#log.wake?.();
   }
 
+  /** Implements `SkipTicks` for a test market, whose only replica always leads. */
+  async skipTicks(count: number): Promise<void> {
+    for (let i = 0; i < count; i++) this.#propose({ kind: "tick" });
+    for (const command of proposedWithTick(this.#market)) this.#propose(command);
+    do {
+      assert(this.#leaderTerm !== undefined && this.#fence() !== undefined, "only a leader skips ticks");
+      for (const kind of schema.commands) this.#proposeDue(kind);
+      const last = this.#leaderTerm.position + this.#proposals.waiting;
+      while (this.#market.position < last)
+        await this.#applied.whenIndex((this.#applied.index + 1) as LogIndex);
+    } while (schema.commands.some(({ due }) => due?.(this.#market)));
+  }
+
   /** For the status: the current state hash, and the published ones. */
   hashes(): { readonly stateHash: string; readonly hashes: { position: number; hash: string }[] } {
     return {

@@ -1,5 +1,6 @@
 /** `GET /reports/sales`. The front-end turns days into periods, and a follower sums them. */
 
+import { marketNow } from "../../../lib/market-clock.ts";
 import { addCash, type CashTotals, noCash } from "../../../market/revenue/cash-totals.ts";
 import { plus } from "../../../market/revenue/exact-sum.ts";
 import {
@@ -32,7 +33,7 @@ export class RevenueReports {
 
   read({ context, exchange, query }: Call<undefined, ValuesOf<typeof reportQuery>>): void {
     if (this.#reading >= concurrentMax) return respondProblem(exchange, tooManyLists);
-    const bounds = requestedPeriods(query, Date.now());
+    const bounds = requestedPeriods(query, marketNow());
     if ("status" in bounds) return reject(exchange, bounds);
     if (!context.replicas.understand(protocolSince.reports)) return reject(exchange, olderReplicas);
     this.#reading++;

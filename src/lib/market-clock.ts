@@ -1,0 +1,25 @@
+/**
+ * The time of day that a market records and decides by. It is the machine's, except in a market of `bazaar/testing`, whose
+ * entry point installs a test clock. No flag or request can do that.
+ */
+
+/** Commits `count` ticks, and resolves when they and the work that they made due are applied. */
+export type SkipTicks = (count: number) => Promise<void>;
+
+export interface TestClock {
+  offsetMs: number;
+  /** Called once, when the replica has started. */
+  attach(skipTicks: SkipTicks): void;
+}
+
+/** The clock is global, because every bundle has its own copy of this module. */
+const key = Symbol.for("bazaar.test-clock");
+
+export const testClock = (): TestClock | undefined => Reflect.get(globalThis, key);
+
+export function installTestClock(clock: TestClock): void {
+  Reflect.set(globalThis, key, clock);
+}
+
+/** Unix milliseconds. */
+export const marketNow = (): number => Date.now() + (testClock()?.offsetMs ?? 0);

@@ -1,0 +1,94 @@
+/** The test's side of the process in main.ts. It sets no timers, because the test may have replaced them. */
+import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { createInterface } from "node:readline";
+import { fileURLToPath } from "node:url";
+import { moduleUrl } from "../lib/module-url.ts";
+
+/** The settings of the shop's real market, such as its archive, and the test runner's hooks must not reach a test market. */
+const withheldVariables = /^(BAZAAR_|NODE_OPTIONS$|NODE_TEST_CONTEXT$)/;
+const errorCharactersMax = 8_000;
+
+interface OutputRecord {
+  readonly event?: string;
+  readonly level?: string;
+  readonly url?: string;
+}
+
+function parseRecord(line: string): OutputRecord {
+  try {
+    return JSON.parse(line);
+  } catch {
+    return {};
+  }
+}
+
+export class MarketProcess {
+  /** Resolves when the market takes orders. */
+  readonly url: Promise<string>;
+  readonly #child: ChildProcessWithoutNullStreams;
+  /** Resolves to the exit code or the signal. */
+  readonly #ended: Promise<number | string | null>;
+  readonly #waiting: ((record: OutputRecord) => void)[] = [];
+  #errors = "";
+
+  constructor(marketJson: string, token: string, flags: readonly string[]) {
+    const directory = mkdtempSync(join(tmpdir(), "bazaar-"));
+    const file = join(directory, "market.json");
+    writeFileSync(file, marketJson);
+    const env = {
+      ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !withheldVariables.test(name))),
+      BAZAAR_TOKEN: token,
+      BAZAAR_PORT: "0",
+      TEST_MARKET_DIRECTORY: directory,
+    };
+    const main = fileURLToPath(moduleUrl("./main.ts", import.meta.url));
+    const paths = ["--data", join(directory, "data"), "--market", file];
+    const output = ["--print", "json", "--log-level", "info"];
+    const child = spawn(process.execPath, [main, "up", ...flags, "--standalone", ...paths, ...output], {
+      env,
+    });
+    this.#child = child;
+    child.on("error", ({ message }) => this.#keepError(message));
+    // A write fails only after the end of the process, which `#nextAnswer` reports.
+    child.stdin.on("error", () => {});
+    createInterface({ input: child.stderr }).on("line", (line) => this.#keepError(line));
+    createInterface({ input: child.stdout }).on("line", (line) => {
+      const record = parseRecord(line);
+      if (record.event === "ready" || record.event === "advanced") this.#waiting.shift()?.(record);
+      // A failed start is also printed on standard error.
+      else if (record.level === "error" && record.event !== "failed") this.#keepError(line);
+    });
+    this.#ended = new Promise<number | string | null>((resolve) => {
+      child.on("close", (code, signal) => resolve(code ?? signal));
+      // A killed process cannot remove its directory.
+    }).finally(() => rmSync(directory, { recursive: true, force: true }));
+    this.url = this.#nextAnswer().then(({ url }) => String(url));
+  }
+
+  async advance(seconds: number): Promise<void> {
+    this.#child.stdin.write(`${seconds}\n`);
+    await this.#nextAnswer();
+  }
+
+  async close(): Promise<void> {
+    this.#child.stdin.end();
+    await this.#ended;
+  }
+
+  #keepError(line: string): void {
+    this.#errors = `${this.#errors}\n${line}`.slice(-errorCharactersMax);
+  }
+
+  #nextAnswer(): Promise<OutputRecord> {
+    return new Promise((resolve, reject) => {
+      this.#waiting.push(resolve);
+      this.#ended.then((status) => {
+        const how = status === 0 ? "was stopped" : `exited with ${status}`;
+        reject(new Error(`The test market ${how}.${this.#errors}`));
+      }, reject);
+    });
+  }
+}
