@@ -46,13 +46,3 @@ export type ItemDefaults = Api["ItemDefaults"];
 
 export type ItemDefaultsResult = ({ readonly kind: "changed"; readonly defaults: ItemDefaults } | Refused) &
   Concluded;
-
-type OfOrder<Event> = Omit<Event, "at" | "cancelledAt"> & { readonly number: number };
-
-/** The changes of the feed that follow an order, besides its returns and its cancellation. */
-export type OrderEvent =
-  | { readonly kind: "order-fulfilled"; readonly fulfillment: OfOrder<Fulfillment> }
-  | { readonly kind: "fulfillment-cancelled"; readonly fulfillment: OfOrder<Pick<Fulfillment, "id">> }
-  | { readonly kind: "order-refunded"; readonly refund: OfOrder<OrderRefund> }
-  /** `metadata` is all that the order has now. */
-  | { readonly kind: "order-changed"; readonly changed: OfOrder<{ readonly metadata: Metadata }> };

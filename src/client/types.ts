@@ -4,7 +4,6 @@
  */
 
 import type { components } from "./api.generated.ts";
-import type { OrderEvent } from "./order-types.ts";
 
 type Api = components["schemas"];
 
@@ -575,3 +574,16 @@ export interface ClientCounters {
   /** Retries of changes, for any of these reasons. */
   ordersResent: number;
 }
+
+type OfOrder<Event> = Omit<Event, "at" | "cancelledAt"> & { readonly number: number };
+
+/** The changes of the feed that follow an order, besides its returns and its cancellation. */
+export type OrderEvent =
+  | { readonly kind: "order-fulfilled"; readonly fulfillment: OfOrder<Api["Fulfillment"]> }
+  | { readonly kind: "fulfillment-cancelled"; readonly fulfillment: OfOrder<Pick<Api["Fulfillment"], "id">> }
+  | { readonly kind: "order-refunded"; readonly refund: OfOrder<Api["OrderRefund"]> }
+  /** `metadata` is all that the order has now. */
+  | {
+      readonly kind: "order-changed";
+      readonly changed: OfOrder<{ readonly metadata: Readonly<Record<string, string>> }>;
+    };
