@@ -53,7 +53,8 @@ async function assertChanges(
   const changes: unknown[] = [];
   for (let after = 0; after < Number(expected.next); ) {
     const { data, next } = JSON.parse((await call(`${url}&after=${after}`)).body);
-    changes.push(...data);
+    // A restore adds later changes: it pauses the sales.
+    changes.push(...data.filter(({ position }: { position: number }) => position <= Number(expected.next)));
     after = Number(next);
   }
   assert.deepEqual(alike(expected.data, changes), expected.data, url);

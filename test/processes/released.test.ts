@@ -45,7 +45,7 @@ async function opensWhole(t: TestContext, format: number, rules: number): Promis
     assert.deepEqual(await rulesOf(market), [rules, rules]);
   });
 
-  await t.test("once it has adopted the newest rules, also by a replica that replayed the log", async () => {
+  await t.test("once it has adopted the newest rules, also by a replica that lost its database", async () => {
     rmSync(join(market.replicaDirectory("order-1"), "orders.sqlite"));
     held.release();
     await market.start("order-1");
@@ -81,6 +81,7 @@ async function opensWhole(t: TestContext, format: number, rules: number): Promis
 for (const { format, rules } of [
   { format: 2, rules: 4 },
   { format: 6, rules: 8 },
+  { format: 7, rules: 9 },
 ]) {
   test(`a data directory of format ${format} is opened whole, and answers as it did`, (t) =>
     opensWhole(t, format, rules));
@@ -94,15 +95,17 @@ for (const { format, rules } of [
   });
 }
 
-test("an archive of format 6 is restored whole", async (t) => {
-  const archive = join(temporaryDirectory(t), "archive");
-  unpack(6, archive, "archive.tar.gz");
-  const market = await restored(t, archive);
-  await answersAsReleased(market, 6);
-  await agree(market);
-});
+for (const format of [6, 7]) {
+  test(`an archive of format ${format} is restored whole`, async (t) => {
+    const archive = join(temporaryDirectory(t), "archive");
+    unpack(format, archive, "archive.tar.gz");
+    const market = await restored(t, archive);
+    await answersAsReleased(market, format);
+    await agree(market);
+  });
+}
 
-for (const format of [1, 2, 6]) {
+for (const format of [1, 2, 6, 7]) {
   test(`a stopped replica of format ${format} is backed up as it is`, async (t) => {
     const [data, backup] = ["data", "backup"].map((name) => join(temporaryDirectory(t), name)) as [
       string,
