@@ -29,7 +29,7 @@ export interface TestMarket extends AsyncDisposable {
    * in that time have expired. Rejects with a `RangeError` unless `ms` is between 0 and 40 days.
    */
   advanceTime(ms: number): Promise<void>;
-  /** Stops the market and deletes its data. It may be called repeatedly. */
+  /** Stops the market and deletes its data. It may be called repeatedly. Rejects with the market's errors if it has crashed. */
   stop(): Promise<void>;
 }
 
@@ -41,7 +41,11 @@ async function addAdminKey(url: string, token: string): Promise<string> {
 }
 
 /** Starts a standalone market on a free port, in a process of its own. Rejects with the market's message if it cannot start. */
-export async function startMarket({ items, market, flags = [] }: TestMarketOptions): Promise<TestMarket> {
+export async function startMarket({
+  items,
+  market,
+  flags = [],
+}: TestMarketOptions = {}): Promise<TestMarket> {
   const token = randomUUID();
   const definition = { name: "test", resource: "items", items: [], ...market, ...(items && { items }) };
   const running = new MarketProcess(JSON.stringify(definition), token, flags);

@@ -75,7 +75,14 @@ export class MarketProcess {
 
   async close(): Promise<void> {
     this.#child.stdin.end();
-    await this.#ended;
+    const status = await this.#ended;
+    // The test's requests have only timed out, so nothing else tells why.
+    if (status !== 0) throw this.#exitError(status);
+  }
+
+  #exitError(status: number | string | null): Error {
+    const how = status === 0 ? "was stopped" : `exited with ${status}`;
+    return new Error(`The test market ${how}.${this.#errors}`);
   }
 
   #keepError(line: string): void {
@@ -85,10 +92,7 @@ export class MarketProcess {
   #nextAnswer(): Promise<OutputRecord> {
     return new Promise((resolve, reject) => {
       this.#waiting.push(resolve);
-      this.#ended.then((status) => {
-        const how = status === 0 ? "was stopped" : `exited with ${status}`;
-        reject(new Error(`The test market ${how}.${this.#errors}`));
-      }, reject);
+      this.#ended.then((status) => reject(this.#exitError(status)), reject);
     });
   }
 }

@@ -6,6 +6,7 @@ import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
+import { call } from "../../lab/harness/http.ts";
 import { BazaarClient, signBuyerToken } from "../../src/client/index.ts";
 import { poll } from "../../src/lib/waiting.ts";
 import { startMarket } from "../../src/test-market/index.ts";
@@ -55,6 +56,17 @@ test("advanceTime expires all due holds and opens dated items, and buyers' token
 
 test("a market that cannot start says why, and leaves no files", async () => {
   await assert.rejects(startMarket({ items: [{ ...mug, quantity: -1 }] }), /exited with 2.*quantity/s);
+  assert.deepEqual(readdirSync(directory), []);
+});
+
+test("a market needs no options, and stop reports that it has crashed", async (t) => {
+  const market = await startMarket();
+  t.after(() => market.stop().catch(() => undefined));
+  await market.client.addItem(mug);
+  assert.equal((await market.client.order({ name: "Mug", quantity: 1 })).kind, "placed");
+  const { body } = await call(`${market.url}/cluster`, { token: market.adminKey });
+  process.kill(JSON.parse(body).data.processes[0].pid, "SIGKILL");
+  await assert.rejects(market.stop(), /exited with SIGKILL/);
   assert.deepEqual(readdirSync(directory), []);
 });
 
