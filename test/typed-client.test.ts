@@ -42,7 +42,12 @@ test("changes are followed, those that happened and those that happen later", as
   await client.returnUnits(0, { lines: [{ line: 0, quantity: 1 }], restock: false });
   const { value } = await next;
   assert(value.kind === "units-returned");
-  assert.deepEqual(value.returned, { number: 0, lines: [{ line: 0, quantity: 1 }], restocked: false });
+  assert.deepEqual(value.returned, {
+    number: 0,
+    lines: [{ line: 0, quantity: 1 }],
+    restocked: false,
+    refundMinor: 1799,
+  });
   assert.equal((await client.changes({ after: value.position, wait: 1 })).changes.length, 0);
 });
 

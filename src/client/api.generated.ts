@@ -1200,7 +1200,7 @@ export interface components {
             readonly restocked: boolean;
             /** @description Absent: the units went to where they came from. */
             readonly location?: string;
-            /** @description What the return refunds. The feed may leave it out if it is the price of the units. */
+            /** @description What the return refunds. The feed lacks it for returns from before 0.4, which refunded the price of their units. */
             readonly refundMinor?: number;
             /** @description The order towards which the refund was credited. Do not pay it out. */
             readonly exchangedFor?: number;

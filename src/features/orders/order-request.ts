@@ -104,6 +104,11 @@ export const orderRules = ruleSet(
     cancellationMayExceedMaximum: false,
     /** Whether orders store an item's canonical name. Otherwise they store the caller's spelling. */
     ordersUseCanonicalNames: false,
+    /** Whether a return stores its refund. Otherwise that is the price of its units. */
+    returnsRecordRefunds: false,
   },
-  { [batchKeysSince]: { cancellationMayExceedMaximum: true, ordersUseCanonicalNames: true } },
+  {
+    [batchKeysSince]: { cancellationMayExceedMaximum: true, ordersUseCanonicalNames: true },
+    [integritySince]: { returnsRecordRefunds: true },
+  },
 );

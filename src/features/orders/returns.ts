@@ -6,7 +6,7 @@
 
 import { choice, flag, list, optional, type RecordOf, varint } from "../../lib/codec.ts";
 import type { OrderNumber } from "../../lib/units.ts";
-import { defaultRefund, refundable, refundOfReturn } from "../../market/changes/order-amounts.ts";
+import { defaultRefund, refundable } from "../../market/changes/order-amounts.ts";
 import { unitsReturned, withLaterChanges } from "../../market/changes/order-changes.ts";
 import {
   committedParts,
@@ -34,6 +34,7 @@ import { unknownLinesWork } from "../../market/values/work.ts";
 import { integritySince, journalSince, stockSince } from "../../market/versions.ts";
 import { countLines } from "../customers/purchases.ts";
 import { reversibleOrder } from "./cancel-order.ts";
+import { orderRules } from "./order-request.ts";
 import { orderStateReply, refundTooLarge, returnedReply, reversalRefusals, stateReply } from "./replies.ts";
 
 /** `available`: units of the line that were not returned yet. */
@@ -180,15 +181,13 @@ export function applyReturn(
     };
   });
   countLines(transaction, lines, order.customer, -1, order.position);
-  const isPlain =
-    (order.details ?? exchangedFor) === undefined && refundMinor === refundOfReturn(order, { lines });
   const row = {
     order: order.number,
     position: transaction.market.position,
     at: transaction.at,
     lines,
     restocked: restock,
-    ...(!isPlain && { refundMinor }),
+    ...(orderRules.of(transaction.market).returnsRecordRefunds && { refundMinor }),
     ...(exchangedFor !== undefined && { exchangedFor }),
   };
   recordReturn(transaction, row);

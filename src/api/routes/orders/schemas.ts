@@ -95,7 +95,7 @@ export const returnedUnits = {
 export const returnedTo = {
   location: describe("Absent: the units went to where they came from.", string),
   refundMinor: describe(
-    "What the return refunds. The feed may leave it out if it is the price of the units.",
+    "What the return refunds. The feed lacks it for returns from before 0.4, which refunded the price of their units.",
     integer,
   ),
   exchangedFor: describe("The order towards which the refund was credited. Do not pay it out.", integer),
