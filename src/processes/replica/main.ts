@@ -205,6 +205,7 @@ export async function startOrder(config: OrderConfig, host: ProcessHost): Promis
     orders = replicas;
     opened.setReplicas(replicas);
   });
+  store.loadKeys();
   const endWatch = watchDivergence(name, directory, host, () => replica.market.hashes.at(-1)?.position ?? 0);
   const status = (): ProcessStatus => ({
     ...orderStatus(log, replica, refilled?.underWay === true),

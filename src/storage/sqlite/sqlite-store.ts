@@ -348,6 +348,11 @@ export class SqliteStore implements Store {
     return answers;
   }
 
+  /** Reads the stored keys in the background. Otherwise the first orders of a sale would start a thread, and wait for it. */
+  loadKeys(): void {
+    if (!this.#copying) this.#keys.load();
+  }
+
   #knownKeys(): KnownKeys {
     return new KnownKeys((after) => this.#reader.call("keysAfter", after));
   }

@@ -1,6 +1,6 @@
 /**
  * Which idempotency keys a store may have. The store adds each key that is appended. Those of the file are read in the
- * background, from the first question on. Until that is done, any key may be known. Expired keys are read too,
+ * background, from `load` or the first question on. Until that is done, any key may be known. Expired keys are read too,
  * because the store returns their answers.
  */
 import { OperatingFailure } from "../../../lib/failure.ts";
@@ -33,8 +33,12 @@ export class KnownKeys {
 
   mayHave(key: Hash128): boolean {
     if (this.#file === "read") return this.#filter.mayHave(key);
-    if (this.#file === "unread") void this.#readFile();
+    this.load();
     return true;
+  }
+
+  load(): void {
+    if (this.#file === "unread") void this.#readFile();
   }
 
   async #readFile(): Promise<void> {
