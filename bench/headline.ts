@@ -91,6 +91,15 @@ export const headline: readonly HeadlineRow[] = [
     shows: "rate",
   },
   {
+    name: "warmed",
+    title: "the same after a warm-up",
+    work: "shop-cold",
+    system: shop.warmed.name,
+    peer: shop.warmed.name,
+    peerWork: "shop-orders",
+    shows: "rate",
+  },
+  {
     name: "network",
     title: "an order over 20 ms of network",
     work: "shop-distant",

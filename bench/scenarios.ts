@@ -5,7 +5,7 @@ import { startEtcd } from "../test/proof/engine-log.ts";
 import { bazaar, bazaarOn, closedBazaar, closedPeer, filledBazaar, forked, type System } from "./servers.ts";
 import { hotItemHolds, shopOrders, shopReads } from "./shop-load.ts";
 import { batches, shopItemCount } from "./workload.ts";
-import { closedLoop, overNetwork, preferredLeader, rest, startTime, type Work } from "./works.ts";
+import { closedLoop, overNetwork, ownWarmUp, preferredLeader, rest, startTime, type Work } from "./works.ts";
 
 /** Systems that do the same work in turn. Each works in the order of the list, and starts anew for each round. */
 export interface Group {
@@ -49,6 +49,7 @@ const standbyWords = [...shopWords, "--standby"];
 export const shop = {
   ours: bazaar(ours.name, {}, shopItemCount),
   standalone: bazaar("Bazaar, standalone", { words: ["--standalone"] }, shopItemCount),
+  warmed: bazaar("Bazaar, --warm-up", { words: ["--warm-up"] }, shopItemCount),
   noCache: bazaar("Bazaar, no cache", { cache: "off" }, shopItemCount),
   onEtcd: bazaarOn("Bazaar, log on 3 etcd members", startEtcd, shopItemCount),
   closed: closedBazaar(ours.name, shopItemCount),
@@ -69,8 +70,9 @@ export const groups: readonly Group[] = [
   {
     name: "shop",
     title: "Orders with key and customer",
-    systems: [shop.ours, shop.sqlite, shop.standalone, shop.postgres, shop.onEtcd, shop.untuned],
+    systems: [shop.ours, shop.sqlite, shop.standalone, shop.postgres, shop.onEtcd, shop.untuned, shop.warmed],
     works: [
+      { ...warmUp(1, ownWarmUp), systems: [shop.warmed.name] },
       { name: "shop-cold", title: "the first seconds, 64 connections", measure: shopOrders(64) },
       warmUp(5, shopOrders(64)),
       settled,

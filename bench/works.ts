@@ -103,6 +103,13 @@ export const preferredLeader: Work["measure"] = async ({ market }) => {
   return { operations: 1, seconds: (performance.now() - began) / 1_000, errors: 0 };
 };
 
+/** Waits for the end of `up --warm-up`, and then a few seconds more. */
+export const ownWarmUp: Work["measure"] = async (server, seconds) => {
+  if (!(await poll(async () => server.market?.said.includes("warmed up"), 120_000)))
+    throw new Error("the market did not warm up");
+  return await rest(server, seconds);
+};
+
 /** No request at all. */
 export const rest: Work["measure"] = async (_, seconds) => {
   await sleep(seconds * 1_000);

@@ -328,6 +328,7 @@ export type FromProcess =
   /** Sent by a front-end for `GET /metrics`. */
   | { readonly kind: "ask-all-metrics"; readonly ticket: number }
   | { readonly kind: "change-answered"; readonly ticket: number; readonly refusal: ChangeRefusal | null }
+  | { readonly kind: "scratch-answered"; readonly ticket: number; readonly error?: string }
   | { readonly kind: "lead-on-answered"; readonly ticket: number; readonly leadsOn: boolean }
   /**
    * The process received SIGTERM or SIGHUP, which may have been sent to all processes. It waits for `stop`. Sent only
@@ -371,6 +372,8 @@ export type ToProcess =
   | { readonly kind: "change-members"; readonly ticket: number; readonly change: MemberChange }
   /** Asks the leader not to transfer leadership for `forMs`, because a subcommand is about to act on the leader. */
   | { readonly kind: "lead-on"; readonly ticket: number; readonly forMs: number }
+  /** Starts the role a second time, for a scratch market that warms the process up. Without `config`, stops it. */
+  | { readonly kind: "scratch"; readonly ticket: number; readonly config?: ProcessConfig }
   /** Whether someone watches. Frequent events are sent only then. */
   | { readonly kind: "watch"; readonly on: boolean }
   | { readonly kind: "stop" };

@@ -25,6 +25,7 @@ export function requireCourseFlags(flags: FlagsOf<"up">): void {
   for (const { flag, feature, isIgnorable, default: unset } of featureSettings)
     if (!isIgnorable && Reflect.get(flags, flag) !== unset)
       refuse(`does not support ${feature}; leave --${flag} out.`);
+  if (flags["warm-up"]) refuse("has no warm-up; leave --warm-up out.");
   if (flags["access-log"]) refuse("has no access log; leave --access-log out.");
   if (flags["tls-cert"] !== undefined) refuse("does not support TLS; leave --tls-cert and --tls-key out.");
   if (flags["allow-origin"].length > 0)

@@ -184,6 +184,26 @@ async function announceReady(system: RunningSystem, flags: FlagsOf<"up">, output
   output.announce("ready", message + (example ?? ""), { message, url });
 }
 
+async function announceWarmUp(
+  { supervisor }: RunningSystem,
+  directory: string,
+  shape: RunShape,
+  output: UpOutput,
+): Promise<void> {
+  const { warmUp } = await import("../../processes/supervisor/warm-up.ts");
+  const { formatReplica } = await import("../../processes/replica/format-replica.ts");
+  await warmUp(supervisor, {
+    directory,
+    shape,
+    output,
+    format: (replica, identity) => formatReplica(replica, identity, shape.segmentBytes),
+  }).then(
+    (orders) => output.say("info", "notice", `warmed up with ${orders} scratch orders`),
+    (error: unknown) =>
+      output.say("warn", "warning", `The warm-up ended early; the market runs without it. ${error}`),
+  );
+}
+
 /** The settings of this start. Throws `CommandFailure` for flags that do not fit together. */
 export function shapeOf(flags: FlagsOf<"up">): RunShape {
   const { log, frontends, catalogs, cache, dialect } = flags;
@@ -367,7 +387,9 @@ export async function run(
   }
   describe(system, directory, flags, output);
   for (const warning of warningsFor(system.cluster, directory, flags)) output.say("warn", "warning", warning);
-  void announceReady(system, flags, output).then(() => announceConsole(directory, flags, output));
+  void announceReady(system, flags, output)
+    .then(() => announceConsole(directory, flags, output))
+    .then(() => (flags["warm-up"] ? announceWarmUp(system, directory, shape, output) : undefined));
   const code = await ended.promise;
   await system.close();
   output.say("info", "stopped", "stopped");

@@ -59,6 +59,15 @@ function processSamples(): readonly Sample[] {
   ];
 }
 
+/** Nobody hears of a scratch market's events. If it fails, so do the requests that the supervisor sends to it. */
+const scratchHost: ProcessHost = {
+  watched: false,
+  emit() {},
+  fatal() {},
+  cluster: async () => answered<ClusterStatus>(undefined),
+  metrics: async () => [],
+};
+
 export class SupervisedHost implements ProcessHost {
   readonly openFilesMax = openFilesMax();
   readonly #start: StartRole;
@@ -76,6 +85,7 @@ export class SupervisedHost implements ProcessHost {
   #watched = false;
   #heardSignals = false;
   #running: RunningProcess | undefined;
+  #scratch: Promise<RunningProcess> | undefined;
   #stopping = false;
   /** The order replicas, if they have changed since the start. */
   #orders: readonly ServiceAddress[] | undefined;
@@ -227,6 +237,14 @@ export class SupervisedHost implements ProcessHost {
         this.#send({ kind: "lead-on-answered", ticket, leadsOn });
         return;
       }
+      case "scratch": {
+        const answer = { kind: "scratch-answered", ticket: message.ticket } as const;
+        this.#setScratch(message.config).then(
+          () => this.#send(answer),
+          (error: unknown) => this.#send({ ...answer, error: String(error) }),
+        );
+        return;
+      }
       case "watch":
         this.#watched = message.on;
         return;
@@ -249,6 +267,12 @@ export class SupervisedHost implements ProcessHost {
     }
     if (!this.#stopping) this.#send({ kind: "ready" });
     else await this.#stop();
+  }
+
+  async #setScratch(config: ProcessConfig | undefined): Promise<void> {
+    const earlier = this.#scratch;
+    this.#scratch = config && this.#start(config, scratchHost);
+    await Promise.all([this.#scratch, earlier?.then((role) => role.stop())]);
   }
 
   /** Acknowledges the connection before reading from it: see `taken` in protocol/process.ts. */

@@ -82,6 +82,7 @@ interface Responses {
   readonly "ask-digest": "digest";
   readonly "change-members": "change-answered";
   readonly "lead-on": "lead-on-answered";
+  readonly scratch: "scratch-answered";
 }
 type ResponseTo<Kind extends keyof Responses> = Extract<FromProcess, { readonly kind: Responses[Kind] }>;
 type RequestOf<Kind extends keyof Responses> = Omit<
@@ -380,6 +381,7 @@ export class SupervisedProcess {
       case "digest":
       case "change-answered":
       case "lead-on-answered":
+      case "scratch-answered":
         this.#requests.settle(message.ticket, message);
         return;
       case "ask-cluster":
