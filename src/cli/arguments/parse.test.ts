@@ -39,6 +39,7 @@ test("flags are parsed by their kinds, and missing ones have their defaults", as
     "allow-origin": [],
     "guard-sells": false,
     standalone: false,
+    "warm-up": false,
     "no-token": false,
     "allow-private-webhooks": false,
     "longest-hold": undefined,

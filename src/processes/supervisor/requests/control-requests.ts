@@ -152,7 +152,7 @@ const needsProcesses: ReadonlySet<HandledVerb> = new Set([
   "member-remove",
 ]);
 const isOneProcess =
-  "This needs separate processes, but the market runs as one. Stop it, and run `up` without --standalone.";
+  "This needs separate processes, but the market runs as one. Stop it, and run `up` without --standalone. docs/standalone.md shows how to add replicas.";
 
 export function handleControlRequest<Verb extends HandledVerb>(
   market: ControlledMarket,
