@@ -1,21 +1,24 @@
 import type { LineRequest } from "../features/orders/order-request.ts";
+import { present } from "../lib/assert.ts";
 import type { Hash128 } from "../lib/hash128.ts";
 import { formatHash, HashSum } from "../lib/hash128.ts";
 import { sessionId } from "../lib/units.ts";
 import type { JournalRow } from "../market/changes/change.ts";
 import { erasuresIn, journalWithout, withoutCustomer } from "../market/changes/erased-rows.ts";
+import { eventsIn } from "../market/changes/event-changes.ts";
+import { returnsIn, withLaterChanges } from "../market/changes/order-changes.ts";
 import type { ApplyResult } from "../market/core/apply.ts";
 import type { MarketDefinition } from "../market/definition/definition.ts";
 import type { ItemReference } from "../market/items/item-reference.ts";
 import { lookUpItem } from "../market/items/item-table.ts";
 import type { Market } from "../market/state/market.ts";
 import { itemRow } from "../market/state/market.ts";
-import { orderIndex } from "../market/state/order-numbers.ts";
+import { findOrder, orderIndex } from "../market/state/order-numbers.ts";
 import type { StoredReply } from "../market/state/reply.ts";
 import type { RowChanges } from "../market/state/state.ts";
 import { StoredRowCache } from "../market/state/stored-rows.ts";
 import { KeyedRows } from "../market/tables/keyed-rows.ts";
-import type { CancellationRow, ItemRow, OrderRow } from "../market/tables/rows.ts";
+import type { CancellationRow, ItemRow, OrderRow, OrderState } from "../market/tables/rows.ts";
 import { cancellationHash, itemsTable, orderHash, sessionsTable } from "../market/tables/rows.ts";
 import type { Table } from "../market/tables/table.ts";
 import type { RequestId } from "../market/values/request-id.ts";
@@ -81,6 +84,16 @@ export class Shop {
   /** As a store has them. */
   rowsOf<Row>({ name }: Table<Row>): KeyedRows<Row> {
     return this.tables.get(name) as KeyedRows<Row>;
+  }
+
+  /** An order with everything that has happened to it, put together from the kept rows. */
+  orderState(number: number): OrderState {
+    const isOwn = (row: { readonly order: number }): boolean => row.order === number;
+    const order = present(findOrder(this.orders, number), `order ${number}`);
+    return withLaterChanges(
+      { order, cancellation: this.cancellations.find(isOwn) },
+      { returns: returnsIn(this.journal).filter(isOwn), events: eventsIn(this.journal).filter(isOwn) },
+    );
   }
 
   /** Apply one command as a separate entry. */

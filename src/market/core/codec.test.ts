@@ -112,9 +112,7 @@ test("replies and rows of every kind are the same after encoding and decoding", 
       for (const row of shop.orders) assert.deepEqual(throughBytes(row, orderRow.write, orderRow.read), row);
       for (const row of shop.cancellations) {
         assert.deepEqual(throughBytes(row, cancellationRow.write, cancellationRow.read), row);
-        const order = shop.orders[row.order];
-        assert.ok(order !== undefined);
-        const state = { order, cancellation: row };
+        const state = shop.orderState(row.order);
         assert.deepEqual(throughBytes(state, orderStateRow.write, orderStateRow.read), state);
       }
       for (const row of shop.rowsOf(holdsTable).values())

@@ -6,8 +6,6 @@ import { openShop } from "../../app/fixture.test-support.ts";
 import { readChangeRow, schema } from "../../app/schema.ts";
 import { ByteReader } from "../../lib/bytes.ts";
 import { position } from "../../lib/units.ts";
-import { eventsIn } from "../changes/event-changes.ts";
-import { returnsIn, withLaterChanges } from "../changes/order-changes.ts";
 import type { StockMovement } from "../items/item-stock.ts";
 import { changesPage } from "../state/changes-page.ts";
 
@@ -29,14 +27,7 @@ test("the feed of changes shows what the ledger has moved, for every command", (
       const shop = openShop();
       for (const command of commands) {
         const { rows, movements } = shop.run([command]);
-        const orderOf = ({ order }: { order: number }) =>
-          withLaterChanges(
-            { order: shop.orders[order] ?? assert.fail(), cancellation: undefined },
-            {
-              returns: returnsIn(shop.journal).filter((row) => row.order === order),
-              events: eventsIn(shop.journal).filter((row) => row.order === order),
-            },
-          );
+        const orderOf = ({ order }: { order: number }) => shop.orderState(order);
         const filter = { after: position(0), through: shop.market.position, limit: 1_000 };
         const page = new ByteReader(changesPage(schema, filter, { ...rows, orderOf }, () => false).rows);
         const changes = page.varint() === 0 ? [] : readChangeRow(page).changes;

@@ -74,8 +74,8 @@ test("every change of an entry is announced when it is appended, with the right 
       };
       for (const commands of list) {
         const writeSet = writeSetOf(shop.market, commands, leaderTerm.unapplied, (command) =>
-          "order" in command && command.order < shop.orders.length
-            ? partsOf(shop.orders[command.order]?.lines ?? []).map(({ id }) => id)
+          "order" in command && shop.orders.some(({ number }) => number === command.order)
+            ? partsOf(shop.orderState(command.order).order.lines).map(({ id }) => id)
             : undefined,
         );
         leaderTerm.appended(logIndex(appended.length + 1), commands.length, writeSet);

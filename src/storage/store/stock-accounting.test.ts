@@ -7,13 +7,11 @@ import { goods, inSession, openShop, Shop } from "../../app/fixture.test-support
 import { type Command, decodeReply, encodeReply, restoreMarket, schema } from "../../app/schema.ts";
 import { ByteReader, ByteWriter } from "../../lib/bytes.ts";
 import { byDepth } from "../../lib/depth.test-support.ts";
-import { orderCancelled, orderPlaced, returnsIn } from "../../market/changes/order-changes.ts";
+import { orderCancelled, orderPlaced } from "../../market/changes/order-changes.ts";
 import type { MarketDefinition } from "../../market/definition/definition.ts";
 import type { StockMovement } from "../../market/items/item-stock.ts";
 import { marketState } from "../../market/state/market.ts";
-import { findOrder } from "../../market/state/order-numbers.ts";
 import { encodeState, readState } from "../../market/state/state-codec.ts";
-import type { OrderState } from "../../market/tables/rows.ts";
 import { recompute } from "./recompute.ts";
 
 const stocks = [
@@ -49,25 +47,15 @@ function likely(command: Command, sequence: number): Command {
   return { ...command, ...lines, ...("id" in command && { id: inSession(sequence) }) } as Command;
 }
 
-function stateOf({ orders, cancellations, journal }: Shop, number: number): OrderState {
-  const returns = returnsIn(journal).filter(({ order }) => order === number);
-  const cancellation = cancellations.find(({ order }) => order === number);
-  return {
-    order: findOrder(orders, number) ?? assert.fail(),
-    cancellation,
-    ...(returns.length > 0 && { returns }),
-  };
-}
-
 function net(movements: readonly StockMovement[]): readonly string[] {
   const sums = Array.from(
     Map.groupBy(movements, ({ id, location }) => `${id} ${location}`),
     ([key, own]) => {
-      const fields = ["quantity", "held", "aside"] as const;
+      const fields = ["quantity", "held", "aside", "committed"] as const;
       return `${key}: ${fields.map((field) => own.reduce((sum, each) => sum + (each[field] ?? 0), 0))}`;
     },
   );
-  return sums.filter((line) => !line.endsWith(": 0,0,0")).sort();
+  return sums.filter((line) => !line.endsWith(": 0,0,0,0")).sort();
 }
 
 function throughBytes(shop: Shop): Shop {
@@ -101,13 +89,13 @@ test("units add up at every location, the feed shows each movement, and a restor
           ...rows.journal.flatMap(({ entries }) => entries.flatMap(schema.movements)),
           ...rows.orders.flatMap((order) => orderPlaced.movements({ kind: "order-placed", order })),
           ...rows.cancellations.flatMap(({ order }) =>
-            orderCancelled.movements({ kind: "order-cancelled", ...stateOf(shop, order) }),
+            orderCancelled.movements({ kind: "order-cancelled", ...shop.orderState(order) }),
           ),
         ];
         assert.deepEqual(net(shown), net(movements), command.kind);
         if (sequence % 20 === 0) copy = throughBytes(shop);
       }
-      const orders = shop.orders.map(({ number }) => stateOf(shop, number));
+      const orders = shop.orders.map(({ number }) => shop.orderState(number));
       const { problems } = recompute({
         state: marketState(shop.market),
         orders,
