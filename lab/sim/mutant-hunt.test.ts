@@ -11,7 +11,7 @@ const quick = [
   ],
   ["time-of-its-own", /has state/],
   ["keys-not-looked-up", /key|has state|duplicate|phantom-order|number|an order of a batch came to/],
-  ["cancellation-returns-the-last-line", /were supplied|units, but supplied|by the orders/],
+  ["cancellation-returns-the-last-line", /were supplied|units, but supplied|by the orders|the shelf of/],
   ["admission-used-again", /taken without an admission \(used\)/],
 ] as const;
 const options = { from: 1, seeds: 20, seconds: 20, workers: 1 };

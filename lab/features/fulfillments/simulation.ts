@@ -101,7 +101,7 @@ class MailOrder implements Participant {
     await Promise.all([
       this.#checkShelf(),
       ...["unfulfilled", "partial", "fulfilled"].map(async (state) =>
-        shop.checkList(state, await this.#read(`/orders?fulfillment=${state}&limit=1000`)),
+        shop.checkList(state, await this.#readOrders(`/orders?fulfillment=${state}&limit=1000`)),
       ),
       ...[...shop.orders.keys()].map(async (number) =>
         shop.checkOrder(await this.#read(`/orders/${number}`)),
@@ -162,9 +162,19 @@ class MailOrder implements Participant {
   }
 
   async #read<Data>(url: string): Promise<Data> {
+    return (await this.#get<Data>(url)).data;
+  }
+
+  /** The orders on all pages of a list. A page may end before its limit. */
+  async #readOrders<Order>(url: string, before = ""): Promise<readonly Order[]> {
+    const { data, next } = await this.#get<readonly Order[]>(url + before);
+    return next ? [...data, ...(await this.#readOrders<Order>(url, `&before=${next}`))] : data;
+  }
+
+  async #get<Data>(url: string): Promise<{ readonly data: Data; readonly next?: string }> {
     const { status, body } = await this.#ask({ method: "GET", url });
     assert(status === 200, () => `GET ${url}: ${status} ${body}`);
-    return JSON.parse(body).data;
+    return JSON.parse(body);
   }
 
   async #ask(request: Request, key?: string): Promise<Reply> {
