@@ -56,12 +56,14 @@ async function orderMs(): Promise<number> {
 test("a slow follower costs orders nothing, and a slow leader costs each of them its delay", async (t) => {
   const market = await undisturbed();
   const calmMs = await orderMs();
-  await succeed(market, "slow", followers[0], "400");
+  await succeed(market, "slow", followers[0], "400", "--loss", "0.01");
+  const { links } = await market.status();
+  assert.deepEqual(links, { cuts: [], slows: [{ name: followers[0], delayMs: 400, loss: 0.01 }] });
   const followerMs = await orderMs();
   assert.match(await succeed(market, "slow", followers[0], "0"), /no longer slowed/);
-  await succeed(market, "slow", leader, "50", "--loss", "0.01");
-  const { links } = await market.status();
-  assert.deepEqual(links, { cuts: [], slows: [{ name: leader, delayMs: 50, loss: 0.01 }] });
+  // With a lagging follower, or with losses, a slow leader could miss its majority and step down.
+  await agree(market, theLedger());
+  await succeed(market, "slow", leader, "50");
   const leaderMs = await orderMs();
   t.diagnostic(`orders took ${[calmMs, followerMs, leaderMs].map(Math.round).join(", ")} ms`);
   assert.ok(followerMs < 400, `${followerMs} ms`);
