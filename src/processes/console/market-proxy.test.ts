@@ -1,0 +1,11 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { isConsoleCall } from "./market-proxy.ts";
+
+test("the console passes on everything that the page of an order does, and nothing about access", () => {
+  for (const action of ["cancel", "return", "refunds", "exchange", "fulfillments", "fulfillments/cancel"])
+    assert.ok(isConsoleCall("POST", `-/orders/7/${action}`, "stocks"), action);
+  assert.ok(isConsoleCall("PATCH", "-/orders/7", "stocks"));
+  for (const path of ["-/keys", "-/access", "-/orders/7/../../keys"])
+    for (const method of ["GET", "POST", "PATCH"]) assert.ok(!isConsoleCall(method, path, "stocks"), path);
+});
