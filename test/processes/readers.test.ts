@@ -108,7 +108,12 @@ function withoutErased(body: string): unknown {
   return JSON.parse(body, (_, value) => {
     if (!/erased@/i.test(value?.customer ?? "")) return value;
     const { customer: __, reference: ___, ...others } = value;
-    return others;
+    if (others.holdReference === undefined) return others;
+    // Without that text the order is a plain one, whose reply leaves out the amounts that have their defaults.
+    const { holdReference: ____, grandTotalMinor, refundedMinor, ...plain } = others;
+    return refundedMinor === 0 && grandTotalMinor === plain.totalMinor
+      ? plain
+      : { ...plain, grandTotalMinor, refundedMinor };
   });
 }
 
