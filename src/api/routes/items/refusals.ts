@@ -5,6 +5,7 @@ import { commonKinds, itemNotFound } from "../../http/exchange/problem.ts";
 import { describe, optional } from "../../http/schemas/reader.ts";
 import { integer, string } from "../../http/schemas/replies.ts";
 import type { Views } from "../../http/writes/change-context.ts";
+import { shortened } from "../../spreadsheets/cells/fitted-text.ts";
 import { rangeMessage } from "./range-refusals.ts";
 
 /** A change of an item has no `line`. */
@@ -17,15 +18,18 @@ export const ofProduct = {
 
 export const quote = (name: string): string => JSON.stringify(name);
 
+/** For a message that has several names, or long advice. The refusal's fields have the whole names. */
+const quoteShort = (name: string): string => quote(shortened(name, 40));
+
 function shortageMessage(refusal: Extract<Refusal, { reason: "insufficient-stock" }>): string {
   const { name, line, requested, available, held, usedBy, locations, isWhole } = refusal;
   const where =
     locations === undefined
       ? ""
-      : ` at ${locations.slice(0, 5).map(quote).join(", ")}${locations.length > 5 ? ", …" : ""}`;
+      : ` at ${locations.slice(0, 5).map(quoteShort).join(", ")}${locations.length > 5 ? ", …" : ""}`;
   // Without a line, an operator is lowering the stock or has counted it.
   if (line === undefined)
-    return `The stock of ${quote(name)}${where} cannot fall by ${requested}: only ${available} units are free. If the others are in holds, release these with "restock": false, which writes their units off. To write off only some, pause offers to waiting lists, release the holds, and count again. If they are committed to orders, record the parcels that have left, or cancel orders with "restock": false.${where && " If they are elsewhere, name their location."}`;
+    return `The stock of ${quoteShort(name)}${where} cannot fall by ${requested}: only ${available} units are free. If the others are in holds, release these with "restock": false, which writes their units off. To write off only some, pause offers to waiting lists, release the holds, and count again. If they are committed to orders, record the parcels that have left, or cancel orders with "restock": false.${where && " If they are elsewhere, name their location."}`;
   const item = usedBy === undefined ? quote(name) : `${quote(name)}, which ${quote(usedBy)} uses,`;
   const holds =
     held === undefined
