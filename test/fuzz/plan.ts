@@ -1,4 +1,4 @@
-/** Runs all fuzz targets: first those without processes, then those that share one market. */
+/** Runs all fuzz targets: first those without processes, then those that need a market. */
 import assert from "node:assert/strict";
 import { decoderTargets } from "./decoders.ts";
 import { FuzzedMarket, incarnationsOf } from "./fuzzed-market.ts";
@@ -86,6 +86,11 @@ export async function runPlan(plan: Plan, tell: (report: Report) => void): Promi
   const reports: Report[] = [];
   try {
     for (const target of chosen) {
+      // Its orders must succeed, and fuzzed requests may have put their items into a sale.
+      if (target.name === "crowding") {
+        await (await fuzzed)?.close();
+        fuzzed = undefined;
+      }
       const count = Math.max(1, Math.ceil(target.count * share));
       const budget = { seed, count, ms: (ms * target.timeShare) / timeShares };
       const report = await attempt(target, path === undefined ? budget : { ...budget, path });

@@ -98,5 +98,5 @@ function checkError(status: number, error: unknown): void {
   assert.equal(code, status);
   assert.match(String(reason), /^[a-z]+(-[a-z]+)*$/);
   assert.ok(typeof message === "string" && message.length > 10 && message.isWellFormed());
-  assert.ok(message.length < 600, "a message stays short, whatever was sent");
+  assert.ok(message.length < 600, `a message stays short, whatever was sent: ${message.slice(0, 200)}`);
 }
