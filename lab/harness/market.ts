@@ -17,6 +17,7 @@ import {
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { systemCode } from "../../src/lib/failure.ts";
+import { internalHost, PortBlocks } from "../../src/lib/net/port-blocks.ts";
 import { readLoggedEvents } from "../../src/processes/supervisor/children/logged-events.ts";
 import type { ControlReply, ControlRequest } from "../../src/processes/supervisor/control/control.ts";
 import { askSupervisor } from "../../src/processes/supervisor/control/control-client.ts";
@@ -67,6 +68,8 @@ const startWithinMs = 120_000;
 const stopWithinMs = 30_000;
 const comparedWithinMs = 60_000;
 const logLinesShown = 25;
+/** This process reserves the public ports. A reservation by `up` would end with `stop`, and another market could take the port. */
+const publicPorts = new PortBlocks(Math.random);
 
 /**
  * Stops `up` (process $0, with $1 on its command line) and removes the directory $2 when standard input ends: when
@@ -127,8 +130,10 @@ export class Market {
     this.#options = options;
     this.#timeline = undefined;
     const started = performance.now();
-    const port = this.#url === "" ? 0 : this.port;
+    const port = this.#url === "" ? await publicPorts.choose(internalHost) : this.port;
     const words = [entry, "up", "--data", this.data, "--port", `${port}`, ...this.#flags()];
+    // The console's default port would lie in the block of another market.
+    if (!words.includes("--console")) words.push("--console", `${await publicPorts.choose(internalHost)}`);
     const { openFilesMax, environment, directory } = options;
     // A shell that sets the limit and becomes the command.
     const limited =

@@ -10,8 +10,7 @@ import { type TestContext, test } from "node:test";
 import { call, dataOf } from "../../lab/harness/http.ts";
 import type { Market } from "../../lab/harness/market.ts";
 import { eventually } from "../../lab/harness/wait.ts";
-import { seededRandom } from "../../src/lib/random.ts";
-import { PortBlocks } from "../../src/processes/supervisor/children/ports.ts";
+import { choosePort } from "../../src/lib/net/choose-port.test-support.ts";
 import type { FrontendConfig, ToProcess } from "../../src/protocol/process.ts";
 import { printed } from "./access.test-support.ts";
 import { secretOf } from "./hosts.test-support.ts";
@@ -38,7 +37,7 @@ function checkOut(t: TestContext): string {
 /** Starts a further front-end as a supervisor would. Resolves to its address when it listens. */
 async function startFrontend(t: TestContext, script: string, market: Market, id: number): Promise<string> {
   const host = "127.0.0.1";
-  const port = await new PortBlocks(seededRandom(process.pid + id)).choose(host);
+  const port = await choosePort();
   const addresses = async (role: "order" | "catalog") =>
     (await market.processes(role)).map(({ id, name, port }) => ({ id, name, host, port }));
   const config: FrontendConfig = {

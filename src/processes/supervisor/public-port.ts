@@ -20,7 +20,7 @@ import type { Address } from "../../lib/net/address.ts";
 import { connectionsWithin } from "../../lib/net/connection-limit.ts";
 import { listen, portOf } from "../../lib/net/server-socket.ts";
 import type { ConnectionTarget } from "./children/connection-target.ts";
-import { publicPortRefusal } from "./children/ports.ts";
+import { publicPortRefusal } from "./children/port-refusal.ts";
 
 const pingEveryMs = 50;
 /**

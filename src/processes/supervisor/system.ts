@@ -24,7 +24,7 @@ import {
   layOutReplica,
 } from "./children/layout.ts";
 import { openFilesMax } from "./children/open-files.ts";
-import { requirePublicPort } from "./children/ports.ts";
+import { requirePublicPort } from "./children/port-refusal.ts";
 import { Supervisor } from "./children/supervisor.ts";
 import { ControlServer } from "./control/control-server.ts";
 import { rememberedToken, rememberToken, settleTokens } from "./data-directory/access-token.ts";

@@ -10,9 +10,9 @@ import { Agent, type IncomingMessage, request } from "node:http";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { present } from "../../lib/assert.ts";
+import { internalHost } from "../../lib/net/port-blocks.ts";
 import type { MarketDefinition } from "../../market/definition/definition.ts";
 import { configsOf, type LayoutOptions, layOut, type RunShape } from "./children/layout.ts";
-import { internalHost } from "./children/ports.ts";
 import type { Supervisor } from "./children/supervisor.ts";
 import { createCluster, type SystemFormats } from "./data-directory/data-directory.ts";
 

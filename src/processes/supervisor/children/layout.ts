@@ -7,6 +7,7 @@ import { fileURLToPath } from "node:url";
 import { present } from "../../../lib/assert.ts";
 import { programFolder } from "../../../lib/module-url.ts";
 import type { Address, ServiceAddress } from "../../../lib/net/address.ts";
+import { internalHost, PortBlocks } from "../../../lib/net/port-blocks.ts";
 import { seededRandom } from "../../../lib/random.ts";
 import type { ArchiveConfig } from "../../../protocol/archive.ts";
 import type { CourseConfig } from "../../../protocol/course.ts";
@@ -19,7 +20,7 @@ import type { Engine } from "../data-directory/cluster-file.ts";
 import { type OpenedCluster, orderName } from "../data-directory/data-directory.ts";
 import { firstIdOf } from "../data-directory/host-record.ts";
 import type { Child } from "./child.ts";
-import { internalHost, PortBlocks, requirePublicPort } from "./ports.ts";
+import { requirePublicPort } from "./port-refusal.ts";
 import { type HostOutput, ProcessLog } from "./process-log.ts";
 import type { ProcessPlan } from "./supervised-process.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { seededRandom } from "../../../lib/random.ts";
-import { internalHost, PortBlocks } from "./ports.ts";
+import { seededRandom } from "../random.ts";
+import { internalHost, PortBlocks } from "./port-blocks.ts";
 
 test("two markets never choose the same ports, even while nothing listens there", async () => {
   const chosen = new Set<number>();

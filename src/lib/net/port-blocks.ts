@@ -5,11 +5,11 @@
  */
 
 import { createServer } from "node:net";
-import { usageFailure } from "../../../lib/command-line/command-failure.ts";
-import { systemCode } from "../../../lib/failure.ts";
-import { readTextFile } from "../../../lib/files/text-file.ts";
-import { closeServer, listen } from "../../../lib/net/server-socket.ts";
-import { integerBetween, type Random } from "../../../lib/random.ts";
+import { usageFailure } from "../command-line/command-failure.ts";
+import { systemCode } from "../failure.ts";
+import { readTextFile } from "../files/text-file.ts";
+import { integerBetween, type Random } from "../random.ts";
+import { closeServer, listen } from "./server-socket.ts";
 
 /** The address on which the processes of a market communicate. */
 export const internalHost = "127.0.0.1";
@@ -20,7 +20,7 @@ const blockSize = 64;
 const attemptsMax = 500;
 
 /** The operating system's code if the port cannot be listened on, `undefined` if it can. */
-async function portProblem(host: string, port: number): Promise<string | undefined> {
+export async function portProblem(host: string, port: number): Promise<string | undefined> {
   const server = createServer();
   try {
     await listen(server, { host, port });
@@ -93,38 +93,4 @@ export class PortBlocks {
     if (first === except || !(await keepPort(first))) return;
     this.#untried = Array.from({ length: blockSize - 1 }, (_, i) => first + 1 + i);
   }
-}
-
-/** The refusal for an unavailable public port, by the operating system's error code. */
-export function publicPortRefusal(host: string, port: number, problem: string): Error {
-  switch (problem) {
-    case "EADDRINUSE":
-      return usageFailure(
-        `Port ${port} on ${host} is taken by another program.`,
-        "Choose another port with `bazaar up --port N` and your other flags; 0 chooses any free port.",
-      );
-    case "EACCES":
-      return usageFailure(
-        `You have no permission to listen on port ${port}.`,
-        "Choose a port above 1023 with `bazaar up --port N` and your other flags.",
-      );
-    case "EADDRNOTAVAIL":
-    case "ENOTFOUND":
-    case "EAI_AGAIN":
-      return usageFailure(
-        `${host} is not an address of this machine.`,
-        "Choose another address with `bazaar up --host ADDRESS` and your other flags, for example 127.0.0.1 or 0.0.0.0.",
-      );
-    default:
-      return usageFailure(
-        `Listening on port ${port} of ${host} failed: ${problem}.`,
-        "Choose another port with `bazaar up --port N` and your other flags.",
-      );
-  }
-}
-
-/** Throws `CommandFailure` if the public port is not available. */
-export async function requirePublicPort(host: string, port: number): Promise<void> {
-  const problem = await portProblem(host, port);
-  if (problem !== undefined) throw publicPortRefusal(host, port, problem);
 }

@@ -1,0 +1,37 @@
+/** Explains why the public port cannot be used. */
+import { usageFailure } from "../../../lib/command-line/command-failure.ts";
+import { portProblem } from "../../../lib/net/port-blocks.ts";
+
+/** The refusal for an unavailable public port, by the operating system's error code. */
+export function publicPortRefusal(host: string, port: number, problem: string): Error {
+  switch (problem) {
+    case "EADDRINUSE":
+      return usageFailure(
+        `Port ${port} on ${host} is taken by another program.`,
+        "Choose another port with `bazaar up --port N` and your other flags; 0 chooses any free port.",
+      );
+    case "EACCES":
+      return usageFailure(
+        `You have no permission to listen on port ${port}.`,
+        "Choose a port above 1023 with `bazaar up --port N` and your other flags.",
+      );
+    case "EADDRNOTAVAIL":
+    case "ENOTFOUND":
+    case "EAI_AGAIN":
+      return usageFailure(
+        `${host} is not an address of this machine.`,
+        "Choose another address with `bazaar up --host ADDRESS` and your other flags, for example 127.0.0.1 or 0.0.0.0.",
+      );
+    default:
+      return usageFailure(
+        `Listening on port ${port} of ${host} failed: ${problem}.`,
+        "Choose another port with `bazaar up --port N` and your other flags.",
+      );
+  }
+}
+
+/** Throws `CommandFailure` if the public port is not available. */
+export async function requirePublicPort(host: string, port: number): Promise<void> {
+  const problem = await portProblem(host, port);
+  if (problem !== undefined) throw publicPortRefusal(host, port, problem);
+}
