@@ -403,6 +403,8 @@ export interface ProcessHost {
   /** The highest position that any order replica has ever reported with `reached`, as far as the supervisor knows. */
   readonly highestPosition?: number;
   reached?(position: number, isLogLost?: boolean): void;
+  /** Aborted when the role is to be stopped. A start that still waits for other processes then resolves at once. */
+  readonly stopSignal?: AbortSignal;
   /** Absent: `fit`. */
   readonly fitness?: Fitness;
   /** Show this message to the operator, and exit soon. The process is not restarted. Absent: use `fatal`. */

@@ -1,10 +1,24 @@
 import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { call, dataOf } from "../../lab/harness/http.ts";
+import type { Market } from "../../lab/harness/market.ts";
+import { isAlive } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
+import { choosePort } from "../../src/lib/net/choose-port.test-support.ts";
+import { portProblem } from "../../src/lib/net/port-blocks.ts";
+import { startCatalog } from "../../src/processes/catalog/main.ts";
+import { startFrontend } from "../../src/processes/frontend/main.ts";
+import { stocks } from "../../src/processes/frontend/testing/fake-world.test-support.ts";
+import { startScratchRole } from "../../src/processes/supervisor/children/scratch-role.ts";
 import { startMarket, temporaryDirectory } from "./market.test-support.ts";
+
+const small = { orders: 1, catalogs: 0, words: ["--warm-up"] };
+const scratchOf = (market: Market) => join(market.data, "warm-up");
+const hasScratchOrders = (market: Market) =>
+  spawnSync("grep", ["-rq", "customer-1", scratchOf(market)]).status === 0;
 
 test("a warm-up gives way to real orders, and leaves no trace in the market", async (t) => {
   const archive = temporaryDirectory(t);
@@ -15,15 +29,74 @@ test("a warm-up gives way to real orders, and leaves no trace in the market", as
   });
   const body = { orders: Array(200).fill({ name: "FishCo", quantity: 1, type: "sell" }) };
   let real = 0;
-  const [, scratch] = await eventually("the warm-up to end", async () => {
+  await eventually("scratch orders", () => hasScratchOrders(market));
+  await eventually("the warm-up to end", async () => {
     dataOf(await call(`${market.url}/orders/batch`, { body }));
     real += body.orders.length;
-    return /warmed up with (\d+)|warm-up ended early/.exec(market.said) ?? undefined;
+    return /warmed up|warm-up ended early/.test(market.said);
   });
-  assert.ok(Number(scratch) > 0 && Number(scratch) < 20_000, market.said);
+  assert.match(market.said, /ended early \(real orders need the processor\)/);
   assert.equal(dataOf(await call(`${market.url}/orders`, { body: body.orders[0] })).number, real);
   const metrics = (await call(`${market.url}/metrics`)).body;
   assert.match(metrics, new RegExp(`^bazaar_orders_total.*"placed".* ${real + 1}$`, "m"));
   assert.doesNotMatch(readFileSync(join(market.data, "logs", "frontend-1.log"), "utf8"), /holds/);
-  assert.deepEqual([existsSync(join(market.data, "warm-up")), readdirSync(archive).length], [false, 1]);
+  assert.deepEqual([existsSync(scratchOf(market)), readdirSync(archive).length], [false, 1]);
+});
+
+test("a market that is stopped during its warm-up gives no warning, and leaves no files", async (t) => {
+  const market = await startMarket(t, small);
+  await eventually("scratch orders", () => hasScratchOrders(market));
+  await market.stop();
+  assert.doesNotMatch(market.said, /warm/);
+  assert.deepEqual([await market.exited, existsSync(scratchOf(market))], [0, false]);
+});
+
+test("the files of a killed warm-up are removed by a start without a warm-up", async (t) => {
+  const market = await startMarket(t, small);
+  await eventually("scratch orders", () => hasScratchOrders(market));
+  market.supervisor.kill("SIGKILL");
+  await eventually("all processes to exit", () => !market.pidsSeen.some(isAlive));
+  assert.ok(existsSync(scratchOf(market)));
+  await market.up({ ...small, words: [] });
+  assert.ok(!existsSync(scratchOf(market)));
+});
+
+test("a replica that is paused while the warm-up ends closes its scratch files when it resumes", async (t) => {
+  const market = await startMarket(t, { ...small, orders: 3 });
+  const { pid } = await market.process("order-1");
+  const hasOpenFiles = () => spawnSync("ls", ["-l", `/proc/${pid}/fd`]).stdout.includes("/warm-up/");
+  await eventually("scratch orders", () => hasScratchOrders(market));
+  assert.equal((await market.run("pause", "order-1")).code, 0);
+  const body = { orders: Array(200).fill({ name: "FishCo", quantity: 1, type: "sell" }) };
+  await eventually("the warm-up to end", async () => {
+    await call(`${market.url}/orders/batch`, { body });
+    return market.said.includes("warm-up ended early");
+  });
+  assert.ok(hasOpenFiles());
+  await market.run("resume", "order-1");
+  await eventually("the files to be closed", () => !hasOpenFiles());
+  assert.equal((await market.process("order-1")).pid, pid);
+});
+
+test("scratch roles that still wait for their replicas can be stopped", async () => {
+  const address = async () => ({ host: "127.0.0.1", port: await choosePort() });
+  const common = {
+    id: 1,
+    name: "scratch",
+    cluster: "ab".repeat(16),
+    orders: [{ id: 1, name: "order-1", ...(await address()) }],
+  };
+  const catalog = { ...common, role: "catalog", listen: await address() } as const;
+  const served = { catalogs: [], cache: 0, market: stocks, secret: "ab".repeat(32) };
+  const frontend = { ...common, ...served, role: "frontend", listen: await address() } as const;
+  const roles = [
+    startScratchRole((host) => startCatalog(catalog, host)),
+    startScratchRole((host) => startFrontend(frontend, host)),
+  ];
+  await eventually("the front-end to listen", () =>
+    call(`http://127.0.0.1:${frontend.listen.port}/livez`).catch(() => undefined),
+  );
+  await Promise.all(roles.map((role) => role.stop()));
+  for (const { listen } of [catalog, frontend])
+    assert.equal(await portProblem(listen.host, listen.port), undefined);
 });

@@ -42,7 +42,9 @@ export const marketSubcommands = {
       "no-token": toggle("forget the BAZAAR_TOKEN of an earlier start, which otherwise stays in force"),
       ...Object.fromEntries(featureSettings.map((setting) => [setting.flag, setting])),
       standalone: toggle("run the market in one process, with one order replica and no failover"),
-      "warm-up": toggle("after the start, sell from a scratch market, so that a sale begins at full speed"),
+      "warm-up": toggle(
+        "after the start, sell from a scratch market, so that a sale begins with compiled code",
+      ),
       orders: choice(
         replicaCounts,
         "number of order replicas (default: as in the data directory; for a new one 3)",

@@ -189,18 +189,24 @@ async function announceWarmUp(
   directory: string,
   shape: RunShape,
   output: UpOutput,
+  isStopping: () => boolean,
 ): Promise<void> {
+  if (isStopping()) return;
   const { warmUp } = await import("../../processes/supervisor/warm-up.ts");
   const { formatReplica } = await import("../../processes/replica/format-replica.ts");
   await warmUp(supervisor, {
     directory,
     shape,
     output,
+    isStopping,
     format: (replica, identity) => formatReplica(replica, identity, shape.segmentBytes),
   }).then(
     (orders) => output.say("info", "notice", `warmed up with ${orders} scratch orders`),
-    (error: unknown) =>
-      output.say("warn", "warning", `The warm-up ended early; the market runs without it. ${error}`),
+    (error: unknown) => {
+      if (isStopping()) return;
+      const reason = error instanceof Error ? error.message : error;
+      output.say("warn", "warning", `The warm-up ended early (${reason}). The market keeps running.`);
+    },
   );
 }
 
@@ -281,6 +287,7 @@ export async function run(
   const certificates = await certificatesOf(flags);
   const ended = Promise.withResolvers<ExitCode>();
   let stopped: Promise<void> | undefined;
+  const isStopping = (): boolean => stopped !== undefined;
   let isReadingArchive = false;
   const stop = (): Promise<void> => {
     stopped ??= (async () => {
@@ -332,10 +339,7 @@ export async function run(
       forgetsToken: flags["no-token"],
       timeline: (event, isOwn) => output.event(event, isOwn),
       output,
-      hosts:
-        engineUrl === undefined
-          ? undefined
-          : await hostSetup(flags, engineUrl, output, () => stopped !== undefined),
+      hosts: engineUrl === undefined ? undefined : await hostSetup(flags, engineUrl, output, isStopping),
     },
     stop,
   );
@@ -389,7 +393,9 @@ export async function run(
   for (const warning of warningsFor(system.cluster, directory, flags)) output.say("warn", "warning", warning);
   void announceReady(system, flags, output)
     .then(() => announceConsole(directory, flags, output))
-    .then(() => (flags["warm-up"] ? announceWarmUp(system, directory, shape, output) : undefined));
+    .then(() =>
+      flags["warm-up"] ? announceWarmUp(system, directory, shape, output, isStopping) : undefined,
+    );
   const code = await ended.promise;
   await system.close();
   output.say("info", "stopped", "stopped");

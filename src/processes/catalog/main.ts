@@ -53,7 +53,8 @@ export async function startCatalog(
   });
   readHost.applied.onWait = (position) => feed.waitFor(position);
   host.onReplicas?.((replicas) => feed.replicasChanged(replicas));
-  await ready.promise;
+  host.stopSignal?.addEventListener("abort", () => ready.resolve());
+  if (!host.stopSignal?.aborted) await ready.promise;
   const listener = await Listener.open(
     config.listen,
     (connection) => accept(connection, cluster, readHost, feed),

@@ -210,9 +210,9 @@ export async function startFrontend(config: FrontendConfig, host: ProcessHost): 
     http.setKeepAlive(!isDraining);
     for (const { part } of started) part?.setDraining?.(isDraining);
   });
-  await conditions.until(
-    () => sessionKeeper.session !== undefined && started.every(({ part }) => part?.isReady?.() ?? true),
-  );
+  const hasStarted = (): boolean =>
+    sessionKeeper.session !== undefined && started.every(({ part }) => part?.isReady?.() ?? true);
+  await conditions.until(() => hasStarted() || host.stopSignal?.aborted === true);
   return {
     status: () => {
       const { leader } = replicas;

@@ -4,6 +4,7 @@
  */
 
 import { randomBytes } from "node:crypto";
+import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { usageFailure } from "../../lib/command-line/command-failure.ts";
 import type { SettingInForce } from "../../lib/command-line/setting.ts";
@@ -42,6 +43,7 @@ import {
   refuseInterrupted,
   replicaIds,
   type SystemFormats,
+  warmUpFolder,
 } from "./data-directory/data-directory.ts";
 import { DiskMonitor, diskSamples, measureDisk } from "./data-directory/disk-usage.ts";
 import { HighestPosition, newHostPosition } from "./data-directory/highest-position.ts";
@@ -212,7 +214,10 @@ export async function startSystem(options: SystemOptions, down: () => Promise<vo
     const count = requested.orders ?? (joined?.shared === undefined ? defaultOrders : 1);
     const host = existing?.file.host ?? joined?.host;
     const ids = existing ? replicasOf(existing.file).map(({ id }) => id) : replicaIds(count, host);
-    if (existing !== undefined) await waitForEarlierProcesses(directory, ids);
+    if (existing !== undefined) {
+      await waitForEarlierProcesses(directory, ids);
+      rmSync(join(directory, warmUpFolder), { recursive: true, force: true, maxRetries: 3 });
+    }
     const secret = existing?.secret ?? joined?.secret ?? randomBytes(32).toString("hex");
     const outside = host && hosts && (await hosts.outside(host, secret));
     const settings = { ...options, outside };

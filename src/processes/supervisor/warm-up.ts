@@ -6,19 +6,22 @@
 import { randomBytes, randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { mkdirSync, rmSync } from "node:fs";
+import { rm } from "node:fs/promises";
 import { Agent, type IncomingMessage, request } from "node:http";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { present } from "../../lib/assert.ts";
 import { internalHost } from "../../lib/net/port-blocks.ts";
 import type { MarketDefinition } from "../../market/definition/definition.ts";
+import type { ProcessConfig } from "../../protocol/process.ts";
 import { configsOf, type LayoutOptions, layOut, type RunShape } from "./children/layout.ts";
 import type { Supervisor } from "./children/supervisor.ts";
-import { createCluster, type SystemFormats } from "./data-directory/data-directory.ts";
+import { createCluster, type SystemFormats, warmUpFolder } from "./data-directory/data-directory.ts";
+import { isDiskShort, measureDisk } from "./data-directory/disk-usage.ts";
 
 const load = { orders: 20_000, clients: 16, items: 100, withinMs: 60_000 } as const;
-/** A market that has applied this many commands meanwhile has real buyers, and needs the processor for them. */
-const busyAfterCommands = 300;
+/** The warm-up ends if the real market has applied commands at this average rate since the warm-up began. */
+const busyCommandsPerSecond = 50;
 const answerWithinMs = 30_000;
 
 export interface WarmUpOptions extends Pick<SystemFormats, "format"> {
@@ -26,6 +29,7 @@ export interface WarmUpOptions extends Pick<SystemFormats, "format"> {
   readonly directory: string;
   readonly shape: RunShape;
   readonly output: LayoutOptions["output"];
+  readonly isStopping: () => boolean;
 }
 
 const market: MarketDefinition = {
@@ -40,36 +44,60 @@ const market: MarketDefinition = {
   })),
 };
 
-/** Resolves to the number of scratch orders. Whether or not it fails, it leaves no files. */
+/** Resolves to the number of scratch orders. Rejects with the reason if it ends early. In both cases it removes its files. */
 export async function warmUp(supervisor: Supervisor, given: WarmUpOptions): Promise<number> {
-  const directory = join(given.directory, "warm-up");
-  const remove = (): void => rmSync(directory, { recursive: true, force: true, maxRetries: 3 });
-  const inRole = (role: string) => supervisor.processes.filter((each) => each.role === role);
-  remove();
-  process.once("exit", remove);
-  try {
-    const configs = await createScratch({ ...given, directory }, inRole("order").length);
-    for (const config of configs) {
-      const host = present(inRole(config.role)[config.id - 1], "a process for each role");
-      const answer = await host.ask("scratch", { config }, answerWithinMs);
-      if (answer === undefined || answer.error !== undefined)
-        throw new Error(`${host.name}: ${answer?.error ?? "no answer"}`);
-    }
-    const ports = configs.flatMap((config) => (config.role === "frontend" ? config.listen.port : []));
-    const { processes } = await supervisor.status();
-    const busyAt = Math.max(...processes.map(({ position = 0 }) => position)) + busyAfterCommands;
-    return await placeOrders(ports, () => supervisor.highestPosition.value > busyAt);
-  } finally {
-    for (const each of supervisor.processes.toReversed()) await each.ask("scratch", {}, answerWithinMs);
-    process.off("exit", remove);
-    remove();
+  if (isDiskShort(await measureDisk(given.directory))) throw new Error("the disk has too little free space");
+  const directory = join(given.directory, warmUpFolder);
+  const removal = { recursive: true, force: true, maxRetries: 3 };
+  const removeAtExit = (): void => rmSync(directory, removal);
+  process.once("exit", removeAtExit);
+  const sold = sell(supervisor, { ...given, directory });
+  await Promise.allSettled([sold]);
+  const failures: string[] = [];
+  for (const each of supervisor.processes.toReversed()) {
+    const error = await each.stopScratch(answerWithinMs);
+    if (error !== undefined) failures.push(`${each.name}: ${error}`);
   }
+  await rm(directory, removal);
+  process.off("exit", removeAtExit);
+  if (failures.length > 0) throw new Error(failures.join("; "));
+  return await sold;
+}
+
+/** Starts the scratch market in `given.directory`, and places its orders. */
+async function sell(supervisor: Supervisor, given: WarmUpOptions): Promise<number> {
+  const inRole = (role: string) => supervisor.processes.filter((each) => each.role === role);
+  const token = randomUUID();
+  const configs = await createScratch(given, inRole("order").length, token);
+  for (const config of configs) {
+    const host = present(inRole(config.role)[config.id - 1], "a process for each role");
+    const answer = await host.ask("scratch", { config }, answerWithinMs);
+    if (answer === undefined || answer.error !== undefined)
+      throw new Error(`${host.name}: ${answer?.error ?? "no answer"}`);
+  }
+  const ports = configs.flatMap((config) => (config.role === "frontend" ? config.listen.port : []));
+  const { highestPosition } = supervisor;
+  const { processes } = await supervisor.status();
+  const position = Math.max(highestPosition.value, ...processes.map(({ position = 0 }) => position));
+  const beganMs = performance.now();
+  return await placeOrders(ports, token, () => {
+    if (given.isStopping()) throw new Error("the market is stopping");
+    const seconds = Math.ceil((performance.now() - beganMs) / 1_000);
+    if (highestPosition.value > position + seconds * busyCommandsPerSecond)
+      throw new Error("real orders need the processor");
+  });
 }
 
 /** Returns the configurations of its processes, in the order in which they start. */
-async function createScratch(given: WarmUpOptions, orders: number) {
+async function createScratch(
+  given: WarmUpOptions,
+  orders: number,
+  token: string,
+): Promise<readonly ProcessConfig[]> {
   const { directory, output } = given;
-  const shape = { ...given.shape, archive: undefined, dialect: undefined, settings: {} };
+  // Other users of this machine can reach the port, and must not place orders in these processes.
+  const access = { settings: { access: "private" }, allowedOrigins: [] };
+  const shape = { ...given.shape, ...access, archive: undefined, dialect: undefined };
   const options: LayoutOptions = {
     directory,
     host: internalHost,
@@ -78,7 +106,7 @@ async function createScratch(given: WarmUpOptions, orders: number) {
     shape,
     output,
   };
-  const [secret, token] = [randomBytes(32).toString("hex"), randomUUID()];
+  const secret = randomBytes(32).toString("hex");
   // The replicas get so small a market with their configuration.
   const formats = { ...given, writeBootstrapFile: () => {} };
   mkdirSync(directory, { mode: 0o700 });
@@ -91,8 +119,15 @@ async function createScratch(given: WarmUpOptions, orders: number) {
   return configsOf(options, layout, { ...cluster, token, bootstrapFile: undefined });
 }
 
-/** A quarter of the buyers look the item up, hold it and confirm the hold. The others order at once. */
-async function placeOrders(ports: readonly number[], isBusy: () => boolean): Promise<number> {
+/**
+ * A quarter of the buyers look the item up, hold it and confirm the hold. The others order at once. `beforeOrder` throws to
+ * end the load.
+ */
+async function placeOrders(
+  ports: readonly number[],
+  token: string,
+  beforeOrder: () => void,
+): Promise<number> {
   const agent = new Agent({ keepAlive: true });
   const endMs = performance.now() + load.withinMs;
   let placed = 0;
@@ -105,7 +140,7 @@ async function placeOrders(ports: readonly number[], isBusy: () => boolean): Pro
         path,
         agent,
         method: body ? "POST" : "GET",
-        headers,
+        headers: { ...headers, authorization: `Bearer ${token}` },
         timeout: answerWithinMs,
       });
       sent
@@ -117,7 +152,8 @@ async function placeOrders(ports: readonly number[], isBusy: () => boolean): Pro
       if (response.statusCode !== 200) throw new Error(reply);
       return reply;
     };
-    while (placed < load.orders && performance.now() < endMs && !isBusy()) {
+    while (placed < load.orders && performance.now() < endMs) {
+      beforeOrder();
       const number = placed++;
       const item = number % load.items;
       const units =

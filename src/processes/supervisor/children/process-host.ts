@@ -25,6 +25,7 @@ import { monotonicMs } from "./event-clock.ts";
 import { openFilesMax } from "./open-files.ts";
 import { PendingRequests } from "./pending-requests.ts";
 import { RequestLines } from "./request-lines.ts";
+import { type ScratchRole, startScratchRole } from "./scratch-role.ts";
 import { ipcChannel, type SupervisorChannel } from "./supervisor-channel.ts";
 
 /** Starts the role that a configuration describes; resolves once it is ready. */
@@ -59,15 +60,6 @@ function processSamples(): readonly Sample[] {
   ];
 }
 
-/** Nobody hears of a scratch market's events. If it fails, so do the requests that the supervisor sends to it. */
-const scratchHost: ProcessHost = {
-  watched: false,
-  emit() {},
-  fatal() {},
-  cluster: async () => answered<ClusterStatus>(undefined),
-  metrics: async () => [],
-};
-
 export class SupervisedHost implements ProcessHost {
   readonly openFilesMax = openFilesMax();
   readonly #start: StartRole;
@@ -85,7 +77,7 @@ export class SupervisedHost implements ProcessHost {
   #watched = false;
   #heardSignals = false;
   #running: RunningProcess | undefined;
-  #scratch: Promise<RunningProcess> | undefined;
+  #scratch: ScratchRole | undefined;
   #stopping = false;
   /** The order replicas, if they have changed since the start. */
   #orders: readonly ServiceAddress[] | undefined;
@@ -271,8 +263,8 @@ export class SupervisedHost implements ProcessHost {
 
   async #setScratch(config: ProcessConfig | undefined): Promise<void> {
     const earlier = this.#scratch;
-    this.#scratch = config && this.#start(config, scratchHost);
-    await Promise.all([this.#scratch, earlier?.then((role) => role.stop())]);
+    this.#scratch = config && startScratchRole((host) => this.#start(config, host));
+    await Promise.all([this.#scratch?.started, earlier?.stop()]);
   }
 
   /** Acknowledges the connection before reading from it: see `taken` in protocol/process.ts. */

@@ -253,6 +253,12 @@ export class SupervisedProcess {
     return response as ResponseTo<Kind> | undefined;
   }
 
+  /** Stops the process's scratch role, and returns its error if it has failed. A paused process stops it when it resumes. */
+  async stopScratch(withinMs: number): Promise<string | undefined> {
+    if (this.#life.state !== "ready") this.#send({ kind: "scratch", ticket: 0 });
+    return (await this.ask("scratch", {}, withinMs))?.error;
+  }
+
   /** The supervisor's metrics of the process and, if it responds in time, the process's own. */
   async askMetrics(): Promise<ProcessMetrics> {
     const own = await this.ask("ask-metrics", {});

@@ -41,6 +41,8 @@ import {
 import { firstIdOf } from "./host-record.ts";
 
 export const orderName = (id: number): string => `order-${id}`;
+/** The folder in the data directory that holds the scratch market during a warm-up. */
+export const warmUpFolder = "warm-up";
 
 /** Functions that write files whose formats this folder does not know. */
 export interface SystemFormats {

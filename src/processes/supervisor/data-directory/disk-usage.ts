@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { within } from "../../../lib/waiting.ts";
 import type { Sample } from "../../../protocol/metrics.ts";
 import type { DiskUsage } from "../../../protocol/process.ts";
+import { warmUpFolder } from "./data-directory.ts";
 
 /** The limits of the alerts DiskLow and DiskFillsUp in docs/alerts.yml. */
 const diskLimits = { freeBytesMin: 1024 ** 3, fullInSecondsMin: 4 * 24 * 3_600 } as const;
@@ -41,6 +42,7 @@ export async function measureDisk(directory: string): Promise<DiskUsage> {
   let tightest = await statfs(directory);
   let dataBytes = 0;
   for (const name of await readdir(directory)) {
+    if (name === warmUpFolder) continue;
     const path = join(directory, name);
     const isReplica = /^order-\d+$/.test(name);
     dataBytes += await bytesOf(path, isReplica ? stat : lstat);

@@ -1,0 +1,38 @@
+/** A process's second role, which serves the scratch market of a warm-up. Its events and metrics go nowhere. */
+import { OperatingFailure } from "../../../lib/failure.ts";
+import type { ProcessHost, RunningProcess } from "../../../protocol/process.ts";
+
+export interface ScratchRole {
+  readonly started: Promise<unknown>;
+  /** Stops the role, also while it starts. Rejects if the role has failed. */
+  stop(): Promise<void>;
+}
+
+/** A fatal error stops only this role, and not the process. */
+export function startScratchRole(start: (host: ProcessHost) => Promise<RunningProcess>): ScratchRole {
+  const stopping = new AbortController();
+  const outcome = Promise.withResolvers<void>();
+  const started = start({
+    watched: false,
+    stopSignal: stopping.signal,
+    emit() {},
+    fatal(error) {
+      outcome.reject(error);
+      stopping.abort();
+    },
+    cluster: () => Promise.reject(new OperatingFailure("unavailable", "A scratch market has no status.")),
+    metrics: async () => [],
+  });
+  stopping.signal.addEventListener("abort", () => {
+    started.then((role) => role.stop()).then(outcome.resolve, outcome.reject);
+  });
+  // A failure is reported later, by `stop`.
+  outcome.promise.catch(() => {});
+  return {
+    started,
+    stop() {
+      stopping.abort();
+      return outcome.promise;
+    },
+  };
+}
