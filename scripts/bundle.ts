@@ -9,7 +9,7 @@
 import { hash } from "node:crypto";
 import { appendFileSync, copyFileSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import { build } from "esbuild";
+import { build, type Plugin } from "esbuild";
 import { root } from "./check.ts";
 
 const orderThreads = ["src/storage/sqlite/reader-worker.ts", "src/storage/sqlite/writer-worker.ts"];
@@ -34,11 +34,29 @@ const documents = ["src/ui/manual/reference.html", "src/ui/manual/manual.css"];
 /** Of the command line only this part keeps running. It has the programs of few subcommands: see src/cli/subcommand-program.ts. */
 const supervisor = "src/cli/subcommands/up.ts";
 
-/** Parts that are needed only before a market exists. Loading them later would only cost memory. */
-const firstStartParts = ["src/cli/startup/creation-guard.ts", "src/cli/startup/auto-restore.ts"];
+/** Parts that are needed only at the start. Loading them later would only cost memory. */
+const startParts = [
+  "src/cli/startup/creation-guard.ts",
+  "src/cli/startup/auto-restore.ts",
+  "src/processes/supervisor/warm-up.ts",
+];
 
 /** Before the processes write their compile cache (src/cli/programs/run-role.ts). */
 const partsAfterMs = 2_500;
+
+/**
+ * Importing `node:http` as an ES module evaluates its `WebSocket` getter, which loads all of undici. That would cost each process
+ * about 10 MiB, so the bundles read only the exports that they use.
+ */
+const lazyHttpExports: Plugin = {
+  name: "lazy-http-exports",
+  setup(bundler): void {
+    bundler.onResolve({ filter: /^node:http$/ }, ({ path }) => ({ path, namespace: "builtin" }));
+    bundler.onLoad({ filter: /./, namespace: "builtin" }, ({ path }) => ({
+      contents: `module.exports = process.getBuiltinModule("${path}");`,
+    }));
+  },
+};
 
 const nameOf = (program: string): string => basename(program, ".ts");
 
@@ -55,17 +73,18 @@ async function bundle(program: string, directory: string): Promise<readonly stri
     platform: "node",
     target: "node24",
     packages: "external",
+    plugins: [lazyHttpExports],
     metafile: true,
     logLevel: "warning",
   });
   const parts = Object.entries(metafile.outputs).filter(([, { entryPoint }]) => entryPoint !== undefined);
   const resident = parts.some(([, { entryPoint }]) => entryPoint === supervisor) ? supervisor : program;
   const later = parts.flatMap(([path, { entryPoint = "" }]) =>
-    [program, resident, ...firstStartParts].includes(entryPoint) ? [] : [basename(path)],
+    [program, resident, ...startParts].includes(entryPoint) ? [] : [basename(path)],
   );
   for (const [path, { entryPoint }] of parts)
     if (entryPoint === resident && later.length > 0) appendFileSync(join(root, path), loadLater(later));
-  return Object.keys(metafile.inputs);
+  return Object.keys(metafile.inputs).filter((path) => !path.startsWith("builtin:"));
 }
 
 /**
