@@ -54,3 +54,17 @@ test("the journal explains each hold", () => {
   const dearer = { ...order, lines: [{ ...line, priceMinor: 9 }] };
   assert.match(problem(lamp, confirmed, [begun, ordered], [dearer]), /became another order/);
 });
+
+test("the journal must have a sale's mark once the hold has ended", () => {
+  const marks = { sales: [position(2)] };
+  const ended: JournalChange = { kind: "hold-ended", hold: released };
+  assert.equal(journalProblem(rows(lamp, { ...made, marks }, [begun])), undefined);
+  assert.match(
+    journalProblem(rows(lamp, { ...released, marks }, [begun, ended])) ?? "",
+    /not as the journal says/,
+  );
+  assert.match(
+    journalProblem(rows(lamp, { ...made, marks: { isOffer: true } }, [begun])) ?? "",
+    /not as the journal says/,
+  );
+});

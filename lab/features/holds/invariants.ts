@@ -43,10 +43,19 @@ export function journalProblem(rows: ReplicaRows): string | undefined {
     const problem = historyProblem(history, orders, confirmed);
     if (problem !== undefined) return `the hold of position ${position} ${problem}`;
     const now = holds.get(position);
-    if (now !== undefined && !isDeepStrictEqual(now, history.map(holdIn).at(-1)))
+    const last = history.map((change) => journaled(holdIn(change))).at(-1);
+    if (now !== undefined && !isDeepStrictEqual(journaled(now), last))
       return `the hold of position ${position} is ${JSON.stringify(now)}, not as the journal says: ${JSON.stringify(history.at(-1))}`;
   }
   return undefined;
+}
+
+/**
+ * The part of a hold that its last journal entry must show. A sale marks an active hold after that entry is recorded. Late
+ * payments need the mark only once the hold has ended, and the entry of its end has it.
+ */
+function journaled(hold: HoldRow): object {
+  return hold.end === undefined ? { ...hold, marks: { ...hold.marks, sales: undefined } } : hold;
 }
 
 function historyProblem(
