@@ -60,7 +60,9 @@ test("S3", { skip: skipWithoutS3 }, async (t) => {
       (await call(`${market.url}/orders`, { body: { name: "FishCo", quantity: 1, type: "sell" } })).status;
     await caughtUp(market);
     const keys = () => keysOf(openArchive("s3://shop/kept", environment), `${market.cluster}/`);
-    const first = (await keys()).filter((key) => !key.endsWith("market.json"));
+    const neverPruned = /\/(market\.json|findings-|markers\/)/;
+    const first = (await keys()).filter((key) => !neverPruned.test(key));
+    assert.ok(first.length > 0);
     server.kill("SIGSTOP");
     try {
       assert.equal(await sell(), 200);
