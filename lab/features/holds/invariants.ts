@@ -43,8 +43,8 @@ export function journalProblem(rows: ReplicaRows): string | undefined {
     const problem = historyProblem(history, orders, confirmed);
     if (problem !== undefined) return `the hold of position ${position} ${problem}`;
     const now = holds.get(position);
-    const last = history.map((change) => journaled(holdIn(change))).at(-1);
-    if (now !== undefined && !isDeepStrictEqual(journaled(now), last))
+    const last = history.map(holdIn).at(-1);
+    if (now !== undefined && !isDeepStrictEqual(journaled(now), last && journaled(last)))
       return `the hold of position ${position} is ${JSON.stringify(now)}, not as the journal says: ${JSON.stringify(history.at(-1))}`;
   }
   return undefined;
