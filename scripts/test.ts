@@ -54,12 +54,17 @@ const fullLimitMs = 4 * 60 * 60_000;
 /** Files that take at least this long are listed. */
 const slowSeconds = 10;
 
+/** How many lines of each failure the summary repeats, for those who see only the end of the output. */
+const summaryLines = 12;
+
 interface Row {
   readonly name: string;
   readonly files: number;
   readonly passed: number;
   readonly failed: number;
   readonly skipped: readonly string[];
+  /** The beginning of each failure's report. */
+  readonly failures: readonly string[];
   readonly seconds: number;
 }
 
@@ -103,6 +108,10 @@ async function runJobs(jobs: readonly Job[], concurrency: number): Promise<reado
       passed: own.reduce((sum, { tally }) => sum + tally.passed, 0),
       failed: own.reduce((sum, { tally }) => sum + tally.failed, 0),
       skipped: own.flatMap(({ tally }) => tally.skipped),
+      failures: own
+        .flatMap(({ tally }) => tally.report)
+        .filter((text) => text.startsWith("✖"))
+        .map((text) => text.split("\n", summaryLines).join("\n")),
       seconds: own.at(-1)?.seconds ?? 0,
     }),
   );
@@ -124,7 +133,7 @@ async function checkRow(): Promise<Row> {
   const { passed, failed, seconds } = await runChecks(
     process.env.BAZAAR_TEST_DEPTH === "quick" ? "quick" : values.slow ? "long" : "all",
   );
-  return { name: "check", files: 0, passed, failed, skipped: [], seconds };
+  return { name: "check", files: 0, passed, failed, skipped: [], failures: [], seconds };
 }
 
 /** Print the table and the last line. Returns whether everything passed. */
@@ -141,6 +150,7 @@ function summarize(rows: readonly Row[], seconds: number): boolean {
     console.log(line(row.name, ...cells));
   }
   for (const name of skipped) console.log(`skipped: ${relative(root, name)}`);
+  for (const text of rows.flatMap((row) => row.failures)) console.log(`\n${text}`);
   const isExcused = (row: Row): boolean => proveNames.includes(row.name) && row.skipped.length > 0;
   const idle = rows.filter((row) => row.passed + row.failed === 0 && !isExcused(row));
   for (const row of idle) console.log(`FAILED: the group ${row.name} ran no test`);
