@@ -2,6 +2,7 @@
 import { spawnSync } from "node:child_process";
 import { chownSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { choosePort } from "../../src/lib/net/choose-port.test-support.ts";
 import {
   findPostgresPrograms,
   userForPostgres,
@@ -9,7 +10,7 @@ import {
 import type { Started } from "../servers.ts";
 import { TemporaryDirectory } from "../temporary-directory.ts";
 import { PostgresConnection } from "./postgres-client.ts";
-import { connected, type DatabaseServer, freePort, startServer } from "./programs.ts";
+import { connected, type DatabaseServer, startServer } from "./programs.ts";
 
 export interface PostgresServers {
   /** Of the primary, which accepts connections. */
@@ -36,7 +37,7 @@ export async function startPostgresServers(hasStandby: boolean): Promise<Postgre
   };
   const servers = new Map<string, DatabaseServer>();
   const start = async (name: string, ...words: readonly string[]): Promise<number> => {
-    const port = await freePort();
+    const port = await choosePort();
     const place = ["-D", name, "-h", "127.0.0.1", "-p", `${port}`, "-k", directory.path];
     servers.set(name, startServer(directory, join(programs, "postgres"), [...place, ...words], user ?? {}));
     (await connected(() => PostgresConnection.connect(port, {}))).close();

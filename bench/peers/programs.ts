@@ -1,7 +1,6 @@
 /** The database servers: where they are installed, and how they run in a temporary directory. */
 import { type ChildProcess, type SpawnOptions, spawn } from "node:child_process";
 import { once } from "node:events";
-import { createServer } from "node:net";
 import type { Tool } from "../../scripts/debian-tools.ts";
 import { findProgram } from "../../scripts/debian-tools.ts";
 import { findPostgresPrograms } from "../../src/replication/external/postgres/postgres-programs.test-support.ts";
@@ -14,17 +13,6 @@ export const databaseTools: readonly Tool[] = [
   { debianPackage: "etcd-server", isThere: () => findProgram("etcd") !== undefined },
   { debianPackage: "wrk", isThere: hasWrk },
 ];
-
-/** A port that is free now. */
-export async function freePort(): Promise<number> {
-  const server = createServer().listen(0, "127.0.0.1");
-  await once(server, "listening");
-  const address = server.address();
-  server.close();
-  await once(server, "close");
-  if (typeof address !== "object" || address === null) throw new Error("no port is free");
-  return address.port;
-}
 
 export interface DatabaseServer {
   readonly pid: number;
