@@ -89,9 +89,6 @@ export const storedEverywhere = async ({ url }: Pick<Server, "url">): Promise<Me
   return { operations: 1, seconds: (performance.now() - began) / 1_000, errors: 0 };
 };
 
-/** A leader hands over after ten seconds, but never to a replica that answers slowly. So the wait has an end. */
-const handOverMs = 15_000;
-
 /**
  * Waits without requests until the preferred replica leads. If another one won the first election, it would hand over
  * during a later measurement, and two processes would each be leader for a part of it.
@@ -99,7 +96,7 @@ const handOverMs = 15_000;
 export const preferredLeader: Work["measure"] = async ({ market }) => {
   if (market === undefined) throw new Error("this system has no leader");
   const began = performance.now();
-  await poll(() => market.hasPreferredLeader(), handOverMs);
+  await market.untilLeaderStays();
   return { operations: 1, seconds: (performance.now() - began) / 1_000, errors: 0 };
 };
 

@@ -1,5 +1,6 @@
 /** Plain HTTP: a request is sent exactly as given, without the retries of a client. */
 import { connect } from "node:net";
+import { eventually } from "./wait.ts";
 
 export interface Answer {
   readonly status: number;
@@ -59,9 +60,21 @@ export async function seriesOf(url: string, name: string): Promise<ReadonlyMap<s
   return series;
 }
 
-/** The sum of a metric over all processes. */
-export async function metric(url: string, name: string): Promise<number> {
-  return [...(await seriesOf(url, name)).values()].reduce((sum, value) => sum + value, 0);
+/** Like `seriesOf`, but waits until at least this many processes report the metric. */
+export function completeSeriesOf(
+  url: string,
+  name: string,
+  processes: number,
+): Promise<ReadonlyMap<string, number>> {
+  return eventually(`${name} of ${processes} processes`, async () => {
+    const series = await seriesOf(url, name);
+    return series.size >= processes && series;
+  });
+}
+
+/** The sum of a metric over all processes, once at least `processes` of them report it. */
+export async function metric(url: string, name: string, processes = 0): Promise<number> {
+  return [...(await completeSeriesOf(url, name, processes)).values()].reduce((sum, value) => sum + value, 0);
 }
 
 /** Send these bytes, and read until the server closes the connection. */

@@ -66,7 +66,10 @@ export interface MarketOptions {
 
 const startWithinMs = 120_000;
 const stopWithinMs = 30_000;
+const freshWithinMs = 3_000;
 const comparedWithinMs = 60_000;
+/** A leader hands over after ten seconds, but never to a replica that answers slowly. So the wait has an end. */
+const transferWithinMs = 15_000;
 const logLinesShown = 25;
 /** This process reserves the public ports. A reservation by `up` would end with `stop`, and another market could take the port. */
 const publicPorts = new PortBlocks(Math.random);
@@ -98,6 +101,8 @@ export class Market {
   readonly #seen = new Set<number>();
   /** The ids of processes that were ended without the supervisor. */
   readonly #ended = new Set<number>();
+  /** The ids of processes that were paused without the supervisor. */
+  readonly #paused = new Set<number | null>();
 
   private constructor(options: MarketOptions) {
     this.#options = options;
@@ -242,7 +247,18 @@ export class Market {
     return reply;
   }
 
+  /** The supervisor shows the previous status of a process that is too busy to answer, so this asks again for a while. */
   async status(): Promise<ClusterStatus> {
+    const isStale = ({ silent, host, pid }: ProcessRow): boolean =>
+      silent === true && host === undefined && !this.#paused.has(pid);
+    const fresh = await poll(async () => {
+      const cluster = await this.#askStatus();
+      return !cluster.processes.some(isStale) && cluster;
+    }, freshWithinMs);
+    return fresh ?? (await this.#askStatus());
+  }
+
+  async #askStatus(): Promise<ClusterStatus> {
     const reply = await this.ask({ verb: "status" });
     if (reply.kind !== "status") throw new Error(`not a status: ${JSON.stringify(reply)}`);
     for (const { pid } of reply.cluster.processes) if (pid !== null) this.#seen.add(pid);
@@ -283,9 +299,16 @@ export class Market {
     return preferred?.name === leader;
   }
 
+  /** Wait until no transfer of leadership is to come. Only the embedded log has such transfers. */
+  async untilLeaderStays(): Promise<void> {
+    const { engine, leader } = await this.status();
+    if (engine === "embedded" && leader !== null)
+      await poll(() => this.hasPreferredLeader(), transferWithinMs);
+  }
+
   async followers(): Promise<string[]> {
-    const { leader, processes } = await this.status();
-    return processes.filter(({ role, name }) => role === "order" && name !== leader).map(({ name }) => name);
+    const leader = await this.leader();
+    return (await this.processes("order")).map(({ name }) => name).filter((name) => name !== leader);
   }
 
   /**
@@ -336,6 +359,8 @@ export class Market {
     for (const { pid } of rows) {
       if (pid === null || !isMarked(pid, this.data)) continue;
       if (signal === "SIGKILL" || signal === "SIGTERM") this.expectExit(pid);
+      if (signal === "SIGSTOP") this.#paused.add(pid);
+      if (signal === "SIGCONT") this.#paused.delete(pid);
       try {
         process.kill(pid, signal);
       } catch (error) {
@@ -345,7 +370,7 @@ export class Market {
   }
 
   async #signalNamed(signal: NodeJS.Signals, names: readonly string[]): Promise<void> {
-    const { processes } = await this.status();
+    const { processes } = await this.#askStatus();
     this.signal(
       signal,
       processes.filter(({ name }) => names.includes(name)),

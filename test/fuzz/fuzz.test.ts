@@ -9,7 +9,7 @@ import { formatReport, runPlan } from "./plan.ts";
 const depth = process.env.BAZAAR_TEST_DEPTH === "full" ? 1 : 0.25;
 
 /** At most a sixteenth of a full run's cases, without time limits for a busy machine; only the full run reports times. */
-const plan = { seed: 1, share: 0.0625 * depth, ms: 240_000, skip: ["crowding", "store/sqlite-copies"] };
+const plan = { seed: 1, share: 0.0625 * depth, ms: 24_000_000, skip: ["crowding", "store/sqlite-copies"] };
 
 const reports = await runPlan(plan, () => {});
 

@@ -72,7 +72,7 @@ test("a buyer cannot keep an item by holding it again and again", async () => {
   const token = await buyerToken(await addKey(market(), "app"), "mallory");
   const limit = (secondsPerItem: number) =>
     call(`${url}/access`, { method: "PATCH", body: { secondsPerItem }, token: operator });
-  dataOf(await limit(3));
+  dataOf(await limit(6));
   const hold = () => call(`${url}/holds`, { body: { ...tickets(10), expiresIn: 900 }, token });
   const { id } = dataOf(await hold());
   await eventually("the hold to expire", async () => {

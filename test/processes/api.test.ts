@@ -185,7 +185,7 @@ describe("the API", { concurrency: true }, () => {
       for (const row of apiTable(definition, isStandalone))
         await t.test(`${row.call}: ${row.what}`, () => asker.ask(row));
       await t.test("the metrics are a text of their own", async () => {
-        assert.equal(await metric(market.url, "bazaar_replicas_connected"), 1);
+        assert.equal(await metric(market.url, "bazaar_replicas_connected", 1), 1);
         asker.calls.add("GET /metrics");
       });
       await t.test("the reference is a page for people", async () => {

@@ -1,6 +1,6 @@
 /** What every kind of archive must survive. */
 import assert from "node:assert/strict";
-import { renameSync, rmSync } from "node:fs";
+import { globSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
 import { call, dataOf } from "../../lab/harness/http.ts";
@@ -19,7 +19,7 @@ export function archiveOf(
   const report = async (): Promise<ArchiveStatus | undefined> => {
     const { processes, leader } = await market.status();
     const status = processes.find(
-      (row) => row.archive && (host ? row.host === host : row.name === leader),
+      (row) => row.archive && !row.silent && (host ? row.host === host : row.name === leader),
     )?.archive;
     return status && holds(status) ? status : undefined;
   };
@@ -28,6 +28,15 @@ export function archiveOf(
 
 export const caughtUp = (market: Market): Promise<ArchiveStatus> =>
   archiveOf(market, ({ isRestorable, lagMs, problem }) => isRestorable && lagMs === 0 && !problem);
+
+/** Dates the objects back, which shortens the 75 s that `--auto-restore` waits for the market's silence. */
+export function age(archive: string, byMs = 100_000): void {
+  for (const path of globSync([`${archive}/*/log/*/*/*.gz`, `${archive}/*/copies/*/done-*`]))
+    renameSync(
+      path,
+      path.replace(/(?<=-)\d{13}(?=-[\w.]+$)/, (ms) => `${Number(ms) - byMs}`),
+    );
+}
 
 /** Restores, and starts the result. `said`: the output of `restore`. */
 export async function startRestored(t: TestContext, words: readonly string[], options: MarketOptions = {}) {

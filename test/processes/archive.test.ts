@@ -112,7 +112,7 @@ test("orders go on while the archive is missing, and it becomes whole again", as
     /^The archive is not written: .* does not exist: mount its volume/m,
   );
   assert.match((await market.run("doctor")).stdout, /The archive is not written/);
-  assert.equal(await metric(market.url, "bazaar_archive_failing"), 1);
+  assert.equal(await metric(market.url, "bazaar_archive_failing", 1), 1);
   assert.doesNotMatch((await call(`${market.url}/cluster`)).body, /archive/);
   await sell();
   renameSync(`${archive}.away`, archive);

@@ -52,7 +52,10 @@ test("exports are equal, and a backup under load has every order acknowledged be
   const shopping = market.run("shop", "--iterations", "150", "--clients", "8");
   await placed(market, 200);
   await market.strikeLeader("kill");
-  const cancelled = await call(`${market.url}/orders/0/cancel`, { body: {} });
+  const cancelled = await eventually("a definite answer", async () => {
+    const answer = await call(`${market.url}/orders/0/cancel`, { body: {}, key: "cancel" });
+    return ![503, 504].includes(answer.status) && answer;
+  });
   assert.equal(cancelled.status, 200);
   await placed(market, 400);
 
@@ -80,8 +83,8 @@ test("exports are equal, and a backup under load has every order acknowledged be
       assert.deepEqual([await statusAt(at - 1), await statusAt(at)], ["filled", "cancelled"]);
       await market.hold("order-2");
       assert.ok((await exported(market, "order-2", through)) === first);
-      await market.start("order-2");
       const later = await market.run("export", "order-2", "--through", "99999999");
+      await market.start("order-2");
       assert.equal(later.code, 1);
       assert.match(later.stderr, /ends at position \d+, before 99999999/);
     },

@@ -66,7 +66,7 @@ for (const frontends of [1, 2]) {
     const kept = new Agent({ keepAlive: true, maxSockets: 1 });
     t.after(() => kept.destroy());
     assert.equal(await order(port, kept), 200);
-    const max = await metric(url, "bazaar_connections_max");
+    const max = await metric(url, "bazaar_connections_max", frontends);
     assert.ok(max > 0 && max < openFilesMax * frontends, `${max} connections`);
     assert.match(market.said, new RegExp(`^connections ${max / frontends} at most`, "m"));
 
@@ -86,7 +86,10 @@ for (const frontends of [1, 2]) {
     await eventually("a warning", () => /connections are open, and new ones are refused/.test(market.said));
     leave();
     await eventually("new connections to be served", () => isServed(url));
-    assert.ok((await metric(url, "bazaar_connections_refused_total")) > 0);
+    await eventually(
+      "counted refusals",
+      async () => (await metric(url, "bazaar_connections_refused_total")) > 0,
+    );
     assert.deepEqual(await market.unexpectedEnds(), []);
   });
 }

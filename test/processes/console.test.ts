@@ -14,7 +14,7 @@ import {
   withoutChromium as skip,
   watchPage,
 } from "./browser.test-support.ts";
-import { shareMarket, startMarket, succeed } from "./market.test-support.ts";
+import { leaseWithinMs, shareMarket, startMarket, succeed } from "./market.test-support.ts";
 
 const evil = "<img src=x onerror=alert(1)>";
 const waitMs = 25_000;
@@ -54,13 +54,18 @@ const show = (screen: string): Promise<void> =>
 
 test("the page says who leads, and that nothing is wrong", { skip }, async () => {
   await openPage();
-  const { leader } = await market().untilHealthy();
   await page().getByRole("heading", { name: "Nothing is wrong" }).waitFor();
-  await page().getByText(`${leader} leads in term`).waitFor();
   await page().getByRole("banner").getByText("access: open").waitFor();
-  await page()
-    .getByRole("row", { name: new RegExp(`^${leader} leads`) })
-    .waitFor();
+  // The browser's start can delay the leader so much that another one is elected.
+  await eventually(
+    "the page to name the leader",
+    async () => {
+      const leader = await market().leader();
+      const row = page().getByRole("row", { name: new RegExp(`^${leader} leads`) });
+      return (await page().getByText(`${leader} leads in term`).isVisible()) && (await row.isVisible());
+    },
+    waitMs,
+  );
 });
 
 test("of two buyers of the last unit one gets it", { skip }, async () => {
@@ -109,20 +114,20 @@ test("killing the leader shows the gap, the next leader and the recovery", { ski
   await page()
     .getByText(/^[1-9]\d* orders placed/)
     .waitFor();
-  const { leader } = await market().status();
+  const { term } = await market().untilHealthy();
   await page().getByRole("button", { name: "Kill", exact: true }).click();
   await show("Timeline");
   const events = page().getByRole("list", { name: "Events, newest first" });
   await events.getByText("was killed (SIGKILL)").first().waitFor();
-  await eventually("another leader", async () => ((await market().status()).term > 1 ? true : undefined));
-  await events
-    .getByText(/was elected LEADER in term [2-9]/)
-    .first()
-    .waitFor();
+  const next = await eventually("another leader", async () => {
+    const cluster = await market().status();
+    return cluster.processes.find((row) => row.state === "leader" && (row.term ?? 0) > term)?.term;
+  });
+  await events.getByText(`was elected LEADER in term ${next}`).first().waitFor();
   await page().locator(".mark.fault").first().waitFor({ state: "attached" });
   await show("Processes");
   await page()
-    .getByRole("row", { name: new RegExp(`^${leader} (follows|leads).* 1$`) })
+    .getByRole("row", { name: /^order-\d (follows|leads).* 1$/ })
     .waitFor();
   await page().getByRole("heading", { name: "Nothing is wrong" }).waitFor();
 });
@@ -202,17 +207,21 @@ test("a broken promise is named, with the answers that show it", { skip }, async
 
 test("an order's way is told, from its client to the disks", { skip }, async () => {
   // After the faults before, the front-end gets no lease for some seconds.
-  await eventually("an order of which a lease holder was told", async () => {
-    const body = { name: "Ticket", quantity: 1, type: "sell" };
-    const { number } = dataOf(await call(`${market().url}/orders`, { body }));
-    await show("Trace an order");
-    await page().getByLabel("Order number").fill(`${number}`);
-    await page().getByRole("button", { name: "Show", exact: true }).click();
-    await page()
-      .getByText(/appended it to the log, as entry/)
-      .waitFor();
-    return (await page().getByText("which held a lease, to drop the items from its cache").count()) > 0;
-  });
+  await eventually(
+    "an order of which a lease holder was told",
+    async () => {
+      const body = { name: "Ticket", quantity: 1, type: "sell" };
+      const { number } = dataOf(await call(`${market().url}/orders`, { body }));
+      await show("Trace an order");
+      await page().getByLabel("Order number").fill(`${number}`);
+      await page().getByRole("button", { name: "Show", exact: true }).click();
+      await page()
+        .getByText(/appended it to the log, as entry/)
+        .waitFor();
+      return (await page().getByText("which held a lease, to drop the items from its cache").count()) > 0;
+    },
+    leaseWithinMs,
+  );
 });
 
 test("replay shows the cluster and its orders at an earlier time", { skip }, async () => {

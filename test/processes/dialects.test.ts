@@ -8,7 +8,7 @@ import { dialectNames } from "../../src/protocol/dialects.ts";
 import { orderTimes } from "../../src/protocol/request-deadlines.ts";
 import { ordersOf } from "../proof/large-market.ts";
 import { conversations, type DocumentedExchange, leaderPort } from "./documented-exchanges.test-support.ts";
-import { startMarket } from "./market.test-support.ts";
+import { leaseWithinMs, startMarket } from "./market.test-support.ts";
 import { publishedClients } from "./published-clients.test-support.ts";
 import { killLeader, Visitor } from "./visitor.test-support.ts";
 
@@ -76,10 +76,10 @@ for (const dialect of dialectNames) {
     const { url } = market;
     const { contentType, exchanges, leaderless } = conversations[dialect];
     const { resource } = await market.status();
-    const leader = await market.process(await market.leader());
     for (const exchange of exchanges) {
       await t.test(`${exchange.ask} ${exchange.status}`, async () => {
-        const held = (): Promise<void> => hold(url, exchange, contentType, leader.port);
+        const held = async (): Promise<void> =>
+          hold(url, exchange, contentType, (await market.process(await market.leader())).port);
         if (exchange.kept === undefined) return await held();
         // What was read is cached only under a lease, which a busy machine may lose for a moment.
         const isHeld = () =>
@@ -87,7 +87,7 @@ for (const dialect of dialectNames) {
             () => true,
             () => false,
           );
-        await eventually(`${exchange.kept} to be cached`, isHeld);
+        await eventually(`${exchange.kept} to be cached`, isHeld, leaseWithinMs);
       });
     }
 

@@ -21,7 +21,7 @@ import { EtcdCluster, hasEtcd } from "../../src/replication/external/etcd/etcd-c
 import { openArchive } from "../../src/storage/archive/objects/location.ts";
 import { reportEarlierMarkets } from "../../src/storage/archive/restore/earlier-markets.ts";
 import { notesIn, standingWarnings } from "../../src/storage/archive/shipping/local-notes.ts";
-import { caughtUp } from "./archive.test-support.ts";
+import { age, caughtUp } from "./archive.test-support.ts";
 import { cleanUp, startMarket, succeed, temporaryDirectory } from "./market.test-support.ts";
 
 const buy = async ({ url }: Market) =>
@@ -29,15 +29,6 @@ const buy = async ({ url }: Market) =>
 const guard = (start: EmptyStart) => guardCreation(start, assert.fail);
 const restore = (start: EmptyStart) =>
   autoRestore(start, { log: { engine: "embedded" }, host: undefined, orders: "1" }, () => {});
-
-/** Dates the objects back, so that `--auto-restore` does not wait for the market's silence. */
-function age(archive: string): void {
-  for (const path of globSync([`${archive}/*/log/*/*/*.gz`, `${archive}/*/copies/*/done-*`]))
-    renameSync(
-      path,
-      path.replace(/(?<=-)\d{13}(?=-[\w.]+$)/, (ms) => `${Number(ms) - 100_000}`),
-    );
-}
 
 test("a market whose data is lost is not created again", async (t) => {
   const archive = join(temporaryDirectory(t), "archive");

@@ -16,6 +16,8 @@ const daySeconds = 24 * 60 * 60;
 const withinMs = 40_000;
 
 const metricsOf = async ({ url }: Market): Promise<string> => (await call(`${url}/metrics`)).body;
+const untilMetric = (host: Market, line: RegExp) =>
+  eventually(`${line}`, async () => line.test(await metricsOf(host)));
 const statusOf = async (host: Market): Promise<string> => (await host.run("status")).stdout;
 
 test("three hosts on etcd", { skip: (!hasEtcd && "etcd is not installed") || cannotSetClock }, async (t) => {
@@ -71,9 +73,9 @@ test("three hosts on etcd", { skip: (!hasEtcd && "etcd is not installed") || can
       await eventually("the clock to be named", async () =>
         /the clock of the host a is 365 days ahead of this host's/.test(await statusOf(b)),
       );
-      assert.match(await metricsOf(b), /^bazaar_host_clock_offset_seconds\{.*host="a"\} 3153\d{4}$/m);
+      await untilMetric(b, /^bazaar_host_clock_offset_seconds\{.*host="a"\} 3153\d{4}$/m);
       assert.match(a.said, /most hosts contradict this host's clock/);
-      assert.equal((await a.status()).processes.length, 6, "it has not forgotten the other hosts");
+      await eventually("it to show the other hosts", async () => (await a.status()).processes.length === 6);
       clock.set(0);
       await eventually("the clocks to agree", async () => (await b.status()).clockOffsets === undefined);
     },
@@ -96,12 +98,12 @@ test("three hosts on etcd", { skip: (!hasEtcd && "etcd is not installed") || can
     const before = warnings();
     await etcd.kill(member);
     const downAt = performance.now();
-    await eventually("records of hosts to be out of date", async () => {
-      assert.equal((await b.status()).silentHosts, undefined);
-      return performance.now() - downAt > 7_000;
+    await eventually("all hosts to be shown though their records are out of date", async () => {
+      const areOutOfDate = performance.now() - downAt > 7_000;
+      return areOutOfDate && (await b.status()).silentHosts === undefined;
     });
     assert.match(await statusOf(b), /^requests to the engine that keeps the log fail: .*etcd/m);
-    assert.match(await metricsOf(b), /^bazaar_engine_failing\{process="order-21".*\} 1$/m);
+    await untilMetric(b, /^bazaar_engine_failing\{process="order-21".*\} 1$/m);
     assert.equal((await call(`${b.url}/readyz`)).status, 503);
     assert.ok(warnings() - before < 10, `${warnings() - before} warnings`);
     etcd.startMember(member);

@@ -42,7 +42,7 @@ test("a market moves from one machine to three hosts, survives the loss of one w
   await succeed(single, "shop", "--iterations", "20");
   const moving = single.file("moving.backup");
   await succeed(single, "backup", moving);
-  const { position: moved = 0 } = await single.process("order-1");
+  const { position: moved = 0, orders: movedOrders = 0 } = await single.process("order-1");
   const first = await ordersOf(single, "order-1", moved);
   await single.stop();
   const a = await startMarket(t, {
@@ -72,7 +72,7 @@ test("a market moves from one machine to three hosts, survives the loss of one w
   const shopping = b.run("shop", "--url", b.url, "--seconds", "8");
   await eventually("the first orders", async () => {
     const row = (await b.status()).processes.find(({ name }) => name === "order-21");
-    return (row?.orders ?? 0) > 5;
+    return (row?.orders ?? 0) > movedOrders + 5;
   });
   a.supervisor.kill("SIGKILL");
   await etcd.kill(present(etcd.members[0], "a member of etcd"));

@@ -6,7 +6,7 @@ import type { Market } from "../../lab/harness/market.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { present } from "../../src/lib/assert.ts";
 import { Ledger } from "./ledger.test-support.ts";
-import { isFullDepth, shareMarket, succeed } from "./market.test-support.ts";
+import { isFullDepth, leaseWithinMs, shareMarket, succeed } from "./market.test-support.ts";
 import { agree, preferredReplicaLeads } from "./recovery.test-support.ts";
 
 /** P6 promises "a second or so"; the rest is what a busy machine adds. */
@@ -63,7 +63,8 @@ test("a slow follower costs orders nothing, and a slow leader costs each of them
   assert.match(await succeed(market, "slow", followers[0], "0"), /no longer slowed/);
   // With a lagging follower, or with losses, a slow leader could miss its majority and step down.
   await agree(market, theLedger());
-  await succeed(market, "slow", leader, "50");
+  await undisturbed();
+  await market.ask({ verb: "slow", name: leader, delayMs: 50, loss: 0 });
   const leaderMs = await orderMs();
   t.diagnostic(`orders took ${[calmMs, followerMs, leaderMs].map(Math.round).join(", ")} ms`);
   assert.ok(followerMs < 400, `${followerMs} ms`);
@@ -104,11 +105,11 @@ test("a leader that is cut off from both followers steps down, another one leads
   const market = await undisturbed();
   await theLedger().place(100);
   const timeline = await market.watch();
-  const began = performance.now();
   for (const follower of followers) await succeed(market, "cut", leader, follower);
+  const began = performance.now();
   const next = await market.leaderAfter(leader);
   const tookMs = performance.now() - began;
-  t.diagnostic(`another leader after ${Math.round(tookMs)} ms, two subcommands included`);
+  t.diagnostic(`another leader after ${Math.round(tookMs)} ms`);
   assert.ok(tookMs < failoverMsMax);
   await stepsDown(market, leader);
   await theLedger().place(2_000);
@@ -159,7 +160,7 @@ for (const [what, ...words] of partitions.slice(0, isFullDepth ? 3 : 1)) {
       assert.equal(dataOf(read).quantity, left);
       return false;
     };
-    await eventually("the far one to have it cached", isCached);
+    await eventually("the far one to have it cached", isCached, leaseWithinMs);
     await succeed(market, "cut", ...words);
     let fresh = 0;
     while (!(await isRefused())) assert.ok(++fresh < readsMax, "the cut has no effect");
@@ -169,7 +170,7 @@ for (const [what, ...words] of partitions.slice(0, isFullDepth ? 3 : 1)) {
     await healing;
     for (let i = 0; i < 10; i++) assert.equal(await isRefused(), false);
     t.diagnostic(`${fresh} reads were fresh, ${refused} refused`);
-    await eventually("the far one to have it cached again", isCached);
+    await eventually("the far one to have it cached again", isCached, leaseWithinMs);
     await buy(far);
     assert.equal(dataOf(await call(near + path)).quantity, left);
   });

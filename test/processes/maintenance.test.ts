@@ -1,6 +1,7 @@
 /** `drain` and `doctor` on real processes. */
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
+import { completeSeriesOf } from "../../lab/harness/http.ts";
 import type { Market } from "../../lab/harness/market.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import type { Report } from "../../src/cli/diagnosis/doctor-checks.ts";
@@ -49,7 +50,12 @@ test("of three hosts under load, the leader's is drained and stopped, and no ord
     const frontends = await a.processes("frontend");
     return frontends.filter(({ reaches }) => reaches?.length === 3).length === 3;
   });
-  assert.equal((await a.status()).leader, "order-1");
+  if ((await a.leader()) !== "order-1") {
+    // The start of two hosts has delayed the first one's leader so much that it was replaced.
+    for (const host of [b, c]) await drain(host);
+    for (const host of [b, c]) await succeed(host, "drain", "--undo");
+  }
+  assert.equal(await a.leader(), "order-1");
 
   const outcomes: unknown[] = [];
   let isShopping = true;
@@ -70,14 +76,8 @@ test("of three hosts under load, the leader's is drained and stopped, and no ord
       (await b.run("status")).stdout,
       /^frontend-1 +a +frontend +draining .*^the host a is draining/ms,
     );
-    const metrics = await (await fetch(`${b.url}/metrics`)).text();
-    assert.deepEqual(
-      metrics
-        .match(/^bazaar_draining.*/gm)
-        ?.map((line) => line.at(-1))
-        .sort(),
-      ["0", "0", "1"],
-    );
+    const draining = await completeSeriesOf(b.url, "bazaar_draining", 3);
+    assert.deepEqual([...draining.values()].sort(), [0, 0, 1]);
     await succeed(a, "down");
     await moreOrders();
   } finally {

@@ -1,6 +1,7 @@
 /**
  * Markets of real processes for tests. Each ends with its test, and shows what its processes wrote last if the test
  * failed: a process that exited unexpectedly is restarted so quietly that the failure itself does not mention it.
+ * Any replica can win the first election, so a test begins only after the transfer of leadership that may follow.
  */
 import assert from "node:assert/strict";
 import { mkdtempSync, rmSync } from "node:fs";
@@ -12,6 +13,9 @@ import { present } from "../../src/lib/assert.ts";
 
 /** Whether tests run at full depth (`npm run prove`) instead of the short form of `npm run test:all`. */
 export const isFullDepth = process.env.BAZAAR_TEST_DEPTH === "full";
+
+/** A front-end that was slow to acknowledge gets no lease for up to 16 seconds. */
+export const leaseWithinMs = 60_000;
 
 const cleanups = new WeakMap<TestContext, (() => unknown)[]>();
 
@@ -49,6 +53,7 @@ export async function startMarket(t: TestContext, options: MarketOptions = {}): 
     describeFailure(t, market);
     await market.close();
   });
+  await market.untilLeaderStays();
   return market;
 }
 
@@ -57,6 +62,7 @@ export function shareMarket(options: MarketOptions = {}): () => Market {
   let market: Market | undefined;
   before(async () => {
     market = await Market.start(options);
+    await market.untilLeaderStays();
   });
   afterEach((context) => describeFailure(context, market));
   after(() => market?.close());

@@ -207,7 +207,7 @@ test("the programs for a sale do what their page says, and every unit and change
 
   for (const [what, meanwhile, outcome] of duringPayment) {
     await t.test(`server.mjs: if ${what} during the payment, the buyer has ${outcome}`, async () => {
-      const expiresIn = what.includes("expires") ? 3 : 600;
+      const expiresIn = what.includes("expires") ? 6 : 600;
       const { said, orders } = await checkOut(meanwhile, "expiresIn: 600", `expiresIn: ${expiresIn}`);
       const expected =
         outcome === "the goods"

@@ -85,6 +85,7 @@ test("`bazaar shop` ends well in every mode though leaders are killed", async (t
   const modes = ["session", "mixed", "search", "lookup", "order", "query"];
   // Paced, so that verifying every order at the end does not take longer than the test.
   const visitors = modes.map((mode) => new Visitor(t, market, "--mode", mode, "--rate", "40"));
+  await Promise.all(visitors.map((one) => one.untilShopping()));
   for (let kills = isFullDepth ? 3 : 1; kills > 0; kills--) await killLeader(market, 50);
   for (const { ordersVerified, ordersPlaced } of await Promise.all(visitors.map((one) => one.leave()))) {
     assert(ordersVerified >= ordersPlaced);

@@ -6,6 +6,7 @@ import { test } from "node:test";
 import { call, dataOf, seriesOf } from "../../lab/harness/http.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { makeCertificate, skipWithoutOpenssl as skip } from "../../src/lib/certificate.test-support.ts";
+import { age } from "./archive.test-support.ts";
 import { callSecurely, shopName } from "./https.test-support.ts";
 import { startMarket, succeed, temporaryDirectory } from "./market.test-support.ts";
 
@@ -71,7 +72,8 @@ test("a standalone market speaks TLS, serves subcommands, and returns from its a
   skip,
 }, async (t) => {
   const { cert, key } = makeCertificate(t, shopName);
-  const archived = [...words, "--archive", temporaryDirectory(t)];
+  const archive = temporaryDirectory(t);
+  const archived = [...words, "--archive", archive];
   const market = await startMarket(t, {
     definition,
     words: [...archived, "--tls-cert", cert, "--tls-key", key],
@@ -89,6 +91,7 @@ test("a standalone market speaks TLS, serves subcommands, and returns from its a
   assert.match((await market.run("export", "orders")).stdout, /Mug/);
   await market.stop();
 
+  age(archive, 68_000);
   const restored = await startMarket(t, { definition, words: [...archived, "--auto-restore"] });
   assert.equal(dataOf(await call(`${restored.url}/items/Mug`)).quantity, stock - 1);
 });

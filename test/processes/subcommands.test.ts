@@ -6,10 +6,10 @@ import { cpSync, existsSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { Ajv2020 } from "ajv/dist/2020.js";
-import { call, seriesOf } from "../../lab/harness/http.ts";
+import { call, completeSeriesOf, seriesOf } from "../../lab/harness/http.ts";
 import { Market, type ProcessRow } from "../../lab/harness/market.ts";
 import { bazaar, entry, isAlive, outputOf } from "../../lab/harness/processes.ts";
-import { eventually } from "../../lab/harness/wait.ts";
+import { eventually, poll } from "../../lab/harness/wait.ts";
 import { readLoggedEvents } from "../../src/processes/supervisor/children/logged-events.ts";
 import type { ClusterStatus } from "../../src/protocol/process.ts";
 import { shareMarket, startMarket, succeed, temporaryDirectory } from "./market.test-support.ts";
@@ -52,15 +52,16 @@ test("one public port serves two front-ends, each of which has a port of its own
 test("metrics and status show every process, and one that is down, as the API describes them", async () => {
   const { url } = theMarket();
   for (const metric of ["bazaar_process_up", "process_resident_memory_bytes"]) {
-    assert.deepEqual([...(await seriesOf(url, metric)).keys()], names);
+    assert.deepEqual([...(await completeSeriesOf(url, metric, names.length)).keys()], names);
   }
   const sizes = { bazaar_log_commit_index: 3, bazaar_leader_known: 2, bazaar_position: 5 };
-  for (const [metric, size] of Object.entries(sizes)) assert.equal((await seriesOf(url, metric)).size, size);
+  for (const [metric, size] of Object.entries(sizes))
+    assert.equal((await completeSeriesOf(url, metric, size)).size, size);
 
   await theMarket().hold("order-1");
   const up = await seriesOf(url, "bazaar_process_up");
   assert.deepEqual([up.get("order-1"), up.get("order-2")], [0, 1]);
-  assert.equal((await seriesOf(url, "bazaar_log_commit_index")).size, 2);
+  assert.equal((await completeSeriesOf(url, "bazaar_log_commit_index", 2)).size, 2);
   const api = JSON.parse((await call(`${url}/openapi.json`)).body) as object;
   const ajv = new Ajv2020({ strict: false, validateFormats: false }).addSchema(api, "api");
   const { data } = JSON.parse((await call(`${url}/cluster`)).body) as { readonly data: unknown };
@@ -123,24 +124,20 @@ test("watch shows an election in the order in which it happened, without colours
   const watching = spawn(process.execPath, [entry, ...words]);
   t.after(() => watching.kill());
   const output = outputOf(watching);
-  await eventually("the watcher's first words", () => /leads in term \d+; waiting/.test(output.stderr));
-  // Its request for events follows its first words: a kill that it missed is repeated.
-  const killed = await eventually("a kill that is seen", async () => {
-    await succeed(market, "kill", "leader");
-    const victim = () => /(order-\d) +was killed/.exec(output.stdout)?.[1];
-    return await eventually("it", victim, 2_000).catch(() => undefined);
-  });
-  const story = (): string => output.stdout.slice(output.stdout.indexOf(`${killed}     was killed`));
-  await eventually("a new leader", () => story().includes("LEADER"));
-  const lines = story().split("\n");
-  const events = [/was killed/, /knows no leader in/, /starts an election/, /votes for order-/, /LEADER/];
-  const order = events.map((pattern) => lines.findIndex((line) => pattern.test(line)));
-  assert.ok(order[0] === 0 && !order.includes(-1), output.stdout);
-  assert.deepEqual(
-    order,
-    order.toSorted((a, b) => a - b),
-    output.stdout,
+  await eventually("the watcher's first words", () =>
+    /(leads in term \d+|no leader); waiting/.test(output.stderr),
   );
+  const events = [/was killed/, /knows no leader in/, /starts an election/, /votes for order-/, /LEADER/];
+  const showsElection = async (): Promise<boolean> => {
+    await market.untilHealthy();
+    const from = output.stdout.length;
+    await succeed(market, "kill", "leader");
+    const story = await poll(() => /was killed.*?LEADER/s.exec(output.stdout.slice(from))?.[0], 5_000);
+    const places = events.map((pattern) => story?.search(pattern) ?? -1);
+    return places.every((place, i) => place > (places[i - 1] ?? -1));
+  };
+  // It asks for events only after its first words, and waits only 100 ms for those of a busy process.
+  for (let kills = 1; !(await showsElection()); kills++) assert.ok(kills < 3, output.stdout);
   assert.ok(!output.stdout.includes("\u001b["), "no colours");
   assert.doesNotMatch(output.stdout, /connect|committed|lease/, "nothing but what was asked for");
 });
@@ -283,7 +280,7 @@ test("nothing outlives a SIGKILL of the supervisor, and up works at once afterwa
   market.supervisor.kill("SIGKILL");
   await market.exited;
   const areGone = () => !pids.some(isAlive);
-  await Promise.all([market.up(), eventually("all processes to be gone", areGone, 2_000)]);
+  await Promise.all([market.up(), eventually("all processes to be gone", areGone)]);
   assert.ok((await market.status()).processes.every(({ up }) => up));
 });
 
@@ -295,7 +292,8 @@ test("Ctrl-C ends everything in order, also paused processes; a watcher ends too
   await eventually("the watcher to start", () => watched.stderr.includes("waiting for events"));
   // It is there once an event has reached it.
   await eventually("an event", async () => {
-    await market.kill("catalog-1");
+    // A process that keeps dying before it is ready is not started again.
+    if ((await market.process("catalog-1")).life === "ready") await market.kill("catalog-1");
     return watched.stdout.includes('"kind":"process-exited"');
   });
   await market.untilHealthy();

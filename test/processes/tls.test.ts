@@ -35,12 +35,12 @@ for (const frontends of [1, 2]) {
     const list = await callSecurely(`${url}/orders`, { ca: first, headers });
     assert.deepEqual([list.status, list.headers["keep-alive"]], [200, "timeout=7"]);
     await assert.rejects(call(`http://127.0.0.1:${port}/livez`));
-    const { body: metrics } = await callSecurely(`${url}/metrics`, { ca: first });
+    const secondsLeft = await eventually("the certificate's metric", async () => {
+      const { body } = await callSecurely(`${url}/metrics`, { ca: first });
+      return /^bazaar_certificate_left_seconds\S* (\d+)/m.exec(body)?.[1];
+    });
     // OpenSSL makes a certificate for 30 days.
-    assert.equal(
-      Math.round(Number(/^bazaar_certificate_left_seconds\S* (\d+)/m.exec(metrics)?.[1]) / 86_400),
-      30,
-    );
+    assert.equal(Math.round(Number(secondsLeft) / 86_400), 30);
 
     copyFileSync(renewed.cert, files.cert);
     await eventually("a warning", () => /is not the key of .* stays in use/.test(market.said));

@@ -21,10 +21,14 @@ export class Visitor {
     t.after(() => this.#child.kill("SIGKILL"));
   }
 
+  /** From then on `shop` handles Ctrl-C. */
+  async untilShopping(): Promise<void> {
+    await eventually("`shop` to begin", () => this.#output.stderr.includes("shopping at"), 60_000);
+  }
+
   /** Ctrl-C, which npm sends twice: `shop` starts nothing new and verifies its orders. All must be well. */
   async leave(): Promise<ShopReport> {
-    // From then on it handles the signal.
-    await eventually("`shop` to begin", () => this.#output.stderr.includes("shopping at"), 60_000);
+    await this.untilShopping();
     this.#child.kill("SIGINT");
     setImmediate(() => this.#child.kill("SIGINT"));
     const { code, stdout, stderr } = await this.#ended;

@@ -4,7 +4,7 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { call, dataOf } from "../../lab/harness/http.ts";
-import type { Market } from "../../lab/harness/market.ts";
+import { Market } from "../../lab/harness/market.ts";
 import { isAlive } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { choosePort } from "../../src/lib/net/choose-port.test-support.ts";
@@ -37,8 +37,8 @@ test("a warm-up gives way to real orders, and leaves no trace in the market", as
   });
   assert.match(market.said, /ended early \(real orders need the processor\)/);
   assert.equal(dataOf(await call(`${market.url}/orders`, { body: body.orders[0] })).number, real);
-  const metrics = (await call(`${market.url}/metrics`)).body;
-  assert.match(metrics, new RegExp(`^bazaar_orders_total.*"placed".* ${real + 1}$`, "m"));
+  const counted = new RegExp(`^bazaar_orders_total.*"placed".* ${real + 1}$`, "m");
+  await eventually(`${counted}`, async () => counted.test((await call(`${market.url}/metrics`)).body));
   assert.doesNotMatch(readFileSync(join(market.data, "logs", "frontend-1.log"), "utf8"), /holds/);
   assert.deepEqual([existsSync(scratchOf(market)), readdirSync(archive).length], [false, 1]);
 });
@@ -62,7 +62,9 @@ test("the files of a killed warm-up are removed by a start without a warm-up", a
 });
 
 test("a replica that is paused while the warm-up ends closes its scratch files when it resumes", async (t) => {
-  const market = await startMarket(t, { ...small, orders: 3 });
+  // `startMarket` could wait for a transfer of leadership until the warm-up is over.
+  const market = await Market.start({ ...small, orders: 3 });
+  t.after(() => market.close());
   const { pid } = await market.process("order-1");
   const hasOpenFiles = () => spawnSync("ls", ["-l", `/proc/${pid}/fd`]).stdout.includes("/warm-up/");
   await eventually("scratch orders", () => hasScratchOrders(market));
