@@ -7,7 +7,7 @@ export interface Group {
   readonly name: string;
   /** Whether a test file belongs to this group. The first matching one of `groups` gets the file. */
   readonly matches: (file: string) => boolean;
-  /** The time limit of a file, except under `npm run prove`: several times what the slowest takes on an idle machine. */
+  /** When a file counts as hung, except under `npm run prove`: about three times what the slowest takes on a busy machine. */
   readonly limitMs: number;
 }
 
@@ -29,31 +29,31 @@ const group = (name: string, files: RegExp, limitMs: number): Group => ({
 });
 
 export const groups: readonly Group[] = [
-  group("readme", /^test\/processes\/readme\./, 180_000),
+  group("readme", /^test\/processes\/readme\./, 600_000),
   group(
     "servers",
     /^(src\/replication\/external\/(etcd|postgres)\/|bench\/(peers\/|run\.)|test\/alerts\/|lab\/torture\/wall-clock\.)/,
-    180_000,
+    600_000,
   ),
   group(
     "long-unit",
     /^(src\/storage\/sqlite\/(file\/damage|disk-full|many-items|revenue\/revenue|snapshots)|lab\/sim\/(mutant-hunt|course-search|modules\/store-threads)|lab\/check\/(minimize|random-histories)|scripts\/layers|.*\/(restore-until|storage-faults|clock-steps|customer-spellings|read-only-view|refill-note|sqlite\/order-history|shopper\/dialects\/dialects)|src\/api\/routes\/(waiting-room\/room|webhooks\/webhooks))\.test/,
-    180_000,
+    600_000,
   ),
   {
     name: "conformance",
     matches: (file) => conformanceImport.test(readFileSync(resolve(root, file), "utf8")),
-    limitMs: 180_000,
+    limitMs: 600_000,
   },
-  group("cluster", /^(src\/replication\/raft|test\/cluster)\//, 180_000),
-  group("unit", /^(src|lab|scripts|bench|test\/frozen)\//, 120_000),
-  group("histories", /^test\/sim\/histories\./, 600_000),
-  group("engine-histories", /^test\/sim\/engine-histories\./, 600_000),
-  group("simulator", /^test\/sim\//, 300_000),
+  group("cluster", /^(src\/replication\/raft|test\/cluster)\//, 600_000),
+  group("unit", /^(src|lab|scripts|bench|test\/frozen)\//, 300_000),
+  group("histories", /^test\/sim\/histories\./, 1_200_000),
+  group("engine-histories", /^test\/sim\/engine-histories\./, 1_200_000),
+  group("simulator", /^test\/sim\//, 600_000),
   group("archives", /^test\/archive\//, 900_000),
   group("containers", /^test\/containers\//, 900_000),
-  group("faults", faultTests, 300_000),
-  group("processes", /./, 300_000),
+  group("faults", faultTests, 600_000),
+  group("processes", /./, 600_000),
 ];
 
 /** Whether the sizes or the numbers of random cases in a test file, or in its support files, depend on the depth. */
