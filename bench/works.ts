@@ -96,7 +96,7 @@ export const storedEverywhere = async ({ url }: Pick<Server, "url">): Promise<Me
 export const preferredLeader: Work["measure"] = async ({ market }) => {
   if (market === undefined) throw new Error("this system has no leader");
   const began = performance.now();
-  await market.untilLeaderStays();
+  await market.awaitPreferredLeader();
   return { operations: 1, seconds: (performance.now() - began) / 1_000, errors: 0 };
 };
 

@@ -62,11 +62,15 @@ export interface MarketOptions {
   readonly environment?: Readonly<Record<string, string>>;
   /** For a market that will not become ready: the output of `up` that ends the start instead. It has no `url` then. */
   readonly isReadyWhen?: RegExp;
+  /**
+   * How long `status` asks again while a local process that is not paused is too busy to answer. The supervisor shows
+   * the previous status of such a process. Default: 0, because waiting would shift faults and measurements.
+   */
+  readonly freshStatusWithinMs?: number;
 }
 
 const startWithinMs = 120_000;
 const stopWithinMs = 30_000;
-const freshWithinMs = 3_000;
 const comparedWithinMs = 60_000;
 /** A leader hands over after ten seconds, but never to a replica that answers slowly. So the wait has an end. */
 const transferWithinMs = 15_000;
@@ -90,6 +94,7 @@ export class Market {
   readonly directory: string;
   /** The data directory of the market. */
   readonly data: string;
+  readonly #freshStatusWithinMs: number;
   #options: MarketOptions;
   #child: ChildProcess | undefined;
   #guard: ChildProcess | undefined;
@@ -106,6 +111,7 @@ export class Market {
 
   private constructor(options: MarketOptions) {
     this.#options = options;
+    this.#freshStatusWithinMs = options.freshStatusWithinMs ?? 0;
     const { directory, parent = tmpdir() } = options;
     this.directory =
       directory === undefined ? mkdtempSync(join(parent, "bazaar-market-")) : resolve(directory);
@@ -247,15 +253,13 @@ export class Market {
     return reply;
   }
 
-  /** The supervisor shows the previous status of a process that is too busy to answer, so this asks again for a while. */
   async status(): Promise<ClusterStatus> {
     const isStale = ({ silent, host, pid }: ProcessRow): boolean =>
       silent === true && host === undefined && !this.#paused.has(pid);
-    const fresh = await poll(async () => {
-      const cluster = await this.#askStatus();
-      return !cluster.processes.some(isStale) && cluster;
-    }, freshWithinMs);
-    return fresh ?? (await this.#askStatus());
+    const untilMs = performance.now() + this.#freshStatusWithinMs;
+    let cluster = await this.#askStatus();
+    while (cluster.processes.some(isStale) && performance.now() < untilMs) cluster = await this.#askStatus();
+    return cluster;
   }
 
   async #askStatus(): Promise<ClusterStatus> {
@@ -287,7 +291,7 @@ export class Market {
   /** Wait until another replica than this one leads. Returns its name. */
   async leaderAfter(name: string): Promise<string> {
     return await eventually(`another leader than ${name}`, async () => {
-      const { leader } = await this.status();
+      const { leader } = await this.#askStatus();
       return leader !== null && leader !== name ? leader : undefined;
     });
   }
@@ -299,13 +303,13 @@ export class Market {
     return preferred?.name === leader;
   }
 
-  /** Wait until no transfer of leadership is to come. Only the embedded log has such transfers. */
-  async untilLeaderStays(): Promise<void> {
-    const { engine, leader } = await this.status();
-    if (engine === "embedded" && leader !== null)
+  /** With the embedded log, wait for the preferred replica to lead. Continues regardless after `transferWithinMs`. */
+  async awaitPreferredLeader(): Promise<void> {
+    if ((await this.status()).engine === "embedded")
       await poll(() => this.hasPreferredLeader(), transferWithinMs);
   }
 
+  /** Waits for a leader first. */
   async followers(): Promise<string[]> {
     const leader = await this.leader();
     return (await this.processes("order")).map(({ name }) => name).filter((name) => name !== leader);

@@ -30,7 +30,7 @@ export const caughtUp = (market: Market): Promise<ArchiveStatus> =>
   archiveOf(market, ({ isRestorable, lagMs, problem }) => isRestorable && lagMs === 0 && !problem);
 
 /** Dates the objects back, which shortens the 75 s that `--auto-restore` waits for the market's silence. */
-export function age(archive: string, byMs = 100_000): void {
+export function backdateArchive(archive: string, byMs = 100_000): void {
   for (const path of globSync([`${archive}/*/log/*/*/*.gz`, `${archive}/*/copies/*/done-*`]))
     renameSync(
       path,

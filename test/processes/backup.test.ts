@@ -15,7 +15,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { test } from "node:test";
-import { type Answer, call, dataOf } from "../../lab/harness/http.ts";
+import { type Answer, call, callUntilServed, dataOf } from "../../lab/harness/http.ts";
 import type { Market } from "../../lab/harness/market.ts";
 import { bazaar } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
@@ -52,10 +52,7 @@ test("exports are equal, and a backup under load has every order acknowledged be
   const shopping = market.run("shop", "--iterations", "150", "--clients", "8");
   await placed(market, 200);
   await market.strikeLeader("kill");
-  const cancelled = await eventually("a definite answer", async () => {
-    const answer = await call(`${market.url}/orders/0/cancel`, { body: {}, key: "cancel" });
-    return ![503, 504].includes(answer.status) && answer;
-  });
+  const cancelled = await callUntilServed(`${market.url}/orders/0/cancel`, { body: {} });
   assert.equal(cancelled.status, 200);
   await placed(market, 400);
 
@@ -83,8 +80,8 @@ test("exports are equal, and a backup under load has every order acknowledged be
       assert.deepEqual([await statusAt(at - 1), await statusAt(at)], ["filled", "cancelled"]);
       await market.hold("order-2");
       assert.ok((await exported(market, "order-2", through)) === first);
-      const later = await market.run("export", "order-2", "--through", "99999999");
       await market.start("order-2");
+      const later = await market.run("export", "order-2", "--through", "99999999");
       assert.equal(later.code, 1);
       assert.match(later.stderr, /ends at position \d+, before 99999999/);
     },
@@ -120,7 +117,7 @@ test("exports are equal, and a backup under load has every order acknowledged be
   }
   const first = await order(next);
   assert.equal(dataOf(first).number, Number(orders));
-  const known = await call(`${next.url}/orders?customer=Ada&atLeast=${positionOf(first)}`);
+  const known = await callUntilServed(`${next.url}/orders?customer=Ada&atLeast=${positionOf(first)}`);
   assert.match(known.body, new RegExp(`^{"data":\\[{"number":${orders},`));
   // Their databases were not made from the log.
   await next.untilHealthy();

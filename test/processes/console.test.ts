@@ -114,7 +114,8 @@ test("killing the leader shows the gap, the next leader and the recovery", { ski
   await page()
     .getByText(/^[1-9]\d* orders placed/)
     .waitFor();
-  const { term } = await market().untilHealthy();
+  const timeline = await market().watch();
+  const { leader, term } = await market().untilHealthy();
   await page().getByRole("button", { name: "Kill", exact: true }).click();
   await show("Timeline");
   const events = page().getByRole("list", { name: "Events, newest first" });
@@ -125,9 +126,14 @@ test("killing the leader shows the gap, the next leader and the recovery", { ski
   });
   await events.getByText(`was elected LEADER in term ${next}`).first().waitFor();
   await page().locator(".mark.fault").first().waitFor({ state: "attached" });
+  const { name } = await eventually("a restart", async () =>
+    (await market().processes("order")).find(({ restarts }) => restarts === 1),
+  );
+  const wasElected = timeline.of(name, "state-changed").some(({ state }) => state === "leader");
+  assert.ok(name === leader || wasElected, `${name} did not lead`);
   await show("Processes");
   await page()
-    .getByRole("row", { name: /^order-\d (follows|leads).* 1$/ })
+    .getByRole("row", { name: new RegExp(`^${name} (follows|leads).* 1$`) })
     .waitFor();
   await page().getByRole("heading", { name: "Nothing is wrong" }).waitFor();
 });

@@ -21,7 +21,7 @@ import { EtcdCluster, hasEtcd } from "../../src/replication/external/etcd/etcd-c
 import { openArchive } from "../../src/storage/archive/objects/location.ts";
 import { reportEarlierMarkets } from "../../src/storage/archive/restore/earlier-markets.ts";
 import { notesIn, standingWarnings } from "../../src/storage/archive/shipping/local-notes.ts";
-import { age, caughtUp } from "./archive.test-support.ts";
+import { backdateArchive, caughtUp } from "./archive.test-support.ts";
 import { cleanUp, startMarket, succeed, temporaryDirectory } from "./market.test-support.ts";
 
 const buy = async ({ url }: Market) =>
@@ -72,7 +72,7 @@ test("a market whose data is lost is not created again", async (t) => {
   });
   await market.stop();
   rmSync(market.data, { recursive: true });
-  age(archive);
+  backdateArchive(archive);
 
   await t.test("the same flags are refused, with the ways to go on", async () => {
     await assert.rejects(market.up(), /exited with 2/);
@@ -176,7 +176,7 @@ test("a market whose data is lost is not created again", async (t) => {
       await caughtUp(market);
       await market.stop();
       rmSync(market.data, { recursive: true });
-      age(archive);
+      backdateArchive(archive);
       await assert.rejects(
         guard(emptyStart()),
         new RegExp(`${orders + 1} orders.*restored from position \\d+ of ${id}`),

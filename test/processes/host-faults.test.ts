@@ -75,7 +75,10 @@ test("three hosts on etcd", { skip: (!hasEtcd && "etcd is not installed") || can
       );
       await untilMetric(b, /^bazaar_host_clock_offset_seconds\{.*host="a"\} 3153\d{4}$/m);
       assert.match(a.said, /most hosts contradict this host's clock/);
-      await eventually("it to show the other hosts", async () => (await a.status()).processes.length === 6);
+      await eventually(
+        "host a to show the other hosts",
+        async () => (await a.status()).processes.length === 6,
+      );
       clock.set(0);
       await eventually("the clocks to agree", async () => (await b.status()).clockOffsets === undefined);
     },
@@ -98,9 +101,13 @@ test("three hosts on etcd", { skip: (!hasEtcd && "etcd is not installed") || can
     const before = warnings();
     await etcd.kill(member);
     const downAt = performance.now();
-    await eventually("all hosts to be shown though their records are out of date", async () => {
-      const areOutOfDate = performance.now() - downAt > 7_000;
-      return areOutOfDate && (await b.status()).silentHosts === undefined;
+    // A busy host can miss a single request for its status.
+    let blamedInRow = 0;
+    await eventually("records of hosts to be out of date", async () => {
+      const { silentHosts } = await b.status();
+      blamedInRow = silentHosts === undefined ? 0 : blamedInRow + 1;
+      assert.ok(blamedInRow < 3, `blamed: ${silentHosts}`);
+      return blamedInRow === 0 && performance.now() - downAt > 7_000;
     });
     assert.match(await statusOf(b), /^requests to the engine that keeps the log fail: .*etcd/m);
     await untilMetric(b, /^bazaar_engine_failing\{process="order-21".*\} 1$/m);

@@ -51,7 +51,7 @@ test("of three hosts under load, the leader's is drained and stopped, and no ord
     return frontends.filter(({ reaches }) => reaches?.length === 3).length === 3;
   });
   if ((await a.leader()) !== "order-1") {
-    // The start of two hosts has delayed the first one's leader so much that it was replaced.
+    // Starting two hosts can delay the leader until it is replaced. Draining them returns the leadership.
     for (const host of [b, c]) await drain(host);
     for (const host of [b, c]) await succeed(host, "drain", "--undo");
   }

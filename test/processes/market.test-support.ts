@@ -1,7 +1,7 @@
 /**
  * Markets of real processes for tests. Each ends with its test, and shows what its processes wrote last if the test
  * failed: a process that exited unexpectedly is restarted so quietly that the failure itself does not mention it.
- * Any replica can win the first election, so a test begins only after the transfer of leadership that may follow.
+ * Any replica can win the first election, so a start also waits for the transfer of leadership that may follow.
  */
 import assert from "node:assert/strict";
 import { mkdtempSync, rmSync } from "node:fs";
@@ -14,8 +14,10 @@ import { present } from "../../src/lib/assert.ts";
 /** Whether tests run at full depth (`npm run prove`) instead of the short form of `npm run test:all`. */
 export const isFullDepth = process.env.BAZAAR_TEST_DEPTH === "full";
 
-/** A front-end that was slow to acknowledge gets no lease for up to 16 seconds. */
+/** A front-end gets no lease for up to 16 s after a slow acknowledgement, which can happen several times in a row. */
 export const leaseWithinMs = 60_000;
+
+const freshStatusWithinMs = 3_000;
 
 const cleanups = new WeakMap<TestContext, (() => unknown)[]>();
 
@@ -46,14 +48,18 @@ function describeFailure(context: unknown, market: Market | undefined): void {
 }
 
 /** Start a market for one test. */
-export async function startMarket(t: TestContext, options: MarketOptions = {}): Promise<Market> {
-  const market = await Market.start(options);
+export async function startMarket(
+  t: TestContext,
+  options: MarketOptions = {},
+  { awaitsLeader = true } = {},
+): Promise<Market> {
+  const market = await Market.start({ freshStatusWithinMs, ...options });
   t.afterEach((part) => describeFailure(part, market));
   cleanUp(t, async () => {
     describeFailure(t, market);
     await market.close();
   });
-  await market.untilLeaderStays();
+  if (awaitsLeader) await market.awaitPreferredLeader();
   return market;
 }
 
@@ -61,8 +67,8 @@ export async function startMarket(t: TestContext, options: MarketOptions = {}): 
 export function shareMarket(options: MarketOptions = {}): () => Market {
   let market: Market | undefined;
   before(async () => {
-    market = await Market.start(options);
-    await market.untilLeaderStays();
+    market = await Market.start({ freshStatusWithinMs, ...options });
+    await market.awaitPreferredLeader();
   });
   afterEach((context) => describeFailure(context, market));
   after(() => market?.close());

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { mkdirSync, readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
-import { call } from "../../lab/harness/http.ts";
+import { callUntilServed } from "../../lab/harness/http.ts";
 import type { Market } from "../../lab/harness/market.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { latestRules } from "../../src/app/schema.ts";
@@ -52,7 +52,7 @@ async function assertChanges(
 ): Promise<void> {
   const changes: unknown[] = [];
   for (let after = 0; after < Number(expected.next); ) {
-    const { data, next } = JSON.parse((await call(`${url}&after=${after}`)).body);
+    const { data, next } = JSON.parse((await callUntilServed(`${url}&after=${after}`)).body);
     // A restore adds later changes: it pauses the sales.
     changes.push(...data.filter(({ position }: { position: number }) => position <= Number(expected.next)));
     after = Number(next);
@@ -69,7 +69,7 @@ export async function answersAsReleased({ url }: Market, format: number): Promis
       continue;
     }
     const given = { method, ...(body !== undefined && { body }), ...(key !== undefined && { key }) };
-    const answer = await call(`${url}${path}`, given);
+    const answer = await callUntilServed(`${url}${path}`, given);
     const what = `${method} ${path} ${key ?? ""}`;
     assert.deepEqual(alike(reply, JSON.parse(answer.body)), reply, what);
     assert.equal(answer.status, status, what);

@@ -6,7 +6,7 @@ import { test } from "node:test";
 import { call, dataOf, seriesOf } from "../../lab/harness/http.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { makeCertificate, skipWithoutOpenssl as skip } from "../../src/lib/certificate.test-support.ts";
-import { age } from "./archive.test-support.ts";
+import { backdateArchive } from "./archive.test-support.ts";
 import { callSecurely, shopName } from "./https.test-support.ts";
 import { startMarket, succeed, temporaryDirectory } from "./market.test-support.ts";
 
@@ -91,7 +91,8 @@ test("a standalone market speaks TLS, serves subcommands, and returns from its a
   assert.match((await market.run("export", "orders")).stdout, /Mug/);
   await market.stop();
 
-  age(archive, 68_000);
+  // Leaves up to 7 s of the wait.
+  backdateArchive(archive, 68_000);
   const restored = await startMarket(t, { definition, words: [...archived, "--auto-restore"] });
   assert.equal(dataOf(await call(`${restored.url}/items/Mug`)).quantity, stock - 1);
 });

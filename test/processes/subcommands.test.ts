@@ -132,11 +132,11 @@ test("watch shows an election in the order in which it happened, without colours
     await market.untilHealthy();
     const from = output.stdout.length;
     await succeed(market, "kill", "leader");
-    const story = await poll(() => /was killed.*?LEADER/s.exec(output.stdout.slice(from))?.[0], 5_000);
+    const story = await poll(() => /was killed.*?LEADER/s.exec(output.stdout.slice(from))?.[0], 15_000);
     const places = events.map((pattern) => story?.search(pattern) ?? -1);
     return places.every((place, i) => place > (places[i - 1] ?? -1));
   };
-  // It asks for events only after its first words, and waits only 100 ms for those of a busy process.
+  // `watch` may miss the first kill, and prints an event out of order if it arrives over 100 ms late.
   for (let kills = 1; !(await showsElection()); kills++) assert.ok(kills < 3, output.stdout);
   assert.ok(!output.stdout.includes("\u001b["), "no colours");
   assert.doesNotMatch(output.stdout, /connect|committed|lease/, "nothing but what was asked for");
@@ -280,7 +280,7 @@ test("nothing outlives a SIGKILL of the supervisor, and up works at once afterwa
   market.supervisor.kill("SIGKILL");
   await market.exited;
   const areGone = () => !pids.some(isAlive);
-  await Promise.all([market.up(), eventually("all processes to be gone", areGone)]);
+  await Promise.all([market.up(), eventually("all processes to be gone", areGone, 5_000)]);
   assert.ok((await market.status()).processes.every(({ up }) => up));
 });
 

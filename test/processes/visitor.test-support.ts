@@ -21,7 +21,7 @@ export class Visitor {
     t.after(() => this.#child.kill("SIGKILL"));
   }
 
-  /** From then on `shop` handles Ctrl-C. */
+  /** Waits until `shop` has started and handles Ctrl-C. */
   async untilShopping(): Promise<void> {
     await eventually("`shop` to begin", () => this.#output.stderr.includes("shopping at"), 60_000);
   }

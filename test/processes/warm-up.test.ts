@@ -4,16 +4,17 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { call, dataOf } from "../../lab/harness/http.ts";
-import { Market } from "../../lab/harness/market.ts";
+import type { Market } from "../../lab/harness/market.ts";
 import { isAlive } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
+import { cannotMount, ResizableDisk } from "../../lab/torture/resizable-disk.ts";
 import { choosePort } from "../../src/lib/net/choose-port.test-support.ts";
 import { portProblem } from "../../src/lib/net/port-blocks.ts";
 import { startCatalog } from "../../src/processes/catalog/main.ts";
 import { startFrontend } from "../../src/processes/frontend/main.ts";
 import { stocks } from "../../src/processes/frontend/testing/fake-world.test-support.ts";
 import { startScratchRole } from "../../src/processes/supervisor/children/scratch-role.ts";
-import { startMarket, temporaryDirectory } from "./market.test-support.ts";
+import { cleanUp, startMarket, temporaryDirectory } from "./market.test-support.ts";
 
 const small = { orders: 1, catalogs: 0, words: ["--warm-up"] };
 const scratchOf = (market: Market) => join(market.data, "warm-up");
@@ -61,10 +62,23 @@ test("the files of a killed warm-up are removed by a start without a warm-up", a
   assert.ok(!existsSync(scratchOf(market)));
 });
 
+test("a market with little free space sells without a warm-up", { skip: cannotMount }, async (t) => {
+  const disk = new ResizableDisk(256);
+  cleanUp(t, disk.unmount);
+  const market = await startMarket(t, { ...small, parent: disk.path });
+  await eventually("the warning", () =>
+    market.said.includes("ended early (the disk has too little free space)"),
+  );
+  assert.equal(existsSync(scratchOf(market)), false);
+  assert.equal(
+    dataOf(await call(`${market.url}/orders`, { body: { name: "FishCo", quantity: 1 } })).number,
+    0,
+  );
+});
+
 test("a replica that is paused while the warm-up ends closes its scratch files when it resumes", async (t) => {
-  // `startMarket` could wait for a transfer of leadership until the warm-up is over.
-  const market = await Market.start({ ...small, orders: 3 });
-  t.after(() => market.close());
+  // The warm-up could end before a transfer of leadership.
+  const market = await startMarket(t, { ...small, orders: 3 }, { awaitsLeader: false });
   const { pid } = await market.process("order-1");
   const hasOpenFiles = () => spawnSync("ls", ["-l", `/proc/${pid}/fd`]).stdout.includes("/warm-up/");
   await eventually("scratch orders", () => hasScratchOrders(market));
