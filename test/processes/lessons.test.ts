@@ -8,7 +8,8 @@ import { once } from "node:events";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { eventually } from "../../lab/harness/wait.ts";
+import { call, dataOf } from "../../lab/harness/http.ts";
+import { eventually, poll } from "../../lab/harness/wait.ts";
 import { present } from "../../src/lib/assert.ts";
 import { root, Terminal, type Typed } from "./terminal.test-support.ts";
 
@@ -67,6 +68,11 @@ for (const page of pages) {
   const check = present(blocks.at(-1)?.lines[0], "the check");
 
   test(`${page}: ${title}`, async () => {
+    // After an earlier fault the leadership returns to order-3, which must not coincide with this lesson's fault.
+    await poll(
+      async () => dataOf(await call(`http://${address}/cluster`)).leader === "order-3",
+      shownWithinMs,
+    );
     const watch = present(watching, "the watching").said;
     const from = watch.stdout.length;
     const all: Typed[] = [];
