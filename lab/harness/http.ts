@@ -60,7 +60,7 @@ export function dataOf(answer: Answer): Readonly<Record<string, unknown>> {
 }
 
 /** A metric by process, summed over its other labels. A process that is too busy to respond is missing. */
-export async function seriesOf(url: string, name: string): Promise<ReadonlyMap<string, number>> {
+async function scrape(url: string, name: string): Promise<ReadonlyMap<string, number>> {
   const { body } = await call(`${url}/metrics`);
   const series = new Map<string, number>();
   for (const [, process = "", value] of body.matchAll(
@@ -71,21 +71,22 @@ export async function seriesOf(url: string, name: string): Promise<ReadonlyMap<s
   return series;
 }
 
-/** Like `seriesOf`, but waits until at least this many processes report the metric. */
-export function completeSeriesOf(
-  url: string,
-  name: string,
-  processes: number,
-): Promise<ReadonlyMap<string, number>> {
+/** A metric by process, once at least `processes` of them report it. */
+export function seriesOf(url: string, name: string, processes = 0): Promise<ReadonlyMap<string, number>> {
   return eventually(`${name} of ${processes} processes`, async () => {
-    const series = await seriesOf(url, name);
+    const series = await scrape(url, name);
     return series.size >= processes && series;
   });
 }
 
 /** The sum of a metric over all processes, once at least `processes` of them report it. */
 export async function metric(url: string, name: string, processes = 0): Promise<number> {
-  return [...(await completeSeriesOf(url, name, processes)).values()].reduce((sum, value) => sum + value, 0);
+  return [...(await seriesOf(url, name, processes)).values()].reduce((sum, value) => sum + value, 0);
+}
+
+/** Wait until a line of the metrics matches. */
+export async function untilMetric(url: string, line: RegExp): Promise<void> {
+  await eventually(`${line}`, async () => line.test((await call(`${url}/metrics`)).body));
 }
 
 /** Send these bytes, and read until the server closes the connection. */

@@ -1,9 +1,8 @@
 /** Keys and buyers' tokens for markets of real processes. */
 import assert from "node:assert/strict";
 import { SignJWT, UnsecuredJWT } from "jose";
-import { type Answer, call } from "../../lab/harness/http.ts";
+import { type Answer, callUntilServed } from "../../lab/harness/http.ts";
 import type { Market } from "../../lab/harness/market.ts";
-import { eventually } from "../../lab/harness/wait.ts";
 
 export interface Key {
   readonly id: number;
@@ -39,10 +38,7 @@ export function outcome({ status, body }: Answer): string {
 
 /** The outcome of a hold of one FishCo, as soon as the front-end can tell. */
 export function holdOutcome(url: string, token: string): Promise<string> {
-  return eventually("an answer other than 503", async () => {
-    const answer = await call(`${url}/holds`, { body: { name: "FishCo", quantity: 1 }, token });
-    return answer.status !== 503 && outcome(answer);
-  });
+  return callUntilServed(`${url}/holds`, { body: { name: "FishCo", quantity: 1 }, token }).then(outcome);
 }
 
 /** Credentials that no front-end may accept, by what is wrong with them. `revoked` is a key that the caller revokes. */

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { call, dataOf } from "../../lab/harness/http.ts";
+import { call, dataOf, untilMetric } from "../../lab/harness/http.ts";
 import type { Market } from "../../lab/harness/market.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import { cannotSetClock, WallClock } from "../../lab/torture/wall-clock.ts";
@@ -16,8 +16,6 @@ const daySeconds = 24 * 60 * 60;
 const withinMs = 40_000;
 
 const metricsOf = async ({ url }: Market): Promise<string> => (await call(`${url}/metrics`)).body;
-const untilMetric = (host: Market, line: RegExp) =>
-  eventually(`${line}`, async () => line.test(await metricsOf(host)));
 const statusOf = async (host: Market): Promise<string> => (await host.run("status")).stdout;
 
 test("three hosts on etcd", { skip: (!hasEtcd && "etcd is not installed") || cannotSetClock }, async (t) => {
@@ -73,7 +71,7 @@ test("three hosts on etcd", { skip: (!hasEtcd && "etcd is not installed") || can
       await eventually("the clock to be named", async () =>
         /the clock of the host a is 365 days ahead of this host's/.test(await statusOf(b)),
       );
-      await untilMetric(b, /^bazaar_host_clock_offset_seconds\{.*host="a"\} 3153\d{4}$/m);
+      await untilMetric(b.url, /^bazaar_host_clock_offset_seconds\{.*host="a"\} 3153\d{4}$/m);
       assert.match(a.said, /most hosts contradict this host's clock/);
       await eventually(
         "host a to show the other hosts",
@@ -110,7 +108,7 @@ test("three hosts on etcd", { skip: (!hasEtcd && "etcd is not installed") || can
       return blamedInRow === 0 && performance.now() - downAt > 7_000;
     });
     assert.match(await statusOf(b), /^requests to the engine that keeps the log fail: .*etcd/m);
-    await untilMetric(b, /^bazaar_engine_failing\{process="order-21".*\} 1$/m);
+    await untilMetric(b.url, /^bazaar_engine_failing\{process="order-21".*\} 1$/m);
     assert.equal((await call(`${b.url}/readyz`)).status, 503);
     assert.ok(warnings() - before < 10, `${warnings() - before} warnings`);
     etcd.startMember(member);

@@ -1,7 +1,7 @@
 /** `drain` and `doctor` on real processes. */
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { completeSeriesOf } from "../../lab/harness/http.ts";
+import { seriesOf } from "../../lab/harness/http.ts";
 import type { Market } from "../../lab/harness/market.ts";
 import { eventually } from "../../lab/harness/wait.ts";
 import type { Report } from "../../src/cli/diagnosis/doctor-checks.ts";
@@ -76,7 +76,7 @@ test("of three hosts under load, the leader's is drained and stopped, and no ord
       (await b.run("status")).stdout,
       /^frontend-1 +a +frontend +draining .*^the host a is draining/ms,
     );
-    const draining = await completeSeriesOf(b.url, "bazaar_draining", 3);
+    const draining = await seriesOf(b.url, "bazaar_draining", 3);
     assert.deepEqual([...draining.values()].sort(), [0, 0, 1]);
     await succeed(a, "down");
     await moreOrders();

@@ -6,7 +6,7 @@ import { cpSync, existsSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { Ajv2020 } from "ajv/dist/2020.js";
-import { call, completeSeriesOf, seriesOf } from "../../lab/harness/http.ts";
+import { call, seriesOf } from "../../lab/harness/http.ts";
 import { Market, type ProcessRow } from "../../lab/harness/market.ts";
 import { bazaar, entry, isAlive, outputOf } from "../../lab/harness/processes.ts";
 import { eventually, poll } from "../../lab/harness/wait.ts";
@@ -52,16 +52,16 @@ test("one public port serves two front-ends, each of which has a port of its own
 test("metrics and status show every process, and one that is down, as the API describes them", async () => {
   const { url } = theMarket();
   for (const metric of ["bazaar_process_up", "process_resident_memory_bytes"]) {
-    assert.deepEqual([...(await completeSeriesOf(url, metric, names.length)).keys()], names);
+    assert.deepEqual([...(await seriesOf(url, metric, names.length)).keys()], names);
   }
   const sizes = { bazaar_log_commit_index: 3, bazaar_leader_known: 2, bazaar_position: 5 };
   for (const [metric, size] of Object.entries(sizes))
-    assert.equal((await completeSeriesOf(url, metric, size)).size, size);
+    assert.equal((await seriesOf(url, metric, size)).size, size);
 
   await theMarket().hold("order-1");
   const up = await seriesOf(url, "bazaar_process_up");
   assert.deepEqual([up.get("order-1"), up.get("order-2")], [0, 1]);
-  assert.equal((await completeSeriesOf(url, "bazaar_log_commit_index", 2)).size, 2);
+  assert.equal((await seriesOf(url, "bazaar_log_commit_index", 2)).size, 2);
   const api = JSON.parse((await call(`${url}/openapi.json`)).body) as object;
   const ajv = new Ajv2020({ strict: false, validateFormats: false }).addSchema(api, "api");
   const { data } = JSON.parse((await call(`${url}/cluster`)).body) as { readonly data: unknown };

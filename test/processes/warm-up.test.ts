@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { call, dataOf } from "../../lab/harness/http.ts";
+import { call, dataOf, untilMetric } from "../../lab/harness/http.ts";
 import type { Market } from "../../lab/harness/market.ts";
 import { isAlive } from "../../lab/harness/processes.ts";
 import { eventually } from "../../lab/harness/wait.ts";
@@ -38,8 +38,7 @@ test("a warm-up gives way to real orders, and leaves no trace in the market", as
   });
   assert.match(market.said, /ended early \(real orders need the processor\)/);
   assert.equal(dataOf(await call(`${market.url}/orders`, { body: body.orders[0] })).number, real);
-  const counted = new RegExp(`^bazaar_orders_total.*"placed".* ${real + 1}$`, "m");
-  await eventually(`${counted}`, async () => counted.test((await call(`${market.url}/metrics`)).body));
+  await untilMetric(market.url, new RegExp(`^bazaar_orders_total.*"placed".* ${real + 1}$`, "m"));
   assert.doesNotMatch(readFileSync(join(market.data, "logs", "frontend-1.log"), "utf8"), /holds/);
   assert.deepEqual([existsSync(scratchOf(market)), readdirSync(archive).length], [false, 1]);
 });
