@@ -131,8 +131,8 @@ export const readMutants: MutantTable = {
   "barrier-of-a-read-ignored": {
     rule: "without a lease a read shows at least the state of the leader's barrier",
     file: "processes/frontend/reads/item-reads.ts",
-    from: 'else this.#ask(read, freshnessAt(at), "catalog", { orderMs: now() - askedMs });',
-    to: 'else this.#ask(read, { kind: "stale" }, "catalog", { orderMs: now() - askedMs });',
+    from: 'else this.#ask(read, freshnessAt(at), "catalog", { orderMs: nowMs - askedMs });',
+    to: 'else this.#ask(read, { kind: "stale" }, "catalog", { orderMs: nowMs - askedMs });',
   },
   "barrier-not-applied": {
     rule: "a read is served only after the entries up to its barrier are applied",

@@ -41,3 +41,8 @@ export class OperatingFailure extends Error {
 export function systemCode(error: unknown): string | undefined {
   return error instanceof Error && "code" in error && typeof error.code === "string" ? error.code : undefined;
 }
+
+/** Handles the rejection of work that is optional or will be repeated. Programmer errors are thrown again. */
+export function ignoreOperatingFailure(error: unknown): void {
+  if (!(error instanceof OperatingFailure)) throw error;
+}

@@ -28,7 +28,7 @@ export const follow = {
 /** Replica → catalog: send `awaited` from now on. */
 export const reportAwaited = frame(15, record("a message", {}));
 
-/** Catalog → replica: the highest position that a reader has waited for. */
+/** Catalog → replica, or front-end → leader: the highest position that a reader has waited for. */
 export const awaited = frame(31, record("a message", { position: varint<Position>() }));
 
 /** Replica → catalog: a part of the items, ascending by id. */

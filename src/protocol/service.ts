@@ -129,9 +129,16 @@ const knownLeader: Codec<ReplicaId | undefined> = {
 };
 
 /** The protocol version that introduced each capability. Programs that send no version use version 1. */
-export const protocolSince = { readDeadlines: 2, claims: 3, reports: 4, parts: 5, wake: 5 } as const;
+export const protocolSince = {
+  readDeadlines: 2,
+  claims: 3,
+  reports: 4,
+  parts: 5,
+  wake: 5,
+  awaited: 6,
+} as const;
 
-export const latestProtocol = protocolSince.parts;
+export const latestProtocol = protocolSince.awaited;
 
 /** Replica → front-end: sent after connecting and at every change. */
 const leadership = record("a message", {

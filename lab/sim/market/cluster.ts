@@ -148,7 +148,7 @@ export class SimCluster implements SimulatedSystem {
     this.catalogs = catalogs.map((self) =>
       this.#newProcess(self, (host) => startCatalog({ role: "catalog", ...common(self) }, host)),
     );
-    const settings = { ...frontendSettings, catalogs, cache, market, secret: "5a".repeat(32) };
+    const settings = { cache, ...frontendSettings, catalogs, market, secret: "5a".repeat(32) };
     this.frontends = frontends.map((self) =>
       this.#newProcess(self, (host) =>
         startFrontend({ role: "frontend", ...common(self), ...settings }, host),

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { byDepth } from "../../../src/lib/depth.test-support.ts";
+import type { World } from "../world/world.ts";
 
 // Modules that are replaced or changed must be loaded after this one.
 await import("../hooks.ts");
@@ -12,67 +13,81 @@ const { SimCluster } = await import("./cluster.ts");
 
 const faults = ["killed", "hung", "cut off"] as const;
 
+const lamp = { name: "Lamp", quantity: 1 };
+
+async function startMarket(world: World, frontendSettings: object) {
+  const { schedule, network } = world;
+  const kind = { hasEngine: false, otherItems: [], locations: [], frontendSettings };
+  const cluster = new SimCluster(network, new Coverage("market"), kind, {
+    broken: (error) => schedule.fail(error),
+    died: (_, error) => schedule.fail(error),
+    rowProblem: () => undefined,
+    emitted() {},
+  });
+  const http = new HttpClient(schedule);
+  const port = schedule.pick(cluster.frontendPorts);
+  const wait = (ms: number) => schedule.run(schedule.now + ms);
+  const send = async (method: "GET" | "POST", url: string, body?: object) => {
+    const sentMs = schedule.now;
+    const answer = { ms: 0, body: "", headers: new Map<string, string>() };
+    const request = {
+      method,
+      url,
+      headers: { "content-type": "application/json" },
+      ...(body && { body: JSON.stringify(body) }),
+    };
+    void http
+      .request(port, request, 10_000)
+      .then((outcome) => Object.assign(answer, outcome, { ms: schedule.now - sentMs }));
+    await world.until(
+      url,
+      11_000,
+      () => answer.ms > 0,
+      () => "",
+    );
+    return { ms: answer.ms, cache: answer.headers.get("x-cache"), data: JSON.parse(answer.body).data };
+  };
+  await cluster.begin();
+  await wait(15_000);
+  return { schedule, network, cluster, wait, send };
+}
+
+function withMarket(
+  seed: number,
+  frontendSettings: object,
+  use: (market: Awaited<ReturnType<typeof startMarket>>) => Promise<void>,
+) {
+  return runHistory({ seed, ms: 0, faults: false }, (world) => ({
+    clients: { history: [], answeredAt: [] },
+    live: async () => use(await startMarket(world, frontendSettings)),
+  }));
+}
+
 /** The leader fails after `idleMs` without requests, and an order follows after `delayMs`. Returns how long it took. */
 async function failover(seed: number, fault: (typeof faults)[number], idleMs: number, delayMs = 0) {
   const result = { orderMs: 0, stepsBefore: 0 };
-  await runHistory({ seed, ms: 0, faults: false }, (world) => ({
-    clients: { history: [], answeredAt: [] },
-    async live() {
-      const { schedule, network } = world;
-      const kind = { hasEngine: false, otherItems: [], locations: [], frontendSettings: {} };
-      const cluster = new SimCluster(network, new Coverage("market"), kind, {
-        broken: (error) => schedule.fail(error),
-        died: (_, error) => schedule.fail(error),
-        rowProblem: () => undefined,
-        emitted() {},
-      });
-      const http = new HttpClient(schedule);
-      const wait = (ms: number) => schedule.run(schedule.now + ms);
-      const send = async (method: "GET" | "POST", url: string, body?: object) => {
-        const sentMs = schedule.now;
-        const answer = { ms: 0, body: "" };
-        const request = {
-          method,
-          url,
-          headers: { "content-type": "application/json" },
-          ...(body && { body: JSON.stringify(body) }),
-        };
-        void http
-          .request(schedule.pick(cluster.frontendPorts), request, 10_000)
-          .then((outcome) => Object.assign(answer, outcome, { ms: schedule.now - sentMs }));
-        await world.until(
-          url,
-          11_000,
-          () => answer.ms > 0,
-          () => "",
-        );
-        return { ms: answer.ms, data: JSON.parse(answer.body).data };
-      };
-      const leader = () => cluster.replicas.find(({ leads }) => leads) ?? assert.fail("no leader");
-      const lamp = { name: "Lamp", quantity: 1 };
-      await cluster.begin();
-      await wait(15_000);
-      const { quantity } = (await send("GET", "/stocks/Lamp")).data;
-      await send("POST", "/orders", lamp);
-      await send("POST", "/holds", { ...lamp, expiresIn: idleMs / 1_000 + 3 });
-      const term = leader().process.running?.status().term;
-      await wait(idleMs + 1_000 * schedule.random());
-      const { steps } = schedule;
-      await wait(1_000);
-      result.stepsBefore = schedule.steps - steps;
-      const { machine, process } = leader();
-      assert.equal(process.running?.status().term, term, "an idle market keeps its leader");
-      if (fault === "killed") cluster.kill(machine);
-      else if (fault === "hung") machine.pause();
-      else network.partition([machine], cluster.machines);
-      await wait(delayMs);
-      const order = await send("POST", "/orders", lamp);
-      assert.equal(order.data.number, 1);
-      result.orderMs = order.ms;
-      await wait(7_000);
-      assert.equal((await send("GET", "/stocks/Lamp")).data.quantity, quantity - 2, "the hold has expired");
-    },
-  }));
+  await withMarket(seed, { cache: 64 }, async ({ schedule, network, cluster, wait, send }) => {
+    const leader = () => cluster.replicas.find(({ leads }) => leads) ?? assert.fail("no leader");
+    const { quantity } = (await send("GET", "/stocks/Lamp")).data;
+    await send("POST", "/orders", lamp);
+    await send("POST", "/holds", { ...lamp, expiresIn: idleMs / 1_000 + 3 });
+    const term = leader().process.running?.status().term;
+    await wait(idleMs + 1_000 * schedule.random());
+    const { steps } = schedule;
+    await wait(1_000);
+    result.stepsBefore = schedule.steps - steps;
+    const { machine, process } = leader();
+    assert.equal(process.running?.status().term, term, "an idle market keeps its leader");
+    if (fault === "killed") cluster.kill(machine);
+    else if (fault === "hung") machine.pause();
+    else network.partition([machine], cluster.machines);
+    await wait(delayMs);
+    const order = await send("POST", "/orders", lamp);
+    assert.equal(order.data.number, 1);
+    result.orderMs = order.ms;
+    await wait(7_000);
+    assert.equal((await send("GET", "/stocks/Lamp")).data.quantity, quantity - 2, "the hold has expired");
+  });
   return result;
 }
 
@@ -93,4 +108,50 @@ for (const fault of faults)
 test("a leader that hangs in an idle market is replaced without any request", async () => {
   for (const seed of seeds)
     assert.ok((await failover(seed, "hung", 33_000, 2_500)).orderMs < 250, `seed ${seed}`);
+});
+
+test("the first read of an idle market fills the cache", async () => {
+  for (const seed of seeds)
+    await withMarket(seed, { cache: 64 }, async ({ schedule, wait, send }) => {
+      for (const url of ["/stocks/Lamp", "/stocks/1", "/stocks"]) {
+        await wait(35_000 + 1_000 * schedule.random());
+        const reads = [await send("GET", url), await send("GET", url), await send("GET", url)];
+        assert.deepEqual(
+          reads.map(({ cache }) => cache),
+          ["miss", "hit", "hit"],
+          `seed ${seed}: ${url}`,
+        );
+      }
+    });
+});
+
+test("no read after an order waits for a heartbeat", async () => {
+  for (const seed of seeds)
+    await withMarket(seed, { cache: 64 }, async ({ schedule, wait, send }) => {
+      for (const url of ["/stocks", "/stocks?q=lamp", "/stocks/Unknown", "/orders/0", "/orders"]) {
+        const times = [];
+        for (let i = 0; i < 9; i++) {
+          await wait(100 + 50 * schedule.random());
+          await send("POST", "/orders", { ...lamp, type: i % 2 === 0 ? "buy" : "sell" });
+          times.push((await send("GET", url)).ms);
+        }
+        // The median is not affected by a follower's occasional slow disk.
+        assert.ok(Number(times.sort((a, b) => a - b)[4]) < 10, `seed ${seed}: ${url} took ${times} ms`);
+      }
+    });
+});
+
+test("without a cache, a read of an item or an order takes one round trip", async () => {
+  for (const seed of seeds)
+    await withMarket(seed, { cache: 0 }, async ({ network, cluster, wait, send }) => {
+      await send("POST", "/orders", lamp);
+      await send("GET", "/stocks/Lamp");
+      for (const { machine } of cluster.frontends) network.slow(machine, 10);
+      await wait(500);
+      const { ms: clientMs } = await send("GET", "/healthz");
+      for (const url of ["/stocks/Lamp", "/stocks/Lamp", "/orders/0"]) {
+        const { ms, cache } = await send("GET", url);
+        assert.deepEqual([cache, Math.round((ms - clientMs) / 20)], ["bypass", 1], `seed ${seed}: ${url}`);
+      }
+    });
 });

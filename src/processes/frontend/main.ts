@@ -133,7 +133,8 @@ export async function startFrontend(config: FrontendConfig, host: ProcessHost): 
     },
   });
   const { leased } = items;
-  leased.use(now());
+  // Without a cache, only a reader makes the front-end request a lease.
+  leased.use(leased.cache.isOff ? Number.NEGATIVE_INFINITY : now());
   const pages = new PageRenderer(renderer);
   const context: ChangeContext = {
     ...{

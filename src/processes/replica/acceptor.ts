@@ -73,6 +73,8 @@ function frontendFrame(replica: Replica, link: FrontendLink, kind: number, body:
       return replica.leases.end(link, serviceFrames.leaseEnd.read(body));
     case serviceFrames.wake.kind:
       return replica.wake();
+    case serviceFrames.awaited.kind:
+      return replica.announceCommitOf(serviceFrames.awaited.read(body).position);
     case serviceFrames.knownRules.kind:
       link.knownRules = serviceFrames.knownRules.read(body);
       return;

@@ -45,6 +45,7 @@ function desk() {
   const state = { leaderTerm: new LeaderTerm(term(3), position(40)) as LeaderTerm | undefined, now: 1_000 };
   const table = new LeaseTable({
     leases,
+    barrier: async () => {},
     leaderTerm: () => state.leaderTerm,
     now: () => state.now,
     onEvent: ({ kind, holder, session }) => events.push(`${kind} ${holder} ${session}`),
@@ -306,4 +307,21 @@ test("a covered entry is acknowledged together with the entry before it, and nev
   assert.deepEqual(leases.calls, ["1 acknowledges 2"]);
   state.now += penaltyLimits.slowMs + 1;
   assert.equal(one.ask(1)?.session, 1);
+});
+
+test("a refused request is tried once more after a barrier, unless it is outdated by then", async () => {
+  const { leases, state, table, frontend } = desk();
+  const [late, waiting, gone, repeated] = [frontend("a"), frontend("b"), frontend("c"), frontend("d")];
+  leases.granting = false;
+  late.ask(0);
+  state.now += 60;
+  for (const each of [waiting, gone, repeated]) each.ask(0);
+  table.leave(gone.link);
+  leases.granting = true;
+  repeated.ask(0);
+  await Promise.resolve();
+  const granted = [late, waiting, gone, repeated].map(({ connection }) =>
+    connection.sent(serviceFrames.leaseGrant).map(({ request }) => request),
+  );
+  assert.deepEqual(granted, [[], [1], [], [2]]);
 });

@@ -11,6 +11,7 @@
  * about claims leave with the next other frame: the pushed change or a grant, at the latest.
  */
 import { ByteWriter } from "../../lib/bytes.ts";
+import { ignoreOperatingFailure } from "../../lib/failure.ts";
 import type { Outgoing } from "../../lib/net/frame.ts";
 import { encoded } from "../../lib/net/frame.ts";
 import { type LogIndex, logIndex, type Position } from "../../lib/units.ts";
@@ -33,6 +34,8 @@ import { LeasePenalties, penaltyLimits } from "./lease-penalties.ts";
 
 export interface LeaseTableHost {
   readonly leases: Leases;
+  /** Has a majority confirm this leader. Rejects with `OperatingFailure`. */
+  barrier(): Promise<unknown>;
   /** The term in which leases may be granted; `undefined` if none may be granted now. */
   leaderTerm(): LeaderTerm | undefined;
   /** Monotonic clock, in milliseconds. */
@@ -75,6 +78,8 @@ export class LeaseTable {
   invalidations = 0;
   readonly #host: LeaseTableHost;
   readonly #sessions = new Map<LeaseLink, Session>();
+  /** Each front-end's newest request, if it waits for a barrier. */
+  readonly #deferred = new Map<LeaseLink, LeaseRequest>();
   /** The last session number. It is never reset in this process, so that no number is reused in a later term. */
   #lastNumber = 0;
   readonly #penalties = new LeasePenalties();
@@ -101,7 +106,10 @@ export class LeaseTable {
   }
 
   /** Renews the requested session or begins a new one. If neither is possible there is no answer. */
-  request(link: LeaseLink, { request, session }: LeaseRequest): void {
+  request(link: LeaseLink, leaseRequest: LeaseRequest): void {
+    const { request, session } = leaseRequest;
+    const isRetry = this.#deferred.get(link) === leaseRequest;
+    this.#deferred.delete(link);
     const leaderTerm = this.#host.leaderTerm();
     if (leaderTerm === undefined) return;
     const now = this.#host.now();
@@ -124,8 +132,11 @@ export class LeaseTable {
     }
     const number = ++this.#lastNumber;
     const remainingMs = this.#host.leases.grant(number, true);
-    // The old session stays until it expires, because the front-end relies on it until then.
-    if (remainingMs === undefined) return;
+    if (remainingMs === undefined) {
+      // An old session stays until it expires, because the front-end relies on it until then.
+      if (held === undefined && !isRetry) this.#retryAfterBarrier(link, leaseRequest);
+      return;
+    }
     if (held !== undefined) this.leave(link);
     const created: Session = {
       number,
@@ -140,6 +151,17 @@ export class LeaseTable {
     this.#sessions.set(link, created);
     this.#grant(link, request, created, remainingMs, leaderTerm);
     this.#host.onEvent({ kind: "lease-granted", holder: link.name, session: number });
+  }
+
+  /** A quiesced leader has no recently confirmed round, from which a lease could count. */
+  #retryAfterBarrier(link: LeaseLink, request: LeaseRequest): void {
+    this.#deferred.set(link, request);
+    const receivedMs = this.#host.now();
+    this.#host.barrier().then(() => {
+      // The holder counts from its request. A lease that it receives too late would only delay writes.
+      const isRecent = this.#host.now() - receivedMs < leaseTimes.renewEveryMs;
+      if (isRecent && this.#deferred.get(link) === request) this.request(link, request);
+    }, ignoreOperatingFailure);
   }
 
   acknowledge(link: LeaseLink, { session, index }: Acknowledgement): void {
@@ -192,6 +214,7 @@ export class LeaseTable {
 
   /** Removes the session of this connection. Its lease is left to expire. */
   leave(link: LeaseLink): void {
+    this.#deferred.delete(link);
     const held = this.#sessions.get(link);
     if (held === undefined) return;
     this.#sessions.delete(link);

@@ -17,10 +17,10 @@ import {
 } from "../../app/schema.ts";
 import { assert } from "../../lib/assert.ts";
 import { DecodeError } from "../../lib/bytes.ts";
-import { OperatingFailure } from "../../lib/failure.ts";
+import { ignoreOperatingFailure } from "../../lib/failure.ts";
 import { formatHash } from "../../lib/hash128.ts";
 import { listSlices } from "../../lib/pacing.ts";
-import type { LogIndex, Term } from "../../lib/units.ts";
+import type { LogIndex, Position, Term } from "../../lib/units.ts";
 import type { CommandKind } from "../../market/core/command.ts";
 import { counters, isBootstrapped, type Market } from "../../market/state/market.ts";
 import { hasParts } from "../../market/stock/locations.ts";
@@ -153,6 +153,7 @@ export class Replica {
     this.#announced = this.#announcement();
     this.leases = new LeaseTable({
       leases: log.leases,
+      barrier: () => log.barrier(),
       leaderTerm: () => (this.#fence() === undefined ? undefined : this.#leaderTerm),
       now: () => performance.now(),
       onEvent: (event) => options.onEvent?.(event),
@@ -283,6 +284,12 @@ export class Replica {
 
   wake(): void {
     this.#log.wake?.();
+  }
+
+  /** A reader waits for this position at a follower or a catalog. The leader tells the followers as soon as it is committed. */
+  announceCommitOf(awaited: Position): void {
+    if (this.#leaderTerm === undefined || awaited > this.#leaderTerm.position) return;
+    this.#applied.whenPosition(awaited).then(() => this.#log.announceCommit?.(), ignoreOperatingFailure);
   }
 
   /** Implements `SkipTicks` for a test market, whose only replica always leads. */
@@ -543,10 +550,6 @@ export class Replica {
 }
 
 const isNoTick = ({ kind }: Command): boolean => kind !== "tick";
-
-function ignoreOperatingFailure(error: unknown): void {
-  if (!(error instanceof OperatingFailure)) throw error;
-}
 
 function decodeSubmitted(bytes: Uint8Array): Command {
   const command = decodeCommand(bytes);

@@ -7,7 +7,7 @@
  * its followers while its own disk is still writing it, and the next entry can be prepared meanwhile.
  */
 import { assert, present, unreachable } from "../../lib/assert.ts";
-import { OperatingFailure } from "../../lib/failure.ts";
+import { ignoreOperatingFailure, OperatingFailure } from "../../lib/failure.ts";
 import type { Connection } from "../../lib/net/connection.ts";
 import type { Acceptor } from "../../lib/net/listener.ts";
 import { RestingTimer } from "../../lib/net/resting-timer.ts";
@@ -55,6 +55,8 @@ export class EmbeddedLog implements ReplicatedLog {
   readonly #reader: Reader;
   readonly #barriers = new Map<number, PromiseWithResolvers<LogIndex>>();
   #lastBarrier = 0;
+  /** The commit index in the latest message to each follower. */
+  readonly #sentCommits = new Map<number, number>();
 
   #leadership: Leadership;
   #leadershipListener: (leadership: Leadership) => void = () => {};
@@ -280,6 +282,14 @@ export class EmbeddedLog implements ReplicatedLog {
     this.#step({ kind: "wake" });
   }
 
+  announceCommit(): void {
+    const { commit, leaderState } = this.#raft;
+    const followers = [...(leaderState?.progress.keys() ?? [])];
+    // A barrier's round carries the commit index, and concurrent barriers share one round.
+    if (followers.some((id) => this.#sentCommits.get(id) !== commit))
+      this.barrier().catch(ignoreOperatingFailure);
+  }
+
   get behind(): LogIndex | undefined {
     return this.#reader.behind;
   }
@@ -426,6 +436,7 @@ export class EmbeddedLog implements ReplicatedLog {
         this.#pendingAppends.forgetFrom(effect.base.index);
         return this.#storage.perform(effect);
       case "send":
+        if ("commit" in effect.message) this.#sentCommits.set(effect.message.to, effect.message.commit);
         return this.#spareFollowers.send(effect.message);
       case "deliver":
         return this.#reader.wake();

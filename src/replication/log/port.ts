@@ -124,5 +124,8 @@ export interface ReplicatedLog {
   /** A client waits for the leader. If that is hung, the group must replace it in the usual time. */
   wake?(): void;
 
+  /** A reader waits at another member, so a leader sends its commit index now instead of with the next heartbeat. */
+  announceCommit?(): void;
+
   close(): Promise<void>;
 }

@@ -109,6 +109,8 @@ export class Replicas implements ReplicaClient {
   /** When a leader was last known. */
   #lastLeaderMs: number;
   #flushScheduled = false;
+  /** The last report of `#reportAwaited`. It expires, because a client may have made the position up. */
+  #awaited = { position: 0, reportedMs: 0 };
   /** When a request last had something to send. */
   #usedMs: number;
   /** When the leader last sent a frame, or the replicas were last woken. */
@@ -468,10 +470,26 @@ export class Replicas implements ReplicaClient {
     if (protocol >= protocolSince.claims) this.#host.leaseHolder.claim(nowMs, link, items);
   }
 
+  /** Followers, and through them catalogs, would otherwise learn of the newest commit only with the next heartbeat. */
+  #reportAwaited(leader: number, requests: readonly ReadRequest[]): void {
+    if ((this.#links.peer(leader)?.notice?.protocol ?? 1) < protocolSince.awaited) return;
+    const nowMs = this.#host.now();
+    const reported = nowMs - this.#awaited.reportedMs < clockTimes.idleMs ? this.#awaited.position : 0;
+    let position: Position | undefined;
+    for (const { freshness } of requests)
+      if (freshness.kind === "at-least" && freshness.position > (position ?? reported))
+        position = freshness.position;
+    if (position === undefined) return;
+    this.#awaited = { position, reportedMs: nowMs };
+    this.#links.send(leader, serviceFrames.awaited, { position });
+  }
+
   readonly #sendSubmissions = (link: number, submissions: readonly PendingSubmission<OnSettled>[]): boolean =>
     this.#links.send(link, serviceFrames.submissions, submissions);
 
   readonly #sendReadRequests = (link: number, requests: readonly ReadRequest[]): boolean => {
+    if (this.#leader !== undefined && link !== this.#leader.link)
+      this.#reportAwaited(this.#leader.link, requests);
     const replica = this.#links.peer(link);
     if (replica === undefined) return this.#catalogs.send(link, readRequests, requests);
     const protocol = replica.notice?.protocol ?? 1;

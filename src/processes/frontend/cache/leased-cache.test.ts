@@ -302,7 +302,7 @@ describe("a front-end with a lease", () => {
   });
 });
 
-test("without catalogs a replica answers misses, without a cache no lease is requested, and a stopping front-end gives its up first", async (t) => {
+test("without catalogs a replica answers misses, without a cache only a reader requests a lease, and a stopping front-end gives its up first", async (t) => {
   for (const cache of [8, 0]) {
     const world = await worldFor(t, {
       cache,
@@ -312,12 +312,13 @@ test("without catalogs a replica answers misses, without a cache no lease is req
     });
     const { leases } = present(world.replicas[0], "the leader");
     if (cache > 0) await until("a lease is held", () => leases.begun > 0);
+    assert.equal(leases.requests > 0, cache > 0);
     const read = await world.get("/stocks/FishCo");
-    assert.deepEqual([read.status, leases.requests > 0], [200, cache > 0]);
+    assert.deepEqual([read.status, leases.requests > 0], [200, true]);
     if (cache === 0) assert.equal(cacheOf(read), "bypass");
     const { ended } = leases;
     const stopping = world.frontend.stop();
-    if (cache > 0) await until("the lease is given up", () => leases.ended > ended);
+    await until("the lease is given up", () => leases.ended > ended);
     await stopping;
   }
 });

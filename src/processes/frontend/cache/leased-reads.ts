@@ -71,8 +71,8 @@ export interface LeasedReadsHost<Reader> {
 
 export interface LeasedReadsOptions {
   /**
-   * The maximum number of cached replies. 0: nothing is cached, and no lease is requested. Undefined: as many as fit
-   * into `cacheLimits.defaultBytes`.
+   * The maximum number of cached replies. With 0, every read costs one miss. Undefined: as many as fit into
+   * `cacheLimits.defaultBytes`.
    */
   readonly entries: number | undefined;
   readonly urlsOf: UrlsOf;
@@ -94,7 +94,6 @@ function unknownItem(cacheable: CacheableRead): CacheKey {
 
 export class LeasedReads<Reply, Reader> implements HeldLease {
   readonly #host: LeasedReadsHost<Reader>;
-  readonly #enabled: boolean;
   /** When a reader last asked for the lease, and whether that was too long before the last tick. */
   #usedMs = Number.POSITIVE_INFINITY;
   #isUnused = false;
@@ -108,7 +107,6 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
 
   constructor({ entries, urlsOf }: LeasedReadsOptions, host: LeasedReadsHost<Reader>) {
     this.#host = host;
-    this.#enabled = entries !== 0;
     const unbounded = Number.POSITIVE_INFINITY;
     const bytes = entries === undefined ? cacheLimits.defaultBytes : unbounded;
     this.cache = new ReplyCache({ entries: entries ?? unbounded, bytes }, urlsOf);
@@ -126,11 +124,13 @@ export class LeasedReads<Reply, Reader> implements HeldLease {
   /** Like `holds`, for a reader. The lease is renewed only while there are readers. */
   use(nowMs: number): boolean {
     this.#usedMs = nowMs;
+    // The request for a lease leaves ahead of this reader's barrier, so that the grant arrives in time for it.
+    if (this.#isUnused) this.tick(nowMs);
     return this.holds(nowMs);
   }
 
   get isWanted(): boolean {
-    return this.#enabled && !this.#isUnused;
+    return !this.#isUnused;
   }
 
   /** Whether an open claim includes an item of this filled slot. */

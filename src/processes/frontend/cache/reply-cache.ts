@@ -111,6 +111,10 @@ export class ReplyCache<Reply> {
     this.#urlsOf = urlsOf;
   }
 
+  get isOff(): boolean {
+    return this.#capacity.entries === 0;
+  }
+
   /** The number of cached replies. */
   get entries(): number {
     return this.#filledItems.size + this.#filledPages.size;
@@ -236,7 +240,7 @@ export class ReplyCache<Reply> {
     const [first] = content.rows;
     if (first === undefined) return false;
     if (typeof key === "number") this.#learn(first);
-    if (session !== this.#session || !this.#isCurrent(key, content)) return false;
+    if (this.isOff || session !== this.#session || !this.#isCurrent(key, content)) return false;
     let slot = this.#slots.get(key);
     // Answers may arrive in another order: keep the newer one.
     if (slot?.content !== undefined && slot.content.position >= content.position) return true;

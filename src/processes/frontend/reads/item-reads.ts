@@ -93,8 +93,13 @@ export class ItemReads implements ItemReader, LeasedReadsHost<ItemRead> {
     if (stale)
       return this.#ask(read, freshnessAt(atLeast), atLeast === undefined ? "catalog" : "replica", {});
     if (cacheable === undefined || atLeast !== undefined) return this.#readPastCache(read);
-    if (!this.leased.use(exchange.startedMs)) return this.leaseLost(read);
-    const slot = this.leased.read(cacheable, read, readDeadlineMs(exchange), exchange.startedMs);
+    if (!this.leased.use(exchange.startedMs)) return this.#readBehindBarrier(read, cacheable);
+    return this.#readUnderLease(read, cacheable, exchange.startedMs);
+  }
+
+  #readUnderLease(read: ItemRead, cacheable: CacheableRead, nowMs: number): void {
+    const { exchange } = read;
+    const slot = this.leased.read(cacheable, read, readDeadlineMs(exchange), nowMs);
     if (slot?.content === undefined) return undefined;
     if (isRenamed(read, slot.content)) return this.leaseLost(read);
     exchange.metrics.cache.hits++;
@@ -110,16 +115,23 @@ export class ItemReads implements ItemReader, LeasedReadsHost<ItemRead> {
     this.leased.whenCurrent(read.exchange.startedMs, ask, leaseLost);
   }
 
+  leaseLost(read: ItemRead): void {
+    this.#readBehindBarrier(read, undefined);
+  }
+
   /**
    * Reads without a lease. Everything that anyone was told before is included in the state at the leader's
-   * barrier.
+   * barrier. With `cacheable`, the read fills the cache if a lease has begun by then.
    */
-  leaseLost(read: ItemRead): void {
+  #readBehindBarrier(read: ItemRead, cacheable: CacheableRead | undefined): void {
     const { now, barriers } = this.#services;
     const askedMs = now();
     barriers.getPosition(readDeadlineMs(read.exchange), (at) => {
+      const nowMs = now();
       if (at === undefined) this.fail(read);
-      else this.#ask(read, freshnessAt(at), "catalog", { orderMs: now() - askedMs });
+      else if (cacheable !== undefined && this.leased.holds(nowMs))
+        this.#readUnderLease(read, cacheable, nowMs);
+      else this.#ask(read, freshnessAt(at), "catalog", { orderMs: nowMs - askedMs });
     });
   }
 
@@ -195,8 +207,10 @@ export class ItemReads implements ItemReader, LeasedReadsHost<ItemRead> {
   show(read: ItemRead, content: Content, source: Source): void {
     if (isRenamed(read, content)) return this.leaseLost(read);
     const tookMs = this.#services.now() - read.exchange.startedMs;
-    read.exchange.metrics.cache.misses++;
-    this.#answer(read, content, "miss", source === "catalog" ? { catalogMs: tookMs } : { orderMs: tookMs });
+    const tierTimes = source === "catalog" ? { catalogMs: tookMs } : { orderMs: tookMs };
+    const { isOff } = this.leased.cache;
+    read.exchange.metrics.cache[isOff ? "bypasses" : "misses"]++;
+    this.#answer(read, content, isOff ? "bypass" : "miss", tierTimes);
   }
 
   fail({ exchange, consistency }: ItemRead): void {

@@ -341,6 +341,7 @@ export class FakeReplica {
           } else if (
             kind !== serviceFrames.knownRules.kind &&
             kind !== serviceFrames.wake.kind &&
+            kind !== serviceFrames.awaited.kind &&
             !this.silent
           ) {
             this.leases.frame(connection, kind, body);
